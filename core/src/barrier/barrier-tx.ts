@@ -6,11 +6,11 @@ import { ENTRY_BYTES_MAX } from '../base/limits.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
-import type { EntryCache } from './entry-cache.ts';
+import type { Cached, EntryCache } from './entry-cache.ts';
 import { openEnvelope, type Place, termOf, USE_ENTRY } from './envelope.ts';
 import type { OpenKeyring } from './keyring.ts';
 import { listNames, scanKeys } from './listing.ts';
-import type { Tx } from './store.ts';
+import type { Parse, Tx } from './store.ts';
 
 const CLASSED = /^(shared|local|own)\//;
 
@@ -39,13 +39,33 @@ export class BarrierTx implements Tx {
   async get(key: string): Promise<Bytes | undefined> {
     this.#assertOpen(key);
     if (this.writes.has(key)) return this.writes.get(key);
-    this.reads += 1;
-    const { ledgerTx, cache, metrics, monotonic } = this.#parts;
+    const cached = this.#cached(key);
+    return cached === undefined ? await this.#stored(key) : cached.value?.slice();
+  }
+
+  async parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined> {
+    this.#assertOpen(key);
+    const isWritten = this.writes.has(key);
+    const cached = isWritten ? undefined : this.#cached(key);
+    if (cached !== undefined) return this.#parts.cache.parsed(key, cached, parse);
+    // Only a second read keeps what it parses: most entries of a large store are read once.
+    const value = isWritten ? this.writes.get(key) : await this.#stored(key);
+    return value === undefined ? undefined : parse(value);
+  }
+
+  #cached(key: string): Cached | undefined {
+    const { ledgerTx, cache } = this.#parts;
     const cached = cache.get(key);
     if (cached !== undefined) {
+      this.reads += 1;
       ledgerTx.observe(key);
-      return cached.value;
     }
+    return cached;
+  }
+
+  async #stored(key: string): Promise<Bytes | undefined> {
+    const { ledgerTx, cache, metrics, monotonic } = this.#parts;
+    this.reads += 1;
     const begun = monotonic();
     const stored = await ledgerTx.get(key);
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { utf8 } from '../base/bytes.ts';
+import { type Bytes, text, utf8 } from '../base/bytes.ts';
 import { EntryCache } from './entry-cache.ts';
 
 it('keeps nothing while it is not enabled', () => {
@@ -13,12 +13,13 @@ it('tells an entry known to be missing from one not known', () => {
   const cache = new EntryCache();
   cache.enable(true);
   cache.set('gone', undefined);
-  assert.deepEqual(cache.get('gone'), { value: undefined });
+  assert.ok(cache.get('gone'));
+  assert.equal(cache.get('gone')?.value, undefined);
   assert.equal(cache.get('unknown'), undefined);
 });
 
-it('forgets the longest unused above its number of entries', () => {
-  const cache = new EntryCache(3);
+it('forgets the longest unused first', () => {
+  const cache = new EntryCache(1300);
   cache.enable(true);
   for (const key of ['a', 'b', 'c']) cache.set(key, utf8(key));
   cache.get('a');
@@ -28,7 +29,7 @@ it('forgets the longest unused above its number of entries', () => {
 });
 
 it('stays within its bytes, counting each entry once however often it is set', () => {
-  const cache = new EntryCache(1000, 9000);
+  const cache = new EntryCache(9000);
   cache.enable(true);
   for (let i = 0; i < 100; i++) cache.set('same', new Uint8Array(3000));
   assert.ok(cache.get('same'));
@@ -36,7 +37,62 @@ it('stays within its bytes, counting each entry once however often it is set', (
   cache.set('c', new Uint8Array(3000));
   assert.equal(cache.get('same'), undefined);
   cache.set('huge', new Uint8Array(20_000));
-  for (const key of ['b', 'c', 'huge']) assert.equal(cache.get(key), undefined, key);
+  assert.equal(cache.get('huge'), undefined);
   cache.set('d', utf8('x'));
   assert.ok(cache.get('d'));
+});
+
+function cacheWithA(): EntryCache {
+  const cache = new EntryCache();
+  cache.enable(true);
+  cache.set('a', utf8('old'));
+  return cache;
+}
+
+/** A commit as the ledger makes it: it names the key before it resolves. */
+function write(cache: EntryCache, key: string, meanwhile?: () => unknown): Promise<void> {
+  return cache.through(new Map([[key, utf8('new')]]), async () => {
+    cache.forget(key);
+    await meanwhile?.();
+  });
+}
+
+it('parses an entry once for each function and value', async () => {
+  const cache = cacheWithA();
+  const read = <T>(parse: (bytes: Bytes) => T) => cache.parsed('a', cache.get('a') ?? assert.fail(), parse);
+  const boxed = (bytes: Bytes) => [text(bytes)];
+  assert.equal(read(text), 'old');
+  assert.deepEqual(read(boxed), ['old']);
+  assert.equal(read(boxed), read(boxed));
+  await write(cache, 'a');
+  assert.deepEqual(read(boxed), ['new']);
+});
+
+it('takes no written entry that nobody has read', async () => {
+  const cache = cacheWithA();
+  await write(cache, 'b');
+  assert.equal(cache.get('b'), undefined);
+});
+
+it('takes no written value after a second writer, another change or a seal', async () => {
+  const others: ((cache: EntryCache) => unknown)[] = [
+    (cache) => cache.through(new Map([['a', undefined]]), async () => undefined),
+    (cache) => cache.forget('a'),
+    (cache) => cache.clear(),
+  ];
+  for (const other of others) {
+    const cache = cacheWithA();
+    await write(cache, 'a', () => other(cache));
+    assert.equal(cache.get('a'), undefined, String(other));
+  }
+});
+
+it('keeps the old value when a commit fails, and takes that of the next one', async () => {
+  const cache = cacheWithA();
+  await assert.rejects(
+    cache.through(new Map([['a', utf8('lost')]]), () => Promise.reject(new Error('full'))),
+  );
+  assert.deepEqual(cache.get('a')?.value, utf8('old'));
+  await write(cache, 'a');
+  assert.deepEqual(cache.get('a')?.value, utf8('new'));
 });

@@ -1,25 +1,44 @@
 /**
- * Plaintext entries read or found missing, the longest unused forgotten first. Only a primary has one, because
- * replicated records change a secondary's data behind a cache.
+ * Plaintext entries read or found missing, with what was parsed from them. Only a primary has one, because replicated
+ * records change a secondary's data behind a cache.
+ *
+ * Invariant: an entry here is the durable one. The ledger names each key that changes, in the step in which it does.
  */
 
 import type { Bytes } from '../base/bytes.ts';
-import { BARRIER_CACHE_BYTES_MAX, BARRIER_CACHE_ENTRIES_MAX } from '../base/limits.ts';
+import { BARRIER_CACHE_BYTES_MAX } from '../base/limits.ts';
+import { RecentlyUsed } from '../base/recently-used.ts';
+import type { Parse } from './store.ts';
 
-/** Rough cost of an entry beside its value: map, key, array header. */
-const ENTRY_OVERHEAD_BYTES = 200;
+/** Memory of an entry beside its key and value: map, list, array and its buffer. */
+const ENTRY_OVERHEAD_BYTES = 400;
+/** Memory of a parsed document for each byte of its JSON, about. */
+const PARSED_BYTES_PER_BYTE = 2;
+
+/** The bytes are the cache's own: nobody may change them. An undefined value says that there is no such entry. */
+export type Cached = {
+  readonly value: Bytes | undefined;
+  parse: Parse<unknown> | undefined;
+  parsed: unknown;
+};
+
+/** Commits under way that write one key. `events` counts their beginnings and the changes of the key since the first. */
+type Writing = { commits: number; events: number; readonly wanted: boolean };
+
+/** The beginning of one commit, and the change that it makes itself. */
+const EVENTS_OF_ONE_COMMIT = 2;
 
 export class EntryCache {
-  readonly #entriesMax: number;
-  readonly #bytesMax: number;
-  /** In order of use: a Map iterates in order of insertion. */
-  readonly #entries = new Map<string, Bytes | undefined>();
-  #bytes = 0;
+  readonly #entries: RecentlyUsed<Cached>;
+  readonly #writing = new Map<string, Writing>();
   #enabled = false;
 
-  constructor(entriesMax: number = BARRIER_CACHE_ENTRIES_MAX, bytesMax: number = BARRIER_CACHE_BYTES_MAX) {
-    this.#entriesMax = entriesMax;
-    this.#bytesMax = bytesMax;
+  constructor(bytesMax: number = BARRIER_CACHE_BYTES_MAX) {
+    this.#entries = new RecentlyUsed(bytesMax);
+  }
+
+  get enabled(): boolean {
+    return this.#enabled;
   }
 
   enable(enabled: boolean): void {
@@ -27,36 +46,67 @@ export class EntryCache {
     if (!enabled) this.clear();
   }
 
-  /** What is known of `key`: a hit may say that there is no such entry. */
-  get(key: string): { readonly value: Bytes | undefined } | undefined {
-    if (!this.#entries.has(key)) return undefined;
-    const value = this.#entries.get(key);
-    this.#entries.delete(key);
-    this.#entries.set(key, value);
-    return { value: value?.slice() };
+  get(key: string): Cached | undefined {
+    return this.#entries.get(key);
+  }
+
+  /** What `parse` makes of `cached`, which `get` has just given for `key`. */
+  parsed<T>(key: string, cached: Cached, parse: Parse<T>): T | undefined {
+    const { value } = cached;
+    if (value === undefined) return undefined;
+    if (cached.parse !== parse) {
+      cached.parsed = parse(value);
+      cached.parse = parse;
+      this.#entries.set(key, cached, cost(key, value) + PARSED_BYTES_PER_BYTE * value.length);
+    }
+    // This very function made it.
+    return cached.parsed as T;
   }
 
   set(key: string, value: Bytes | undefined): void {
     if (!this.#enabled) return;
-    this.forget(key);
-    this.#entries.set(key, value?.slice());
-    this.#bytes += cost(key, value);
-    while (this.#entries.size > this.#entriesMax || this.#bytes > this.#bytesMax) {
-      const [oldest] = this.#entries.keys();
-      if (oldest === undefined) return;
-      this.forget(oldest);
+    this.#entries.set(key, { value: value?.slice(), parse: undefined, parsed: undefined }, cost(key, value));
+  }
+
+  /**
+   * Runs the `commit` of `writes`. An entry that was here stays, with its new value. When anything else has touched its key
+   * meanwhile, only the ledger knows which value came last, and the next read asks there.
+   */
+  async through<T>(writes: ReadonlyMap<string, Bytes | undefined>, commit: () => Promise<T>): Promise<T> {
+    const begun = [...writes].map(([key, value]) => ({ key, value, writing: this.#begin(key) }));
+    try {
+      const result = await commit();
+      for (const { key, value, writing } of begun) {
+        // The deletion of a missing entry is no change, so its events prove nothing.
+        if (value === undefined || !writing.wanted) continue;
+        if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
+      }
+      return result;
+    } finally {
+      for (const { key, writing } of begun) {
+        writing.commits -= 1;
+        if (writing.commits === 0) this.#writing.delete(key);
+      }
     }
   }
 
   forget(key: string): void {
-    if (!this.#entries.has(key)) return;
-    this.#bytes -= cost(key, this.#entries.get(key));
     this.#entries.delete(key);
+    const writing = this.#writing.get(key);
+    if (writing !== undefined) writing.events += 1;
   }
 
   clear(): void {
     this.#entries.clear();
-    this.#bytes = 0;
+    for (const writing of this.#writing.values()) writing.events = Number.POSITIVE_INFINITY;
+  }
+
+  #begin(key: string): Writing {
+    const writing = this.#writing.get(key) ?? { commits: 0, events: 0, wanted: this.get(key) !== undefined };
+    this.#writing.set(key, writing);
+    writing.commits += 1;
+    writing.events += 1;
+    return writing;
   }
 }
 

@@ -8,9 +8,17 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Position } from '../ledger/ledger.ts';
 
+/** Makes a value of the bytes of an entry, and of nothing else. It leaves the bytes as they are. */
+export type Parse<T> = (bytes: Bytes) => T;
+
 /** Keys begin with their class: `shared/`, `local/` or `own/` (see ledger.ts). */
 export interface Tx {
   get(key: string): Promise<Bytes | undefined>;
+  /**
+   * What `parse` makes of the entry; undefined when there is none. The barrier keeps the result with the cached entry, and
+   * gives it to every transaction that comes with the same function. So `parse` is a constant, and its result is read-only.
+   */
+  parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined>;
   put(key: string, value: Bytes): void;
   delete(key: string): void;
   /**

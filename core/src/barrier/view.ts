@@ -6,6 +6,7 @@ import type { Tx } from './store.ts';
 export function viewOf(tx: Tx, prefix: string): Tx {
   return {
     get: (key: string): Promise<Bytes | undefined> => tx.get(prefix + key),
+    parsed: (key, parse) => tx.parsed(prefix + key, parse),
     put: (key, value) => tx.put(prefix + key, value),
     delete: (key) => tx.delete(prefix + key),
     list: (below, page) => tx.list(prefix + below, page),

@@ -181,9 +181,8 @@ export const REVOCATION_OF_MANY_ROWS_MAX = 8;
 export const REVOCATION_LEASES_INLINE_MAX = 100;
 /** Most revocations of prefixes that may be under way at a time: every token lookup reads their list. */
 export const REVOKED_PREFIXES_MAX = 64;
-/** Plaintext entries that a barrier may keep in memory, and their bytes. */
-export const BARRIER_CACHE_ENTRIES_MAX = 131_072;
-export const BARRIER_CACHE_BYTES_MAX: number = 64 * 1024 * 1024;
+/** Memory for the plaintext entries that a barrier keeps: 12,000 secrets of 300 bytes with their histories. */
+export const BARRIER_CACHE_BYTES_MAX: number = 24 * 1024 * 1024;
 /** Cost of bcrypt for stored passwords (Go's default, about 70 ms). */
 export const PASSWORD_HASH_COST = 10;
 /** Longest password, bytes: bcrypt reads no more. */

@@ -145,6 +145,7 @@ function outside(): never {
 
 const NO_TX: Tx = {
   get: outside,
+  parsed: outside,
   put: outside,
   delete: outside,
   list: outside,

@@ -241,6 +241,10 @@ test('a login reads four entries of its mount and no list, however many secret i
     put: (key, value) => tx.put(key, value),
     delete: (key) => tx.delete(key),
     afterCommit: (effect) => tx.afterCommit(effect),
+    parsed(key, parse) {
+      note('get', key);
+      return tx.parsed(key, parse);
+    },
     get(key) {
       note('get', key);
       return tx.get(key);

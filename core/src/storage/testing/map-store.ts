@@ -21,6 +21,10 @@ export function mapStore() {
         .sort(compareKeys);
     const tx = {
       get: async (key: string) => read(key),
+      parsed: async <T>(key: string, parse: (bytes: Bytes) => T) => {
+        const value = read(key);
+        return value === undefined ? undefined : parse(value);
+      },
       put: (key: string, value: Bytes) => {
         assert(writable, 'write in a read transaction');
         writes.set(key, value);
