@@ -82,6 +82,7 @@ const scripts = {
   fuzz: [['fuzz/main.ts', ...args]],
   crash: [['crash/main.ts', ...args]],
   soak: [['soak/main.ts', ...args]],
+  bench: [['bench/main.ts', ...args]],
   stalls: [['bench/stalls/main.ts', ...args]],
 };
 if (script === 'format') {

@@ -22,6 +22,8 @@ const PACKAGES: Readonly<Record<string, string>> = {
   go: 'golang-go',
   haproxy: 'haproxy',
   pip3: 'python3-pip',
+  taskset: 'util-linux',
+  etcd: 'etcd-server',
 };
 
 export function isRoot(): boolean {

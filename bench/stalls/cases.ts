@@ -1,6 +1,6 @@
 /** What one request may hold up others with: a case prepares what it needs, then runs while the others are watched. */
 import { randomBytes } from 'node:crypto';
-import type { Client } from './client.ts';
+import type { Client } from '../rig/client.ts';
 
 export type Case = {
   readonly name: string;

@@ -15,8 +15,8 @@ import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { ClusterNode } from '../../tools/cluster/node.ts';
 import { ROOT } from '../../tools/layers.ts';
+import { type Client, clientOf } from '../rig/client.ts';
 import { casesOf, fill } from './cases.ts';
-import { type Client, clientOf } from './client.ts';
 import type { LoopFigures } from './inside.ts';
 
 const { values } = parseArgs({

@@ -1,0 +1,66 @@
+/** What a measurement declares, and what it gets while it runs. */
+import type { Figure } from './results/figure.ts';
+
+/** Every size that a flag can set: its meaning, and its value under `--tiny`. */
+export const SIZES = {
+  rounds: { means: 'turns of each side', tiny: 1 },
+  seconds: { means: 'length of one turn under load', tiny: 1 },
+  secrets: { means: 'KV v2 secrets of 300 bytes', tiny: 300 },
+  records: { means: 'records that a secondary lacks', tiny: 300 },
+  rate: { means: 'writes a second', tiny: 50 },
+  connections: { means: 'connections of the load', tiny: 4 },
+  mounts: { means: 'KV mounts', tiny: 30 },
+  tokens: { means: 'tokens with leases', tiny: 100 },
+  policies: { means: 'policies, each with a token', tiny: 30 },
+  secondaries: { means: 'live and dead secondaries', tiny: 2 },
+  keys: { means: 'secrets in one LIST', tiny: 100 },
+  entities: { means: 'entities in one LIST', tiny: 50 },
+} as const;
+
+export type SizeName = keyof typeof SIZES;
+export type Sizes = Readonly<Partial<Record<SizeName, number>>>;
+
+export type Settings = {
+  /** The folder that keeps data sets between runs. */
+  readonly data: string;
+  /** A server with Vault's API that takes OpenBao's place. */
+  readonly peer: string | undefined;
+  readonly alone: boolean;
+  readonly only: string;
+  readonly profile: string | undefined;
+};
+
+/** Lists of processors, as `taskset` takes them. */
+export type Cores = {
+  readonly server: string;
+  readonly load: string;
+  /** Two for a server. On a machine with only two, one of them is the load's. */
+  readonly two: string;
+};
+
+export type Run = Settings & {
+  readonly cores: Cores;
+  readonly commit: string;
+  /** A folder on the file system of the data sets. It goes away with the measurement. */
+  readonly scratch: string;
+  /** Ends what the measurement started, also after a failure or a signal. */
+  readonly cleanup: AsyncDisposableStack;
+  say(progress: string): void;
+  report(figure: Figure): void;
+};
+
+export type Measurement<Name extends SizeName = SizeName> = {
+  readonly about: string;
+  /** The sizes that it takes, with their defaults. */
+  readonly sizes: Sizes;
+  /** Installs programs and fills data sets: slow work that needs no quiet machine. */
+  prepare?(run: Run, sizes: Readonly<Record<Name, number>>): unknown;
+  measure(run: Run, sizes: Readonly<Record<Name, number>>): Promise<void>;
+};
+
+/** Lets a measurement read exactly the sizes that it declares. */
+export function measurement<Name extends SizeName>(
+  declared: Measurement<Name> & { readonly sizes: Readonly<Record<Name, number>> },
+): Measurement {
+  return declared;
+}

@@ -1,0 +1,42 @@
+/** From the start of the process, through the unsealing, to the first secret that is read. */
+import { randomInt } from 'node:crypto';
+import { measurement } from '../measurement.ts';
+import { atMost } from '../results/figure.ts';
+import { dataSet, serverWithSet } from '../rig/data-set.ts';
+import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
+import { inTurns, secondsOf } from '../rig/turns.ts';
+import { cpuMs, memoryOf } from '../rig/usage.ts';
+
+/** Before each end: a server that has written nothing has nothing to recover. */
+const WRITES = 500;
+const ENDS = [
+  ['a clean stop', 'SIGTERM'],
+  ['kill -9', 'SIGKILL'],
+] as const;
+
+export const start = measurement({
+  about: 'process start to first read, after a clean stop and after kill -9',
+  sizes: { secrets: 1_000_000, rounds: 2 },
+  prepare: (run, { secrets }) => dataSet(run, secrets),
+  async measure(run, { secrets, rounds }) {
+    const server = await serverWithSet(run, 'server', secrets);
+    await server.open();
+    const any = (): string => secretPath(randomInt(secrets));
+    const write = () => server.client.call('POST', any(), SECRET_BODY);
+    for (const [end, signal] of ENDS) {
+      const tell = await inTurns(run, rounds, async () => {
+        await server.client.many(Math.min(WRITES, secrets), write);
+        const stopS = await secondsOf(() => server.node.stop(signal));
+        const readS = await secondsOf(() => server.open().then(() => server.client.call('GET', any())));
+        const used = { cpuS: cpuMs(server.pid) / 1000, ...memoryOf(server.pid) };
+        return { stopS, readS, ...used, writeS: readS + (await secondsOf(write)) };
+      });
+      if (signal === 'SIGTERM') tell('stopS', end, 's');
+      tell('readS', `first read after ${end}`, 's', atMost(1));
+      tell('writeS', `first write after ${end}`, 's');
+      tell('cpuS', `CPU until the read after ${end}`, 's');
+      tell('rssMb', `RSS after ${end}`, 'MB');
+      tell('anonymousMb', `anonymous memory after ${end}`, 'MB');
+    }
+  },
+});

@@ -1,0 +1,39 @@
+/** Results as a table in Markdown. */
+import { machineText } from '../rig/machine.ts';
+import { type Figure, median, ratiosOf, shown, verdictOf } from './figure.ts';
+import { type Result, titleOf } from './file.ts';
+
+const HEAD = ['', 'median (least–most)', 'beside', 'ratio', 'target'];
+
+export function tableOf(results: readonly Result[]): string {
+  const rows = results.flatMap((result) => [
+    [`**${titleOf(result)}**`],
+    ...result.figures.map(cellsOf),
+    ...(result.failure === undefined ? [] : [[`FAILED: ${result.failure.split('\n')[0]}`]]),
+  ]);
+  const line = (cells: readonly string[]): string =>
+    `| ${HEAD.map((_, column) => (cells[column] ?? '').replaceAll('|', '\\|')).join(' | ')} |`;
+  const origins = results.map(
+    ({ machine, commit, at }) =>
+      `${machineText(machine)}; commit ${commit.replace(/(?<=^\w{7})\w{33}/, '')}, ${at.slice(0, 10)}.`,
+  );
+  return [line(HEAD), line(HEAD.map(() => '---')), ...rows.map(line), '', ...new Set(origins)].join('\n');
+}
+
+export function cellsOf(figure: Figure): readonly string[] {
+  const { name, unit, samples, beside } = figure;
+  const verdict = verdictOf(figure);
+  return [
+    name,
+    spread(samples, ` ${unit}`),
+    beside === undefined ? '' : `${beside.name}: ${shown(median(beside.samples))} ${unit}`,
+    spread(ratiosOf(figure), '×'),
+    verdict === undefined ? '' : `${verdict.wanted}: ${verdict.met ? 'met' : 'missed'}`,
+  ];
+}
+
+function spread(values: readonly number[], unit: string): string {
+  if (values.length === 0) return '';
+  const [least, most] = [Math.min(...values), Math.max(...values)].map(shown);
+  return `${shown(median(values))}${unit}${least === most ? '' : ` (${least}–${most})`}`;
+}

@@ -1,0 +1,111 @@
+/** Storage folders with many secrets, kept between runs. A set gets its name only when it is whole. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  copyFileSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { totalmem } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Run } from '../measurement.ts';
+import { secretPath } from './secrets.ts';
+import { type Keys, Server } from './server.ts';
+import { atRest } from './usage.ts';
+
+export type DataSet = {
+  readonly keys: Keys;
+  /** Keys and ciphertext of its secrets: what a copy has to move. */
+  readonly bytes: number;
+  /** The version that opened it last. */
+  readonly commit: string;
+};
+
+export type Filling = {
+  /** A set has many secrets in a record and keeps no log. A backlog has one in each, as requests leave them. */
+  readonly kind: 'set' | 'backlog';
+  readonly from: number;
+  readonly count: number;
+};
+
+const SETTLE_MS_MAX = 600_000;
+const SETTLED_MS = 1000;
+
+/** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
+export async function dataSet(run: Run, secrets: number): Promise<DataSet> {
+  const folder = folderOf(run, secrets);
+  if (!existsSync(folder)) await makeSet(run, secrets);
+  const set: DataSet = JSON.parse(readFileSync(join(folder, 'set.json'), 'utf8'));
+  if (set.commit === run.commit) return set;
+  run.say(`opening ${folder} with this version`);
+  await using server = await Server.create({ ...run, profile: undefined }, 'set', {
+    cores: run.cores.two,
+    dataFolder: join(folder, 'data'),
+  });
+  server.keys = set.keys;
+  await server.open();
+  for (const n of [0, secrets - 1]) await server.client.call('GET', secretPath(n));
+  await atRest(server.pid, SETTLE_MS_MAX, SETTLED_MS);
+  await server.node.stop();
+  return describe(folder, { ...set, commit: run.commit });
+}
+
+/** A server over its own copy of the set, not yet started. */
+export async function serverWithSet(run: Run, name: string, secrets: number): Promise<Server> {
+  const { keys } = await dataSet(run, secrets);
+  const server = await Server.create(run, name);
+  copyStorage(join(folderOf(run, secrets), 'data'), server.node.dataFolder);
+  server.keys = keys;
+  return server;
+}
+
+/** Makes `to` a copy of a stopped server's folder. LevelDB never changes a table file, so both share those. */
+export function copyStorage(from: string, to: string): void {
+  rmSync(to, { recursive: true, force: true });
+  mkdirSync(to, { mode: 0o700 });
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    const copyFile = entry.name.endsWith('.ldb') ? linkSync : copyFileSync;
+    (entry.isDirectory() ? copyStorage : copyFile)(join(from, entry.name), join(to, entry.name));
+  }
+}
+
+/** Writes new secrets into the storage of a stopped server, on two cores. Gives their bytes. */
+export async function fill(run: Run, { node, keys }: Server, filling: Filling): Promise<number> {
+  run.say(`writing ${filling.count.toLocaleString('en-US')} secrets offline`);
+  const heap = [`--max-old-space-size=${Math.floor(totalmem() / 2 ** 21)}`, '--max-semi-space-size=64'];
+  const program = [process.execPath, ...heap, join(import.meta.dirname, 'fill-main.ts')];
+  const args = [node.dataFolder, keys.share, JSON.stringify(filling)];
+  const child = spawn('taskset', ['-c', run.cores.two, ...program, ...args], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  run.cleanup.defer(() => void child.kill('SIGKILL'));
+  const [bytes, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  if (code !== 0) throw new Error(`the filling ended with ${code ?? signal}`);
+  return Number(bytes);
+}
+
+async function makeSet(run: Run, secrets: number): Promise<void> {
+  const folder = join(run.scratch, 'new-set');
+  const options = { dataFolder: join(folder, 'data') };
+  await using server = await Server.fresh({ ...run, profile: undefined }, 'set', options);
+  await server.node.stop();
+  const bytes = await fill(run, server, { kind: 'set', from: 0, count: secrets });
+  describe(folder, { keys: server.keys, bytes, commit: '' });
+  renameSync(folder, folderOf(run, secrets));
+}
+
+function describe(folder: string, set: DataSet): DataSet {
+  writeFileSync(join(folder, 'set.json'), JSON.stringify(set));
+  return set;
+}
+
+function folderOf(run: Run, secrets: number): string {
+  return join(run.data, `secrets-${secrets}`);
+}

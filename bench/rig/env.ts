@@ -1,0 +1,15 @@
+/** The real world for parts of the product that run without a server: no log and no metrics. */
+import type { Env } from '@holdfast/core/base/env';
+import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import { systemClock, systemEntropy, systemTimers } from '@holdfast/server/process/world';
+
+const silent = { write: () => undefined, named: () => silent };
+
+export const env: Env = {
+  clock: systemClock(),
+  entropy: systemEntropy(),
+  timers: systemTimers(),
+  crypto: nodeCrypto(),
+  log: silent,
+  metrics: { increment: () => undefined, gauge: () => undefined, sample: () => undefined },
+};

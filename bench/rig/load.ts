@@ -1,0 +1,69 @@
+/** Load from wrk, which takes far less of its core than any server here. One failed request fails the measurement. */
+import { execFile } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Run } from '../measurement.ts';
+import { SECRET_BODY, secretPath } from './secrets.ts';
+import type { Server } from './server.ts';
+import { atRest, cpuMs } from './usage.ts';
+
+/** A request with a body is a POST. A path counts from /v1/ unless it begins with a slash. */
+export type Call = { readonly path: string; readonly body?: string; readonly token?: string };
+
+export type Load = {
+  readonly calls: readonly Call[];
+  readonly connections: number;
+  readonly seconds: number;
+};
+
+export type Listener = { readonly address: string; readonly pid: number; readonly token?: string };
+
+export type Served = {
+  readonly count: number;
+  readonly perSecond: number;
+  readonly cpuUs: number;
+  readonly p99Ms: number;
+};
+
+/** Most different requests in one turn. */
+const CALLS_MAX = 100_000;
+const AFTERMATH_MS_MAX = 3000;
+
+/** A call for each of `count` things, or for a random choice of them where they are too many. */
+export function callsOf(count: number, call: (n: number) => Call): readonly Call[] {
+  const length = Math.min(count, CALLS_MAX);
+  return Array.from({ length }, (_, n) => call(length < count ? randomInt(count) : n));
+}
+
+export const reads = (secrets: number) => callsOf(secrets, (n) => ({ path: secretPath(n) }));
+export const writes = (secrets: number) =>
+  callsOf(secrets, (n) => ({ path: secretPath(n), body: SECRET_BODY }));
+
+export async function load(run: Run, server: Server, asked: Load): Promise<Served> {
+  const { node, pid, keys } = server;
+  const served = await loadListener(run, { address: node.address, pid, token: keys.token }, asked);
+  server.dropAuditLines();
+  return served;
+}
+
+export async function loadListener(run: Run, listener: Listener, asked: Load): Promise<Served> {
+  const { calls, connections, seconds } = asked;
+  const file = join(run.scratch, 'calls');
+  const line = ({ path, body = '', token = listener.token ?? 'none' }: Call): string =>
+    [body === '' ? 'GET' : 'POST', path.startsWith('/') ? path : `/v1/${path}`, token, body].join('\t');
+  writeFileSync(file, calls.map(line).join('\n'));
+  const before = cpuMs(listener.pid);
+  const { stdout } = await promisify(execFile)('wrk', [
+    ...['-t1', `-c${connections}`, `-d${seconds}s`, `--timeout=${seconds + 1}s`],
+    ...['-s', join(import.meta.dirname, 'load.lua'), listener.address, '--', file],
+  ]);
+  const { count, tookUs, p99Us, failed } = JSON.parse(stdout.slice(stdout.lastIndexOf('{')));
+  if (failed > 0) throw new Error(`${failed} of ${count} requests such as ${calls[0]?.path} failed`);
+  if (count === 0) throw new Error(`no request such as ${calls[0]?.path} was answered within ${seconds} s`);
+  // Work that the load leaves behind belongs to its cost, and must not fall into the turn of the other side.
+  await atRest(listener.pid, AFTERMATH_MS_MAX);
+  const cpuUs = ((cpuMs(listener.pid) - before) * 1000) / count;
+  return { count, perSecond: (count * 1e6) / tookUs, cpuUs, p99Ms: p99Us / 1000 };
+}

@@ -1,0 +1,137 @@
+/** A server under measurement, Holdfast or a peer with Vault's API: the same TLS, storage stanza and audit device for all. */
+import { existsSync, mkdirSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
+import { ROOT } from '../../tools/layers.ts';
+import { must, needOpenBao } from '../../tools/need.ts';
+import type { Run } from '../measurement.ts';
+import { type Client, clientOf } from './client.ts';
+import { SECRET_BODY, secretPath } from './secrets.ts';
+
+export type Keys = { readonly share: string; readonly token: string };
+
+export type Peer = { readonly name: string; readonly program: string };
+
+export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder'> & {
+  /** The server's core by default. */
+  readonly cores?: string;
+  readonly peer?: Peer;
+  /** Arguments of Node.js, which `bin/holdfast` does not pass on. */
+  readonly nodeFlags?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+};
+
+/** OpenBao or the program of `--peer`; none under `--alone`. */
+export function peerOf(run: Run): Peer | undefined {
+  if (run.alone) return undefined;
+  const program = run.peer ?? needOpenBao();
+  const [, name, version] = /^(\w+) v?([\d.]+)/.exec(must(program, ['version'])) ?? [];
+  return { name: name === undefined ? basename(program) : `${name} ${version}`, program };
+}
+
+export class Server implements AsyncDisposable {
+  readonly node: ClusterNode;
+  /** A secondary takes over those of its primary. */
+  keys: Keys = { share: '', token: '' };
+  readonly #profiled: boolean;
+  #client: { readonly pid: number; readonly keys: Keys; readonly client: Client } | undefined;
+
+  private constructor(node: ClusterNode, profiled: boolean) {
+    this.node = node;
+    this.#profiled = profiled;
+  }
+
+  /** Configured, and not yet started. It ends with the measurement at the latest. */
+  static async create(run: Run, name: string, options: ServerOptions = {}): Promise<Server> {
+    const { cores = run.cores.server, peer, nodeFlags = [], env = {}, ...storage } = options;
+    const folder = mkdtempSync(join(run.scratch, `${name}-`));
+    const profiled = run.profile !== undefined && peer === undefined;
+    const profile = ['--cpu-prof', `--cpu-prof-dir=${run.profile}/${basename(folder)}`];
+    const flags = [...nodeFlags, ...(profiled ? profile : [])];
+    const node = await ClusterNode.create({
+      ...{ name, folder, ui: false, ...storage },
+      ...(peer?.name.startsWith('OpenBao') && { extraConfig: 'unsafe_allow_api_audit_creation = true' }),
+      launch: {
+        prefix: ['taskset', '-c', cores, ...(flags.length > 0 ? [process.execPath, ...flags] : [])],
+        program: peer?.program ?? join(ROOT, 'bin', flags.length > 0 ? 'holdfast.cjs' : 'holdfast'),
+        env,
+      },
+    });
+    mkdirSync(node.dataFolder, { recursive: true, mode: 0o700 });
+    return run.cleanup.use(new Server(node, profiled));
+  }
+
+  /** A new cluster that serves, with KV v2 at secret/. */
+  static async fresh(run: Run, name: string, options: ServerOptions = {}): Promise<Server> {
+    const server = await Server.create(run, name, options);
+    const { node } = server;
+    await node.start();
+    const made = await server.client.json('PUT', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
+    server.keys = { share: made.keys[0], token: made.root_token };
+    await server.unseal();
+    const answers = (path: string) =>
+      until(`${name} answers ${path}`, async () => {
+        return (await node.call('GET', path, undefined, { token: made.root_token })).status === 200;
+      });
+    // Vault and OpenBao elect a leader first, and prepare a new mount in the background.
+    await answers('sys/health');
+    await server.client.call('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+    await answers('secret/config');
+    return server;
+  }
+
+  /** The same with an audit device, and secrets that came through the API. */
+  static async withSecrets(run: Run, secrets: number, options: ServerOptions = {}): Promise<Server> {
+    run.say(`starting ${options.peer?.name ?? 'Holdfast'}`);
+    const server = await Server.fresh(run, 'server', options);
+    await server.audit();
+    await server.client.many(secrets, (n) => server.client.call('POST', secretPath(n), SECRET_BODY));
+    return server;
+  }
+
+  get pid(): number {
+    const { pid, name } = this.node;
+    if (pid === undefined) throw new Error(`${name} does not run`);
+    return pid;
+  }
+
+  /** Calls as root, over connections to the present process. */
+  get client(): Client {
+    const { pid, keys, node } = this;
+    if (this.#client?.pid !== pid || this.#client.keys !== keys)
+      this.#client = { pid, keys, client: clientOf(node.address, node.tls.caFile, keys.token) };
+    return this.#client.client;
+  }
+
+  async unseal(): Promise<void> {
+    await this.client.call('PUT', 'sys/unseal', { key: this.keys.share });
+  }
+
+  async open(): Promise<void> {
+    await this.node.start();
+    await this.unseal();
+  }
+
+  async audit(): Promise<void> {
+    await this.client.call('PUT', 'sys/audit/file', {
+      type: 'file',
+      options: { file_path: this.#auditFile },
+    });
+  }
+
+  /** Otherwise the kernel writes these lines to the disk during the turn of another server. */
+  dropAuditLines(): void {
+    if (existsSync(this.#auditFile)) truncateSync(this.#auditFile);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    // Node.js writes a profile at a clean end only.
+    if (this.#profiled) await this.node.stop();
+    await this.node.retire();
+    rmSync(this.node.folder, { recursive: true, force: true });
+  }
+
+  get #auditFile(): string {
+    return join(this.node.folder, 'audit.log');
+  }
+}

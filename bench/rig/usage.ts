@@ -1,0 +1,64 @@
+/** What a process uses with all its threads and children, as Linux counts it. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** The anonymous part leaves out mapped files, which the kernel takes back when it needs the room. */
+export type Memory = { readonly rssMb: number; readonly anonymousMb: number };
+
+/** Linux tells programs of 100 ticks a second on every machine. */
+const TICK_MS = 10;
+const WATCH_MS = 50;
+const REST_MS = 150;
+
+export function familyOf(pid: number): readonly number[] {
+  const children = told(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number);
+  return [pid, ...children.flatMap(familyOf)];
+}
+
+/** User and system time so far. */
+export function cpuMs(pid: number): number {
+  const ticks = familyOf(pid).flatMap(
+    (one) => told(one, 'stat').split(') ')[1]?.split(' ').slice(11, 15) ?? [],
+  );
+  return TICK_MS * ticks.reduce((sum, count) => sum + Number(count), 0);
+}
+
+export function memoryOf(pid: number): Memory {
+  const texts = familyOf(pid).map((one) => told(one, 'status'));
+  const mb = (line: RegExp): number =>
+    (texts.reduce((sum, text) => sum + Number(line.exec(text)?.[1] ?? 0), 0) * 1024) / 1e6;
+  return { rssMb: mb(/^VmRSS:\s+(\d+)/m), anonymousMb: mb(/^RssAnon:\s+(\d+)/m) };
+}
+
+/** Watches until the function that it returns is called, which gives the most that was seen. */
+export function watchMemory(pid: number): () => Memory {
+  let most = memoryOf(pid);
+  const look = (): Memory => {
+    const { rssMb, anonymousMb } = memoryOf(pid);
+    most = { rssMb: Math.max(most.rssMb, rssMb), anonymousMb: Math.max(most.anonymousMb, anonymousMb) };
+    return most;
+  };
+  const timer = setInterval(look, WATCH_MS).unref();
+  return () => {
+    clearInterval(timer);
+    return look();
+  };
+}
+
+/** Waits until work in the background, such as a merge of table files, has ended, or for `limitMs`. */
+export async function atRest(pid: number, limitMs: number, quietMs: number = REST_MS): Promise<void> {
+  for (let waitedMs = 0; waitedMs < limitMs; waitedMs += quietMs) {
+    const before = cpuMs(pid);
+    await sleep(quietMs);
+    if (cpuMs(pid) - before <= Math.max(TICK_MS, quietMs / 30)) return;
+  }
+}
+
+function told(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  } catch {
+    // A child may end between two looks.
+    return '';
+  }
+}
