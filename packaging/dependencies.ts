@@ -11,7 +11,7 @@ const TAKEN_ALONG: Readonly<Record<string, readonly string[]>> = {
   [`@node-rs/bcrypt-${PLATFORM}-gnu`]: ['*.node'],
   'classic-level': ['binding.js', `prebuilds/${PLATFORM}/classic-level.node`],
   'node-gyp-build': ['index.js', 'node-gyp-build.js'],
-  koffi: ['index.cjs', 'src/koffi/index.cjs'],
+  koffi: ['index.cjs', 'src/koffi/index.cjs', 'src/koffi/src/static.cjs'],
   [`@koromix/koffi-${PLATFORM}`]: ['index.js', 'linux_*/*.node'],
   openpgp: ['dist/node/openpgp.min.cjs'],
 };
