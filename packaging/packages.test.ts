@@ -252,6 +252,11 @@ test('the container image is built from its recipe and used like that of Vault',
       answersAt: port,
     },
     {
+      args: [...image.defaultArguments, '-dev-tls', '-dev-tls-cert-dir=/vault/logs'],
+      variables: { VAULT_DEV_LISTEN_ADDRESS: `127.0.0.1:${port}` },
+      answersAt: port,
+    },
+    {
       args: ['server'],
       variables: { VAULT_LOCAL_CONFIG: JSON.stringify(settings), SKIP_SETCAP: 'true' },
       answersAt: otherPort,
@@ -271,7 +276,7 @@ test('the container image is built from its recipe and used like that of Vault',
       await until(`"${args.join(' ')}" answers`, async () => {
         assert.equal(server.exitCode, null);
         return fetch(`http://127.0.0.1:${answersAt}/v1/sys/init`).then(
-          (answer) => answer.ok,
+          (answer) => answer.status === (args.includes('-dev-tls') ? 400 : 200),
           () => false,
         );
       });

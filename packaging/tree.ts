@@ -24,7 +24,7 @@ export function layTree(folder: string): void {
     cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   }
   takeAlong(join(folder, 'node_modules'));
-  for (const name of ['install', 'docker-entrypoint.sh']) {
+  for (const name of ['install', 'health', 'docker-entrypoint.sh']) {
     cpSync(join(ROOT, 'packaging', 'container', name), join(folder, 'container', name));
   }
   readableByAll(folder);

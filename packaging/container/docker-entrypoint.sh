@@ -7,11 +7,24 @@
 # as an ordinary user changes no owners, and the server locks no memory.
 set -e
 
-# Addresses that others reach the server at, from the interface that they are on.
-address_of() { hostname -I 2>/dev/null | cut -d' ' -f1; }
-if [ -n "$VAULT_REDIRECT_INTERFACE" ]; then export VAULT_API_ADDR="${VAULT_API_ADDR:-http://$(address_of):8200}"; fi
+# address_on INTERFACE URL: the URL with the IPv4 address of that interface as its host. The image has no `ip`.
+address_on() {
+  "$(dirname "$(readlink -f "$0")")"/../node_modules/node-linux-*/bin/node -e '
+    const [name, url] = process.argv.slice(1);
+    const found = os.networkInterfaces()[name]?.find(({ family }) => family === "IPv4");
+    if (found === undefined) {
+      console.error(`The container has no interface ${name} with an IPv4 address.`);
+      process.exit(1);
+    }
+    console.log(url.replace(/:\/\/[^:/]*/, `://${found.address}`));' "$1" "$2"
+}
+if [ -n "$VAULT_REDIRECT_INTERFACE" ] && [ -z "$VAULT_API_ADDR" ]; then
+  VAULT_API_ADDR=$(address_on "$VAULT_REDIRECT_INTERFACE" "${VAULT_REDIRECT_ADDR:-http://0.0.0.0:8200}")
+  export VAULT_API_ADDR
+fi
 if [ -n "$VAULT_CLUSTER_INTERFACE" ]; then
-  export VAULT_CLUSTER_ADDR="${VAULT_CLUSTER_ADDR:-https://$(address_of):8201}"
+  VAULT_CLUSTER_ADDR=$(address_on "$VAULT_CLUSTER_INTERFACE" "${VAULT_CLUSTER_ADDR:-https://0.0.0.0:8201}")
+  export VAULT_CLUSTER_ADDR
 fi
 
 config=${VAULT_CONFIG_DIR:-/vault/config}
@@ -37,7 +50,10 @@ fi
 
 # Started as root, the server becomes the user that owns its folders.
 if [ "$(id -u)" = 0 ] && [ "$1" = vault ]; then
-  if [ -z "$SKIP_CHOWN" ]; then chown -R vault:vault /vault; fi
+  if [ -z "$SKIP_CHOWN" ]; then
+    # Settings and certificates are often mounted read-only.
+    chown -R vault:vault /vault || echo "Some files below /vault keep their owner; starting anyway." >&2
+  fi
   set -- setpriv --reuid=vault --regid=vault --clear-groups "$@"
 fi
 exec "$@"
