@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -28,4 +30,21 @@ test('a restore tells what became of the data when it is done, and a refused one
     [0, 'Success! The server is back at the state of the snapshot.\n', ''],
   );
   assert.match((await restore(204, '', '-force')).out, /^Success! The server has the data of the snapshot\./);
+});
+
+test('a snapshot from a pipe reaches the server whole, also after a redirect', async () => {
+  await using server = await fakeServer();
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'restore-'));
+  const pipe = join(folder.path, 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  const path = '/v1/sys/storage/raft/snapshot';
+  const redirect = { status: 307, body: '', headers: { Location: server.address + path } };
+  server.answer(`POST ${path}`, redirect, { status: 204, body: '' });
+  const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+  const [code] = await Promise.all([
+    run(host, 'holdfast', ['operator', 'raft', 'snapshot', 'restore', pipe]),
+    writeFile(pipe, 'bytes'),
+  ]);
+  const sent = server.takeAsked().filter(({ method }) => method === 'POST');
+  assert.deepEqual([code, ...sent.map(({ body }) => body)], [0, 'bytes', 'bytes']);
 });

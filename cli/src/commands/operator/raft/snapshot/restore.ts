@@ -1,12 +1,12 @@
 /** `operator raft snapshot restore FILE`: brings a server back to the state in a snapshot. */
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import type { Client } from '../../../../client/client.ts';
 import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
 import { oneFile, progressOf } from './one-file.ts';
+import { sourceFile } from './source-file.ts';
 
 export const snapshotRestore = command({
   name: 'operator raft snapshot restore',
@@ -15,7 +15,7 @@ export const snapshotRestore = command({
 Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
   Brings a server back to the state in a snapshot. The server checks the whole
-  file before it gives anything up. What was written after the snapshot is kept as
+  file before it gives anything up. It keeps the writes after the snapshot as
   a stranded set ("{program} operator dr stranded").
 
       $ {program} operator raft snapshot restore backup.snap
@@ -33,10 +33,11 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   }),
   output: ['format'],
   async run(call) {
-    const path = oneFile(call.args, 'Snapshot file name is required');
-    const { size } = await stat(path).catch((error: unknown) => {
-      throw new Failure(2, `Error opening snapshot file: open ${path}: ${fileCause(error)}`);
+    const named = oneFile(call.args, 'Snapshot file name is required');
+    await using source = await sourceFile(named).catch((error: unknown) => {
+      throw new Failure(2, `Error opening snapshot file: open ${named}: ${fileCause(error)}`);
     });
+    const { path, size } = source;
     const client = await call.connect();
     const done = client.settings.generate === undefined ? await doneText(client, path, call.flags.force) : '';
     const progress = progressOf(call.host, 'Restoring', size);

@@ -1,9 +1,10 @@
 /** `operator raft snapshot save FILE`: everything that a server stores, checked as it arrives. */
-import { type FileHandle, open, rename, stat, unlink } from 'node:fs/promises';
+import { type FileHandle, open, rename, unlink } from 'node:fs/promises';
 import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
 import { oneFile, type Progress, progressOf, textOfError } from './one-file.ts';
+import { replacedFile } from './replaced-file.ts';
 
 const FAILED = 'Error taking the snapshot';
 
@@ -39,20 +40,21 @@ Usage: {program} operator raft snapshot save [options] <snapshot_file>
   },
 });
 
-/** The old file stays until the new one is whole, unless `path` is no file but a pipe or a device. */
+/** The old file stays until the new one is whole, unless `path` is a pipe, a device or an open descriptor. */
 async function save(path: string, source: AsyncIterable<Uint8Array>, progress: Progress): Promise<void> {
-  const there = await stat(path).catch(() => undefined);
-  const special = there !== undefined && !there.isFile();
-  const written = special ? path : `${path}.${process.pid}.part`;
-  const file = await open(written, special ? 'w' : 'wx', 0o600).catch((error: unknown) => {
+  const cannotOpen = (error: unknown): never => {
     throw new Failure(2, `${FAILED}: open ${path}: ${fileCause(error)}`);
-  });
+  };
+  const replaced = await replacedFile(path).catch(cannotOpen);
+  const special = replaced === undefined;
+  const written = special ? path : `${replaced}.${process.pid}.part`;
+  const file = await open(written, special ? 'w' : 'wx', 0o600).catch(cannotOpen);
   try {
     const { inspectSnapshot } = await import('@holdfast/server/snapshot/inspect');
     await inspectSnapshot(kept(source, file, progress));
     if (!special) await file.sync();
     await file.close();
-    if (!special) await rename(written, path);
+    if (!special) await rename(written, replaced);
   } catch (error) {
     await file.close().catch(() => undefined);
     if (!special) await unlink(written).catch(() => undefined);
