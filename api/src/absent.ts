@@ -11,13 +11,13 @@ export type Absent = {
 };
 
 const OTHER_SERVER = 'keep a Vault or OpenBao server for it beside this one';
-const FOR_PEOPLE = 'use userpass, or tokens from "token create"';
-const FOR_MACHINES = 'give each machine a token of its own from "token create -period"';
+const FOR_PEOPLE = 'use oidc with your identity provider, or userpass';
+const FOR_MACHINES = 'use jwt with the identity token of the platform, or approle, kubernetes or cert';
 const NO_NAMESPACES = 'give each team a mount and policies of its own, or a server';
 const BUILT_IN = 'engines are part of the server; "plugin list" shows them';
 const COUNTS = '"read sys/leases/count" and sys/metrics count tokens and leases';
-const ONE_NODE =
-  'a cluster has one node; a second server follows by "write sys/replication/dr/secondary/enable"';
+const MORE_NODES =
+  'nodes that share storage "postgresql" with ha_enabled form a cluster; a second site follows by "write sys/replication/dr/secondary/enable"';
 const NO_LICENSE = 'Holdfast needs no license';
 const CERTIFICATES = 'make certificates with a tool such as step-ca, and keep them in a kv mount';
 
@@ -39,7 +39,7 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   {
     name: 'operator raft join',
     code: 2,
-    instead: ONE_NODE,
+    instead: MORE_NODES,
   },
   { name: 'operator usage', code: 2, instead: COUNTS },
   { name: 'operator utilization', code: 2, instead: COUNTS },
@@ -101,7 +101,7 @@ export const ABSENT_AUDIT_DEVICES: readonly Absent[] = ['socket', 'syslog'].map(
 
 /** Options of `server`. */
 export const ABSENT_SERVER_OPTIONS: readonly Absent[] = ['-dev-four-cluster', '-dev-three-node'].map(
-  (name) => ({ name, instead: ONE_NODE }),
+  (name) => ({ name, instead: MORE_NODES }),
 );
 
 /** Begins of paths, whole segments. */
@@ -112,11 +112,16 @@ export const ABSENT_PATHS: readonly Absent[] = [
     instead:
       'let people log in at an identity provider; services check identity tokens (identity/oidc/token)',
   })),
+  { name: 'sys/activation-flags', instead: 'every feature works without an activation' },
   { name: 'sys/config/control-group', instead: 'give no single person the policy' },
+  { name: 'sys/config/group-policy-application', instead: NO_NAMESPACES },
+  { name: 'sys/config/reload', instead: 'send SIGHUP to the server' },
+  { name: 'sys/config/ui/custom-messages', instead: 'tell the users by mail or chat' },
   { name: 'sys/control-group', instead: 'give no single person the policy' },
   { name: 'sys/events', instead: 'an audit device tells of every request as it comes' },
   { name: 'sys/experiments', instead: 'there are no experiments to turn on' },
   { name: 'sys/internal/counters', instead: COUNTS },
+  { name: 'sys/internal/inspect', instead: 'sys/mounts and sys/auth show where each path leads' },
   { name: 'sys/license', instead: NO_LICENSE },
   { name: 'sys/managed-keys', instead: OTHER_SERVER },
   { name: 'sys/mfa', instead: 'ask for the second factor before the server, in a proxy' },
@@ -134,6 +139,7 @@ export const ABSENT_PATHS: readonly Absent[] = [
     name: 'sys/quotas/lease-count',
     instead: 'limit requests (sys/quotas/rate-limit), and give tokens a short TTL',
   },
+  { name: 'sys/rekey/recovery-key-backup', instead: 'the seal has unseal keys; read sys/rekey/backup' },
   { name: 'sys/seal-backend-status', instead: '"read sys/seal-status" shows the seal' },
   {
     name: 'sys/storage/raft/snapshot-auto',
