@@ -74,7 +74,7 @@ export const httpFlags = flags({
     kind: 'bool',
     env: 'SKIP_VERIFY',
     usage:
-      "Do not verify the server's certificate. Whoever is between you and the server can then read everything.",
+      "Do not verify the server's certificate. An attacker between you and the server can then read everything.",
   },
   'wrap-ttl': {
     kind: 'duration',

@@ -10,7 +10,7 @@ export const auditDisable = command({
   help: `
 Usage: {program} audit disable [options] PATH
 
-  Stops recording to an audit device. What it has recorded stays. PATH is where
+  Stops recording to an audit device. Its earlier records stay. PATH is where
   the device is enabled, not its type.
 
       $ {program} audit disable file/

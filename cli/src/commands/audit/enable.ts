@@ -11,8 +11,7 @@ export const auditEnable = command({
   help: `
 Usage: {program} audit enable [options] TYPE [CONFIG K=V...]
 
-  Enables an audit device. What it needs to know is given as for the "write"
-  command.
+  Enables an audit device. Give its options as for the "write" command.
 
       $ {program} audit enable file file_path=/var/log/audit.log
 `,

@@ -196,7 +196,7 @@ function Leave({ kind, id, data, onChange }: MemberProps & { readonly onChange: 
           }}
         >
           {kind.name === 'groups'
-            ? 'The members stay. What only the group allowed them is refused from now on.'
+            ? 'The members stay. They lose the rights that only this group gave them.'
             : 'People who are logged in as this entity have to log in again. Its policies and metadata are gone.'}
         </DeleteAction>
       </div>

@@ -36,7 +36,7 @@ export default function Identity() {
   return (
     <>
       <PageHeader title="Identity" part={part}>
-        Who it is that logs in, whichever method is used.
+        People and machines keep one identity across all auth methods.
       </PageHeader>
       <Tabs label="Identity" tabs={TABS} />
       {tab === 'aliases' ? (

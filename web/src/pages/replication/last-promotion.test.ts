@@ -6,10 +6,10 @@ import { costText } from './last-promotion.ts';
 test('nothing is said to be lost or saved before the old primary is back, and then where its writes are', () => {
   for (const [told, text] of [
     [{ planned: true }, 'Nothing was lost.'],
-    [{ known_lost_records: 0 }, 'What was lost is unknown until the old primary is back.'],
+    [{ known_lost_records: 0 }, 'The loss is unknown until the old primary is back.'],
     [
       { known_lost_records: 2, stranded_records: null },
-      'What was lost is unknown until the old primary is back, at least 2 writes.',
+      'The loss is unknown until the old primary is back, at least 2 writes.',
     ],
     [{ known_lost_records: 0, stranded_records: 0 }, 'Nothing was lost.'],
     [

@@ -22,5 +22,5 @@ export function costText({ planned, knownLostRecords, strandedRecords, strandedK
     knownLostRecords === undefined || knownLostRecords === 0
       ? ''
       : `, at least ${countedText(knownLostRecords, 'write')}`;
-  return `What was lost is unknown until the old primary is back${least}.`;
+  return `The loss is unknown until the old primary is back${least}.`;
 }

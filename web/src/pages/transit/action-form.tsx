@@ -116,7 +116,7 @@ export function ActionForm({
         )}
         {dataFields.length > 0 && (
           <CheckboxField
-            label="What I typed is base64 already"
+            label="The text is base64 already"
             help="For data that is no text. Otherwise the text is sent as UTF-8."
             checked={isBase64}
             onChange={setBase64}

@@ -209,7 +209,7 @@ function Whole({ mount, name, data, onChange }: KeyProps) {
             <p>Keep the file where only few people can read it, and delete it when it is restored.</p>
           </ActionButton>
         </ActionRow>
-        <ActionRow title="Trim" text="Deletes old versions. What was encrypted with them is lost for good.">
+        <ActionRow title="Trim" text="Deletes old versions. Their ciphertexts become unreadable for good.">
           <ActionButton
             label="Delete old versions"
             title={`Delete old versions of ${name}?`}

@@ -45,7 +45,7 @@ Usage: {program} operator dr promote [options]
 
   A primary that still runs is demoted first, then nothing is lost. When another
   cluster serves, its name is shown and a person is asked before anything happens;
-  a script is only warned. What this host lacks for serving is shown as well.
+  a script is only warned. The command also shows the checks that this host fails.
 `,
   flags: flags({
     'dr-token': {

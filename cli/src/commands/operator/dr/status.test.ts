@@ -61,7 +61,7 @@ test('a primary says whether it is protected, and a standby who serves, what fai
   assert.match(primary, /^Protected +NO: No secondary is connected\.$/m);
   assert.match(
     primary,
-    /^Last Promotion +2026-01-01T00:00:00Z, what was lost is unknown until the old primary is back$/m,
+    /^Last Promotion +2026-01-01T00:00:00Z, the loss is unknown until the old primary is back$/m,
   );
   const check = { name: 'disk', subject: '', state: 'warn', reason: 'Little room.', remedy: 'Make room.' };
   const standby = await shown(server, {
@@ -85,7 +85,7 @@ test('a new primary never says that nothing was lost before the old one is back,
     shown(server, { mode: 'primary', last_promotion: { time: 'T', planned: false, ...facts }, secondaries });
   assert.match(
     await promotedWith({ known_lost_records: 0, stranded_records: null }),
-    /^Last Promotion +T, what was lost is unknown until the old primary is back$/m,
+    /^Last Promotion +T, the loss is unknown until the old primary is back$/m,
   );
   assert.match(await promotedWith({ known_lost_records: 2 }), /old primary is back, at least 2 records$/m);
   const row = { node_id: 'site-a', api_address: 'https://a:8200', stranded_records: 3 };

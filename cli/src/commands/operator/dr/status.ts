@@ -168,7 +168,7 @@ function costOf(promotion: TreeMap): string {
       ? `the old primary is back; ${counted(stranded)} that this cluster lacked were kept there, and dropped since`
       : `the old primary is back, and keeps ${counted(stranded)} that this cluster lacks`;
   }
-  const unknown = 'what was lost is unknown until the old primary is back';
+  const unknown = 'the loss is unknown until the old primary is back';
   const lost = promotion.get('known_lost_records') ?? null;
   return lost === null || numberOf(lost) === 0 ? unknown : `${unknown}, at least ${counted(lost)}`;
 }

@@ -38,8 +38,8 @@ export const setConfig = command({
   help: `
 Usage: {program} operator raft autopilot set-config [options]
 
-  Sets when a node of the Raft cluster counts as unhealthy or dead. What is
-  not given stays as it is.
+  Sets when a node of the Raft cluster counts as unhealthy or dead. Settings
+  that you leave out keep their values.
 
       $ {program} operator raft autopilot set-config -last-contact-threshold=10s
 `,
