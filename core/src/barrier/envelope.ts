@@ -35,9 +35,7 @@ export function sealEnvelope(
   plaintext: Bytes,
   entropy: Entropy,
 ): Bytes {
-  const header = new Uint8Array(HEADER_BYTES);
-  new DataView(header.buffer).setUint32(0, term);
-  header[TERM_BYTES] = VERSION;
+  const header = Uint8Array.of(term >>> 24, term >>> 16, term >>> 8, term, VERSION);
   const nonce = entropy.bytes(NONCE_BYTES);
   return concat(header, nonce, key.seal(nonce, plaintext, additionalData(header, place)));
 }

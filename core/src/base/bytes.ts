@@ -74,6 +74,11 @@ const HEX_DIGITS: Uint8Array = new TextEncoder().encode('0123456789abcdef');
 /** As many arguments as a call can surely have. */
 const DIGITS_AT_ONCE = 8192;
 
+/** A view of a small array moves its bytes out of the heap, which costs more than to encode them. */
+function partOf(bytes: Bytes, from: number, length: number): Bytes {
+  return bytes.length <= length ? bytes : bytes.subarray(from, from + length);
+}
+
 /**
  * Lower-case hexadecimal. All digits are put together at once: a text that grows pair by pair is kept as a tree of
  * texts, which takes ten times the memory for as long as nobody reads it.
@@ -81,7 +86,7 @@ const DIGITS_AT_ONCE = 8192;
 export function toHex(bytes: Bytes): string {
   let out = '';
   for (let from = 0; from < bytes.length; from += DIGITS_AT_ONCE / 2) {
-    const part = bytes.subarray(from, from + DIGITS_AT_ONCE / 2);
+    const part = partOf(bytes, from, DIGITS_AT_ONCE / 2);
     const digits: number[] = new Array(2 * part.length);
     for (let i = 0; i < part.length; i++) {
       const byte = part[i] as number;
@@ -121,7 +126,7 @@ function encode64(bytes: Bytes, alphabet: Bytes, pad: boolean): string {
   let out = '';
   const step = (DIGITS_AT_ONCE / 4) * 3;
   for (let from = 0; from < bytes.length; from += step) {
-    const part = bytes.subarray(from, from + step);
+    const part = partOf(bytes, from, step);
     const digits: number[] = new Array(Math.ceil(part.length / 3) * 4);
     for (let i = 0, at = 0; i < part.length; i += 3) {
       const word = ((part[i] as number) << 16) | ((part[i + 1] ?? 0) << 8) | (part[i + 2] ?? 0);

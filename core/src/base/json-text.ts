@@ -33,9 +33,17 @@ export function* jsonBytes(document: unknown): Steps<Bytes> {
   return yield* joined(parts);
 }
 
-/** Whether a value is written in one part. */
-function isLight(value: unknown): boolean {
-  return lettersLeft(value, PART_LETTERS) >= 0;
+/** What JSON escapes in a text, and all beyond ASCII. */
+const NOT_PLAIN = /[^ !#-[\]-~]/;
+
+/** JSON.stringify of a text, which is slow to start. */
+export function quoted(text: string): string {
+  return NOT_PLAIN.test(text) ? JSON.stringify(text) : `"${text}"`;
+}
+
+/** Whether a value has at most so many letters, about. By default: whether it is written in one part. */
+export function isLight(value: unknown, lettersMax: number = PART_LETTERS): boolean {
+  return lettersLeft(value, lettersMax) >= 0;
 }
 
 /** `left` less the letters of `value`, about; counts no further when nothing is left. */

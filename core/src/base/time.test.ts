@@ -46,3 +46,10 @@ test('times end without trailing zeros, as Go prints them', () => {
   assert.equal(rfc3339(1_529_337_531_600), '2018-06-18T15:58:51.6Z');
   assert.equal(rfc3339(1_529_337_530_000), '2018-06-18T15:58:50Z');
 });
+
+test('a time is that of the platform without trailing zeros, in every millisecond and century', () => {
+  for (let i = -1000; i < 3000; i++) {
+    const ms = i * 98_765_431_001;
+    assert.equal(rfc3339(ms), new Date(ms).toISOString().replace(/\.?0*Z$/, 'Z'));
+  }
+});

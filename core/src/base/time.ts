@@ -4,8 +4,22 @@ import { DURATION_MS_MAX } from './limits.ts';
 
 /** RFC 3339 in UTC with nanosecond digits cut of trailing zeros, as Go prints time.Time in JSON. */
 export function rfc3339(ms: number): string {
-  const iso = new Date(ms).toISOString();
-  return iso.replace(/\.?0*Z$/, 'Z');
+  const date = new Date(ms);
+  const year = date.getUTCFullYear();
+  // The platform's own form takes five times as long, and a request writes four times.
+  if (!(year >= 1000 && year <= 9999)) return date.toISOString().replace(/\.?0*Z$/, 'Z');
+  const day = `${year}-${twoDigits(date.getUTCMonth() + 1)}-${twoDigits(date.getUTCDate())}`;
+  const minute = `${twoDigits(date.getUTCHours())}:${twoDigits(date.getUTCMinutes())}`;
+  return `${day}T${minute}:${twoDigits(date.getUTCSeconds())}${fraction(date.getUTCMilliseconds())}Z`;
+}
+
+function twoDigits(number: number): string {
+  return number < 10 ? `0${number}` : `${number}`;
+}
+
+function fraction(ms: number): string {
+  if (ms % 100 === 0) return ms === 0 ? '' : `.${ms / 100}`;
+  return `.${twoDigits(Math.floor(ms / 10))}${ms % 10 || ''}`;
 }
 
 /** Go's zero time, which stands for "never". */

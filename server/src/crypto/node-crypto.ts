@@ -14,7 +14,7 @@ import {
 import { threadKeys } from './keys.ts';
 import { passwordHash, passwordMatches } from './password.ts';
 import { pgpEncrypt, pgpFingerprint } from './pgp.ts';
-import { aeadKey, digest, hkdf, macKey, sha256 } from './symmetric.ts';
+import { aeadKey, digest, hkdf, macKey, sha256, textMac } from './symmetric.ts';
 
 /** Stateless but for the queues of password computations and of work with keys, which all share. */
 export function nodeCrypto(): Crypto {
@@ -25,6 +25,7 @@ export function nodeCrypto(): Crypto {
     digest,
     aeadKey,
     macKey,
+    textMac,
     hkdf,
     passwordHash,
     passwordMatches,

@@ -11,10 +11,17 @@ const ALGORITHM = 'aes-256-gcm';
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
+/** Of SHA-256. */
+const HASH_BYTES = 32;
+const BLOCK_BYTES = 64;
 
 /** SHA-256, 32 bytes. */
 export function sha256(message: Bytes): Bytes {
-  return plain(hash('sha256', message, 'buffer'));
+  // A Buffer from node:crypto has memory outside of the heap, which costs twice as much as the hash itself.
+  const letters = hash('sha256', message, 'binary');
+  const bytes = new Uint8Array(HASH_BYTES);
+  for (let i = 0; i < HASH_BYTES; i++) bytes[i] = letters.charCodeAt(i);
+  return bytes;
 }
 
 /** What node:crypto calls the algorithms. */
@@ -73,6 +80,35 @@ export function aeadKey(key: Bytes): AeadKey {
 export function macKey(key: Bytes): MacKey {
   const secret = createSecretKey(key);
   return { mac: (message) => plain(createHmac('sha256', secret).update(message).digest()) };
+}
+
+/** Texts up to this length fit `inner`: a UTF-16 unit takes at most three bytes. */
+const SHORT_TEXT_MAX = 2048;
+const innerMemory = new ArrayBuffer(BLOCK_BYTES + 3 * SHORT_TEXT_MAX);
+const inner = Buffer.from(innerMemory);
+const outer = new Uint8Array(BLOCK_BYTES + HASH_BYTES);
+
+/**
+ * HMAC-SHA-256 as RFC 2104 defines it, H(K ^ opad, H(K ^ ipad, text)), by two calls of the one-shot hash. `createHmac` spends
+ * most of its time on its own object. Both scratch arrays hold zeros between calls.
+ */
+export function textMac(salt: Bytes): (text: string) => string {
+  const key = new Uint8Array(BLOCK_BYTES);
+  key.set(salt.length > BLOCK_BYTES ? sha256(salt) : salt);
+  return (text) => {
+    if (text.length > SHORT_TEXT_MAX) return createHmac('sha256', key).update(text).digest('hex');
+    for (let i = 0; i < BLOCK_BYTES; i++) {
+      inner[i] = (key[i] as number) ^ 0x36;
+      outer[i] = (key[i] as number) ^ 0x5c;
+    }
+    const message = new Uint8Array(innerMemory, 0, BLOCK_BYTES + inner.write(text, BLOCK_BYTES));
+    const first = hash('sha256', message, 'binary');
+    for (let i = 0; i < HASH_BYTES; i++) outer[BLOCK_BYTES + i] = first.charCodeAt(i);
+    const mac = hash('sha256', outer, 'hex');
+    message.fill(0);
+    outer.fill(0);
+    return mac;
+  };
 }
 
 /** HKDF-SHA-256 (RFC 5869). */

@@ -68,6 +68,8 @@ export function createMetrics(options: {
 }): MetricsRegistry {
   const { clock, prefix = 'vault', retentionMs = 0 } = options;
   const all = new Map<string, Series>();
+  /** The series of `all` without labels, by name alone: each request reports seven. */
+  const plain = new Map<string, Series>();
   const ofCluster = new WeakSet<Series>();
   let cluster = '';
   const withoutCluster = ({ cluster: named = '', ...others }: Labels): Labels => {
@@ -87,15 +89,22 @@ export function createMetrics(options: {
       if (OF_CLUSTER.test(name)) ofCluster.add(series);
       all.set(id, series);
     }
-    moveOn(series, interval());
-    series.updated = clock.now();
     return series;
   };
-  const record = (kind: Series['kind'], name: string, value: number, given: Labels = {}): void => {
+  const findPlain = (kind: Series['kind'], name: string): Series | undefined => {
+    const known = plain.get(name);
+    if (known?.kind === kind) return known;
+    const series = find(kind, name, {});
+    if (series !== undefined) plain.set(name, series);
+    return series;
+  };
+  const record = (kind: Series['kind'], name: string, value: number, given?: Labels): void => {
     if (!Number.isFinite(value)) return;
-    const labels = 'cluster' in given && OF_CLUSTER.test(name) ? withoutCluster(given) : given;
-    const series = find(kind, name, labels);
+    const labels = given && 'cluster' in given && OF_CLUSTER.test(name) ? withoutCluster(given) : given;
+    const series = labels === undefined ? findPlain(kind, name) : find(kind, name, labels);
     if (series === undefined) return;
+    series.updated = clock.now();
+    moveOn(series, Math.floor(series.updated / METRICS_INTERVAL_MS));
     series.value = value;
     add(series.total, value);
     add(series.current, value);
@@ -112,6 +121,7 @@ export function createMetrics(options: {
     series() {
       for (const collect of collectors) collect();
       const now = clock.now();
+      plain.clear();
       for (const [id, series] of all) {
         const kept = series.kind === 'gauge' ? Math.max(retentionMs, GAUGE_RETENTION_MS_MIN) : retentionMs;
         if (retentionMs > 0 && now - series.updated > kept) all.delete(id);

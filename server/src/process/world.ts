@@ -1,14 +1,34 @@
 /** Time and entropy of the real machine, in the shapes core takes them. */
-import { randomBytes } from 'node:crypto';
+import { randomFillSync } from 'node:crypto';
 import type { Clock, Entropy, Signal, Timers } from '@holdfast/core/base/env';
 
 export function systemClock(): Clock {
   return { now: () => Date.now(), monotonic: () => performance.now() };
 }
 
-/** The kernel's random generator (getrandom through OpenSSL). */
+/** A call of the generator costs the same for 12 bytes as for thousands, so ids and nonces come from a pool. */
+const POOL_BYTES = 4096;
+const POOLED_BYTES_MAX = 64;
+
+/** The kernel's random generator (getrandom through OpenSSL). The pool keeps no byte that it has given out. */
 export function systemEntropy(): Entropy {
-  return { bytes: (length) => new Uint8Array(randomBytes(length)) };
+  const pool = new Uint8Array(POOL_BYTES);
+  let at = POOL_BYTES;
+  return {
+    bytes(length) {
+      const bytes = new Uint8Array(length);
+      if (length > POOLED_BYTES_MAX) return randomFillSync(bytes);
+      if (at + length > POOL_BYTES) {
+        randomFillSync(pool);
+        at = 0;
+      }
+      for (let i = 0; i < length; i++, at++) {
+        bytes[i] = pool[at] as number;
+        pool[at] = 0;
+      }
+      return bytes;
+    },
+  };
 }
 
 /** Longest delay of the platform's timers, ms (a signed 32-bit number). */

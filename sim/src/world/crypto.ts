@@ -70,6 +70,7 @@ export function simCrypto(options: {
       const kept = key.slice();
       return { mac: (message) => named('mac', kept, message) };
     },
+    textMac: (salt) => (message) => toHex(named('mac', salt, utf8(message))),
     hkdf: (secret, salt, info, length) => named('hkdf', secret, salt, info).slice(0, length),
     passwordHash: async (password) => `sim:${toHex(named('password', utf8(password)))}`,
     passwordMatches: async (password, hash) => hash === `sim:${toHex(named('password', utf8(password)))}`,
