@@ -29,12 +29,12 @@ export type Request = {
   readonly remoteAddress: string;
   readonly remotePort: number;
   /** Decimal; of the certificate that the client showed and the listener verified. */
-  readonly clientCertificateSerial?: string;
+  readonly clientCertificateSerial?: string | undefined;
   /**
    * DER of the certificates that the client showed, its own first: it has the key of that one, and nobody said yet who is to
    * be trusted. Empty when it showed none, absent without TLS.
    */
-  readonly clientCertificates?: readonly Bytes[];
+  readonly clientCertificates?: readonly Bytes[] | undefined;
   /** Headers in lower case, for audited headers and CORS. Without the token. */
   readonly headers: Readonly<Record<string, string>>;
   /** The listener's switches. */

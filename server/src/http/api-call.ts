@@ -1,5 +1,6 @@
 /** A request of the API, from its body to its answer by this node or the active one. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
@@ -14,7 +15,7 @@ import { MISDIRECTED, ORIGIN_HEADER, type Rules, type Way, writeOrigin } from '.
 import type { ClientAddress } from './forwarded-for.ts';
 import type { RequestTarget } from './path.ts';
 import type { Peer } from './proxy-header.ts';
-import { API_PREFIX, readRequest, takesBody } from './read-request.ts';
+import { API_PREFIX, type Incoming, readRequest, takesBody } from './read-request.ts';
 import { type Relayed, runRequest } from './run-request.ts';
 
 /** Who sent the request, behind the proxies that are believed. */
@@ -53,13 +54,13 @@ export function createApiCalls(deps: {
     const certificates = certificatesOf(call);
     const pace = deps.pace();
     const ofAnySize = SNAPSHOTS.test(target.path);
-    let held: Uint8Array | undefined = takesBody(method) ? undefined : new Uint8Array(0);
+    let held: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
       held ??= await readBody(request, rules.requestBytesMax, budget, pace);
       return held;
     };
     const here = async (): Promise<HttpAnswer> => {
-      const content = ofAnySize ? new Uint8Array(0) : await body();
+      const content = ofAnySize ? EMPTY : (held ?? (await body()));
       const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
       if (ofAnySize) return await handler.handle({ ...parsed, upload: archiveFile(uploadOf(request)) });
       return await handleInTime(handler, parsed, rules.requestMsMax ?? deps.requestMsMax);
@@ -99,13 +100,13 @@ function parse(
   clientCertificates: Shown | undefined,
   entropy: Entropy,
 ): Steps<Request> {
-  const headers: Record<string, readonly string[] | undefined> = { ...request.headersDistinct };
-  if (!client.forwarded) delete headers['x-forwarded-for'];
-  if (headers[ORIGIN_HEADER] !== undefined) delete headers[ORIGIN_HEADER];
+  const told = without(request.headersDistinct, ORIGIN_HEADER);
+  const headers = client.forwarded ? told : without(told, 'x-forwarded-for');
   return readRequest(
     {
       method: request.method ?? '',
-      ...target,
+      path: target.path,
+      query: target.query,
       headers,
       body,
       remoteAddress: client.address,
@@ -122,6 +123,10 @@ function parse(
   );
 }
 
+function without(headers: Incoming['headers'], name: string): Incoming['headers'] {
+  return headers[name] === undefined ? headers : { ...headers, [name]: undefined };
+}
+
 /** Behind a proxy that passes certificates on, its own says nothing of the client. Refusal 400 for what is none. */
 function certificatesOf({ request, way, client, rules }: ApiCall): Shown | undefined {
   const name = rules.forwardedFor?.certificateHeader;
@@ -132,15 +137,13 @@ function certificatesOf({ request, way, client, rules }: ApiCall): Shown | undef
 }
 
 /** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */
-async function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpAnswer> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const late = new Promise<never>((_, reject) => {
-    // Go's words for it.
-    timer = setTimeout(() => reject(new Refusal(500, 'context deadline exceeded')), msMax);
+function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpAnswer> {
+  return new Promise((resolve, reject) => {
+    // Go's words for it. The connection keeps the process alive; Node keeps the list of such a timer for the next one.
+    const timer = setTimeout(() => reject(new Refusal(500, 'context deadline exceeded')), msMax).unref();
+    void handler
+      .handle(request)
+      .then(resolve, reject)
+      .then(() => clearTimeout(timer));
   });
-  try {
-    return await Promise.race([handler.handle(request), late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -50,7 +50,7 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
     busy(socket, response) {
       open.set(socket, (open.get(socket) ?? 0) + 1);
       pool.busy(socket);
-      response.once('close', () => {
+      response.on('close', () => {
         const requests = (open.get(socket) ?? 1) - 1;
         if (open.has(socket)) open.set(socket, requests);
         if (requests === 0) pool.idle(socket);

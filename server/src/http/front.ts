@@ -129,7 +129,7 @@ export function createFront(deps: FrontDeps): Front {
       return;
     }
     inFlight += 1;
-    response.once('close', () => {
+    response.on('close', () => {
       inFlight -= 1;
     });
     answerTo({ request, response, way, rules, extra }, deps, api)
@@ -157,7 +157,7 @@ type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'way'> & {
 };
 
 async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Promise<HttpAnswer | Relayed> {
-  const { request, rules, extra } = exchange;
+  const { request, response, way, rules, extra } = exchange;
   const headers = request.headersDistinct;
   // A probe of the server as a whole (RFC 9110, 9.3.7), which Go answers so too.
   if (request.method === 'OPTIONS' && request.url === '*') {
@@ -188,7 +188,7 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Pro
   const ofMetrics = target.path === `${API_PREFIX}sys/metrics`;
   if (rules.metrics === (ofMetrics ? 'hidden' : 'alone')) throw notFound();
   if (target.path === API_PREFIX) throw notFound();
-  return api({ ...exchange, target, handler, client });
+  return await api({ request, response, way, rules, target, handler, client });
 }
 
 async function handlerAtStart({ handler, started, startMsMax }: FrontDeps): Promise<RequestHandler> {

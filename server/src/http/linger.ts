@@ -6,7 +6,7 @@ const LINGER_MS = 500;
 
 /** After an early answer the rest of the body is thrown away for a moment, then the connection is cut. */
 export function lingerWhenCut(request: IncomingMessage, response: ServerResponse): void {
-  response.once('finish', () => {
+  response.on('finish', () => {
     if (request.complete) return;
     request.resume();
     setTimeout(() => request.socket.destroy(), LINGER_MS).unref();

@@ -163,8 +163,8 @@ function limitBody(
   if (msMax === 0 || (length === undefined && coding === undefined) || bringsSnapshot(request)) return;
   const timer = setTimeout(() => {
     if (!request.complete && !response.headersSent) late();
-  }, msMax);
-  response.once('close', () => clearTimeout(timer));
+  }, msMax).unref();
+  response.on('close', () => clearTimeout(timer));
 }
 
 function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): boolean {

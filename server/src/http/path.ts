@@ -21,11 +21,19 @@ export type RequestTarget = {
   readonly moved: string | undefined;
 };
 
+/** Most targets are canonical as they come: no escape, no query, no segment that is empty or begins with a dot. */
+const CANONICAL = /^(?:\/[\w-][\w.-]*)+$/;
+/** Made so, V8 knows that it has no names without a search. */
+const NO_QUERY: Query = Object.freeze(Object.setPrototypeOf({}, null));
+
 /**
  * Reads the target of a request line as node gives it (bytes as Latin-1). Throws Refusal 400; its texts never
  * repeat more of the path than one escape sequence.
  */
 export function readTarget(target: string): RequestTarget {
+  if (target.length <= PATH_BYTES_MAX && CANONICAL.test(target)) {
+    return { path: target, query: NO_QUERY, moved: undefined };
+  }
   // An absolute target (`GET http://host/v1/…`) is what proxies are sent; only its path matters.
   const relative = target.replace(/^https?:\/\/[^/?#]*/i, '');
   const mark = relative.indexOf('?');

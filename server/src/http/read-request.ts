@@ -78,10 +78,8 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
     wrapFormat: header(incoming, 'x-vault-wrap-format') === 'jwt' ? 'jwt' : 'token',
     remoteAddress: incoming.remoteAddress,
     remotePort: incoming.remotePort,
-    ...(incoming.clientCertificateSerial !== undefined && {
-      clientCertificateSerial: incoming.clientCertificateSerial,
-    }),
-    ...(incoming.clientCertificates !== undefined && { clientCertificates: incoming.clientCertificates }),
+    clientCertificateSerial: incoming.clientCertificateSerial,
+    clientCertificates: incoming.clientCertificates,
     headers: publicHeaders(incoming),
     listener: incoming.listener,
   };
@@ -147,7 +145,8 @@ const SECRET_HEADERS: ReadonlySet<string> = new Set([
 
 function publicHeaders(incoming: Incoming): Readonly<Record<string, string>> {
   const headers: Record<string, string> = Object.create(null);
-  for (const [name, values] of Object.entries(incoming.headers)) {
+  for (const name of Object.keys(incoming.headers)) {
+    const values = incoming.headers[name];
     if (!SECRET_HEADERS.has(name) && values !== undefined) headers[name] = values.join(', ');
   }
   return headers;

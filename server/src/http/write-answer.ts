@@ -1,5 +1,5 @@
 /** Sends an answer: transport and safety headers added, then the bytes. */
-import type { ServerResponse } from 'node:http';
+import { type ServerResponse, STATUS_CODES } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
@@ -51,10 +51,8 @@ export function writeAnswer(
   answer: HttpAnswer,
   context: AnswerContext,
 ): Promise<void> | void {
-  writeHead(response, answer, context);
-  if (answer.status !== 204 && answer.status !== 304) {
-    response.setHeader('Content-Length', answer.body.length);
-  }
+  const isBodiless = answer.status === 204 || answer.status === 304;
+  writeHead(response, answer, context, isBodiless ? undefined : answer.body.length);
   if (answer.body.length > STEP_BYTES) return pipeline(stepsOf(answer.body), response);
   response.end(answer.body);
 }
@@ -74,8 +72,7 @@ export async function writeFileAnswer(
   file: PackedFile,
   context: AnswerContext,
 ): Promise<void> {
-  writeHead(response, answer, context);
-  response.setHeader('Content-Length', file.length);
+  writeHead(response, answer, context, file.length);
   response.setTimeout(FILE_SILENCE_MS_MAX, () => response.destroy());
   // Half a file is no answer: the connection is cut, and the client sees that something is missing.
   await pipeline(file.bytes, response);
@@ -104,17 +101,39 @@ export function writeFeedAnswer(
   response.once('close', stop);
 }
 
-function writeHead(response: ServerResponse, answer: HttpAnswer, context: AnswerContext): void {
-  const set = (name: string, value: string | number): void => {
-    response.setHeader(spelled(name), value);
+/** Node takes a list of names and values as it is, where `setHeader` builds a table first. */
+function writeHead(
+  response: ServerResponse,
+  answer: HttpAnswer,
+  context: AnswerContext,
+  length?: number,
+): void {
+  const names = ['cache-control', 'x-content-type-options', 'content-type'];
+  const head = [
+    'Cache-Control',
+    'no-store',
+    'X-Content-Type-Options',
+    'nosniff',
+    'Content-Type',
+    'application/json',
+  ];
+  const set = (name: string, value: string, spelling?: string): void => {
+    const lower = name.toLowerCase();
+    const at = names.indexOf(lower);
+    if (at >= 0) {
+      head[2 * at + 1] = value;
+    } else {
+      names.push(lower);
+      head.push(spelling ?? spelled(name), value);
+    }
   };
-  response.statusCode = answer.status;
-  set('cache-control', 'no-store');
-  set('x-content-type-options', 'nosniff');
-  set('content-type', 'application/json');
-  if (context.secure) set('strict-transport-security', STRICT_TRANSPORT_SECURITY);
+  if (context.secure)
+    set('strict-transport-security', STRICT_TRANSPORT_SECURITY, 'Strict-Transport-Security');
   for (const [name, value] of Object.entries(context.extra)) set(name, value);
   for (const [name, value] of headersFor(context.custom, answer.status)) set(name, value);
   for (const [name, value] of Object.entries(answer.headers)) set(name, value);
   if (context.close) set('connection', 'close');
+  if (length !== undefined) set('content-length', String(length), 'Content-Length');
+  // With its own reason: Node would keep that of a head that it has refused.
+  response.writeHead(answer.status, STATUS_CODES[answer.status], head);
 }
