@@ -63,13 +63,16 @@ test('a node that stood still answers nothing out of the past', async () => {
   const { nodes, active, others, put, get } = await cluster();
   await put(active, 'k', 'old');
   active.standStill();
-  const read = nodes.ask(active, 'read', 'cubbyhole/k');
+  // No cache knows this key, so the read stands still in its middle.
+  const read = nodes.ask(active, 'read', 'cubbyhole/unread');
   const write = nodes.ask(active, 'update', 'cubbyhole/k', { value: 'never' });
   await nodes.until('another is active', () =>
     others.some((node) => node.vault.forwardedBy?.() !== undefined),
   );
   await put(others[0], 'k', 'new');
+  const cached = nodes.ask(active, 'read', 'cubbyhole/k');
   active.goOn();
+  assert.equal((await nodes.settle(cached)).misdirected, true);
   assert.equal((await nodes.settle(read)).misdirected, true);
   assert.equal((await nodes.settle(write)).misdirected, true);
   assert.equal(await get(active, 'k'), 'new');

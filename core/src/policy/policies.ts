@@ -1,5 +1,5 @@
 /** Stored policies: one document each below `shared/core/policy/acl/`. */
-import { getJson, putJson } from '../barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
@@ -24,7 +24,7 @@ function keyOf(name: string): string {
 /** The policy `name`; `root` has no text. Undefined when there is none. */
 export async function getPolicy(tx: Tx, name: string): Promise<StoredPolicy | undefined> {
   if (policyName(name) === 'root') return { name: 'root', text: '' };
-  const stored = await getJson<{ policy: string }>(tx, keyOf(name));
+  const stored = await getFrozenJson<{ policy: string }>(tx, keyOf(name));
   return stored === undefined ? undefined : { name: policyName(name), text: stored.policy };
 }
 

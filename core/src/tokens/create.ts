@@ -1,5 +1,5 @@
 /** Making tokens. All rows of a token, its lease among them, are written in the caller's transaction. */
-import { putJson } from '../barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { assert } from '../base/assert.ts';
 import { EMPTY } from '../base/bytes.ts';
@@ -107,8 +107,8 @@ export async function createToken(
   if (spec.text !== undefined) checkRequestedText(spec.text);
   const text = spec.text ?? newServiceText(deps);
   const id = await ensureTokenId(tx, deps, text);
-  // Also while the last token of this text is being cleaned: its children would come back to life.
-  if ((await tx.get(tokenKey(id))) !== undefined || (await tx.get(revokedKey(id))) !== undefined) {
+  // A random text has 142 bits, like an accessor: it is new without a look at the disk.
+  if (spec.text !== undefined && (await isTaken(tx, id))) {
     throw badRequest('cannot create a token with a duplicate ID');
   }
   const entry: TokenEntry = {
@@ -163,10 +163,15 @@ export async function createRootToken(tx: Tx, deps: TokenDeps, asked?: string): 
   return (await createToken(tx, deps, spec)).text;
 }
 
+/** Also while the last token of this text is being cleaned: its children would come back to life. */
+async function isTaken(tx: Tx, id: string): Promise<boolean> {
+  return (await tx.get(tokenKey(id))) !== undefined || (await tx.get(revokedKey(id))) !== undefined;
+}
+
 async function checkParent(tx: Tx, deps: TokenDeps, parent: string): Promise<void> {
   if (parent === '') return;
   const { alive, depth } = await ancestors(tx, deps, parent);
-  if (!alive || (await tx.get(tokenKey(parent))) === undefined) {
+  if (!alive || (await getFrozenJson(tx, tokenKey(parent))) === undefined) {
     throw badRequest('parent token lookup failed: no parent found');
   }
   if (depth > TOKEN_DEPTH_MAX) throw badRequest(`a token may have at most ${TOKEN_DEPTH_MAX} ancestors`);

@@ -1,5 +1,5 @@
 /** Finding a token that is alive: known, not expired, and with all its ancestors alive. */
-import { getJson } from '../barrier/json-entry.ts';
+import { getFrozenJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../base/limits.ts';
 import { openBatch } from './batch.ts';
@@ -24,12 +24,12 @@ export async function lookupToken(tx: Tx, deps: TokenDeps, text: string): Promis
     return inner === undefined || isJwt(inner) ? undefined : lookupToken(tx, deps, inner);
   }
   const id = await tokenIdOf(tx, deps, text);
-  return id === undefined ? undefined : lookupTokenById(tx, deps, id);
+  return id === undefined ? undefined : await lookupTokenById(tx, deps, id);
 }
 
 /** The live service token with this storage id. */
 export async function lookupTokenById(tx: Tx, deps: TokenDeps, id: string): Promise<TokenEntry | undefined> {
-  const entry = await getJson<TokenEntry>(tx, tokenKey(id));
+  const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined || isExpired(entry, deps.env.clock.now())) return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
   return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;
@@ -42,7 +42,7 @@ export async function lookupByAccessor(
   accessor: string,
 ): Promise<TokenEntry | undefined> {
   if (!/^[0-9A-Za-z]{1,64}$/.test(accessor)) return undefined;
-  const row = await getJson<{ readonly id: string }>(tx, accessorKey(accessor));
+  const row = await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor));
   return row === undefined ? undefined : lookupTokenById(tx, deps, row.id);
 }
 
@@ -74,9 +74,9 @@ export async function ancestors(
   let id = parent;
   let depth = 0;
   for (; id !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
-    const entry = await getJson<TokenEntry>(tx, tokenKey(id));
+    const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
     if (entry === undefined) {
-      const revoked = await getJson<RevokedToken>(tx, revokedKey(id));
+      const revoked = await getFrozenJson<RevokedToken>(tx, revokedKey(id));
       return { alive: revoked?.children === 'orphan', depth };
     }
     if (isExpired(entry, now) || belowRevoked(prefixes, entry)) return { alive: false, depth };

@@ -2,7 +2,7 @@
  * Lease prefixes whose revocation takes more than one transaction. While a prefix is in this list every token
  * below it that was made before is dead for all lookups, whatever the cleaning has reached (R21).
  */
-import { getJson, putJson } from '../barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { REVOKED_PREFIXES_MAX } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
@@ -17,7 +17,7 @@ export type RevokedPrefix = {
 };
 
 export async function revokedPrefixes(tx: Tx): Promise<readonly RevokedPrefix[]> {
-  return (await getJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
+  return (await getFrozenJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
 }
 
 /** Refusal 503 when too many are under way. */

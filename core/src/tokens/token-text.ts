@@ -2,10 +2,10 @@
  * Token texts and their storage ids. Only a keyed hash of a text is ever stored, so a reader of the disk
  * learns no token (R22), and a lookup is a key read that compares no secret byte by byte.
  */
-import { getJson, putJson } from '../barrier/json-entry.ts';
+import { putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { assert } from '../base/assert.ts';
-import { fromBase64, toBase64, toHex, utf8 } from '../base/bytes.ts';
+import { type Bytes, fromBase64, text as textOf, toBase64 } from '../base/bytes.ts';
 import { base62 } from '../base/ids.ts';
 import type { TokenDeps } from './deps.ts';
 import { SALT_KEY } from './keys.ts';
@@ -42,14 +42,17 @@ export async function ensureTokenId(tx: Tx, deps: TokenDeps, text: string): Prom
   return hash(deps, salt, text);
 }
 
-async function readSalt(tx: Tx): Promise<Uint8Array | undefined> {
-  const row = await getJson<{ readonly salt: string }>(tx, SALT_KEY);
-  if (row === undefined) return undefined;
+function readSalt(tx: Tx): Promise<Bytes | undefined> {
+  return tx.parsed(SALT_KEY, parseSalt);
+}
+
+function parseSalt(bytes: Bytes): Bytes {
+  const row: { readonly salt: string } = JSON.parse(textOf(bytes));
   const salt = fromBase64(row.salt);
   assert(salt !== undefined && salt.length === SALT_BYTES, 'token salt is damaged');
   return salt;
 }
 
-function hash(deps: TokenDeps, salt: Uint8Array, text: string): string {
-  return toHex(deps.env.crypto.macKey(salt).mac(utf8(text)));
+function hash(deps: TokenDeps, salt: Bytes, text: string): string {
+  return deps.env.crypto.textMac(salt)(text);
 }

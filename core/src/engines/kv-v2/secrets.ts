@@ -6,7 +6,7 @@
  *
  * A document below `v1/` is shown as version 1 of its secret, and turned into one by the first write to it.
  */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import type { Json } from '../../logical/request.ts';
@@ -27,7 +27,7 @@ function versionKey(path: string, number: number): string {
 
 /** The history of the secret at `path`, or undefined when there is none. */
 export async function loadHistory({ view, mount }: Place, path: string): Promise<History | undefined> {
-  const history = await getJson<History>(view, METADATA + path);
+  const history = await getFrozenJson<History>(view, METADATA + path);
   if (history !== undefined || mount.versionedSince === undefined) return history;
   const old = await view.get(V1_PREFIX + path);
   return old === undefined ? undefined : upgradedHistory(mount.versionedSince);

@@ -1,5 +1,5 @@
 /** Settings that hold for a whole KV v2 mount, stored at `config`. */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 
 export type Settings = {
@@ -15,7 +15,7 @@ const DEFAULTS: Settings = { maxVersions: 0, casRequired: false, deleteVersionAf
 const KEY = 'config';
 
 export async function loadSettings(view: Tx): Promise<Settings> {
-  return (await getJson<Settings>(view, KEY)) ?? DEFAULTS;
+  return (await getFrozenJson<Settings>(view, KEY)) ?? DEFAULTS;
 }
 
 export function storeSettings(view: Tx, settings: Settings): void {
