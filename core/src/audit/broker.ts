@@ -10,22 +10,34 @@ export type AuditRecord = {
   readonly caller: Caller | undefined;
   readonly mount: MountEntry | undefined;
   /** What the policies were asked for: `create` where the entry was not there yet. Absent: the request's own. */
-  readonly operation?: Request['operation'] | 'create';
+  readonly operation?: Request['operation'] | 'create' | undefined;
   /** Whether policies let the request through; absent when it did not come so far. */
-  readonly allowed?: boolean;
+  readonly allowed?: boolean | undefined;
   /** Whom Vault counts as the client. Asked only when a line is written. */
-  readonly clientId?: () => string;
+  readonly clientId?: (() => string) | undefined;
+  /** One list for both lines of a request: the second line takes from it what the first one has built. */
+  readonly heads?: LineHead[];
   /** Only for the response line. What the client gets, envelope members by name. */
-  readonly response?: Response;
-  readonly envelope?: Readonly<Record<string, unknown>>;
+  readonly response?: Response | undefined;
+  readonly envelope?: Readonly<Record<string, unknown>> | undefined;
   /** The token of a login or of a renewal, also when the answer was wrapped. */
-  readonly granted?: AuthBlock;
+  readonly granted?: AuthBlock | undefined;
   /** Why the request was refused, and the status of that answer. */
   readonly errors?: readonly string[];
   readonly status?: number;
 };
 
+/** The members `auth` and `request` of a line, and what they were made of. */
+export type LineHead = {
+  readonly style: object;
+  readonly record: AuditRecord;
+  readonly now: number;
+  readonly text: string;
+};
+
 export interface AuditBroker {
+  /** Whether every device works, and gets this line within the call of `request`: no later line can overtake it then. */
+  takesAtOnce(record: AuditRecord): boolean;
   /** Writes the request line to every device; throws when devices exist and none took it (fail closed). */
   request(record: AuditRecord): Promise<void>;
   /** Likewise the response line. */

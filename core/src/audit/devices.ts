@@ -12,15 +12,16 @@
 import type { Store } from '../barrier/store.ts';
 import type { Env, Log, LogLevel } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
+import { isLight } from '../base/json-text.ts';
 import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS } from '../base/limits.ts';
-import { inTurns, type Pace, paceOf } from '../base/pace.ts';
+import { atOnce, inTurns, paceOf } from '../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import type { AuditBroker, AuditRecord } from './broker.ts';
 import type { AuditDevice, OpenDevice } from './device.ts';
 import { auditLine, type LineStyle, testLine } from './entry.ts';
 import { type AuditedHeaders, DEFAULT_AUDITED_HEADERS, getAuditedHeaders } from './headers.ts';
 import { auditHmac, auditHmacFor } from './hmac.ts';
-import { type LineOptions, lineOptions } from './options.ts';
+import { lineOptions } from './options.ts';
 import { type AuditEntry, listAuditEntries } from './table.ts';
 
 /** Writes a line to the server's log whatever its level; rejects when the log did not take it. */
@@ -48,8 +49,7 @@ export function createAuditBroker(deps: AuditBrokerDeps): AuditBroker {
 /** A device in use. `device` is undefined while it cannot be opened. */
 type Opened = {
   readonly entry: AuditEntry;
-  readonly options: LineOptions;
-  readonly hmac: (value: string) => string;
+  style: LineStyle;
   device: AuditDevice | undefined;
   /** Under way; lines that come meanwhile wait for it. */
   opening: Promise<AuditDevice> | undefined;
@@ -67,6 +67,19 @@ type Failing = { times: number; toldAt: number; effectTold: boolean };
 
 const ABOUT_DEVICES = /^sys\/audit(\/|$)/;
 
+const METRICS = {
+  request: { time: 'vault.audit.log_request', failures: 'vault.audit.log_request_failure' },
+  response: { time: 'vault.audit.log_response', failures: 'vault.audit.log_response_failure' },
+} as const;
+
+/** Data of so many letters holds at most 512 values: a millisecond or two of hashing. */
+const SMALL_LETTERS_MAX = 4096;
+
+function isSmall({ request, envelope, response, errors }: AuditRecord): boolean {
+  const data = [request.body, request.query, envelope, response?.bare, errors];
+  return response?.raw === undefined && isLight(data, SMALL_LETTERS_MAX);
+}
+
 class Broker implements AuditBroker {
   readonly #deps: AuditBrokerDeps;
   readonly #log: Log;
@@ -82,6 +95,13 @@ class Broker implements AuditBroker {
     this.#deps = deps;
     this.#log = deps.env.log.named('audit');
     this.#localHmac = auditHmac(deps.env.crypto, uuid(deps.env.entropy));
+  }
+
+  takesAtOnce(record: AuditRecord): boolean {
+    for (const { device, failing } of this.#opened.values()) {
+      if (device === undefined || failing !== undefined) return false;
+    }
+    return isSmall(record);
   }
 
   request(record: AuditRecord): Promise<void> {
@@ -214,24 +234,25 @@ class Broker implements AuditBroker {
     const now = clock.now();
     const devices = [...this.#opened.values()];
     const failures: [Opened, unknown][] = [];
-    await Promise.all(
-      devices.map(async (opened) => {
-        try {
-          const device = await this.#open(opened);
-          const pace = paceOf(this.#deps.env);
-          const style = await this.#style(opened, record, pace);
-          await device.write(await inTurns(auditLine(type, record, style, now), pace));
-          this.#noteSuccess(opened);
-        } catch (error) {
-          failures.push([opened, error]);
-        }
-      }),
-    );
+    const small = isSmall(record);
+    const writes = devices.map(async (opened) => {
+      try {
+        const device = opened.device ?? (await this.#open(opened));
+        const line = small
+          ? atOnce(auditLine(type, record, this.#styleOf(opened), now))
+          : await this.#largeLine(type, record, opened, now);
+        await device.write(line);
+        this.#noteSuccess(opened);
+      } catch (error) {
+        failures.push([opened, error]);
+      }
+    });
+    for (const write of writes) await write;
     const taken = failures.length < devices.length;
     const effect = taken ? '' : '; requests are refused until one works';
     for (const [opened, error] of failures) this.#logFailure(opened, type, error, effect);
-    metrics.sample(`vault.audit.log_${type}`, clock.monotonic() - begun);
-    metrics.increment(`vault.audit.log_${type}_failure`, taken ? 0 : 1);
+    metrics.sample(METRICS[type].time, clock.monotonic() - begun);
+    metrics.increment(METRICS[type].failures, taken ? 0 : 1);
     if (taken) return;
     // Not a Fault: the log has the reason once, by device, and needs no line for each request.
     if (!ABOUT_DEVICES.test(record.request.path))
@@ -239,21 +260,30 @@ class Broker implements AuditBroker {
     if (type === 'request') await this.#keepLocally(record, 'order about audit devices');
   }
 
-  async #style({ entry, options, hmac }: Opened, record: AuditRecord, pace: Pace): Promise<LineStyle> {
-    const { request, envelope } = record;
-    const documents = options.raw ? [] : [request.body, envelope?.['data']];
-    const ahead = await auditHmacFor(this.#deps.env.crypto, entry.salt, hmac, documents, pace);
-    return { ...options, hmac: ahead, headers: this.#headers };
+  async #largeLine(
+    type: 'request' | 'response',
+    record: AuditRecord,
+    opened: Opened,
+    now: number,
+  ): Promise<string> {
+    const { env } = this.#deps;
+    const pace = paceOf(env);
+    const style = this.#styleOf(opened);
+    const documents = style.raw ? [] : [record.request.body, record.envelope?.['data']];
+    const ahead = await auditHmacFor(env.crypto, opened.entry.salt, style.hmac, documents, pace);
+    return inTurns(auditLine(type, record, style, now, ahead), pace);
+  }
+
+  #styleOf(opened: Opened): LineStyle {
+    if (opened.style.headers !== this.#headers) opened.style = { ...opened.style, headers: this.#headers };
+    return opened.style;
   }
 
   #closedDevice(entry: AuditEntry): Opened {
-    const { crypto } = this.#deps.env;
-    const options = lineOptions(entry.options);
-    const hmac = auditHmac(crypto, entry.salt);
+    const hmac = auditHmac(this.#deps.env.crypto, entry.salt);
     return {
       entry,
-      options,
-      hmac,
+      style: { ...lineOptions(entry.options), hmac, headers: this.#headers },
       device: undefined,
       opening: undefined,
       closed: false,

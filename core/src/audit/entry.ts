@@ -4,16 +4,17 @@
  */
 
 import { text } from '../base/bytes.ts';
-import { jsonText } from '../base/json-text.ts';
+import { jsonText, quoted } from '../base/json-text.ts';
 import type { Steps } from '../base/pace.ts';
 import { rfc3339 } from '../base/time.ts';
 import { isFirstLogin, tokenOfBlock } from '../logical/auth-block.ts';
 import type { Caller } from '../logical/context.ts';
 import type { AuthBlock, Request, Response } from '../logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
-import type { AuditRecord } from './broker.ts';
+import type { AuditRecord, LineHead } from './broker.ts';
 import type { AuditedHeaders } from './headers.ts';
-import { hashValues } from './hmac.ts';
+import { type HashRules, hashedJson } from './hmac.ts';
+import { jsonMember, member, objectMember } from './members.ts';
 import type { LineOptions } from './options.ts';
 
 /** How one device shows values. */
@@ -24,22 +25,29 @@ export type LineStyle = LineOptions & {
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** One line without its line break. `now` is ms since 1970. */
+/** One line without its line break. `now` is ms since 1970. `hmac` stands in for that of `style` in the data. */
 export function* auditLine(
   type: 'request' | 'response',
   record: AuditRecord,
   style: LineStyle,
   now: number,
+  hmac: LineStyle['hmac'] = style.hmac,
 ): Steps<string> {
-  const line = {
-    time: rfc3339(now),
-    type,
-    auth: lineAuth(record, style, now),
-    request: yield* requestMembers(record, style),
-    ...(type === 'response' && { response: yield* responseMembers(record, style) }),
-    error: errorOf(record),
-  };
-  return yield* jsonText(compact(line));
+  const known = record.heads?.find((head) => head.style === style && isSameHead(head, record, now));
+  const head = known?.text ?? (yield* headMembers(record, style, now, hmac));
+  if (known === undefined) record.heads?.push({ style, record, now, text: head });
+  const response = type === 'response' ? yield* responseMember(record, style, hmac) : '';
+  return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${member('error', errorOf(record))}}`;
+}
+
+/** A request that ran again may have found another caller, and a login names its token only in the second line. */
+function isSameHead({ record: before, now: then }: LineHead, record: AuditRecord, now: number): boolean {
+  const { caller } = record;
+  if (before.caller !== caller || before.allowed !== record.allowed) return false;
+  if (before.operation !== record.operation) return false;
+  return caller === undefined
+    ? before.granted === record.granted
+    : ttlOf(caller, then) === ttlOf(caller, now);
 }
 
 /** The line that a new device must take before it is put to use. */
@@ -72,70 +80,87 @@ const CLASSES: ReadonlyMap<number, string> = new Map([
   [413, 'invalid request'],
 ]);
 
-/** Who asks; of a login, as soon as there is one, the token that it made. */
-function lineAuth(record: AuditRecord, style: LineStyle, now: number): Members {
-  const { caller, granted } = record;
-  if (caller !== undefined) return callerAuth(caller, policyResults(record), style, now);
-  const results = policyResults(record);
-  if (granted === undefined) return { ...(results && { policy_results: results }), token_type: 'default' };
-  return {
-    ...grantedAuth(granted, style),
-    ...(isFirstLogin(granted) && { entity_created: true }),
-    ...(results && { policy_results: results }),
-  };
+/** `auth` and `request`. */
+function* headMembers(
+  record: AuditRecord,
+  style: LineStyle,
+  now: number,
+  hmac: LineStyle['hmac'],
+): Steps<string> {
+  const { request, caller, mount } = record;
+  const token = secret(request.token, style);
+  const tokenAccessor = accessor(caller?.token.accessor, style);
+  const auth =
+    caller === undefined
+      ? loginAuth(record, style)
+      : member('client_token', caller.tokenText === request.token ? token : secret(caller.tokenText, style)) +
+        member('accessor', tokenAccessor) +
+        callerAuth(caller, record, now);
+  const clear = mount?.config.auditNonHmacRequestKeys ?? [];
+  const data = yield* hashed(requestData(request), style, { hmac, clear, shown: [], numbers: () => true });
+  const asked =
+    member('client_id', caller && record.clientId?.()) +
+    member('operation', record.operation ?? request.operation) +
+    mountMembers(mount, 'mount_running_version') +
+    member('client_token', token) +
+    member('client_token_accessor', tokenAccessor) +
+    jsonMember('namespace', '{"id":"root"}') +
+    member('path', request.path) +
+    member('request_uri', requestUri(request.path)) +
+    jsonMember('data', data) +
+    member('remote_address', request.remoteAddress) +
+    member('remote_port', request.remotePort) +
+    member('client_certificate_serial_number', request.clientCertificateSerial) +
+    member('wrap_ttl', Math.trunc((request.wrapTtlMs ?? 0) / 1000)) +
+    objectMember('headers', shownHeaders(request, style));
+  return objectMember('auth', auth) + objectMember('request', member('id', request.id), asked);
 }
 
-function policyResults({ caller, allowed, operation, request }: AuditRecord): Members | undefined {
-  if (allowed === undefined) return undefined;
+/** Without a caller: as soon as there is one, the token that the login made. */
+function loginAuth(record: AuditRecord, style: LineStyle): string {
+  const { granted } = record;
+  if (granted === undefined) return policyResults(record) + member('token_type', 'default');
+  return (
+    grantedAuth(granted, style) + member('entity_created', isFirstLogin(granted)) + policyResults(record)
+  );
+}
+
+function policyResults({ caller, allowed, operation, request }: AuditRecord): string {
+  if (allowed === undefined) return '';
   const asked = { operation: operation ?? request.operation, path: request.path };
   const names = allowed ? (caller?.acl.grantingPolicies(asked) ?? []) : [];
-  const granting = names.map((name) => ({ name, namespace_id: 'root', type: 'acl' }));
-  return { allowed, ...(granting.length > 0 && { granting_policies: granting }) };
+  const granting = names.map((name) => `{"name":${quoted(name)},"namespace_id":"root","type":"acl"}`).join();
+  const more = jsonMember('granting_policies', granting && `[${granting}]`);
+  return jsonMember('policy_results', `{"allowed":${allowed}${more}}`);
 }
 
-function callerAuth(caller: Caller, results: Members | undefined, style: LineStyle, now: number): Members {
-  const { token, policies, tokenText } = caller;
+function callerAuth(caller: Caller, record: AuditRecord, now: number): string {
+  const { token, policies } = caller;
   const own = new Set(token.policies);
-  return compact({
-    client_token: secret(tokenText, style),
-    accessor: accessor(token.accessor, style),
-    display_name: token.displayName,
-    policies,
-    token_policies: token.policies,
-    identity_policies: policies.filter((policy) => !own.has(policy)),
-    policy_results: results,
-    metadata: token.metadata,
-    remaining_uses: token.numUses,
-    entity_id: token.entityId,
-    token_type: token.type,
-    token_ttl: token.expireTime === undefined ? 0 : Math.max(0, Math.trunc((token.expireTime - now) / 1000)),
-    token_issue_time: rfc3339(token.creationTime),
-  });
+  const inherited = policies.filter((policy) => !own.has(policy));
+  return (
+    member('display_name', token.displayName) +
+    member('policies', policies) +
+    member('token_policies', token.policies) +
+    member('identity_policies', inherited) +
+    policyResults(record) +
+    member('metadata', token.metadata) +
+    member('remaining_uses', token.numUses) +
+    member('entity_id', token.entityId) +
+    member('token_type', token.type) +
+    member('token_ttl', ttlOf(caller, now)) +
+    member('token_issue_time', rfc3339(token.creationTime))
+  );
 }
 
-function* requestMembers(record: AuditRecord, style: LineStyle): Steps<Members> {
-  const { request, caller, mount } = record;
-  return compact({
-    id: request.id,
-    client_id: caller === undefined ? undefined : record.clientId?.(),
-    operation: record.operation ?? request.operation,
-    ...mountMembers(mount, 'mount_running_version'),
-    client_token: request.token === undefined ? undefined : secret(request.token, style),
-    client_token_accessor: caller === undefined ? undefined : accessor(caller.token.accessor, style),
-    namespace: { id: 'root' },
-    path: request.path,
-    request_uri: requestUri(request.path),
-    data: yield* hashed(requestData(request), style, mount?.config.auditNonHmacRequestKeys, () => true),
-    remote_address: request.remoteAddress,
-    remote_port: request.remotePort,
-    client_certificate_serial_number: request.clientCertificateSerial,
-    wrap_ttl: request.wrapTtlMs === undefined ? 0 : Math.trunc(request.wrapTtlMs / 1000),
-    headers: shownHeaders(request, style),
-  });
+/** Seconds. */
+function ttlOf({ token }: Caller, now: number): number {
+  return token.expireTime === undefined ? 0 : Math.max(0, Math.trunc((token.expireTime - now) / 1000));
 }
 
 /** Without the query, whose values are hashed among the data. */
 function requestUri(path: string): string {
+  if (/^[\w/.-]*$/.test(path)) return `/v1/${path}`;
   return `/v1/${encodeURI(path).replaceAll('?', '%3F').replaceAll('#', '%23')}`;
 }
 
@@ -143,15 +168,15 @@ function requestUri(path: string): string {
 function mountMembers(
   mount: MountEntry | undefined,
   version: 'mount_running_version' | 'mount_running_plugin_version',
-): Members {
-  if (mount === undefined) return {};
-  return {
-    mount_point: mountRequestPath(mount),
-    mount_type: mount.type,
-    mount_accessor: mount.accessor,
-    [version]: mount.runningVersion,
-    mount_class: mount.table === 'auth' ? 'auth' : 'secret',
-  };
+): string {
+  if (mount === undefined) return '';
+  return (
+    member('mount_point', mountRequestPath(mount)) +
+    member('mount_type', mount.type) +
+    member('mount_accessor', mount.accessor) +
+    member(version, mount.runningVersion) +
+    member('mount_class', mount.table === 'auth' ? 'auth' : 'secret')
+  );
 }
 
 /** Body and query together, the way Vault treats both as data of the request. */
@@ -163,35 +188,38 @@ function requestData(request: Request): Members {
   return Object.assign(data, request.body);
 }
 
-function shownHeaders(request: Request, style: LineStyle): Members {
-  const headers: Record<string, readonly string[]> = Object.create(null);
-  for (const [name, { hmac }] of Object.entries(style.headers)) {
+function shownHeaders(request: Request, style: LineStyle): string {
+  let members = '';
+  for (const name of Object.keys(style.headers)) {
     const value = request.headers[name];
-    if (value !== undefined) headers[name] = [hmac ? style.hmac(value) : value];
+    if (value === undefined) continue;
+    members += `,${quoted(name)}:[${quoted(style.headers[name]?.hmac ? style.hmac(value) : value)}]`;
   }
-  return headers;
+  return members;
 }
 
-function* responseMembers(record: AuditRecord, style: LineStyle): Steps<Members> {
+function* responseMember(record: AuditRecord, style: LineStyle, hmac: LineStyle['hmac']): Steps<string> {
   const { response, mount, request } = record;
   const envelope = record.envelope ?? {};
+  const { auth, warnings } = envelope;
   const errors = record.errors ?? [];
   const data = errors.length > 0 ? { error: errors.join('; ') } : responseData(response, envelope);
   const elided = style.elideListResponses && request.operation === 'list' ? elide(data) : data;
-  return compact({
-    ...mountMembers(mount, 'mount_running_plugin_version'),
+  const rules = {
+    hmac,
+    clear: mount?.config.auditNonHmacResponseKeys ?? [],
+    shown: mount?.type === 'token' || mount?.type === 'system' ? SHOWN_TIMES : [],
+    numbers: clientsMembers(record),
+  };
+  const answered =
     // What stands there is a block of this server, or one that was read back from a wrapping.
-    auth: isMembers(envelope['auth']) ? grantedAuth(envelope['auth'] as AuthBlock, style) : undefined,
-    secret: compact({ lease_id: envelope['lease_id'] }),
-    data: showTimes(
-      elided,
-      yield* hashed(elided, style, mount?.config.auditNonHmacResponseKeys, clientsMembers(record)),
-      mount,
-    ),
-    warnings: envelope['warnings'],
-    wrap_info: wrapInfo(envelope['wrap_info'], style),
-    headers: response?.headers,
-  });
+    objectMember('auth', isMembers(auth) ? grantedAuth(auth as AuthBlock, style) : '') +
+    objectMember('secret', member('lease_id', envelope['lease_id'])) +
+    jsonMember('data', yield* hashed(elided, style, rules)) +
+    jsonMember('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
+    objectMember('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
+    member('headers', response?.headers);
+  return objectMember('response', mountMembers(mount, 'mount_running_plugin_version'), answered);
 }
 
 function responseData(response: Response | undefined, envelope: Members): Members {
@@ -226,47 +254,39 @@ function elide(data: Members): Members {
   };
 }
 
-function grantedAuth(auth: AuthBlock, style: LineStyle): Members {
+function grantedAuth(auth: AuthBlock, style: LineStyle): string {
   const token = tokenOfBlock(auth);
-  return compact({
-    client_token: secretMember(auth.client_token, style),
-    accessor: typeof auth.accessor === 'string' ? accessor(auth.accessor, style) : undefined,
-    display_name: token?.displayName,
-    policies: auth.policies,
-    token_policies: auth.token_policies,
-    identity_policies: auth.identity_policies,
-    metadata: auth.metadata,
-    num_uses: auth.num_uses,
-    entity_id: auth.entity_id,
-    token_type: auth.token_type,
-    token_ttl: auth.lease_duration,
+  return (
+    member('client_token', secret(auth.client_token, style)) +
+    member('accessor', accessor(auth.accessor, style)) +
+    member('display_name', token?.displayName) +
+    member('policies', auth.policies) +
+    member('token_policies', auth.token_policies) +
+    member('identity_policies', auth.identity_policies) +
+    member('metadata', auth.metadata) +
+    member('num_uses', auth.num_uses) +
+    member('entity_id', auth.entity_id) +
+    member('token_type', auth.token_type) +
+    member('token_ttl', auth.lease_duration) +
     // Vault has it of renewed tokens alone.
-    token_issue_time: token?.lastRenewalTime === undefined ? undefined : rfc3339(token.creationTime),
-  });
+    member('token_issue_time', token?.lastRenewalTime !== undefined && rfc3339(token.creationTime))
+  );
 }
 
-function wrapInfo(info: unknown, style: LineStyle): Members | undefined {
-  if (!isMembers(info)) return undefined;
-  const { accessor: own, wrapped_accessor: wrapped } = info;
-  return compact({
-    ttl: info['ttl'],
-    token: secretMember(info['token'], style),
-    accessor: typeof own === 'string' ? accessor(own, style) : undefined,
-    creation_time: info['creation_time'],
-    creation_path: info['creation_path'],
-    wrapped_accessor: typeof wrapped === 'string' ? accessor(wrapped, style) : undefined,
-  });
+function wrapInfo(info: unknown, style: LineStyle): string {
+  if (!isMembers(info)) return '';
+  return (
+    member('ttl', info['ttl']) +
+    member('token', secret(info['token'], style)) +
+    member('accessor', accessor(info['accessor'], style)) +
+    member('creation_time', info['creation_time']) +
+    member('creation_path', info['creation_path']) +
+    member('wrapped_accessor', accessor(info['wrapped_accessor'], style))
+  );
 }
 
-/** `data` with its values hashed; numbers only in members that are the client's own. */
-function* hashed(
-  data: Members,
-  style: LineStyle,
-  clear: readonly string[] | undefined,
-  isClients: (member: string) => boolean,
-): Steps<Members> {
-  if (style.raw) return data;
-  return yield* hashValues(data, { hmac: style.hmac, clear: new Set(clear), numbers: isClients });
+function hashed(data: Members, style: LineStyle, rules: HashRules): Steps<string> {
+  return style.raw ? jsonText(data) : hashedJson(data, rules);
 }
 
 /** Which members of an answer are what a client once stored: in them a number may be a secret. */
@@ -288,35 +308,16 @@ function clientsMembers({ mount, request, response }: AuditRecord): (member: str
 /** Times that Vault shows in clear: those of tokens, leases and the machine, which this server set itself. */
 const SHOWN_TIMES = ['issue_time', 'expire_time', 'last_renewal', 'timestamp'] as const;
 
-function showTimes(data: Members, hidden: Members, mount: MountEntry | undefined): Members {
-  if (mount?.type !== 'token' && mount?.type !== 'system') return hidden;
-  const times = SHOWN_TIMES.filter((name) => Object.hasOwn(data, name));
-  return { ...hidden, ...Object.fromEntries(times.map((name) => [name, data[name]])) };
-}
-
-function secret(value: string, style: LineStyle): string {
+/** Empty for anything but a text. */
+function secret(value: unknown, style: LineStyle): string {
+  if (typeof value !== 'string') return '';
   return style.raw || value === '' ? value : style.hmac(value);
 }
 
-function secretMember(value: unknown, style: LineStyle): unknown {
-  return typeof value === 'string' ? secret(value, style) : undefined;
-}
-
-function accessor(value: string, style: LineStyle): string {
-  return style.hmacAccessor ? secret(value, style) : value;
+function accessor(value: unknown, style: LineStyle): string {
+  return typeof value === 'string' && !style.hmacAccessor ? value : secret(value, style);
 }
 
 function isMembers(value: unknown): value is Members {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** Without empty members, as Vault leaves them out. Not applied to the data of clients. */
-function compact(members: Members): Members {
-  return Object.fromEntries(Object.entries(members).filter(([name, value]) => !isEmpty(name, value)));
-}
-
-function isEmpty(name: string, value: unknown): boolean {
-  if (value === undefined || value === null || value === '' || value === 0 || value === false) return true;
-  if (Array.isArray(value)) return value.length === 0;
-  return name !== 'auth' && isMembers(value) && Object.keys(value).length === 0;
 }

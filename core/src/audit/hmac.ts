@@ -2,13 +2,15 @@
 import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import { exactNumberText } from '../base/json.ts';
+import { jsonText, quoted } from '../base/json-text.ts';
 import { inTurns, type Pace, type Steps } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
 
 /** The text that stands for `value` in the lines of the device with `salt`. */
 export function auditHmac(crypto: Crypto, salt: string): (value: string) => string {
-  const key = crypto.macKey(utf8(salt));
-  return (value) => `hmac-sha256:${toHex(key.mac(utf8(value)))}`;
+  const mac = crypto.textMac(utf8(salt));
+  const ofNothing = mac('');
+  return (value) => `hmac-sha256:${value === '' ? ofNothing : mac(value)}`;
 }
 
 /** From so many letters on a text is hashed faster beside the main thread, and does not hold it up. */
@@ -63,9 +65,12 @@ function* longTextsIn(documents: readonly unknown[]): Steps<ReadonlySet<string>>
 }
 
 export type HashRules = {
+  /** Its texts need no escape in JSON. */
   readonly hmac: (text: string) => string;
   /** Keys at which texts, and lists of texts, stay in clear: what operators chose for the mount. */
-  readonly clear: ReadonlySet<string>;
+  readonly clear: readonly string[];
+  /** Members of the document itself that stay as they are. */
+  readonly shown: readonly string[];
   /**
    * Whether numbers in this member of the document are hashed too, by their letters: those of a client may be a PIN, those
    * of this server are counts.
@@ -73,31 +78,67 @@ export type HashRules = {
   readonly numbers: (member: string) => boolean;
 };
 
-/** A copy of `document` with its values hashed. Keys, booleans and null stay. */
-export function* hashValues(document: Members, { hmac, clear, numbers }: HashRules): Steps<Members> {
+/** An object or a list that is being written. A list has no names: its items stand at the list's own `key`. */
+type Open = {
+  readonly value: object;
+  readonly names: readonly string[] | undefined;
+  readonly length: number;
+  readonly key: string;
+  readonly outer: Open | undefined;
+  at: number;
+  separator: string;
+};
+
+function opened(value: object, key: string, outer: Open | undefined): Open {
+  const names = Array.isArray(value) ? undefined : Object.keys(value);
+  const { length } = names ?? (value as readonly unknown[]);
+  return { value, names, length, key, outer, at: 0, separator: '' };
+}
+
+/** The JSON of `document` with its values hashed. Keys, booleans and null stay. */
+export function* hashedJson(document: Members, rules: HashRules): Steps<string> {
+  const clear = rules.clear.length === 0 ? undefined : new Set(rules.clear);
+  let done = '';
+  let parts = ['{'];
   let seen = 0;
-  const hashed = function* (value: unknown, key: string, isClients: boolean): Steps<unknown> {
-    seen += 1 + (typeof value === 'string' ? Math.floor(value.length / LETTERS_PER_VALUE) : 0);
-    if (seen >= STEP_VALUES) {
-      seen = 0;
-      yield;
+  let isClients = false;
+  for (let open: Open | undefined = opened(document, '', undefined); open !== undefined; ) {
+    if (open.at === open.length) {
+      parts.push(open.names === undefined ? ']' : '}');
+      open = open.outer;
+      continue;
     }
-    if (typeof value === 'string') return clear.has(key) ? value : hmac(value);
-    const number = typeof value === 'number' ? String(value) : exactNumberText(value);
-    if (number !== undefined) return isClients && !clear.has(key) ? hmac(number) : value;
-    if (typeof value !== 'object' || value === null) return value;
-    if (Array.isArray(value)) {
-      const items: unknown[] = [];
-      for (const item of value) items.push(yield* hashed(item, key, isClients));
-      return items;
+    const name: string | undefined = open.names?.[open.at];
+    const key: string = name ?? open.key;
+    const value: unknown = (open.value as Members)[name ?? open.at];
+    open.at += 1;
+    if (value === undefined && name !== undefined) continue;
+    parts.push(name === undefined ? open.separator : `${open.separator}${quoted(name)}:`);
+    open.separator = ',';
+    if (open.outer === undefined) isClients = rules.numbers(key);
+    const isShown = open.outer === undefined && rules.shown.includes(key);
+    const letters = lettersOf(value);
+    if (isShown || (letters !== undefined && clear?.has(key))) {
+      parts.push(yield* jsonText(value));
+    } else if (letters !== undefined && (isClients || typeof value === 'string')) {
+      parts.push(`"${rules.hmac(letters)}"`);
+    } else if (letters === undefined && typeof value === 'object' && value !== null) {
+      open = opened(value, key, open);
+      parts.push(open.names === undefined ? '[' : '{');
+    } else {
+      parts.push(JSON.stringify(value) ?? 'null');
     }
-    const members: Record<string, unknown> = Object.create(null);
-    for (const name of Object.keys(value))
-      members[name] = yield* hashed((value as Members)[name], name, isClients);
-    return members;
-  };
-  const members: Record<string, unknown> = Object.create(null);
-  for (const name of Object.keys(document))
-    members[name] = yield* hashed(document[name], name, numbers(name));
-  return members;
+    seen += 1 + Math.floor(((letters?.length ?? 0) + (name?.length ?? 0)) / LETTERS_PER_VALUE);
+    if (seen < STEP_VALUES) continue;
+    done += parts.join('');
+    parts = [];
+    seen = 0;
+    yield;
+  }
+  return done + parts.join('');
+}
+
+/** Of a text or a number; undefined for other values. */
+function lettersOf(value: unknown): string | undefined {
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : exactNumberText(value);
 }

@@ -218,16 +218,22 @@ class AesGcmBarrier implements BarrierControl {
     return new AesGcmBarrier(ledger, this.#env);
   }
 
-  async transact<T>(work: (tx: Tx) => Promise<T>): Promise<T> {
+  transact<T>(work: (tx: Tx) => Promise<T>, beforeEffect?: () => Promise<void> | undefined): Promise<T> {
     return this.#retry(async (pass) => {
       const attempt = await this.#run(() => this.#open(), true, work);
+      if (attempt.tx.writes.size > 0 || attempt.tx.effects.length > 0) {
+        await beforeEffect?.();
+      } else if (this.#cache.enabled) {
+        await this.#confirm(attempt);
+        return attempt.result;
+      }
       await pass();
       await this.#commit(attempt, this.#open(), () => this.ledger.commit(attempt.ledgerTx));
       return attempt.result;
     });
   }
 
-  async read<T>(work: (tx: Tx) => Promise<T>): Promise<T> {
+  read<T>(work: (tx: Tx) => Promise<T>): Promise<T> {
     return this.#retry(async () => {
       const { tx, ledgerTx, result } = await this.#run(() => this.#open(), false, work);
       if (tx.reads > 1) await this.ledger.validate(ledgerTx);
@@ -299,6 +305,14 @@ class AesGcmBarrier implements BarrierControl {
     } finally {
       tx.end();
     }
+  }
+
+  /** Ends a transaction of a primary that only read. In the queue of commits it would wait for the disk syncs of others. */
+  async #confirm({ ledgerTx }: Attempt<unknown>): Promise<void> {
+    this.#open();
+    await this.ledger.validate(ledgerTx);
+    // Every head is above this index. A ledger that has failed or was shut out rejects: its cache may be of the past.
+    await this.ledger.advanced(-1);
   }
 
   async #commit(

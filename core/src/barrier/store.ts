@@ -38,9 +38,10 @@ export interface Tx {
 export interface Store {
   /**
    * Runs `work` in a transaction. Throws what the work throws (nothing is written then), Refusal 503 while
-   * sealed or frozen, Refusal 413 for a record over a limit.
+   * sealed or frozen, Refusal 413 for a record over a limit. Work that has written something, or has asked for
+   * `afterCommit`, waits for `beforeEffect` and fails with it.
    */
-  transact<T>(work: (tx: Tx) => Promise<T>): Promise<T>;
+  transact<T>(work: (tx: Tx) => Promise<T>, beforeEffect?: () => Promise<void> | undefined): Promise<T>;
   /** Like `transact` for work that only reads; a write in it is a bug and throws AssertionError. */
   read<T>(work: (tx: Tx) => Promise<T>): Promise<T>;
 }

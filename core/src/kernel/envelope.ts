@@ -17,9 +17,7 @@ export type EnvelopeParts = {
 /** The members in Vault's order. */
 export function envelope(parts: EnvelopeParts): Envelope {
   const { response } = parts;
-  return {
-    // First, so that a mount called `data` cannot hide the envelope's own members.
-    ...(response.topLevel && response.data),
+  const members = {
     request_id: parts.requestId,
     lease_id: parts.leaseId,
     renewable: parts.renewable,
@@ -30,6 +28,8 @@ export function envelope(parts: EnvelopeParts): Envelope {
     auth: parts.auth ?? null,
     mount_type: parts.mountType,
   };
+  // The data first, so that a mount called `data` cannot hide the envelope's own members.
+  return response.topLevel ? { ...response.data, ...members } : members;
 }
 
 /** What is sent instead of an answer that was wrapped. */

@@ -1,6 +1,6 @@
 /** One request on its way through the matrix. Steps read and fill it; nobody else keeps it. */
 import type { Endpoint, NodeState, OperationDeclaration, OperationName } from '@holdfast/api';
-import type { AuditRecord } from '../audit/broker.ts';
+import type { AuditRecord, LineHead } from '../audit/broker.ts';
 import type { Tx } from '../barrier/store.ts';
 import { viewOf } from '../barrier/view.ts';
 import { AssertionError } from '../base/assert.ts';
@@ -53,6 +53,9 @@ export type Pass = {
   /** Warnings that steps add to the handler's. */
   warnings: string[];
   auditedRequest: boolean;
+  /** The request line of a read, on its way to the devices. Every effect and every answer waits for it. */
+  requestLine: Promise<void> | undefined;
+  readonly lineHeads: LineHead[];
   /** Which audit line was refused, if any: such a request fails (fail closed). */
   auditFailed: boolean;
 };
@@ -79,6 +82,8 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     envelope: undefined,
     warnings: [...(request.warnings ?? [])],
     auditedRequest: false,
+    requestLine: undefined,
+    lineHeads: [],
     auditFailed: false,
   };
 }
@@ -112,16 +117,20 @@ export function auditedMount({ mount, unmounted }: Target): MountEntry | undefin
   return unmounted ? undefined : mount;
 }
 
-/** What audit lines tell of a pass before it has an answer. */
-export function auditRecord(pass: Pass): AuditRecord {
+/** What audit lines tell of a pass, and of its `answer` when it has one. */
+export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' | 'envelope'>): AuditRecord {
   const { core, request, caller, target, operation, allowed } = pass;
   return {
     request,
     caller,
     mount: auditedMount(target),
-    ...(operation !== undefined && { operation }),
-    ...(allowed !== undefined && { allowed }),
-    ...(caller !== undefined && { clientId: () => clientId(core.env.crypto, caller.token) }),
+    operation,
+    allowed,
+    clientId: caller && (() => clientId(core.env.crypto, caller.token)),
+    heads: pass.lineHeads,
+    response: answer?.response,
+    granted: answer?.auth,
+    envelope: answer?.envelope,
   };
 }
 
@@ -170,6 +179,7 @@ export function effectiveTtls(
 export function contextOf(pass: Pass): SystemContext<Endpoint> {
   const { core, target, request } = pass;
   const tx = pass.tx ?? NO_TX;
+  const { defaultLeaseTtlMs, maxLeaseTtlMs } = effectiveTtls(core, target.mount);
   return {
     request,
     fields: (pass.validated?.fields ?? {}) as SystemContext<Endpoint>['fields'],
@@ -180,7 +190,8 @@ export function contextOf(pass: Pass): SystemContext<Endpoint> {
     caller: pass.caller,
     env: core.env,
     cipher: core.barrier.cipher,
-    ...effectiveTtls(core, target.mount),
+    defaultLeaseTtlMs,
+    maxLeaseTtlMs,
     apiAddress: core.config.apiAddress,
     node: `${core.identity()?.clusterId ?? ''}/${core.config.raftNodeId ?? ''}`,
     backends: core.backends,

@@ -127,7 +127,10 @@ function rowOf({ core, target, state }: Pass): Row {
 }
 
 async function runSteps(pass: Pass, steps: readonly Step[]): Promise<void> {
-  for (const step of steps) await STEPS[step](pass);
+  for (const step of steps) {
+    const running = STEPS[step](pass);
+    if (running !== undefined) await running;
+  }
 }
 
 /** Runs something while a change of role may begin, and comes back when none is under way. */
@@ -156,8 +159,10 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
 async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   const row = rowOf(pass);
   pass.done = row.before.includes('handle');
-  await runSteps(pass, row.before);
-  if (!(await answeredAtOnce(pass, row.inside))) {
+  if (row.before.length > 0) await runSteps(pass, row.before);
+  if (handlerOf(pass).ahead === undefined) {
+    await runInside(pass, row.inside);
+  } else if (!(await answeredAtOnce(pass, row.inside))) {
     await reachOutside(pass, row.ahead, stepAside);
     await runInside(pass, row.inside);
   }
@@ -168,11 +173,12 @@ async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
 
 async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
   if (steps.length === 0) return;
-  await pass.core.store.transact(async (tx) => {
+  const work = async (tx: Tx) => {
     restart(pass, tx);
     await confirmMount(pass, tx);
     await runSteps(pass, steps);
-  });
+  };
+  await pass.core.store.transact(work, () => pass.requestLine);
   pass.tx = undefined;
 }
 
@@ -212,7 +218,7 @@ function redacted({ request }: Pass, bare: object): object {
 
 async function answerOf(pass: Pass): Promise<HttpAnswer> {
   const { core, response, envelope } = pass;
-  const headers = { ...JSON_HEADERS, ...response?.headers };
+  const headers = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
   if (response?.raw !== undefined) {
     const { contentType, bytes, archive, feed } = response.raw;
     return {
@@ -252,6 +258,8 @@ export function errorAnswer(refusal: Refusal): HttpAnswer {
 async function settleRefused(pass: Pass, refusal: Refusal): Promise<Refusal> {
   const { core, request, caller, target, intent } = pass;
   pass.tx = undefined;
+  // A failure of the line stands in `auditFailed`.
+  await pass.requestLine?.catch(() => undefined);
   // A secret that was made and nobody gets is taken back now. While nobody knows whether it is made, its lease waits.
   if (intent !== undefined && pass.made) {
     await core.store.transact((tx) => revokeMade(tx, tokenDeps(core), intent.id)).catch(() => undefined);
@@ -343,7 +351,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
       timing.done = pass.done;
       sampleRoute(pass, begun);
     }
-    return answerOf(pass);
+    return await answerOf(pass);
   }
 
   /** Requests about the node itself must get through while a role change holds the others. */

@@ -1,6 +1,7 @@
 /** The steps of the request matrix. Each does one thing to a pass; their order stands in `matrix.ts`. */
 
 import type { Endpoint } from '@holdfast/api';
+import type { AuditRecord } from '../audit/broker.ts';
 import type { Tx } from '../barrier/store.ts';
 import { AssertionError, assert } from '../base/assert.ts';
 import { utf8 } from '../base/bytes.ts';
@@ -25,11 +26,12 @@ import { jwtTokenText } from '../wrapping/jwt.ts';
 import { wrapResponse } from '../wrapping/wrap.ts';
 import { clusterState } from './core.ts';
 import { envelope, wrappedEnvelope } from './envelope.ts';
-import { meantPath, validateFields } from './fields.ts';
+import { meantPath, type Validated, validateFields } from './fields.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
 import type { Step } from './matrix.ts';
 import { auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
 import { REACH_MS_MAX } from './reach.ts';
+import { SYSTEM_MOUNT } from './system-mount.ts';
 
 /** What token functions need from a core. */
 export function tokenDeps(core: Pass['core']): TokenDeps {
@@ -65,23 +67,25 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const entry = await lookupToken(tx, tokenDeps(pass.core), token);
   if (entry === undefined) return undefined;
   if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return undefined;
-  return callerOf(tx, entry, token, paceOf(pass.core.env));
+  return await callerOf(tx, entry, token, paceOf(pass.core.env));
 }
 
 /** Whether a write finds an entry already, which decides between `create` and `update`. */
 async function questionOperation(pass: Pass): Promise<'create' | Pass['request']['operation']> {
-  const { operation, body, query } = pass.request;
+  const { operation } = pass.request;
   const exists = pass.target.route.exists;
   if (exists === undefined || operation !== 'update') return operation;
-  const { route, parameters } = pass.target;
-  const validated = validateFields(route.endpoint, operation, parameters, body, query);
-  return (await exists(contextOf({ ...pass, validated }))) ? 'update' : 'create';
+  pass.validated = fieldsOf(pass);
+  return (await exists(contextOf(pass))) ? 'update' : 'create';
 }
 
-async function validate(pass: Pass): Promise<void> {
-  const { route, parameters } = pass.target;
-  const { operation, body, query } = pass.request;
-  pass.validated = validateFields(route.endpoint, operation, parameters, body, query);
+function fieldsOf({ target, request }: Pass): Validated {
+  const { operation, body, query } = request;
+  return validateFields(target.route.endpoint, operation, target.parameters, body, query);
+}
+
+function validate(pass: Pass): void {
+  pass.validated ??= fieldsOf(pass);
   pass.warnings.push(...pass.validated.warnings);
 }
 
@@ -103,7 +107,7 @@ function unauthenticated({ token }: Pass['request']): Refusal {
 
 /** What the parameter lists of a policy are about: a read gives its parameters in the query. */
 function parametersOf({ operation, body, query }: Pass['request']): Json {
-  if (operation !== 'read') return body;
+  if (operation !== 'read' || Object.keys(query).length === 0) return body;
   const asked = Object.entries(query).map(([name, values]) => [
     name,
     values.length === 1 ? values[0] : values,
@@ -140,11 +144,30 @@ async function spendUse(pass: Pass): Promise<void> {
   if (left === 'exhausted') throw invalidToken();
 }
 
-async function auditRequest(pass: Pass): Promise<void> {
+function auditRequest(pass: Pass): Promise<void> | undefined {
   // The line of a request that runs again after a conflict was written the first time.
-  if (pass.auditedRequest || pass.target.declaration.unaudited) return;
+  if (pass.auditedRequest || pass.requestLine !== undefined || pass.target.declaration.unaudited) return;
+  const record = auditRecord(pass);
+  if (!isPlainRead(pass) || !pass.core.audit.takesAtOnce(record)) return writeRequestLine(pass, record);
+  // The handler runs meanwhile, so that one write to a file takes both lines.
+  pass.requestLine = writeRequestLine(pass, record);
+  // The pass hears of a failure where it waits for the line.
+  pass.requestLine.catch(() => undefined);
+  return undefined;
+}
+
+/** A read of an engine or an auth method, whose handler can touch nothing but its transaction. */
+function isPlainRead(pass: Pass): boolean {
+  const { mount, declaration } = pass.target;
+  if (pass.request.operation !== 'read' || mount === SYSTEM_MOUNT) return false;
+  return (
+    declaration.access === 'token' && !declaration.outsideTransaction && handlerOf(pass).ahead === undefined
+  );
+}
+
+async function writeRequestLine(pass: Pass, record: AuditRecord): Promise<void> {
   try {
-    await pass.core.audit.request(auditRecord(pass));
+    await pass.core.audit.request(record);
   } catch (failure) {
     pass.auditFailed = true;
     throw failure;
@@ -253,7 +276,7 @@ async function registerSecretLease(pass: Pass): Promise<void> {
 }
 
 /** Puts the answer together; Vault's rules for what is 404 and what is 204 are here. */
-async function compose(pass: Pass): Promise<void> {
+function compose(pass: Pass): void {
   const { request, target } = pass;
   const { operation } = request;
   const response = pass.response;
@@ -324,15 +347,11 @@ async function wrap(pass: Pass): Promise<void> {
 
 async function auditResponse(pass: Pass): Promise<void> {
   if (pass.target.declaration.unaudited) return;
-  const { response, core } = pass;
-  const record = {
-    ...auditRecord(pass),
-    ...(response && { response }),
-    ...(pass.auth && { granted: pass.auth }),
-    ...(pass.envelope && { envelope: pass.envelope }),
-  };
+  const { core } = pass;
+  const record = auditRecord(pass, pass);
   try {
-    await core.audit.response(record);
+    if (!pass.auditFailed) await core.audit.response(record);
+    await pass.requestLine;
   } catch (failure) {
     // A fenced cluster has no audit devices in use. An order that ends the fence brings them back, and is done by then:
     // the record of this node keeps it, and the answer says what happened.
@@ -354,7 +373,7 @@ async function recordLocally(pass: Pass): Promise<void> {
   }
 }
 
-export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> } = {
+export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | void } = {
   validate,
   identify,
   authenticate,

@@ -1,6 +1,7 @@
 /** The whole vault over a disk in memory, in a pretended world. */
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
+import type { OpenDevice } from '../audit/device.ts';
 import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
@@ -25,6 +26,7 @@ export type Staged = {
   /** The share and the root token of a cluster that is on the disk already. */
   readonly known?: { readonly key: string | undefined; readonly token: string };
   readonly outside?: Outside;
+  readonly openAuditDevice?: OpenDevice;
   readonly backends?: readonly Backend[];
 };
 
@@ -92,7 +94,7 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
       },
     },
     unwrapAtPrimary: () => Promise.reject(new Fault('nobody is there')),
-    openAuditDevice: () => Promise.reject(new Fault('there is no audit device')),
+    openAuditDevice: more.openAuditDevice ?? (() => Promise.reject(new Fault('there is no audit device'))),
     openLocalRecord: undefined,
     metrics: () => ({ contentType: 'text/plain', text: '' }),
     hostInfo: async () => ({}),

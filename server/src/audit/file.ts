@@ -1,4 +1,5 @@
 /** A file that grows by one line at a time. Nothing that can be run, and nothing that has a second name. */
+import { writeFile } from 'node:fs';
 import { constants, type FileHandle, lstat, open } from 'node:fs/promises';
 import { getSystemErrorMessage } from 'node:util';
 import type { AuditDevice } from '@holdfast/core/audit/device';
@@ -56,7 +57,6 @@ class FileDevice implements AuditDevice {
     }
     return new Promise((resolveLine, reject) => {
       this.#waiting.push({ line, resolve: resolveLine, reject });
-      // Lines that came together are written together.
       if (this.#waiting.length === 1) void this.#inOrder(() => this.#flush());
     });
   }
@@ -79,6 +79,8 @@ class FileDevice implements AuditDevice {
   }
 
   async #flush(): Promise<void> {
+    // A trip to the thread pool costs more than a line: all lines of this turn of the event loop share one.
+    await new Promise((next) => setImmediate(next));
     const lines = this.#waiting;
     this.#waiting = [];
     const block = lines.map(({ line }) => `${line}\n`).join('');
@@ -108,7 +110,7 @@ class FileDevice implements AuditDevice {
     const file = this.#file;
     if (file === undefined) throw new Fault('audit file is closed');
     try {
-      await file.handle.appendFile(file.torn ? `\n${block}` : block);
+      await writeWhole(file.handle.fd, file.torn ? `\n${block}` : block);
       file.torn = false;
     } catch (error) {
       // A part of it may be there: opening the file again finds out.
@@ -122,6 +124,13 @@ class FileDevice implements AuditDevice {
     this.#file = undefined;
     await file?.handle.close();
   }
+}
+
+/** In the thread pool, so that a disk that hangs holds up only the requests that wait for their lines. */
+function writeWhole(fd: number, text: string): Promise<void> {
+  return new Promise((resolve, reject) =>
+    writeFile(fd, text, (error) => (error ? reject(error) : resolve())),
+  );
 }
 
 type OpenFile = {
