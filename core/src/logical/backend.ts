@@ -47,6 +47,15 @@ export type Backend = Plugin & {
     token: TokenEntry,
     call: Pick<Context, 'env' | 'request'>,
   ) => Promise<RenewedTimes>;
+  /**
+   * Auth methods: a question to a server outside that comes before `renewedTimes`; undefined when the token needs none.
+   * It runs outside of every transaction, and throws Refusal 400 when the token may not be renewed.
+   */
+  readonly renewalCheck?: (
+    view: Tx,
+    token: TokenEntry,
+    call: Pick<Context, 'env' | 'request'>,
+  ) => Promise<((world: World) => Promise<void>) | undefined>;
   /** Engines whose secrets end: without it no secret gets a lease. */
   readonly secrets?: {
     /**

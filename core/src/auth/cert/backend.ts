@@ -2,7 +2,7 @@
 import type { Backend } from '../../logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { newerListsJob } from './newer-lists.ts';
-import { certRenewal } from './renewal.ts';
+import { certRenewal, certRenewalCheck } from './renewal.ts';
 import { certRoutes } from './routes.ts';
 
 export const certBackend: Backend = {
@@ -11,5 +11,6 @@ export const certBackend: Backend = {
   version: CORE_PLUGIN_VERSION,
   routes: certRoutes,
   renewedTimes: certRenewal,
+  renewalCheck: certRenewalCheck,
   jobs: [newerListsJob],
 };

@@ -336,3 +336,50 @@ test('a role that cannot work is refused with the reason', async () => {
   assert.equal((await write('certs/many', { certificate: chainPem(middle, root), lease: 60 })).status, 204);
   assert.equal((await ask('read', `${PATH}/certs/many`)).data.token_ttl, 60);
 });
+
+test('a responder that lacks one certificate is still asked about the next, and a silent one rests', async () => {
+  const { node, login, outside } = await certWorld({
+    ocsp_enabled: true,
+    ocsp_fail_open: true,
+    ocsp_max_retries: 0,
+    ocsp_servers_override: 'http://ocsp.example',
+  });
+  const ocsp = responder(middle, () => node.env.clock.now());
+  ocsp.statuses.set(web.serial, 'revoked');
+  const notFound = async () => ({ status: 404, headers: {}, body: utf8('') });
+  for (const answer of [ocsp.answer, notFound]) {
+    outside.set('ocsp.example', answer);
+    assert.equal((await login([other, middle])).status, 200);
+    outside.set('ocsp.example', ocsp.answer);
+    assert.equal((await login([web, middle])).status, 400);
+  }
+  ocsp.mood.silent = true;
+  ocsp.asked.length = 0;
+  for (const _ of [1, 2]) assert.equal((await login([other, middle])).status, 200);
+  assert.deepEqual(ocsp.asked, ['GET']);
+});
+
+test('a renewal asks the responder, so a revoked certificate keeps no token alive', async () => {
+  const { node, ask, write, login, renew, outside } = await certWorld({
+    ocsp_enabled: true,
+    ocsp_max_retries: 0,
+    token_period: '1h',
+  });
+  const ocsp = responder(middle, () => node.env.clock.now());
+  outside.set('ocsp.example', ocsp.answer);
+  ocsp.statuses.set(web.serial, 'good');
+  const { client_token: token } = (await login([web, middle])).auth;
+  assert.equal((await renew(token, web, middle)).status, 200);
+  ocsp.statuses.set(web.serial, 'revoked');
+  const refused = ['no chain matching all constraints could be found for this login certificate'];
+  assert.deepEqual((await renew(token, web, middle)).errors, refused);
+  const named = { body: { token }, clientCertificates: [web.der, middle.der] };
+  assert.deepEqual((await ask('update', 'auth/token/renew', named)).errors, refused);
+  ocsp.mood.silent = true;
+  assert.match((await renew(token, web, middle)).errors?.[0] ?? '', /nobody is there/);
+  await write('config', { disable_binding: true });
+  assert.equal((await renew(token)).status, 200);
+  await write('config', { disable_binding: false });
+  await write('certs/web', { ocsp_fail_open: true });
+  assert.equal((await renew(token, web, middle)).status, 200);
+});

@@ -1,18 +1,43 @@
 /** Tokens are renewed while their role trusts the certificate, and for those who show it again. */
+
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend } from '../../logical/backend.ts';
+import { reasonOf } from '../jose/answer.ts';
 import { checkPolicies } from '../role-renewal.ts';
 import { getConfig } from './config.ts';
 import { isListed } from './lists.ts';
-import { matchingRole, metadataOf, presented } from './matching.ts';
-import { memoryOf } from './memory.ts';
-import { knownVerdict } from './responders.ts';
+import { type Judge, matchingRole, metadataOf, presented } from './matching.ts';
+import { memoryOf, verdictsMax } from './memory.ts';
+import { isRevoked } from './responders.ts';
 import { getRole } from './role.ts';
 
 /** What tells a certificate from all others that the role trusts: a number is given once by an authority. */
 const IDENTITY = ['serial_number', 'common_name', 'subject_key_id', 'authority_key_id'] as const;
 
-/** Responders are not asked again; what they said lately counts. */
+/** A renewal asks the responders as a login does: otherwise a revoked certificate keeps a periodic token for ever. */
+export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
+  view,
+  token,
+  { env, request },
+) => {
+  const name = token.metadata['cert_name'] ?? '';
+  const role = await getRole(view, name);
+  const config = await getConfig(view);
+  if (!role?.ocsp.enabled || config.disableBinding) return undefined;
+  return async (world) => {
+    const memory = memoryOf(env, token.mountPath);
+    const judge: Judge = {
+      reasonOf,
+      isRevoked: async ([certificate, issuer]) =>
+        certificate !== undefined &&
+        issuer !== undefined &&
+        isRevoked(world, { certificate, issuer }, role.ocsp, memory, verdictsMax(config)),
+    };
+    await matchingRole(env, presented(request.clientCertificates), [{ name, role }], judge, memory, config);
+  };
+};
+
+/** Role and revocation lists have the last word within the transaction of the renewal. */
 export const certRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { env, request }) => {
   const name = token.metadata['cert_name'] ?? '';
   const role = await getRole(view, name);
@@ -22,15 +47,13 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (view, to
   const config = await getConfig(view);
   if (!config.disableBinding) {
     const memory = memoryOf(env, token.mountPath);
-    const judge = {
-      reasonOf: () => undefined,
-      isRevoked: async (chain: Awaited<ReturnType<typeof matchingRole>>['chain']) => {
-        const serials = chain.map(({ serial }) => serial);
-        if (await isListed(view, serials)) return true;
-        const [certificate, issuer] = chain;
-        if (!role.ocsp.enabled || certificate === undefined || issuer === undefined) return false;
-        return knownVerdict(env, { certificate, issuer }, role.ocsp, memory)?.status === 'revoked';
-      },
+    const judge: Judge = {
+      reasonOf,
+      isRevoked: (chain) =>
+        isListed(
+          view,
+          chain.map(({ serial }) => serial),
+        ),
     };
     const shown = presented(request.clientCertificates);
     await matchingRole(env, shown, [{ name, role }], judge, memory, config);

@@ -2,7 +2,7 @@
  * Asks the OCSP responders of a certificate whether it was revoked.
  *
  * A responder that says nothing is asked again for a bounded time. Where logins go on without an answer, one that said nothing
- * lately is left alone, so that it does not hold them up.
+ * lately is left alone, so that it does not hold them up. A useless answer concerns one certificate: the next login asks again.
  */
 import { toBase64, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -23,6 +23,8 @@ const PAUSE_MS = 100;
 /** So long a verdict is remembered at most, ms. */
 const VERDICT_MS_MAX = 24 * 60 * 60_000;
 const FAILURE_MS = 60_000;
+/** A proxy answers so for a responder that is away. */
+const AWAY_STATUSES: readonly number[] = [502, 503, 504];
 
 type Subject = { readonly certificate: Certificate; readonly issuer: Certificate };
 
@@ -31,7 +33,7 @@ function keyOf(env: Pick<Env, 'crypto'>, subject: Subject): string {
 }
 
 /** What a responder said lately of the certificate, without asking anybody. */
-export function knownVerdict(
+function knownVerdict(
   env: Env,
   subject: Subject,
   { ageMsMax }: OcspRules,
@@ -99,10 +101,10 @@ async function answerFrom(
     return `${url} did not answer lately`;
   }
   for (let attempt = 0, pause = PAUSE_MS; ; attempt++, pause *= 2) {
-    const answer = await answerOnce(world, url, subject, rules);
+    const { answer, isAway } = await answerOnce(world, url, subject, rules);
     if (isVerdict(answer)) return answer;
     if (attempt >= rules.retriesMax || clock.monotonic() + pause - began > RESPONDER_MS_MAX) {
-      remember(failures, url, clock.monotonic(), OTHERS_MAX);
+      if (isAway) remember(failures, url, clock.monotonic(), OTHERS_MAX);
       return typeof answer === 'string' ? answer : `${url} does not know the certificate`;
     }
     await timers.sleep(pause, world.signal);
@@ -115,7 +117,7 @@ async function answerOnce(
   url: string,
   subject: Subject,
   { authorities, ageMsMax }: OcspRules,
-): Promise<Verdict | string> {
+): Promise<{ readonly answer: Verdict | string; readonly isAway: boolean }> {
   const request = ocspRequest(world.env, subject);
   const accept = 'application/ocsp-response';
   const caPem = blocksIn(authorities).join('\n');
@@ -128,9 +130,11 @@ async function answerOnce(
     { method: 'POST', url, headers: { accept, 'content-type': 'application/ocsp-request' }, bytes: request },
   ] as const;
   let last: Verdict | string = '';
+  let isAway = true;
   for (const way of ways) {
     try {
       const { status, body } = await answerOf(world, { ...way, caPem }, ANSWER_MS_MAX);
+      isAway &&= AWAY_STATUSES.includes(status);
       const now = world.env.clock.now();
       last =
         status === 200 ? await readVerdict(world.env, body, subject, now) : `status ${status} from ${url}`;
@@ -141,9 +145,9 @@ async function answerOnce(
       const reason = reasonOf(failure);
       if (reason === undefined) throw failure;
       // A server that is not there has no other way in.
-      return reason;
+      return { answer: reason, isAway };
     }
-    if (isVerdict(last)) return last;
+    if (isVerdict(last)) break;
   }
-  return last;
+  return { answer: last, isAway };
 }

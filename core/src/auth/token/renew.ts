@@ -1,4 +1,5 @@
 /** auth/token/renew, renew-self and renew-accessor. */
+import type { Endpoint } from '@holdfast/api';
 import { tokenRenew, tokenRenewAccessor, tokenRenewSelf } from '@holdfast/api/endpoints/auth-token';
 import { viewOf } from '../../barrier/view.ts';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
@@ -7,8 +8,9 @@ import { entityOfToken } from '../../identity/entity.ts';
 import { joinExternalGroups } from '../../identity/group.ts';
 import { renewToken, type TokenRenewal } from '../../leases/renew.ts';
 import { authBlock } from '../../logical/auth-block.ts';
-import type { RenewedTimes } from '../../logical/backend.ts';
-import { type Context, route } from '../../logical/context.ts';
+import type { Backend, RenewedTimes } from '../../logical/backend.ts';
+import { type Context, type Handler, route } from '../../logical/context.ts';
+import { reaching } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { type MountEntry, mountPrefix } from '../../mounts/mount.ts';
 import { findMount } from '../../mounts/table.ts';
@@ -18,30 +20,67 @@ import type { TtlLimits } from '../../tokens/ttl.ts';
 import { callerOf, depsOf, inheritedPolicies, limitsOf } from './deps.ts';
 import { getRole } from './role.ts';
 
-async function renew(call: Context<typeof tokenRenew>): Promise<Response> {
+/** The token that a request wants renewed, with the mount that granted it. */
+type Asked = {
+  readonly call: Context;
+  readonly entry: TokenEntry;
+  readonly text: string;
+  readonly increment: number;
+  readonly mount: MountEntry | undefined;
+};
+
+async function byText(call: Context<typeof tokenRenew>): Promise<Asked> {
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
   const entry = await lookupToken(call.tx, depsOf(call), text);
   if (entry === undefined) throw badRequest('token not found');
-  return renewed(call, entry, text, call.fields.increment);
+  return askedOf(call, entry, text, call.fields.increment);
 }
 
-async function renewSelf(call: Context<typeof tokenRenewSelf>): Promise<Response> {
+async function byCaller(call: Context<typeof tokenRenewSelf>): Promise<Asked> {
   const { token, tokenText } = callerOf(call);
-  return renewed(call, token, tokenText, call.fields.increment);
+  return askedOf(call, token, tokenText, call.fields.increment);
 }
 
-async function renewAccessor(call: Context<typeof tokenRenewAccessor>): Promise<Response> {
+async function byAccessor(call: Context<typeof tokenRenewAccessor>): Promise<Asked> {
   const accessor = call.fields.accessor ?? '';
   if (accessor === '') throw badRequest('missing accessor');
   const entry = await lookupByAccessor(call.tx, depsOf(call), accessor);
   if (entry === undefined) throw badRequest('invalid accessor');
-  return renewed(call, entry, '', call.fields.increment);
+  return askedOf(call, entry, '', call.fields.increment);
 }
 
-async function renewed(call: Context, entry: TokenEntry, text: string, increment: number): Promise<Response> {
+async function askedOf(call: Context, entry: TokenEntry, text: string, increment: number): Promise<Asked> {
+  return { call, entry, text, increment, mount: (await findMount(call.tx, entry.path))?.mount };
+}
+
+/** A renewal is one transaction, unless the auth method asks a server outside first. */
+function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>): Handler<E> {
+  return reaching({
+    ask: async (call: Context<E>) => outsideCheck(await find(call)),
+    async reach(check, world) {
+      await check?.(world);
+      return 'checked';
+    },
+    handle: async (call) => renewed(await find(call)),
+    async atOnce(call) {
+      const asked = await find(call);
+      return (await outsideCheck(asked)) === undefined ? renewed(asked) : undefined;
+    },
+  });
+}
+
+function outsideCheck({ call, mount, entry }: Asked) {
+  if (mount === undefined || entry.type === 'batch') return undefined;
+  return methodOf(call, mount)?.renewalCheck?.(viewOf(call.tx, mountPrefix(mount)), entry, call);
+}
+
+function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined {
+  return backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
+}
+
+async function renewed({ call, entry, text, increment, mount }: Asked): Promise<Response> {
   const { tx } = call;
-  const mount = (await findMount(tx, entry.path))?.mount;
   const { groupAliases = entry.groupAliases, ...times } = await (entry.role === ''
     ? timesOfLogin(call, mount, entry)
     : timesOfRole(call, entry));
@@ -77,9 +116,7 @@ async function timesOfLogin(
   entry: TokenEntry,
 ): Promise<RenewedTimes> {
   if (mount === undefined || entry.type === 'batch') return {};
-  const { tx, backends } = call;
-  const method = backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
-  return method?.renewedTimes?.(viewOf(tx, mountPrefix(mount)), entry, call) ?? {};
+  return methodOf(call, mount)?.renewedTimes?.(viewOf(call.tx, mountPrefix(mount)), entry, call) ?? {};
 }
 
 /** What a role says now, within the maximum that the token's maker asked for. */
@@ -99,6 +136,6 @@ function lesser(a: number, b: number): number {
   return a === 0 || b === 0 ? a || b : Math.min(a, b);
 }
 
-export const renewRoute = route(tokenRenew, { update: renew });
-export const renewSelfRoute = route(tokenRenewSelf, { update: renewSelf });
-export const renewAccessorRoute = route(tokenRenewAccessor, { update: renewAccessor });
+export const renewRoute = route(tokenRenew, { update: renewing(byText) });
+export const renewSelfRoute = route(tokenRenewSelf, { update: renewing(byCaller) });
+export const renewAccessorRoute = route(tokenRenewAccessor, { update: renewing(byAccessor) });
