@@ -21,7 +21,7 @@ const FRESH_MS = 10 * 60_000;
 const USABLE_MS = 24 * 60 * 60_000;
 /** A server that did not answer is left alone for this long by those who can do without it, ms. */
 const FAILURE_MS = 60_000;
-/** Longest wait for a page of which there is an old one, ms. */
+/** Longest wait for a page of which there is a usable old one, ms. */
 const RENEWAL_MS_MAX = 2000;
 /** Early renewals within one window. */
 const RENEWALS_MAX = 3;
@@ -99,14 +99,13 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     async current(world, page) {
       const entry = entryOf(world.env, page);
       const { value } = entry;
-      if (value === undefined) return ask(world, page, entry);
       const now = world.env.clock.monotonic();
-      const age = now - value.readAt;
-      if (age < FRESH_MS || (age < USABLE_MS && now - entry.failedAt < FAILURE_MS)) return value.content;
+      if (value === undefined || now - value.readAt >= USABLE_MS) return ask(world, page, entry);
+      if (now - value.readAt < FRESH_MS || now - entry.failedAt < FAILURE_MS) return value.content;
       try {
         return await ask(world, page, entry, RENEWAL_MS_MAX);
       } catch (failure) {
-        if (age < USABLE_MS && failure instanceof Fault) return value.content;
+        if (failure instanceof Fault) return value.content;
         throw failure;
       }
     },

@@ -98,3 +98,14 @@ test('a discovery document of another issuer is none', async () => {
   const { errors } = await write('jwt/config', { oidc_discovery_url: 'https://evil.test' });
   assert.match(errors[0] ?? '', /issuer did not match the returned issuer, expected "https:\/\/evil.test"/);
 });
+
+test('a slow issuer gets its full time once the kept keys are too old to stand in', async () => {
+  const { login, issuer, env, other } = await withIssuer();
+  await env.clock.advance(25 * 60 * 60_000);
+  other.answer = async (question) => {
+    await env.clock.advance(3000);
+    return issuer.answer(question);
+  };
+  const { status, errors } = await login();
+  assert.deepEqual([status, errors], [200, undefined]);
+});
