@@ -162,10 +162,7 @@ export async function groupsOfEntity(
   const inheritedIds = await groupsAbove(tx, directIds);
   return {
     direct: await groupsOf(tx, directIds),
-    inherited: await groupsOf(
-      tx,
-      inheritedIds.filter((id) => !directIds.includes(id)),
-    ),
+    inherited: await groupsOf(tx, without(inheritedIds, directIds)),
   };
 }
 
@@ -258,11 +255,10 @@ async function checkMembers(
   groups: readonly string[],
   before: Group | undefined,
 ): Promise<void> {
-  const newEntities = entities.filter((id) => !before?.memberEntityIds.includes(id));
-  for (const id of newEntities) {
+  for (const id of without(entities, before?.memberEntityIds)) {
     if ((await tx.get(entityKey(id))) === undefined) throw badRequest(`invalid entity ID "${id}"`);
   }
-  const newGroups = groups.filter((id) => !before?.memberGroupIds.includes(id));
+  const newGroups = without(groups, before?.memberGroupIds);
   if (newGroups.length === 0) return;
   const above = new Set([groupId, ...(await groupsAbove(tx, [groupId]))]);
   for (const id of newGroups) {
@@ -314,6 +310,12 @@ function moveMembers(
   after: readonly string[],
   keyOf: (id: string) => string,
 ): void {
-  for (const id of before) if (!after.includes(id)) tx.delete(keyOf(id));
-  for (const id of after) if (!before.includes(id)) putJson(tx, keyOf(id), true);
+  for (const id of without(before, after)) tx.delete(keyOf(id));
+  for (const id of without(after, before)) putJson(tx, keyOf(id), true);
+}
+
+/** By a set, for a group may have thousands of members. */
+function without(ids: readonly string[], others: readonly string[] = []): readonly string[] {
+  const known = new Set(others);
+  return ids.filter((id) => !known.has(id));
 }

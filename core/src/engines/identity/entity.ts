@@ -1,4 +1,5 @@
 /** identity/entity, identity/entity/id, identity/entity/name and identity/entity/batch-delete. */
+
 import {
   identityEntity,
   identityEntityBatchDelete,
@@ -9,6 +10,7 @@ import {
 } from '@holdfast/api/endpoints/identity';
 import type { Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import {
   deleteEntity,
@@ -71,10 +73,14 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
       if (ids.length === 0) throw badRequest('missing entity ids to delete');
       return ids;
     },
-    reach: async (ids, { writeAll, signal }) => {
+    reach: async (ids, { env, writeAll, signal }) => {
+      const pace = paceOf(env);
       for (let at = 0; at < ids.length && !signal.aborted; at += DELETED_AT_ONCE_MAX) {
         await writeAll(async (tx) => {
-          for (const id of ids.slice(at, at + DELETED_AT_ONCE_MAX)) await remove(tx, await getEntity(tx, id));
+          for (const id of ids.slice(at, at + DELETED_AT_ONCE_MAX)) {
+            await remove(tx, await getEntity(tx, id));
+            await pace();
+          }
         });
       }
     },
