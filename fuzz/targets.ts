@@ -11,6 +11,7 @@ import {
   parseJsonBody,
   parseJsonExact,
 } from '../core/src/base/json.ts';
+import { atOnce } from '../core/src/base/pace.ts';
 import { Fault, Refusal } from '../core/src/base/refusal.ts';
 import { strictBase64 } from '../core/src/base/strict-base64.ts';
 import { testEnv } from '../core/src/base/testing/env.ts';
@@ -189,7 +190,7 @@ export const TARGETS: readonly Target[] = [
       '{}',
       '[]',
     ],
-    run: (input) => fromVault(ENV, parseJsonExact(utf8Text(input)), 'k'),
+    run: (input) => atOnce(fromVault(ENV, parseJsonExact(utf8Text(input)), 'k')),
     refuses: (failure) => failure instanceof Refusal,
     inputBytesMax: 16 * KIBIBYTE,
     large: [

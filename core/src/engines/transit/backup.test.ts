@@ -107,3 +107,15 @@ test('only a key that allows it is backed up, and only a backup is restored', as
   for (const text of bad) assert.equal((await refusal('restore/new', { backup: text }))[0], 500, text);
   assert.equal((await ask('read', 'transit/keys/new')).data, undefined);
 });
+
+test('a backup that is too long for a restore says so', async () => {
+  const { ask, read, write } = await transitWorld();
+  await write('keys/k', { exportable: true, allow_plaintext_backup: true });
+  const warnings = async () => (await ask('read', 'transit/backup/k')).warnings ?? [];
+  assert.deepEqual(await warnings(), []);
+  const document = JSON.parse(atob(String((await read('backup/k'))['backup'])));
+  // A backup holds each usable version twice.
+  document.policy.keys[1].certificate_chain = ['A'.repeat(1_600_000)];
+  await write('restore', { backup: base64(JSON.stringify(document)), force: true });
+  assert.match((await warnings()).join(), /longer than the 4194304 characters that restore takes/);
+});

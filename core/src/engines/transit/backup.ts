@@ -1,7 +1,11 @@
 /** <mount>/backup/{name} and <mount>/restore: a key in the form that Vault and OpenBao write and read. */
+
 import { transitBackup, transitRestore, transitRestoreNamed } from '@holdfast/api/endpoints/transit-keys';
-import { text, toBase64, utf8 } from '../../base/bytes.ts';
-import { parseJsonExact } from '../../base/json.ts';
+import { toBase64, utf8 } from '../../base/bytes.ts';
+import { JSON_FREE_FORM_LIMITS, readJsonBody } from '../../base/json.ts';
+import { jsonText } from '../../base/json-text.ts';
+import { JSON_FREE_FORM_STRING_MAX } from '../../base/limits.ts';
+import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
@@ -10,6 +14,8 @@ import { attempt } from './batch.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
 import { deleteKey, getKey, type Key, keyName, putKey, putVersion, usableKey, versionsFrom } from './key.ts';
 import { fromVault, toVault } from './vault-policy.ts';
+
+const TOO_LONG = `This backup is longer than the ${JSON_FREE_FORM_STRING_MAX} characters that restore takes; trim the key, or save a snapshot.`;
 
 export const backupRoute = route(transitBackup, { read: backup });
 
@@ -21,7 +27,10 @@ async function backup({ env, view, fields }: Context<typeof transitBackup>): Pro
   const next: Key = { ...key, backupInfo: { time: env.clock.now(), version: key.latestVersion } };
   putKey(view, next);
   const versions = await versionsFrom(view, key, Math.max(1, key.minAvailableVersion));
-  return { data: { backup: toBase64(utf8(JSON.stringify(toVault(env, { key: next, versions })))) } };
+  const pace = paceOf(env);
+  const document = await inTurns(toVault(env, { key: next, versions }), pace);
+  const data = { backup: toBase64(utf8(await inTurns(jsonText(document), pace))) };
+  return data.backup.length > JSON_FREE_FORM_STRING_MAX ? { data, warnings: [TOO_LONG] } : { data };
 }
 
 type Restore = {
@@ -36,7 +45,9 @@ type Restore = {
 
 async function restore({ env, view, fields }: Restore): Promise<Response> {
   if ((fields.backup ?? '') === '') throw userError("'backup' must be supplied");
-  const { key, versions } = fromVault(env, backupDocument(fields.backup ?? ''), fields.name ?? '');
+  const pace = paceOf(env);
+  const document = await inTurns(backupDocument(fields.backup ?? ''), pace);
+  const { key, versions } = await inTurns(fromVault(env, document, fields.name ?? ''), pace);
   const name = keyName(key.name);
   const before = await getKey(view, name);
   if (before !== undefined && !fields.force)
@@ -47,13 +58,13 @@ async function restore({ env, view, fields }: Restore): Promise<Response> {
   return NO_CONTENT;
 }
 
-function backupDocument(encoded: string): unknown {
+function* backupDocument(encoded: string): Steps<unknown> {
   const bytes = attempt(() => base64Bytes(encoded));
   if (bytes instanceof ItemFailure) throw internalError(bytes.text);
   try {
-    return parseJsonExact(text(bytes));
+    return yield* readJsonBody(bytes, JSON_FREE_FORM_LIMITS);
   } catch (failure) {
-    if (!(failure instanceof Refusal || failure instanceof TypeError)) throw failure;
+    if (!(failure instanceof Refusal)) throw failure;
     throw internalError('the backup cannot be read: it is no JSON');
   }
 }

@@ -2,8 +2,10 @@
  * Requests that bring many items, and those that bring one. Each item succeeds or fails by itself; the work goes on in
  * steps, so that a large batch leaves room for other requests.
  */
-import type { Signal } from '../../base/env.ts';
+
+import type { Env, Signal } from '../../base/env.ts';
 import { exactNumberText } from '../../base/json.ts';
+import { paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { Response } from '../../logical/request.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
@@ -42,7 +44,10 @@ export function batchItems(
     for (const name of [...names, 'reference']) {
       const member = members[name];
       if (typeof member === 'string') texts[name] = member;
-      else if (member !== undefined && member !== null) {
+      else if (member === null && name === 'plaintext') {
+        // It would come back from decryption as an empty text.
+        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '<nil>'`);
+      } else if (member !== undefined && member !== null) {
         mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(member)}'`);
       }
     }
@@ -92,21 +97,31 @@ export function attempt<T>(work: () => T): T | ItemFailure {
   }
 }
 
-/** `work` for each item at the same time, with the failures of items in their places. */
-export function attemptAll<T>(
+/**
+ * `work` for each item at the same time, with the failures of items in their places. Other requests get turns between
+ * the starts: deriving a key pair takes half a millisecond of the main thread.
+ */
+export async function attemptAll<T>(
+  env: Env,
   items: readonly Item[],
   work: (item: Item) => Promise<T>,
 ): Promise<readonly (T | ItemFailure)[]> {
-  return Promise.all(
-    items.map(async (item) => {
-      try {
-        return await work(item);
-      } catch (failure) {
-        if (failure instanceof ItemFailure) return failure;
-        throw failure;
-      }
-    }),
-  );
+  const pace = paceOf(env);
+  const started: Promise<{ readonly value: T } | { readonly failure: unknown }>[] = [];
+  for (const item of items) {
+    started.push(
+      work(item).then(
+        (value) => ({ value }),
+        (failure: unknown) => ({ failure }),
+      ),
+    );
+    await pace();
+  }
+  return (await Promise.all(started)).map((outcome) => {
+    if ('value' in outcome) return outcome.value;
+    if (outcome.failure instanceof ItemFailure) return outcome.failure;
+    throw outcome.failure;
+  });
 }
 
 /** `work` over all items in steps, results in order. Ends early when nobody waits for them any more. */

@@ -272,3 +272,11 @@ test('keys that sign do not encrypt, and a text that is too long for RSA is refu
   const why = 'failed to RSA encrypt the plaintext: crypto/rsa: message too long for RSA key size';
   assert.deepEqual(await refusal('encrypt/r', long), [500, listed(why)]);
 });
+
+test('null in a batch is refused as a plaintext, and stands for a missing context', async () => {
+  const { write, refusal } = await transitWorld();
+  await write('encrypt/k', { batch_input: [{ plaintext: '', context: null }] });
+  const [status, error = ''] = await refusal('encrypt/k', { batch_input: [{ plaintext: null }] });
+  assert.equal(status, 500);
+  assert.match(error, /'\[0\].plaintext' expected type 'string', got unconvertible type '<nil>'/);
+});

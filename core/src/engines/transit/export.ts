@@ -6,7 +6,15 @@ import type { PemForm } from '../../base/keys.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Response } from '../../logical/request.ts';
 import { internalError, userError } from './failure.ts';
-import { getVersions, type Key, type KeyVersion, usableKey, usableVersions, type Versions } from './key.ts';
+import {
+  getVersions,
+  type Key,
+  type KeyVersion,
+  shownVersions,
+  usableKey,
+  usableVersions,
+  type Versions,
+} from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { ed25519Point } from './make-version.ts';
 import { certificateChain } from './pem.ts';
@@ -30,8 +38,8 @@ async function exportKey({ env, view, fields }: Call): Promise<Response> {
   if (!key.exportable && !isPublic) throw userError('private key material is not exportable');
   checkPart(key, part);
   const versions = await versionsAsked(view, key, 'version' in fields ? fields.version : undefined);
-  const keys = [...versions].map(([number, version]) => [number, exported(env, key, version, part, format)]);
-  return { data: { name: key.name, type: key.type, keys: Object.fromEntries(keys) } };
+  const keys = await shownVersions(env, versions, (version) => exported(env, key, version, part, format));
+  return { data: { name: key.name, type: key.type, keys } };
 }
 
 export const exportRoute = route(transitExport, { read: exportKey });

@@ -3,8 +3,11 @@
  * material of each version. So using a key reads two small entries however often it was rotated, and writes none: any
  * number of requests use one key at a time.
  */
+
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
+import type { Env } from '../../base/env.ts';
+import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { userError } from './failure.ts';
 import type { KeyType } from './key-type.ts';
@@ -145,6 +148,28 @@ export function versionsFrom(view: Tx, key: Key, first: number): Promise<Version
 /** Versions that decrypt and verify. */
 export function usableVersions(view: Tx, key: Key): Promise<Versions> {
   return versionsFrom(view, key, key.minDecryptionVersion);
+}
+
+/** `convert` of each version, by number. A key pair takes about a millisecond, and a key may have thousands. */
+export function* converting<From, To>(
+  versions: Iterable<readonly [number, From]>,
+  convert: (version: From) => To,
+): Steps<ReadonlyMap<number, To>> {
+  const converted = new Map<number, To>();
+  for (const [number, version] of versions) {
+    converted.set(number, convert(version));
+    yield;
+  }
+  return converted;
+}
+
+/** The member `keys` of an answer. */
+export async function shownVersions<T>(
+  env: Env,
+  versions: Versions,
+  show: (version: KeyVersion) => T,
+): Promise<Readonly<Record<string, T>>> {
+  return Object.fromEntries(await inTurns(converting(versions, show), paceOf(env)));
 }
 
 /** Deletes the versions from `first` to `last`. */

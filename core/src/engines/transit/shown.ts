@@ -4,7 +4,7 @@ import type { Env } from '../../base/env.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Context } from '../../logical/context.ts';
 import type { Json, Response } from '../../logical/request.ts';
-import { type Event, type Key, type KeyVersion, usableVersions } from './key.ts';
+import { type Event, type Key, type KeyVersion, shownVersions, usableVersions } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { ed25519Point } from './make-version.ts';
 import { certificateChain, pem } from './pem.ts';
@@ -17,11 +17,11 @@ export async function shownKey(
   context?: Bytes,
 ): Promise<Response> {
   const { encrypts, signs, derives, publicName } = KEY_TYPES[key.type];
-  const versions = [...(await usableVersions(view, key))];
-  const keys =
+  const keys = await shownVersions(env, await usableVersions(view, key), (version) =>
     publicName === undefined
-      ? versions.map(([number, version]) => [number, Math.floor(version.creationTime / 1000)])
-      : versions.map(([number, version]) => [number, shownVersion(env, key, version, publicName, context)]);
+      ? Math.floor(version.creationTime / 1000)
+      : shownVersion(env, key, version, publicName, context),
+  );
   return {
     data: {
       name: key.name,
@@ -46,7 +46,7 @@ export async function shownKey(
       ...(key.backupInfo && { backup_info: shownEvent(key.backupInfo) }),
       ...(key.restoreInfo && { restore_info: shownEvent(key.restoreInfo) }),
       ...(key.derived && derivation(key)),
-      ...(key.type !== 'hmac' && { keys: Object.fromEntries(keys) }),
+      ...(key.type !== 'hmac' && { keys }),
     },
   };
 }

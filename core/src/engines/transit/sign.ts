@@ -20,7 +20,7 @@ async function sign({ view, fields }: Call): Promise<Work> {
     isLong: true,
     async answer(env, signal) {
       const results = await inSteps(items, signal, (step) =>
-        attemptAll(step, async (item) => {
+        attemptAll(env, step, async (item) => {
           const { publicKey, ...signed } = await signItem(env, ring, item, options, asked);
           if (publicKey === undefined) return signed;
           // The member has another name in a batch.

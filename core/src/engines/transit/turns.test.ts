@@ -33,3 +33,31 @@ test('each mount has a turn of its own for its new keys, and rotation by time ha
     [0, 0, 0, 0, 4, 5],
   );
 });
+
+test('work on many versions or derived keys gives other requests a turn after each', async () => {
+  const { env, read, write } = await transitWorld();
+  const count = 20;
+  await write('keys/k', { type: 'ed25519', derived: true, exportable: true, allow_plaintext_backup: true });
+  for (let version = 1; version < count; version++) await write('keys/k/rotate');
+  const { backup } = await read('backup/k');
+  const item = { input: base64('x'), context: base64('c') };
+  const { signature } = await write('sign/k', item);
+  const batch_input = Array.from({ length: count }, () => ({ ...item, signature }));
+  // Each step uses up a whole turn of this clock.
+  let ms = 0;
+  let turns = 0;
+  Object.assign(env.clock, { monotonic: () => (ms += 10) });
+  Object.assign(env.timers, { sleep: async () => void turns++ });
+  for (const request of [
+    () => read('keys/k', { context: item.context }),
+    () => read('export/signing-key/k'),
+    () => read('backup/k'),
+    () => write('restore/copy', { backup }),
+    () => write('sign/k', { batch_input }),
+    () => write('verify/k', { batch_input }),
+  ]) {
+    turns = 0;
+    await request();
+    assert.ok(turns >= count, `${request}: ${turns} turns`);
+  }
+});

@@ -2,14 +2,16 @@
  * A key with its versions in the form in which Vault and OpenBao store keys and write them into backups ("policy" is their
  * old word for a key). Numbers of elliptic curves and RSA are JSON numbers of hundreds of digits.
  */
+
 import { type Bytes, concat, fromBase64, fromHex, toBase64, toBase64Url, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { exactNumber, exactNumberText } from '../../base/json.ts';
 import type { Jwk, Key as KeyPair } from '../../base/keys.ts';
+import type { Steps } from '../../base/pace.ts';
 import { rfc3339, ZERO_TIME } from '../../base/time.ts';
 import { blankKey } from './create.ts';
 import { internalError } from './failure.ts';
-import { type Event, type Key, type KeyVersion, VERSIONS_MAX, type Versions } from './key.ts';
+import { converting, type Event, type Key, type KeyVersion, VERSIONS_MAX, type Versions } from './key.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
 import { ed25519Point, ed25519PrivateKey, ed25519PublicKey, privateHalf } from './make-version.ts';
 import { pem } from './pem.ts';
@@ -45,8 +47,8 @@ const NS_PER_MS = 1_000_000n;
 export type Stored = { readonly key: Key; readonly versions: Versions };
 
 /** `versions` are all that are there, also those that may not be used now. */
-export function toVault(env: Env, { key, versions }: Stored): Json {
-  const entries = new Map([...versions].map(([number, version]) => [number, entryOf(env, key, version)]));
+export function* toVault(env: Env, { key, versions }: Stored): Steps<Json> {
+  const entries = yield* converting(versions, (version) => entryOf(env, key, version));
   const usable = [...entries].filter(([number]) => number >= key.minDecryptionVersion);
   const archived = Array.from(
     { length: key.latestVersion - key.minAvailableVersion + 1 },
@@ -145,7 +147,7 @@ function numberOf(base64Url: string | undefined): object | null {
 }
 
 /** The key of a backup, called `name` unless that is empty. Fails for what is no backup. */
-export function fromVault(env: Env, backup: unknown, name: string): Stored {
+export function* fromVault(env: Env, backup: unknown, name: string): Steps<Stored> {
   const { policy, archived_keys: archive } = object(backup, 'the backup');
   const from = object(policy, 'policy');
   const type = typeOf(from);
@@ -170,11 +172,9 @@ export function fromVault(env: Env, backup: unknown, name: string): Stored {
     ...eventOf(from, 'backup_info', 'backupInfo'),
   };
   checkNumbers(key);
-  const versions = new Map<number, KeyVersion>();
-  for (const [number, entry] of entries) {
-    const isThere = number >= Math.max(1, key.minAvailableVersion) && number <= key.latestVersion;
-    if (isThere) versions.set(number, versionOf(env, key, entry));
-  }
+  const oldest = Math.max(1, key.minAvailableVersion);
+  const there = [...entries].filter(([number]) => number >= oldest && number <= key.latestVersion);
+  const versions = yield* converting(there, (entry) => versionOf(env, key, entry));
   if (!versions.has(key.latestVersion)) throw unreadable('its latest version is missing');
   return { key, versions };
 }

@@ -28,7 +28,7 @@ async function verify({ view, fields }: Call): Promise<Work> {
     isLong: isLarge(items),
     async answer(env, signal) {
       const results = await inSteps(items, signal, (step) =>
-        attemptAll(step, async (item) => ({ valid: await verifyItem(env, ring, item, options) })),
+        attemptAll(env, step, async (item) => ({ valid: await verifyItem(env, ring, item, options) })),
       );
       return answerItems(isBatch, items, results, 'lenient', { valid: false });
     },
