@@ -134,8 +134,14 @@ export class BinaryReader {
     return this.#bytes.slice(at, at + count);
   }
 
+  /** The next `count` bytes of the input itself. */
+  view(count: number): Bytes {
+    const at = this.#take(count);
+    return this.#bytes.subarray(at, at + count);
+  }
+
   text16(): string {
-    const bytes = this.raw(this.uint16());
+    const bytes = this.view(this.uint16());
     try {
       return text(bytes);
     } catch {

@@ -1,0 +1,38 @@
+/**
+ * Arrays for a moment, cut from a common slab: memory of its own costs an array 2 µs, as much as a hash. A piece that is
+ * kept keeps its slab, and nobody wipes one. So they are for rows and frames on their way, never for secrets.
+ */
+import { type Bytes, utf8 } from './bytes.ts';
+
+const SLAB_BYTES = 64 * 1024;
+
+let slab = new ArrayBuffer(0);
+let left = 0;
+
+/** `length` zeros. */
+export function brief(length: number): Bytes {
+  if (length > SLAB_BYTES / 8 || length === 0) return new Uint8Array(length);
+  if (length > left) {
+    slab = new ArrayBuffer(SLAB_BYTES);
+    left = SLAB_BYTES;
+  }
+  left -= length;
+  return new Uint8Array(slab, left, length);
+}
+
+export function briefConcat(first: Bytes, second: Bytes): Bytes {
+  const both = brief(first.length + second.length);
+  both.set(first);
+  both.set(second, first.length);
+  return both;
+}
+
+export function briefUtf8(text: string): Bytes {
+  const bytes = brief(text.length);
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at);
+    if (unit > 0x7f) return utf8(text);
+    bytes[at] = unit;
+  }
+  return bytes;
+}
