@@ -5,16 +5,21 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
 import { checkLevelLogs } from './level-log.ts';
+import { decideMapping } from './level-mapping.ts';
 import { logBytes, passingProblem, type Room, type Sizes, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
-const BLOCK_CACHE_BYTES = 64 * MIB;
+/** Small: the kernel caches the files, and the barrier the entries in use. */
+const BLOCK_CACHE_BYTES = 4 * MIB;
+/** Each block of an open table has a key in memory: 5 MB for a GB of data. */
+const BLOCK_BYTES = 16 * 1024;
 
 export type Database = ClassicLevel<string, Uint8Array>;
 export type DatabaseFolder = { readonly path: string; readonly sizes: Sizes };
 
 /** Makes the folder with an empty database when it is missing. */
 export async function prepareFolder(path: string): Promise<void> {
+  await decideMapping(path);
   // LevelDB makes files while it runs and leaves their mode to the umask.
   process.umask(process.umask() | 0o077);
   try {
@@ -63,6 +68,7 @@ function databaseIn(path: string, sizes: Sizes): Database {
     valueEncoding: 'view',
     compression: false,
     cacheSize: BLOCK_CACHE_BYTES,
+    blockSize: BLOCK_BYTES,
     writeBufferSize: sizes.table,
     maxFileSize: sizes.table,
   });

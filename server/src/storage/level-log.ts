@@ -9,6 +9,7 @@
  */
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { crcOf } from '@holdfast/core/base/crc';
 import { Fault } from '@holdfast/core/base/refusal';
 
 const BLOCK_BYTES = 32 * 1024;
@@ -18,25 +19,7 @@ const FIRST = 2;
 const LAST = 4;
 const MASK_DELTA = 0xa282ead8;
 /** CRC-32C (Castagnoli), reflected. */
-const POLYNOMIAL = 0x82f63b78;
-
-const TABLE: Uint32Array = makeTable();
-
-function makeTable(): Uint32Array {
-  const table = new Uint32Array(256);
-  for (let i = 0; i < 256; i++) {
-    let crc = i;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
-    table[i] = crc >>> 0;
-  }
-  return table;
-}
-
-function crc32c(bytes: Uint8Array): number {
-  let crc = 0xffffffff;
-  for (const byte of bytes) crc = (crc >>> 8) ^ (TABLE[(crc ^ byte) & 0xff] ?? 0);
-  return (crc ^ 0xffffffff) >>> 0;
-}
+const crc32c = crcOf(0x82f63b78);
 
 function mask(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0;

@@ -247,3 +247,16 @@ it('keeps no iterator open behind a range read, which would hold old data on the
   await engine.close();
   await rm(join(path, '..'), { recursive: true });
 });
+
+it('finds keys of any length with letters of several bytes', async () => {
+  const path = await folder();
+  const engine = await openLevelEngine(path, { type: 'file' });
+  const keys = Array.from({ length: 100 }, (_, i) => `k${'語'.repeat(i)}`);
+  await engine.commit(
+    keys.map((key) => ({ key, value: utf8(key) })),
+    await engine.acquire(),
+  );
+  for (const key of keys) assert.deepEqual(await engine.get(key), utf8(key));
+  await engine.close();
+  await rm(join(path, '..'), { recursive: true });
+});

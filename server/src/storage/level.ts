@@ -10,6 +10,7 @@
  */
 import { assert } from '@holdfast/core/base/assert';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
+import { briefUtf8 } from '@holdfast/core/base/brief';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
@@ -26,6 +27,7 @@ import {
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine';
+import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
 import { diskBytes, passingProblem, Room, sizesFor } from './room.ts';
@@ -47,6 +49,8 @@ const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 60_000;
 /** Most bytes that stand in LevelDB's log only while room is short. */
 const UNFLUSHED_BYTES_MAX = MIB;
+
+const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 
 /** Behind every key. */
 const LAST_KEY = '\u{10ffff}';
@@ -76,6 +80,7 @@ class LevelEngine implements StorageEngine {
   readonly #log: Log | undefined;
   readonly #room: Room;
   readonly #reads: GatheredReads;
+  readonly #direct = new DirectReads(() => performance.now());
   #database: Database;
   #fence = 0;
   #failure: Fault | undefined;
@@ -114,7 +119,8 @@ class LevelEngine implements StorageEngine {
 
   async get(key: Key): Promise<Bytes | undefined> {
     assert(!this.#closed, 'get from a closed engine');
-    return this.#reads.get(key);
+    const pooled = () => this.#reads.get(key);
+    return this.#direct.read(() => (this.#changing === undefined ? readNow(this.#database, key) : pooled()), pooled);
   }
 
   async range(range: Range): Promise<readonly Entry[]> {
@@ -247,12 +253,26 @@ class LevelEngine implements StorageEngine {
     try {
       return await work(this.#database);
     } catch (error) {
-      throw new Fault(`reading the storage failed: ${textOf(error)}`, error);
+      throw unreadable(error);
     } finally {
       this.#reading -= 1;
       if (this.#reading === 0) this.#idle?.();
     }
   }
+}
+
+function readNow(database: Database, key: Key): Bytes | undefined {
+  try {
+    // Given a text, the binding cuts a key short whose last letter does not fit its buffer whole.
+    const value = database.getSync<Bytes, Bytes>(briefUtf8(key), KEY_AS_BYTES);
+    return value && plain(value);
+  } catch (error) {
+    throw unreadable(error);
+  }
+}
+
+function unreadable(error: unknown): Fault {
+  return new Fault(`reading the storage failed: ${textOf(error)}`, error);
 }
 
 async function write(database: Database, writes: readonly Write[]): Promise<void> {

@@ -1,0 +1,32 @@
+/**
+ * LevelDB maps its tables into memory, so each page that it ever read counts as resident: after one first copy a server
+ * shows as large as its folder. With plain reads these pages stay in the kernel's cache alone. LevelDB has a switch for
+ * that and its binding has no option, so the switch is called by its name in the library.
+ */
+import { readdir, readFile } from 'node:fs/promises';
+import { descriptorLimit } from '../process/descriptors.ts';
+
+/** leveldb::EnvPosixTestHelper::SetReadOnlyMMapLimit(int). It aborts a process that has opened a database. */
+const SWITCH = '_ZN7leveldb18EnvPosixTestHelper20SetReadOnlyMMapLimitEi';
+/** A smaller folder is not worth 30 ms of each start. */
+const TABLES_MIN = 5;
+/** Each table that is read holds a descriptor, 1,000 at most. Below this limit clients need them more. */
+const DESCRIPTORS_MIN = 16_384;
+
+let decided: Promise<void> | undefined;
+
+/** To be awaited before any database is opened. The first folder decides for the process. */
+export function decideMapping(path: string): Promise<void> {
+  // On another platform or build of LevelDB the tables stay mapped, which is as correct.
+  decided ??= readPlainly(path).catch(() => undefined);
+  return decided;
+}
+
+async function readPlainly(path: string): Promise<void> {
+  const tables = (await readdir(path)).filter((file) => file.endsWith('.ldb'));
+  if (tables.length < TABLES_MIN || descriptorLimit() < DESCRIPTORS_MIN) return;
+  const [library] = /\/.*classic.level[^/\n]*\.node$/m.exec(await readFile('/proc/self/maps', 'utf8')) ?? [];
+  if (library === undefined) return;
+  const { default: koffi } = await import('koffi');
+  koffi.load(library).func(SWITCH, 'void', ['int'])(0);
+}
