@@ -77,6 +77,7 @@ export function frameSeeds(): readonly Uint8Array[] {
       ],
     },
     { kind: 'fetch-request', id: 3, class: 'local', keys: [HASH] },
+    { kind: 'scan-request', id: 4, after: 'local/a', bytes: 4096 },
     { kind: 'range-request', id: 4, class: 'local', path: 'ff' },
   ];
   return frames.map(encodeFrame);

@@ -69,9 +69,9 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-is-noted-too-late',
     file: 'replication/sync/run.ts',
-    find: "    const before = await questions.ask({ kind: 'head-request' });\n    const compared = env.clock.monotonic();\n    for (const keyClass of CLASSES) await transferDifferences(env, options, keyClass, signal);",
+    find: "    const before = await questions.ask({ kind: 'head-request' });\n    const compared = env.clock.monotonic();\n    await transferAll(env, options, signal);",
     replace:
-      "    const compared = env.clock.monotonic();\n    for (const keyClass of CLASSES) await transferDifferences(env, options, keyClass, signal);\n    const before = await questions.ask({ kind: 'head-request' });",
+      "    const compared = env.clock.monotonic();\n    await transferAll(env, options, signal);\n    const before = await questions.ask({ kind: 'head-request' });",
     breaks: 'what is written during a comparison is missed, so that it never ends',
     profile: 'busy-rejoin',
   },

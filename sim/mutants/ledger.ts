@@ -38,6 +38,35 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     breaks: 'the sync index keeps what the data has lost',
   },
   {
+    name: 'filling-mixes-up-hashes',
+    file: 'ledger/filling.ts',
+    find: 'const valueHash = sorted.entries.subarray(at + HASH_BYTES, at + ENTRY_BYTES);',
+    replace: 'const valueHash = keyHash;',
+    breaks: 'a first copy leaves index rows that do not fit its data',
+  },
+  {
+    name: 'scan-gives-own-entries',
+    file: 'ledger/fetch.ts',
+    find: "['local/', 'shared/']",
+    replace: "['local/', 'own/', 'shared/']",
+    breaks: 'a first copy carries the role and the link keys of the primary',
+  },
+  {
+    name: 'index-is-read-wrongly',
+    file: 'ledger/journal.ts',
+    find: 'this.#content = content;\n          this.#readIndex = undefined;',
+    replace: 'this.#content = { ...content, local: content.shared };\n          this.#readIndex = undefined;',
+    breaks: 'the sync index that is read behind a start is not the stored one',
+  },
+  {
+    name: 'slab-hands-out-twice',
+    file: 'base/brief.ts',
+    find: 'slab = new ArrayBuffer(SLAB_BYTES);',
+    replace:
+      'slab = slab.byteLength > 0 ? (new Uint8Array(slab).fill(0).buffer as ArrayBuffer) : new ArrayBuffer(SLAB_BYTES);',
+    breaks: 'rows on their way to the disk are overwritten',
+  },
+  {
     name: 'truncate-one-too-many',
     file: 'ledger/repair.ts',
     find: 'for (let at = oldest; at < next; at++) draft.row(rows.logRow(at), undefined);',

@@ -6,18 +6,19 @@
 import { toHex } from '../base/bytes.ts';
 import { CHECKPOINT_BATCH_BYTES, CHECKPOINT_ENTRIES_MIN } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
-import type { StorageEngine, Write } from '../storage/engine.ts';
+import type { Write } from '../storage/engine.ts';
 import type { Journal } from './journal.ts';
 import type { Head } from './ledger.ts';
 import { decodeDocument, encodeDocument, type RowKeys } from './rows.ts';
-import { pagesOf, REPLICATED_CLASSES, type ReplicatedClass, type Tries } from './scan.ts';
-import { entriesOf, HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
+import { pagesOf, REPLICATED_CLASSES, type Readable, type ReplicatedClass, type Tries } from './scan.ts';
+import { BUCKETS, bucketOf, type Trie, TrieBuilder } from './trie.ts';
 
 type Sha256 = (message: Uint8Array) => Uint8Array;
 type CheckpointDocument = { readonly format: 1; readonly index: number; readonly hash: string };
 
 /** Writes the index as it is at the head. Nothing is done for a small one, or when there is one of this head. */
 export async function writeCheckpoint(journal: Journal): Promise<void> {
+  if (!journal.isIndexed) return;
   const { content, sha256, engine } = journal;
   const { rows, head, shared, local } = content;
   if (shared.count + local.count < CHECKPOINT_ENTRIES_MIN || content.repairing || content.damaged) return;
@@ -26,9 +27,10 @@ export async function writeCheckpoint(journal: Journal): Promise<void> {
   let batch: Write[] = [];
   let bytes = 0;
   for (const keyClass of REPLICATED_CLASSES) {
-    for (const [bucket, packed] of bucketsOf(content[keyClass])) {
-      batch.push({ key: rows.trieRow(keyClass, bucket), value: packed });
-      bytes += packed?.length ?? 0;
+    for (let bucket = 0; bucket < BUCKETS; bucket++) {
+      const packed = bucketOf(content[keyClass], bucket);
+      batch.push({ key: rows.trieRow(keyClass, bucket), value: packed.length > 0 ? packed : undefined });
+      bytes += packed.length;
       if (bytes >= CHECKPOINT_BATCH_BYTES) {
         await journal.commit(batch);
         batch = [];
@@ -43,7 +45,7 @@ export async function writeCheckpoint(journal: Journal): Promise<void> {
 
 /** The tries of a checkpoint of exactly `head`, or undefined when there is none that fits. */
 export async function readCheckpoint(
-  engine: StorageEngine,
+  engine: Readable,
   rows: RowKeys,
   head: Head,
   sha256: Sha256,
@@ -58,7 +60,7 @@ export async function readCheckpoint(
 }
 
 async function readDocument(
-  engine: StorageEngine,
+  engine: Readable,
   rows: RowKeys,
   sha256: Sha256,
 ): Promise<CheckpointDocument | undefined> {
@@ -75,7 +77,7 @@ async function readDocument(
 }
 
 async function readTrie(
-  engine: StorageEngine,
+  engine: Readable,
   rows: RowKeys,
   keyClass: ReplicatedClass,
   sha256: Sha256,
@@ -85,27 +87,4 @@ async function readTrie(
     for (const { value } of page) if (!builder.addPacked(value)) return undefined;
   }
   return builder.finish();
-}
-
-/** Packed entries by the first byte of their key hash; undefined for a bucket with none, whose row must go. */
-function* bucketsOf(trie: Trie): Generator<readonly [number, Uint8Array | undefined]> {
-  let bucket = 0;
-  let parts: Uint8Array[] = [];
-  const packed = () => {
-    if (parts.length === 0) return undefined;
-    const bytes = new Uint8Array(parts.length * HASH_BYTES);
-    for (const [i, part] of parts.entries()) bytes.set(part, i * HASH_BYTES);
-    return bytes;
-  };
-  for (const { keyHash, valueHash } of entriesOf(trie)) {
-    for (; bucket < (keyHash[0] as number); bucket++) {
-      yield [bucket, packed()];
-      parts = [];
-    }
-    parts.push(keyHash, valueHash);
-  }
-  for (; bucket < 256; bucket++) {
-    yield [bucket, packed()];
-    parts = [];
-  }
 }

@@ -34,6 +34,9 @@ export class Committer {
 
   commit(transaction: Transaction, epoch?: Epoch): Promise<CommitResult> {
     assert(transaction.journal === this.#journal, 'commit: the transaction is of another ledger');
+    if (!this.#journal.isIndexed && (epoch !== undefined || !isOwn(transaction))) {
+      return this.#journal.indexed().then(() => this.commit(transaction, epoch));
+    }
     return new Promise((resolve, reject) => {
       this.#queue.push({ transaction, epoch, resolve, reject });
       if (!this.#draining) void this.#drain();
@@ -54,7 +57,7 @@ export class Committer {
     this.#draining = true;
     while (this.#queue.length > 0) {
       try {
-        await this.#journal.exclusive(() => this.#commitGroup());
+        await this.#journal.inTurn(() => this.#commitGroup());
       } catch (error) {
         // The group has been told; what still waits gets the same answer when nothing can be written any more.
         if (this.#journal.failure !== undefined) this.#rejectAll(error);
@@ -155,6 +158,10 @@ export class Committer {
     this.#queue = [];
     for (const waiting of queue) waiting.reject(error);
   }
+}
+
+function isOwn({ writes }: Transaction): boolean {
+  return [...writes.keys()].every((key) => keyClassOf(key) === 'own');
 }
 
 function bytesMaxOf(writes: readonly (readonly [string, Op['value']])[]): number {

@@ -1,6 +1,7 @@
 /** The durable content of one generation, and a draft of what follows it. Neither is ever changed in part. */
 import { assert } from '../base/assert.ts';
-import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
+import { brief, briefUtf8 } from '../base/brief.ts';
+import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
 import type { Key, Write } from '../storage/engine.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import type { Epoch, Head, LogRecord, Position, SealedRecord } from './ledger.ts';
@@ -56,7 +57,7 @@ export function rootsOf(
   local: Trie,
   sha256: Sha256,
 ): Pick<Head, 'root' | 'sharedRoot' | 'localRoot'> {
-  const both = new Uint8Array(64);
+  const both = brief(64);
   both.set(shared.root);
   both.set(local.root, 32);
   return { root: toHex(sha256(both)), sharedRoot: toHex(shared.root), localRoot: toHex(local.root) };
@@ -118,10 +119,10 @@ export class Draft {
       this.own.set(key, value);
       return undefined;
     }
-    const keyBytes = utf8(key);
+    const keyBytes = briefUtf8(key);
     const keyHash = this.#sha256(keyBytes);
     const trie = this.#tries[keyClass];
-    const was = trie.get(keyHash)?.slice();
+    const was = trie.get(keyHash);
     const indexRow = this.#base.rows.indexRow(keyClass, toHex(keyHash));
     if (value === undefined) {
       trie.delete(keyHash);
@@ -139,14 +140,14 @@ export class Draft {
   has(key: Key): boolean {
     const keyClass = keyClassOf(key);
     assert(keyClass === 'shared' || keyClass === 'local', 'only replicated entries are in the index');
-    return this.#tries[keyClass].get(this.#sha256(utf8(key))) !== undefined;
+    return this.#tries[keyClass].get(this.#sha256(briefUtf8(key))) !== undefined;
   }
 
-  /** Moves the head to `record`, whose ops were written with `write`. */
-  append(record: LogRecord, bytes: Bytes): SealedRecord {
+  /** Moves the head to `record`, whose ops were written with `write`. `checked` is its hash, where that is known. */
+  append(record: LogRecord, bytes: Bytes, checked?: string): SealedRecord {
     assert(record.index === this.#position.index + 1, 'append: the record does not follow the head');
-    const hash = this.#sha256(bytes);
-    const sealed = { index: record.index, hash: toHex(hash), bytes };
+    const hash = (checked === undefined ? undefined : fromHex(checked)) ?? this.#sha256(bytes);
+    const sealed = { index: record.index, hash: checked ?? toHex(hash), bytes };
     this.row(this.#base.rows.logRow(record.index), encodeLogRow(bytes, hash));
     this.#position = { epoch: record.epoch, index: record.index, hash: sealed.hash, time: record.time };
     this.records.push(sealed);

@@ -1,12 +1,35 @@
-/** Entries by the hash of their key, as a follower asks for them when tries differ. */
+/** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
 import { equalConstantTime, fromHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Entry } from '../storage/engine.ts';
+import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
+import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
 import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
 import { lookup } from './trie.ts';
+
+/** Entries of one page of a scan: some 10 ms of work for each side. */
+const SCAN_ENTRIES_MAX = 2048;
+
+/** As `Ledger.scan`. Nothing is checked here: the receiver compares the root of all that it got. */
+export async function scanEntries(journal: Journal, after: Key, bytesMax: number): Promise<readonly Entry[]> {
+  const { engine } = journal;
+  const { rows } = journal.content;
+  // Own entries lie between the two, and never leave this cluster.
+  for (const prefix of ['local/', 'shared/']) {
+    const from = compareKeys(after, prefix) < 0 ? prefix : keyAfter(after);
+    if (!from.startsWith(prefix)) continue;
+    const page = await engine.range({
+      from: rows.dataRow(from),
+      to: rows.dataRow(prefixEnd(prefix)),
+      limit: Math.min(SCAN_ENTRIES_MAX, engine.limits.rangeEntriesMax),
+      bytesMax,
+    });
+    if (page.length > 0) return page.map(({ key, value }) => ({ key: key.slice(rows.data.length), value }));
+  }
+  return [];
+}
 
 /**
  * The entries that are there, in the order asked for, each as it is now or was a moment ago. Throws Fault for

@@ -81,7 +81,7 @@ function extend(draft: Draft, record: LogRecord, sealed: SealedRecord): void {
   if (current?.counter !== record.epoch.counter || current.id !== record.epoch.id) {
     throw new Divergence(`record ${record.index} is of another epoch`);
   }
-  draft.append(record, sealed.bytes);
+  draft.append(record, sealed.bytes, sealed.hash);
 }
 
 function sameHash(op: Op, found: Op['was']): boolean {

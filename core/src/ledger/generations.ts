@@ -3,7 +3,7 @@
  * every other generation is rubbish or being built, and rubbish is deleted in small steps.
  */
 import { assert } from '../base/assert.ts';
-import { type Bytes, toHex } from '../base/bytes.ts';
+import { type Bytes, EMPTY, fromHex } from '../base/bytes.ts';
 import { SWEEP_ROWS_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
 import {
@@ -14,8 +14,7 @@ import {
   type StorageEngine,
   type Write,
 } from '../storage/engine.ts';
-import { readCheckpoint } from './checkpoint.ts';
-import { type Content, emptyContent, type HeadDocument, headRow, rootsOf } from './content.ts';
+import { type Content, emptyContent, type HeadDocument, headRow } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import type { LedgerEnv } from './journal.ts';
 import {
@@ -27,15 +26,14 @@ import {
   generationOf,
   RowKeys,
 } from './rows.ts';
-import { type ReplicatedClass, type Tries, trieOfData, trieOfIndex } from './scan.ts';
-import type { Trie } from './trie.ts';
+import { unreadTrie } from './trie.ts';
 
 const FORMAT = 1;
 
 export type Opened = {
   readonly content: Content;
-  /** The data fits the head but its index rows do not: they are to be written anew. */
-  readonly staleIndex: boolean;
+  /** Its tries have only their roots: `readIndex` gives the rest. */
+  readonly unread: boolean;
 };
 
 export class Generations {
@@ -68,7 +66,7 @@ export class Generations {
       if (this.#last > 0) throw new Fault('the row that names the current generation is missing');
       const content = this.#empty();
       await this.#commit([this.pointerTo(content), headRow(content, this.#sha256)]);
-      return { content, staleIndex: false };
+      return { content, unread: false };
     }
     this.#live.add(generation);
     return this.#load(new RowKeys(generation));
@@ -152,47 +150,12 @@ export class Generations {
     const sha256 = this.#sha256;
     const document = await readHead(this.#engine, rows, sha256);
     if (document === undefined) throw new Fault('the head row of the current generation is missing');
-    const { oldest, repairing } = document;
-    const packed = await readCheckpoint(this.#engine, rows, document.head, sha256);
-    const shared = await this.#trie(rows, 'shared', document.head.sharedRoot, packed);
-    const local = await this.#trie(rows, 'local', document.head.localRoot, packed);
-    // The roots of what is there: when something is lost, peers are to see that theirs differ.
-    const head = { ...document.head, ...rootsOf(shared.trie, local.trie, sha256) };
-    const damaged = document.damaged || shared.damaged || local.damaged;
+    const { head, oldest, repairing, damaged } = document;
+    const shared = unreadTrie(fromHex(head.sharedRoot) ?? EMPTY);
+    const local = unreadTrie(fromHex(head.localRoot) ?? EMPTY);
     const stored = await this.#engine.get(rows.dataRow(EPOCHS_KEY));
     const epochs = stored === undefined ? [] : decodeEpochs(stored);
-    return {
-      content: { rows, head, oldest, repairing, damaged, shared: shared.trie, local: local.trie, epochs },
-      staleIndex: !damaged && (shared.stale || local.stale),
-    };
-  }
-
-  /** The trie of a class, from its index rows when they fit the head, else from the data when that does. */
-  async #trie(
-    rows: RowKeys,
-    keyClass: ReplicatedClass,
-    expected: string,
-    packed: Tries | undefined,
-  ): Promise<{ readonly trie: Trie; readonly stale: boolean; readonly damaged: boolean }> {
-    if (packed !== undefined) return { trie: packed[keyClass], stale: false, damaged: false };
-    const sha256 = this.#sha256;
-    const indexed = await trieOfIndex(this.#engine, rows, keyClass, sha256).catch((error: unknown) => {
-      if (error instanceof Fault) return undefined;
-      throw error;
-    });
-    if (indexed !== undefined && toHex(indexed.root) === expected) {
-      return { trie: indexed, stale: false, damaged: false };
-    }
-    const trie = await trieOfData(this.#engine, rows, keyClass, sha256);
-    const stale = toHex(trie.root) === expected;
-    this.#env.log.write(
-      stale ? 'warn' : 'error',
-      stale
-        ? 'the sync index is damaged and is being rebuilt; the data is whole'
-        : 'the stored data is damaged: it does not match the newest log record',
-      { class: keyClass },
-    );
-    return stale ? { trie, stale, damaged: false } : { trie: indexed ?? trie, stale, damaged: true };
+    return { content: { rows, head, oldest, repairing, damaged, shared, local, epochs }, unread: true };
   }
 }
 

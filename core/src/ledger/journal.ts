@@ -53,6 +53,9 @@ export class Journal {
   #noted = 0;
   #durable = 0;
   #failure: Error | undefined;
+  /** Reads the sync index, while the content has only its roots; and the reading that is under way. */
+  #readIndex: (() => Promise<Content>) | undefined;
+  #reading: Promise<void> | undefined;
 
   constructor(engine: StorageEngine, fence: Fence | undefined, env: LedgerEnv, content: Content) {
     this.engine = engine;
@@ -97,8 +100,38 @@ export class Journal {
     return this.#noted;
   }
 
-  /** Runs `work` when all earlier work has ended. All writers of the ledger pass here. */
+  /** Whether the sync index is in memory. Until then no replicated entry changes. */
+  get isIndexed(): boolean {
+    return this.#readIndex === undefined;
+  }
+
+  /** The content has only the roots of its tries; `read` gives it with all of them. */
+  indexLater(read: () => Promise<Content>): void {
+    this.#readIndex = read;
+  }
+
+  /** Resolves when the sync index is in memory. After a failure the next call reads it again. */
+  async indexed(): Promise<void> {
+    this.#reading ??= this.#readIndex?.()
+      .then((content) =>
+        this.#turn.run(async () => {
+          this.#content = content;
+          this.#readIndex = undefined;
+        }),
+      )
+      .finally(() => {
+        this.#reading = undefined;
+      });
+    await this.#reading;
+  }
+
+  /** Runs `work` when the sync index is in memory and all earlier work has ended. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
+    return this.isIndexed ? this.inTurn(work) : this.indexed().then(() => this.inTurn(work));
+  }
+
+  /** As `exclusive`, but without the wait for the index: own entries need none. All writers of the ledger pass here. */
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#turn.run(async () => {
       if (this.#failure !== undefined) throw this.#failure;
       try {

@@ -110,6 +110,18 @@ export type TrieNode = {
   readonly leaf?: readonly { readonly key: string; readonly value: string }[];
 };
 
+/** Fills an empty ledger far more cheaply than patches. Calls take turns; after a failure the filling goes on from `last`. */
+export interface Filling {
+  /** The last key that is stored, '' before the first, and how many entries are. */
+  last(): Promise<{ readonly key: Key; readonly entries: number }>;
+  /** Takes the next entries in key order; throws Divergence for others. They are stored when the next call resolves. */
+  add(entries: readonly Entry[]): Promise<void>;
+  /** Makes the sync index of all entries. `progress` hears how many it has, and may throw to interrupt. */
+  finish(progress: (entries: number) => void): Promise<void>;
+  /** Whether `finish` has begun: no entry is taken any more. */
+  readonly isFull: boolean;
+}
+
 export interface Ledger {
   head(): Head;
   /** Reigns, oldest first; the last one is current. Kept in `shared/core/epochs`. */
@@ -148,7 +160,14 @@ export interface Ledger {
   /** Called when another generation took the place of all content: forget everything that was read. */
   onReplace(listener: (head: Head) => void): () => void;
 
-  /** The node at `path` of a class's trie, from memory; undefined when nothing is there. */
+  /**
+   * Resolves when the sync index is in memory, which takes a while after an opening. Reads and own entries go without it;
+   * all else waits by itself, except for `node`.
+   */
+  indexed(): Promise<void>;
+  /** One page of replicated entries behind the key `after`, in key order, as they are stored. Empty at the end. */
+  scan(after: Key, bytesMax: number): Promise<readonly Entry[]>;
+  /** The node at `path` of a class's trie, from memory; undefined when nothing is there. Only after `indexed`. */
   node(keyClass: 'shared' | 'local', path: string): TrieNode | undefined;
   /** Entries by hex hash of their key, with the position they are a snapshot of or later. */
   fetch(keyClass: 'shared' | 'local', keyHashes: readonly string[]): Promise<readonly Entry[]>;
@@ -171,6 +190,8 @@ export interface Ledger {
   repairing(): boolean;
   /** Writes fetched entries (value undefined deletes) without records. Only while repairing. */
   patch(writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[]): Promise<void>;
+  /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
+  filling(): Filling | undefined;
   /** Applies records of the source without checking `was` or the chain to the local head. Only while repairing. */
   patchRecords(records: readonly SealedRecord[]): Promise<void>;
   /**

@@ -7,7 +7,8 @@ import type { Entry, Fence, Key, StorageEngine } from '../storage/engine.ts';
 import { writeCheckpoint } from './checkpoint.ts';
 import { Committer } from './committer.ts';
 import { emptyContent } from './content.ts';
-import { fetchEntries } from './fetch.ts';
+import { fetchEntries, scanEntries } from './fetch.ts';
+import { BulkFilling } from './filling.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
@@ -15,6 +16,7 @@ import {
   type CommitResult,
   Conflict,
   type Epoch,
+  type Filling,
   type FollowingLedger,
   type Head,
   type Ledger,
@@ -23,10 +25,11 @@ import {
   type TrieNode,
 } from './ledger.ts';
 import type { OwnMemory } from './own-memory.ts';
+import { readIndex } from './read-index.ts';
 import { Reader, type Seen } from './reader.ts';
 import { beginRepair, patch, patchRecords, settle, sweepLog, truncate } from './repair.ts';
 import { decodeLogRow } from './rows.ts';
-import type { ReplicatedClass } from './scan.ts';
+import type { Readable, ReplicatedClass } from './scan.ts';
 import { Transaction } from './transaction.ts';
 import { type TrieView, viewAt } from './trie.ts';
 import { reindex, type Verdict, verify } from './verify.ts';
@@ -38,13 +41,13 @@ const READ_ROWS_MAX = 1024;
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
  * `acquire`. Throws Fault when what is stored cannot be trusted: a row that names the rest is damaged or of an
  * unknown format. Damaged data alone does not stop it: the log says so, reads of damaged entries fail, and
- * `verify` names them.
+ * `verify` names them. The sync index is read in the background, so the opening takes as long for any amount of data.
  */
 export async function openLedger(engine: StorageEngine, fence: Fence, env: LedgerEnv): Promise<Ledger> {
   const generations = new Generations(engine, fence, env);
-  const { content, staleIndex } = await generations.open();
+  const { content, unread } = await generations.open();
   const ledger = new EngineLedger(new Journal(engine, fence, env, content), generations);
-  if (staleIndex) await ledger.reindex(() => undefined);
+  if (unread) ledger.readIndexBehind();
   ledger.sweep();
   return ledger;
 }
@@ -73,6 +76,10 @@ class EngineLedger implements FollowingLedger {
   readonly #reader: Reader;
   readonly #background = new Set<Promise<void>>();
   #closed = false;
+  /** Of index rows that the opening found damaged. */
+  #rebuilding: Promise<void> | undefined;
+  /** Of a staged ledger, until it holds something. */
+  #filling: BulkFilling | undefined;
 
   constructor(journal: Journal, generations: Generations, missing?: readonly SealedRecord[]) {
     this.#journal = journal;
@@ -100,7 +107,7 @@ class EngineLedger implements FollowingLedger {
         journal.begin(fence, content);
         return false;
       }
-      const opened = await this.#generations.open();
+      const opened = await readIndex(journal.engine, (await this.#generations.open()).content, journal.env);
       journal.begin(fence, opened.content);
       return opened.staleIndex;
     });
@@ -213,12 +220,22 @@ class EngineLedger implements FollowingLedger {
     return this.#journal.onReplace(listener);
   }
 
+  async indexed(): Promise<void> {
+    await this.#journal.indexed();
+    await this.#rebuilding;
+  }
+
+  scan(after: Key, bytesMax: number): Promise<readonly Entry[]> {
+    return scanEntries(this.#journal, after, bytesMax);
+  }
+
   node(keyClass: ReplicatedClass, path: string): TrieNode | undefined {
     const view = viewAt(this.#journal.content[keyClass], path, this.#journal.sha256);
     return view === undefined ? undefined : trieNode(keyClass, path, view);
   }
 
-  fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
+  async fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
+    await this.indexed();
     return fetchEntries(this.#journal, keyClass, keyHashes);
   }
 
@@ -226,7 +243,8 @@ class EngineLedger implements FollowingLedger {
     return verify(this.#journal);
   }
 
-  reindex(progress: (done: number, total: number) => void): Promise<void> {
+  async reindex(progress: (done: number, total: number) => void): Promise<void> {
+    await this.#journal.indexed();
     return reindex(this.#journal, progress);
   }
 
@@ -247,6 +265,12 @@ class EngineLedger implements FollowingLedger {
     return this.#journal.exclusive(() => patch(this.#journal, writes));
   }
 
+  filling(): Filling | undefined {
+    const { shared, local } = this.#journal.content;
+    if (shared.count + local.count > 0 || this.#filling?.isFinished) this.#filling = undefined;
+    return this.#filling;
+  }
+
   patchRecords(records: readonly SealedRecord[]): Promise<void> {
     return this.#journal.exclusive(() => patchRecords(this.#journal, records));
   }
@@ -259,7 +283,9 @@ class EngineLedger implements FollowingLedger {
   async stage(): Promise<Ledger> {
     const { engine, fence, env } = this.#journal;
     const content = await this.#journal.exclusive(() => this.#generations.create());
-    return new EngineLedger(new Journal(engine, fence, env, content), this.#generations);
+    const staged = new EngineLedger(new Journal(engine, fence, env, content), this.#generations);
+    staged.#filling = new BulkFilling(staged.#journal);
+    return staged;
   }
 
   async adopt(staged: Ledger): Promise<void> {
@@ -286,22 +312,48 @@ class EngineLedger implements FollowingLedger {
     this.sweep();
   }
 
+  /** Begins to read the sync index. A close ends that at the next page. */
+  readIndexBehind(): void {
+    const journal = this.#journal;
+    const { engine, env } = journal;
+    const untilClosed: Readable = {
+      limits: engine.limits,
+      get: (key) => engine.get(key),
+      range: (range) =>
+        this.#closed ? Promise.reject(new Fault('the ledger is closed')) : engine.range(range),
+    };
+    journal.indexLater(async () => {
+      const { content, staleIndex } = await readIndex(untilClosed, journal.content, env);
+      if (staleIndex) {
+        this.#rebuilding = this.#behind(
+          this.reindex(() => undefined),
+          'could not rebuild the sync index; the next start tries again',
+        );
+      }
+      return content;
+    });
+    void this.#behind(journal.indexed(), 'could not read the sync index; the next write tries again');
+  }
+
   /** Clears away, in the background, rows that nothing refers to any more. */
   sweep(): void {
-    const work = this.#sweepAll()
+    void this.#behind(this.#sweepAll(), 'could not delete old rows; the next start tries again');
+  }
+
+  /** Work that a close waits for. The log says `failed` when it fails before that. */
+  #behind(work: Promise<void>, failed: string): Promise<void> {
+    const watched = work
       .catch((error: unknown) => {
-        if (!this.#closed)
-          this.#journal.env.log.write('error', 'could not delete old rows; the next start tries again', {
-            error: String(error),
-          });
+        if (!this.#closed) this.#journal.env.log.write('error', failed, { error: String(error) });
       })
-      .finally(() => this.#background.delete(work));
-    this.#background.add(work);
+      .finally(() => this.#background.delete(watched));
+    this.#background.add(watched);
+    return watched;
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    await Promise.all(this.#background);
+    while (this.#background.size > 0) await Promise.all(this.#background);
     // Where nodes share the store, the next writer has the index in memory, and does not wait for this.
     if (this.#journal.catchUp === undefined) await this.#saveIndex();
     this.#journal.fail(new Fault('the ledger is closed'));
@@ -309,7 +361,7 @@ class EngineLedger implements FollowingLedger {
 
   async #saveIndex(): Promise<void> {
     await this.#journal
-      .exclusive(() => writeCheckpoint(this.#journal))
+      .inTurn(() => writeCheckpoint(this.#journal))
       .catch((error: unknown) => {
         // It only saves time at the next opening.
         this.#journal.env.log.write('warn', 'could not save the packed index; the next start takes longer', {

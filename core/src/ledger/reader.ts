@@ -336,7 +336,7 @@ export class Reader {
 function extend(draft: Draft, next: NonNullable<Next>): void {
   for (const { record, sealed } of next) {
     for (const { key, value } of record.ops) draft.write(key, value);
-    draft.append(record, sealed.bytes);
+    draft.append(record, sealed.bytes, sealed.hash);
   }
 }
 

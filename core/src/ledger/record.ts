@@ -4,7 +4,8 @@
  */
 import { assert } from '../base/assert.ts';
 import { BinaryReader, BinaryWriter, MalformedBinary } from '../base/binary.ts';
-import { type Bytes, fromHex, toHex, utf8 } from '../base/bytes.ts';
+import { briefUtf8 } from '../base/brief.ts';
+import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import type { LogRecord, Op } from './ledger.ts';
 
@@ -18,7 +19,7 @@ const HAS_WAS = 2;
 
 /** Bytes of `record`: versioned, self-contained. */
 export function encodeRecord(record: LogRecord): Bytes {
-  const keys = record.ops.map(({ key }) => utf8(key));
+  const keys = record.ops.map(({ key }) => briefUtf8(key));
   let size = HEADER_BYTES;
   for (const [i, { value, was }] of record.ops.entries()) {
     size += 1 + 2 + (keys[i] as Bytes).length;
@@ -46,7 +47,8 @@ export function encodeRecord(record: LogRecord): Bytes {
 }
 
 /**
- * The record in `bytes`. Throws Fault when they are none: a version this program does not know (R27: halt,
+ * The record in `bytes`; its values are views of them.
+ * Throws Fault when they are none: a version this program does not know (R27: halt,
  * never skip), a field cut short, or anything behind the last op.
  */
 export function decodeRecord(bytes: Bytes): LogRecord {
@@ -55,10 +57,10 @@ export function decodeRecord(bytes: Bytes): LogRecord {
     const version = input.uint8();
     if (version !== VERSION) throw new Fault(`log record of unknown format version ${version}`);
     const counter = input.uint32();
-    const id = toHex(input.raw(EPOCH_ID_BYTES));
+    const id = toHex(input.view(EPOCH_ID_BYTES));
     const index = input.uint64();
     const time = input.uint64();
-    const previousHash = toHex(input.raw(HASH_BYTES));
+    const previousHash = toHex(input.view(HASH_BYTES));
     const count = input.uint32();
     const ops: Op[] = [];
     for (let i = 0; i < count; i++) ops.push(readOp(input));
@@ -79,8 +81,8 @@ function readOp(input: BinaryReader): Op {
   const flags = input.uint8();
   if (flags > (HAS_VALUE | HAS_WAS)) throw new Fault(`log record: unknown flags ${flags} of an op`);
   const key = input.text16();
-  const was = (flags & HAS_WAS) === 0 ? undefined : input.raw(HASH_BYTES);
-  const value = (flags & HAS_VALUE) === 0 ? undefined : input.bytes32();
+  const was = (flags & HAS_WAS) === 0 ? undefined : input.view(HASH_BYTES);
+  const value = (flags & HAS_VALUE) === 0 ? undefined : input.view(input.uint32());
   return { key, value, was };
 }
 

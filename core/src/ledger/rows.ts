@@ -11,7 +11,8 @@
  *   g/<n>/trie/<class>/<hex>    by the first byte of the key hash: the entries of the index, 64 bytes each
  */
 import { assert } from '../base/assert.ts';
-import { type Bytes, concat, equalConstantTime, text, toHex, utf8 } from '../base/bytes.ts';
+import { briefConcat } from '../base/brief.ts';
+import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Key } from '../storage/engine.ts';
 import type { KeyClass, SealedRecord } from './ledger.ts';
@@ -95,7 +96,7 @@ export function generationOf(row: Key): number | undefined {
 export type IndexRow = { readonly key: Key; readonly valueHash: Bytes };
 
 export function encodeIndexRow(key: Bytes, valueHash: Bytes): Bytes {
-  return concat(valueHash, key);
+  return briefConcat(valueHash, key);
 }
 
 /** Throws Fault when `row` is none. */
@@ -113,12 +114,12 @@ export function valueHashOf(row: Bytes): Bytes {
 /** A log row: the record and behind it its hash, so that the row can be checked alone. */
 export function encodeLogRow(bytes: Bytes, hash: Bytes): Bytes {
   assert(hash.length === HASH_BYTES, 'log row: hash of a wrong length');
-  return concat(bytes, hash);
+  return briefConcat(bytes, hash);
 }
 
 /** Throws Fault when the record does not have the hash behind it (R6). */
 export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): SealedRecord {
-  const bytes = row.slice(0, Math.max(0, row.length - HASH_BYTES));
+  const bytes = row.subarray(0, Math.max(0, row.length - HASH_BYTES));
   const hash = sha256(bytes);
   if (!equalConstantTime(hash, row.subarray(bytes.length))) {
     throw new Fault(`log record ${index} is damaged: its hash differs`);
@@ -129,7 +130,7 @@ export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): SealedR
 /** A JSON document behind its SHA-256. */
 export function encodeDocument(document: unknown, sha256: Sha256): Bytes {
   const body = utf8(JSON.stringify(document));
-  return concat(sha256(body), body);
+  return briefConcat(sha256(body), body);
 }
 
 /** The document, whose shape is what this program wrote. Throws Fault when the hash differs. */

@@ -1,4 +1,6 @@
 /** Tries computed from the stored rows, and the comparison of what is stored with what is in memory. */
+
+import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, fromHex, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd, type StorageEngine } from '../storage/engine.ts';
@@ -13,15 +15,17 @@ export type ReplicatedClass = 'shared' | 'local';
 export const REPLICATED_CLASSES: readonly ReplicatedClass[] = ['shared', 'local'];
 export type Tries = Readonly<Record<ReplicatedClass, Trie>>;
 
-/** Most bytes of values in one page. */
-const PAGE_BYTES_MAX = 4 * 1024 * 1024;
+export type Readable = Pick<StorageEngine, 'get' | 'range' | 'limits'>;
+
+/** Most bytes of values in one page: requests wait while it is hashed. */
+const PAGE_BYTES_MAX = 256 * 1024;
 const PAGE_ENTRIES_MAX = 1024;
 /** With fewer changed keys than this a scan ends behind closed doors. */
 const LATE_KEYS_MAX = 256;
 
 /** All rows below `prefix`, page by page. */
 export async function* pagesOf(
-  engine: StorageEngine,
+  engine: Readable,
   prefix: Key,
   keysOnly = false,
 ): AsyncGenerator<readonly Entry[]> {
@@ -44,7 +48,7 @@ export async function* pagesOf(
 
 /** The trie that the index rows of a class describe. */
 export async function trieOfIndex(
-  engine: StorageEngine,
+  engine: Readable,
   rows: RowKeys,
   keyClass: ReplicatedClass,
   sha256: Sha256,
@@ -63,7 +67,7 @@ export async function trieOfIndex(
 
 /** The trie of the values that are stored in a class. */
 export async function trieOfData(
-  engine: StorageEngine,
+  engine: Readable,
   rows: RowKeys,
   keyClass: ReplicatedClass,
   sha256: Sha256,
@@ -71,7 +75,7 @@ export async function trieOfData(
   const sorter = new TrieSorter();
   for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
     for (const { key, value } of page) {
-      sorter.add(sha256(utf8(key.slice(rows.data.length))), sha256(value));
+      sorter.add(sha256(briefUtf8(key.slice(rows.data.length))), sha256(value));
     }
   }
   return sorter.finish(sha256);

@@ -6,6 +6,7 @@
  * answer.
  */
 import { assert } from '../base/assert.ts';
+import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd, type Range } from '../storage/engine.ts';
@@ -14,7 +15,7 @@ import type { Journal } from './journal.ts';
 import type { LedgerTransaction } from './ledger.ts';
 import type { ReadRange } from './recent-writes.ts';
 import { keyClassOf } from './rows.ts';
-import { lookup } from './trie.ts';
+import { HASH_BYTES, lookup } from './trie.ts';
 
 /** Reads of one key, while another node writes it again and again, before it counts as damaged. */
 const READS_MAX = 8;
@@ -39,6 +40,11 @@ export class Transaction implements LedgerTransaction {
       const { journal } = this;
       const { content, sequence } = journal;
       const value = await journal.engine.get(content.rows.dataRow(key));
+      if (!journal.isIndexed) {
+        if (await this.#fitsIndexRow(key, value)) return value;
+        // The row may be the damaged one of the two.
+        await journal.indexed();
+      }
       // Another generation took its place meanwhile, and the rows of this one are being deleted.
       if (journal.content.rows !== content.rows) continue;
       if (this.#isWhole(key, value, sequence)) return value;
@@ -89,6 +95,16 @@ export class Transaction implements LedgerTransaction {
     return this.#ranges.some((range) => recent.changedWithin(range, range.sequence));
   }
 
+  /** The check of a read while the sync index is on its way into memory (R6). */
+  async #fitsIndexRow(key: Key, value: Bytes | undefined): Promise<boolean> {
+    const { engine, content, sha256 } = this.journal;
+    const keyClass = keyClassOf(key);
+    if (keyClass === undefined || keyClass === 'own') return true;
+    const row = await engine.get(content.rows.indexRow(keyClass, toHex(sha256(briefUtf8(key)))));
+    if (row === undefined || value === undefined) return row === value;
+    return equalConstantTime(row.subarray(0, HASH_BYTES), sha256(value));
+  }
+
   /** A replicated value that differs from its hash in the index is damaged, unless it was just written (R6). */
   #isWhole(key: Key, value: Bytes | undefined, sequence: number): boolean {
     const { content, recent, sha256, reads } = this.journal;
@@ -96,7 +112,7 @@ export class Transaction implements LedgerTransaction {
     if (keyClass === undefined || keyClass === 'own' || recent.changed(key, sequence)) return true;
     // What another node repairs is in no index that is known here.
     if (reads && content.repairing) return true;
-    const expected = lookup(content[keyClass], sha256(utf8(key)));
+    const expected = lookup(content[keyClass], sha256(briefUtf8(key)));
     if (expected === undefined || value === undefined) return expected === value;
     return equalConstantTime(expected, sha256(value));
   }

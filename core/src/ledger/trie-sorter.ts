@@ -1,57 +1,80 @@
 /** Builds a trie from entries in any order: sorted bucket by bucket, which is far cheaper than as many edits. */
-import { type Bytes, EMPTY } from '../base/bytes.ts';
-import { HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
+import { assert } from '../base/assert.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { BUCKETS, compareAt, ENTRY_BYTES, HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
 
-const ENTRY_BYTES = 2 * HASH_BYTES;
-const BUCKETS = 256;
-const BUCKET_BYTES_MIN = 16 * ENTRY_BYTES;
+/** Entries of a bucket stand in chunks of this many, so that a bucket grows without a copy. */
+const CHUNK_ENTRIES = 64;
+/** A number holds 53 bits: three bytes of a hash, and below them a place in the bucket. */
+const PLACES = 2 ** 29;
 
-type Bucket = { bytes: Bytes; length: number };
+type Bucket = { readonly chunks: Bytes[]; readonly arrivals: number[] };
+
+export type SortedBucket = {
+  /** In order of key hashes, 64 bytes each. */
+  readonly entries: Bytes;
+  /** For each of them, how many entries the sorter had got before it. */
+  readonly arrivals: Uint32Array;
+};
 
 export class TrieSorter {
   /** By the first byte of the key hash. */
-  readonly #buckets: Bucket[] = Array.from({ length: BUCKETS }, () => ({ bytes: EMPTY, length: 0 }));
+  readonly #buckets: (Bucket | undefined)[] = new Array(BUCKETS).fill(undefined);
+  #count = 0;
 
   /** Adds an entry; each key hash once. */
   add(keyHash: Bytes, valueHash: Bytes): void {
-    const bucket = this.#buckets[keyHash[0] as number] as Bucket;
-    if (bucket.length === bucket.bytes.length) {
-      const grown = new Uint8Array(Math.max(BUCKET_BYTES_MIN, 2 * bucket.length));
-      grown.set(bucket.bytes);
-      bucket.bytes = grown;
-    }
-    bucket.bytes.set(keyHash, bucket.length);
-    bucket.bytes.set(valueHash, bucket.length + HASH_BYTES);
-    bucket.length += ENTRY_BYTES;
+    const bucket = keyHash[0] as number;
+    this.#buckets[bucket] ??= { chunks: [], arrivals: [] };
+    const { chunks, arrivals } = this.#buckets[bucket];
+    const at = offsetOf(arrivals.length);
+    if (at === 0) chunks.push(new Uint8Array(CHUNK_ENTRIES * ENTRY_BYTES));
+    const chunk = chunks[chunks.length - 1] as Bytes;
+    chunk.set(keyHash, at);
+    chunk.set(valueHash, at + HASH_BYTES);
+    arrivals.push(this.#count++);
+  }
+
+  /** Moves a bucket into `builder`, which has those before it. Undefined for an empty one. */
+  move(bucket: number, builder: TrieBuilder): SortedBucket | undefined {
+    const found = this.#buckets[bucket];
+    if (found === undefined) return undefined;
+    this.#buckets[bucket] = undefined;
+    const moved = sorted(found);
+    assert(builder.addPacked(moved.entries), 'trie: a key hash came twice');
+    return moved;
   }
 
   /** The trie of all entries. The sorter is empty afterwards. */
   finish(sha256: (message: Bytes) => Bytes): Trie {
     const builder = new TrieBuilder(sha256);
-    for (const bucket of this.#buckets) {
-      for (const at of sortedOffsets(bucket)) {
-        builder.add(
-          bucket.bytes.subarray(at, at + HASH_BYTES),
-          bucket.bytes.subarray(at + HASH_BYTES, at + ENTRY_BYTES),
-        );
-      }
-      bucket.bytes = EMPTY;
-      bucket.length = 0;
-    }
+    for (let bucket = 0; bucket < BUCKETS; bucket++) this.move(bucket, builder);
     return builder.finish();
   }
 }
 
-/** Offsets of the entries of a bucket in the order of their key hashes. */
-function sortedOffsets({ bytes, length }: Bucket): Uint32Array {
-  const offsets = new Uint32Array(length / ENTRY_BYTES);
-  for (let i = 0; i < offsets.length; i++) offsets[i] = i * ENTRY_BYTES;
-  // The first byte is equal; the others differ early, as those of hashes do.
-  return offsets.sort((a, b) => {
-    for (let i = 1; i < HASH_BYTES; i++) {
-      const difference = (bytes[a + i] as number) - (bytes[b + i] as number);
-      if (difference !== 0) return difference;
-    }
-    return 0;
+function sorted({ chunks, arrivals }: Bucket): SortedBucket {
+  const chunkOf = (place: number) => chunks[Math.floor(place / CHUNK_ENTRIES)] as Bytes;
+  // Plain numbers sort without a call for each pair. The first byte is equal, and the next three tell nearly all apart.
+  const numbers = new Float64Array(arrivals.length).map((_, place) => {
+    const chunk = chunkOf(place);
+    const at = offsetOf(place);
+    const bits =
+      ((chunk[at + 1] as number) << 16) | ((chunk[at + 2] as number) << 8) | (chunk[at + 3] as number);
+    return bits * PLACES + place;
   });
+  const places = Array.from(numbers.sort(), (number) => number % PLACES);
+  // Over places that are nearly in order this takes one pass.
+  places.sort((a, b) => compareAt(chunkOf(a), offsetOf(a), chunkOf(b), offsetOf(b)));
+  const entries = new Uint8Array(places.length * ENTRY_BYTES);
+  const inOrder = new Uint32Array(places.length);
+  places.forEach((place, i) => {
+    entries.set(chunkOf(place).subarray(offsetOf(place), offsetOf(place) + ENTRY_BYTES), i * ENTRY_BYTES);
+    inOrder[i] = arrivals[place] as number;
+  });
+  return { entries, arrivals: inOrder };
+}
+
+function offsetOf(place: number): number {
+  return (place % CHUNK_ENTRIES) * ENTRY_BYTES;
 }

@@ -6,9 +6,10 @@ import { testEnv } from '../base/testing/env.ts';
 import { rootsOf } from './content.ts';
 import { dice } from './testing/world.ts';
 import {
+  BUCKETS,
+  bucketOf,
   differences,
   EMPTY_TRIE,
-  entriesOf,
   LEAF_ENTRIES_MAX,
   lookup,
   type Trie,
@@ -19,6 +20,15 @@ import {
 import { TrieSorter } from './trie-sorter.ts';
 
 const hashOf = (name: string): Bytes => sha256(utf8(name));
+
+function* entriesOf(trie: Trie): Generator<{ readonly keyHash: Bytes; readonly valueHash: Bytes }> {
+  for (let bucket = 0; bucket < BUCKETS; bucket++) {
+    const packed = bucketOf(trie, bucket);
+    for (let at = 0; at < packed.length; at += 64) {
+      yield { keyHash: packed.subarray(at, at + 32), valueHash: packed.subarray(at + 32, at + 64) };
+    }
+  }
+}
 
 function trieOf(model: ReadonlyMap<string, string>): Trie {
   const edit = new TrieEdit(EMPTY_TRIE, sha256);
@@ -117,7 +127,7 @@ it('a trie stays as it is while edits of it go on', () => {
 });
 
 it('a changed value is in the new trie only, and in its root, however small it is', () => {
-  for (const size of [1, 5, 32, 33, 200]) {
+  for (const size of [1, 5, 32, 33, 200, 1000]) {
     const model = new Map(Array.from({ length: size }, (_, i) => [`key ${i}`, `value ${i}`]));
     const before = trieOf(model);
     const edit = new TrieEdit(before, sha256);
@@ -137,7 +147,7 @@ it('finds what is in it and nothing else', () => {
 });
 
 it('a builder fed in order makes the same trie as edits in any order', () => {
-  for (const size of [0, 1, 31, 32, 33, 100, 3000]) {
+  for (const size of [0, 1, 31, 32, 33, 100, 1000, 3000, 9000]) {
     const model = new Map(Array.from({ length: size }, (_, i) => [`k${i}`, `v${i}`]));
     const trie = trieOf(model);
     const builder = new TrieBuilder(sha256);
@@ -216,4 +226,26 @@ it('correlated changes do not cancel: two entries that swap their values change 
     ]),
   );
   assert.notEqual(toHex(a.root), toHex(b.root));
+});
+
+it('hashes that begin alike are sorted, found and deleted like all others', () => {
+  for (const size of [33, 100, 129, 700]) {
+    const hashes = Array.from({ length: size }, (_, i) => hashOf(`k${i}`).fill(7, 0, 1 + (i % 3) * 3));
+    const sorter = new TrieSorter();
+    const edit = new TrieEdit(EMPTY_TRIE, sha256);
+    const roots = hashes.map((hash) => {
+      const { root } = edit.finish();
+      sorter.add(hash, hash);
+      edit.set(hash, hash);
+      return toHex(root);
+    });
+    const sorted = sorter.finish(sha256);
+    assert.equal(toHex(sorted.root), toHex(edit.finish().root));
+    const back = new TrieEdit(sorted, sha256);
+    for (const hash of hashes.reverse()) {
+      assert.deepEqual(back.get(hash), hash);
+      back.delete(hash);
+      assert.equal(toHex(back.finish().root), roots.pop());
+    }
+  }
 });

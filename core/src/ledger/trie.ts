@@ -13,15 +13,22 @@
  * copies the path it touches, so that what readers see stays whole while a commit is under way, and a commit
  * that fails is simply forgotten.
  *
- * Leaves are plain byte arrays of 64 bytes an entry: the trie of millions of entries is nearly only payload.
+ * Leaves are plain byte arrays of 64 bytes an entry: the trie of millions of entries is nearly only payload. An
+ * array costs some 200 bytes besides, so an inner node over small leaves rests as one array, a twig.
  */
 import { assert } from '../base/assert.ts';
 import { type Bytes, toHex } from '../base/bytes.ts';
 
 export const LEAF_ENTRIES_MAX = 32;
 export const HASH_BYTES = 32;
-const ENTRY_BYTES = 2 * HASH_BYTES;
+export const ENTRY_BYTES: number = 2 * HASH_BYTES;
+/** One for each first byte of a key hash. */
+export const BUCKETS = 256;
 const BRANCHES = 16;
+const LEAF_BYTES_MAX = LEAF_ENTRIES_MAX * ENTRY_BYTES;
+const HASHES_BYTES = BRANCHES * HASH_BYTES;
+/** An edit copies a whole twig: 8 KiB at most. */
+const TWIG_ENTRIES_MAX = 128;
 const ZERO_HASH: Bytes = new Uint8Array(HASH_BYTES);
 const EMPTY_LEAF: Bytes = new Uint8Array(0);
 
@@ -53,7 +60,7 @@ class Inner {
   }
 }
 
-/** A leaf is its entries in order. */
+/** A leaf is its entries in order. A twig is longer than any leaf: 16 child hashes, then all entries below it. */
 type TrieTop = Inner | Bytes;
 
 export type Trie = {
@@ -64,6 +71,13 @@ export type Trie = {
 };
 
 export const EMPTY_TRIE: Trie = { top: EMPTY_LEAF, root: ZERO_HASH, count: 0 };
+
+const UNREAD: Bytes = new Uint8Array(0);
+
+/** Stands for a stored trie until it is read. It has a root, and answers no question about entries. */
+export function unreadTrie(root: Bytes): Trie {
+  return { top: UNREAD, root, count: 0 };
+}
 
 /** What is at and below one path. */
 export type TrieView = {
@@ -85,12 +99,14 @@ export function lookup(trie: Trie, keyHash: Bytes): Bytes | undefined {
  * is there. A path that ends inside a leaf gives a leaf of the entries that begin with it.
  */
 export function viewAt(trie: Trie, path: string, sha256: Sha256): TrieView | undefined {
-  let node: TrieTop | undefined = trie.top;
+  assert(trie.top !== UNREAD, 'trie: it is not read yet');
+  let node: TrieTop | undefined = unfolded(trie.top, 0);
   let hash: Bytes = trie.root;
   for (let depth = 0; depth < path.length && node instanceof Inner; depth++) {
     const digit = Number.parseInt(path.charAt(depth), 16);
     hash = childHash(node, digit);
-    node = node.children[digit];
+    const child: TrieTop | undefined = node.children[digit];
+    node = child && unfolded(child, depth + 1);
   }
   if (node === undefined) return undefined;
   if (node instanceof Inner) return innerView(node, hash);
@@ -123,16 +139,15 @@ export function differences(a: Trie, b: Trie, sha256: Sha256): readonly string[]
   return paths;
 }
 
-/** All entries in order of key hashes. */
-export function* entriesOf(trie: Trie): Generator<{ readonly keyHash: Bytes; readonly valueHash: Bytes }> {
-  for (const leaf of leavesOf(trie.top)) {
-    for (let at = 0; at < leaf.length; at += ENTRY_BYTES) {
-      yield {
-        keyHash: leaf.subarray(at, at + HASH_BYTES),
-        valueHash: leaf.subarray(at + HASH_BYTES, at + ENTRY_BYTES),
-      };
-    }
+/** The entries whose key hash begins with the byte `bucket`, in order, 64 bytes each. */
+export function bucketOf(trie: Trie, bucket: number): Bytes {
+  const path = Uint8Array.of(bucket);
+  let node = trie.top;
+  for (let depth = 0; depth < 2; depth++) {
+    if (!(node instanceof Inner)) return below(joined(node), toHex(path));
+    node = node.children[digitAt(path, depth)] ?? EMPTY_LEAF;
   }
+  return joined(node);
 }
 
 /** Changes to a trie. The trie it started from stays as it is; `finish` gives the new one. */
@@ -172,8 +187,9 @@ export class TrieEdit {
     return this.#finished;
   }
 
-  #set(node: TrieTop | undefined, keyHash: Bytes, valueHash: Bytes, depth: number): TrieTop {
-    if (node === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
+  #set(resting: TrieTop | undefined, keyHash: Bytes, valueHash: Bytes, depth: number): TrieTop {
+    if (resting === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
+    const node = unfolded(resting, depth);
     if (node instanceof Inner) {
       const own = this.#own(node);
       const digit = digitAt(keyHash, depth);
@@ -191,7 +207,8 @@ export class TrieEdit {
     return changed;
   }
 
-  #delete(node: TrieTop, keyHash: Bytes, depth: number): TrieTop | undefined {
+  #delete(resting: TrieTop, keyHash: Bytes, depth: number): TrieTop | undefined {
+    const node = unfolded(resting, depth);
     if (node instanceof Inner) {
       const own = this.#own(node);
       const digit = digitAt(keyHash, depth);
@@ -213,8 +230,7 @@ export class TrieEdit {
 
   /** A leaf with one entry more, or the inner node that it becomes. */
   #grown(leaf: Bytes, depth: number): TrieTop {
-    const fits = leaf.length <= LEAF_ENTRIES_MAX * ENTRY_BYTES;
-    return fits ? leaf : shaped(leaf, 0, leaf.length, depth, this.#owner);
+    return leaf.length <= LEAF_BYTES_MAX ? leaf : shaped(leaf, depth, this.#owner);
   }
 
   #own(node: Inner): Inner {
@@ -225,12 +241,13 @@ export class TrieEdit {
 
 /**
  * Builds a trie from entries that come in order of their key hashes, as rows of the index do: without the
- * copies of an edit, and holding one 256th of the entries twice at a time.
+ * copies of an edit, and holding one 256th of the entries twice at a time. Each bucket is hashed when it is
+ * complete, so no step takes long.
  */
 export class TrieBuilder {
   readonly #sha256: Sha256;
   readonly #owner: object = {};
-  readonly #buckets: (TrieTop | undefined)[] = new Array(BRANCHES * BRANCHES).fill(undefined);
+  readonly #buckets: (TrieTop | undefined)[] = new Array(BUCKETS).fill(undefined);
   #bucket = 0;
   #packedUpTo = -1;
   #entries: Bytes = new Uint8Array(LEAF_ENTRIES_MAX * ENTRY_BYTES);
@@ -270,7 +287,7 @@ export class TrieBuilder {
       if (entries[at] !== bucket || compareAt(entries, at - ENTRY_BYTES, entries, at) >= 0) return false;
     }
     this.#packedUpTo = bucket;
-    this.#buckets[bucket] = shaped(entries, 0, entries.length, 2, this.#owner);
+    this.#place(bucket, entries);
     return true;
   }
 
@@ -284,8 +301,14 @@ export class TrieBuilder {
   }
 
   #closeBucket(): void {
-    this.#buckets[this.#bucket] = shaped(this.#entries, 0, this.#length, 2, this.#owner);
+    this.#place(this.#bucket, this.#entries.subarray(0, this.#length));
     this.#length = 0;
+  }
+
+  #place(bucket: number, entries: Bytes): void {
+    const node = shaped(entries, 2, this.#owner);
+    if (node instanceof Inner) refresh(node, this.#sha256);
+    this.#buckets[bucket] = folded(node);
   }
 }
 
@@ -293,18 +316,59 @@ function finished(top: TrieTop, sha256: Sha256): Trie {
   return { top, root: hashOf(top, sha256), count: countOf(top) };
 }
 
-/** A part of `entries` as the leaf or the inner node that stands for it at `depth`: a copy. */
-function shaped(entries: Bytes, from: number, to: number, depth: number, owner: object): TrieTop {
-  if (to - from <= LEAF_ENTRIES_MAX * ENTRY_BYTES) return entries.slice(from, to);
-  const children: (TrieTop | undefined)[] = [];
-  let begin = from;
+/** `entries` as the node that stands for them at `depth`. It refers to them until it is hashed and folded. */
+function shaped(entries: Bytes, depth: number, owner: object): TrieTop {
+  if (entries.length <= LEAF_BYTES_MAX) return entries.slice();
+  const parts = byDigit(entries, depth);
+  const folds = entries.length <= TWIG_ENTRIES_MAX * ENTRY_BYTES && parts.every(isLeafOrEmpty);
+  return inner(folds ? parts : parts.map((part) => part && shaped(part, depth + 1, owner)), owner);
+}
+
+/** Views of `entries`, one for each value of their digit number `depth`. */
+function byDigit(entries: Bytes, depth: number): (Bytes | undefined)[] {
+  const parts: (Bytes | undefined)[] = [];
+  let begin = 0;
   for (let digit = 0; digit < BRANCHES; digit++) {
     let end = begin;
-    while (end < to && digitAt(entries, depth, end) === digit) end += ENTRY_BYTES;
-    children.push(begin === end ? undefined : shaped(entries, begin, end, depth + 1, owner));
+    while (end < entries.length && digitAt(entries, depth, end) === digit) end += ENTRY_BYTES;
+    parts.push(begin === end ? undefined : entries.subarray(begin, end));
     begin = end;
   }
-  return inner(children, owner);
+  return parts;
+}
+
+function isLeafOrEmpty(node: TrieTop | undefined): boolean {
+  return node === undefined || !(node instanceof Inner || isTwig(node));
+}
+
+function isTwig(node: Bytes): boolean {
+  return node.length > LEAF_BYTES_MAX;
+}
+
+/** A node whose hashes are computed, as it rests in memory. */
+function folded(node: TrieTop): TrieTop {
+  if (!(node instanceof Inner) || node.count > TWIG_ENTRIES_MAX || !node.children.every(isLeafOrEmpty))
+    return node;
+  const twig = new Uint8Array(HASHES_BYTES + node.count * ENTRY_BYTES);
+  twig.set(node.hashes);
+  copyEntries(node, twig, HASHES_BYTES);
+  return twig;
+}
+
+/** A twig as the inner node that it stands for, which no edit owns. Other nodes stay as they are. */
+function unfolded(node: TrieTop, depth: number): TrieTop {
+  if (node instanceof Inner || !isTwig(node)) return node;
+  return new Inner(
+    byDigit(entriesIn(node), depth),
+    node.subarray(0, HASHES_BYTES),
+    countOf(node),
+    0,
+    undefined,
+  );
+}
+
+function entriesIn(node: Bytes): Bytes {
+  return isTwig(node) ? node.subarray(HASHES_BYTES) : node;
 }
 
 /** The node over 16 children, which are a leaf together when they are few. */
@@ -316,34 +380,36 @@ function above(children: (TrieTop | undefined)[], owner: object): TrieTop | unde
 
 function inner(children: (TrieTop | undefined)[], owner: object): Inner {
   const count = children.reduce((sum, child) => sum + countOf(child), 0);
-  return new Inner(children, new Uint8Array(BRANCHES * HASH_BYTES), count, 0xffff, owner);
+  return new Inner(children, new Uint8Array(HASHES_BYTES), count, 0xffff, owner);
 }
 
-/** The entries below `node` as one leaf. */
-function joined(node: Inner): Bytes {
-  const leaf = new Uint8Array(node.count * ENTRY_BYTES);
-  let at = 0;
-  for (const part of leavesOf(node)) {
-    leaf.set(part, at);
-    at += part.length;
-  }
-  return leaf;
+/** The entries below `node` in one array. */
+function joined(node: TrieTop): Bytes {
+  const entries = new Uint8Array(countOf(node) * ENTRY_BYTES);
+  copyEntries(node, entries, 0);
+  return entries;
 }
 
-function* leavesOf(node: TrieTop): Generator<Bytes> {
-  if (!(node instanceof Inner)) {
-    yield node;
-    return;
+/** Gives the place in `target` behind the last entry. */
+function copyEntries(node: TrieTop, target: Bytes, from: number): number {
+  if (node instanceof Inner) {
+    let at = from;
+    for (const child of node.children) if (child !== undefined) at = copyEntries(child, target, at);
+    return at;
   }
-  for (const child of node.children) if (child !== undefined) yield* leavesOf(child);
+  const entries = entriesIn(node);
+  target.set(entries, from);
+  return from + entries.length;
 }
 
 function lookupBelow(top: TrieTop, keyHash: Bytes): Bytes | undefined {
+  assert(top !== UNREAD, 'trie: it is not read yet');
   let node: TrieTop | undefined = top;
   for (let depth = 0; node instanceof Inner; depth++) node = node.children[digitAt(keyHash, depth)];
   if (node === undefined) return undefined;
-  const at = position(node, keyHash);
-  return at < 0 ? undefined : node.subarray(at * ENTRY_BYTES + HASH_BYTES, (at + 1) * ENTRY_BYTES);
+  const entries = entriesIn(node);
+  const at = position(entries, keyHash);
+  return at < 0 ? undefined : entries.subarray(at * ENTRY_BYTES + HASH_BYTES, (at + 1) * ENTRY_BYTES);
 }
 
 function innerView(node: Inner, hash: Bytes): TrieView {
@@ -362,14 +428,22 @@ function childHash(node: Inner, digit: number): Bytes {
 
 /** The hash of a node, computing what is stale below it. */
 function hashOf(node: TrieTop, sha256: Sha256): Bytes {
-  if (!(node instanceof Inner)) return leafHash(node, sha256);
+  if (node instanceof Inner) {
+    refresh(node, sha256);
+    return tagged(1, node.hashes, sha256);
+  }
+  return isTwig(node) ? tagged(1, node.subarray(0, HASHES_BYTES), sha256) : leafHash(node, sha256);
+}
+
+/** Computes the hashes of the children that changed, and lays these to rest. */
+function refresh(node: Inner, sha256: Sha256): void {
   for (let digit = 0; digit < BRANCHES; digit++) {
     if ((node.stale & (1 << digit)) === 0) continue;
     const child = node.children[digit];
     node.hashes.set(child === undefined ? ZERO_HASH : hashOf(child, sha256), digit * HASH_BYTES);
+    node.children[digit] = child && folded(child);
   }
   node.stale = 0;
-  return tagged(1, node.hashes, sha256);
 }
 
 function leafHash(entries: Bytes, sha256: Sha256): Bytes {
@@ -387,7 +461,8 @@ function tagged(tag: number, payload: Bytes, sha256: Sha256): Bytes {
 
 function countOf(node: TrieTop | undefined): number {
   if (node === undefined) return 0;
-  return node instanceof Inner ? node.count : node.length / ENTRY_BYTES;
+  if (node instanceof Inner) return node.count;
+  return (node.length - (isTwig(node) ? HASHES_BYTES : 0)) / ENTRY_BYTES;
 }
 
 /** Hex digit number `depth` of the hash that begins at `offset`. */
@@ -411,7 +486,7 @@ function position(leaf: Bytes, keyHash: Bytes): number {
 }
 
 /** The order of the hash at `at` in `a` and the one at `offset` in `b`. */
-function compareAt(a: Bytes, at: number, b: Bytes, offset = 0): number {
+export function compareAt(a: Bytes, at: number, b: Bytes, offset = 0): number {
   for (let i = 0; i < HASH_BYTES; i++) {
     const difference = (a[at + i] as number) - (b[offset + i] as number);
     if (difference !== 0) return difference;

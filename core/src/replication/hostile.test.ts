@@ -225,6 +225,7 @@ test('a secondary that asks and asks and never reads is cut, whatever it asks fo
     { kind: 'head-request', id: 1 },
     { kind: 'log-request', id: 1, index: 1 },
     { kind: 'range-request', id: 1, class: 'shared', path: '' },
+    { kind: 'scan-request', id: 1, after: '', bytes: 4096 },
   ];
   for (const question of questions) {
     const deaf = await admitted(connect);

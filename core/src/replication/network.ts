@@ -25,6 +25,8 @@ export interface Connection {
   send(frame: Bytes): Promise<void>;
   /** The next frame, or undefined when the connection has ended. One caller at a time. */
   receive(): Promise<Bytes | undefined>;
+  /** Whether `receive` has a frame to give without a wait. */
+  hasFrame(): boolean;
   /** Ends both directions. Idempotent. */
   close(): void;
   /** Payload bytes of both directions so far, for the byte counters of a sync. */

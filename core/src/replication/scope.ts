@@ -9,6 +9,9 @@ export class ScopeEnded extends Error {
   override readonly name = 'ScopeEnded';
 }
 
+/** One for all scopes: every frame of a link has a scope, and a stack trace costs more than the frame. */
+const ENDED = new ScopeEnded('scope ended');
+
 export interface Scope {
   readonly signal: Signal;
   /** Runs `task`; what it throws (besides the end of the scope) goes to `failed`. */
@@ -21,7 +24,6 @@ export interface Scope {
 export function createScope(parent?: Signal): Scope {
   const listeners = new Set<() => void>();
   const tasks = new Set<Promise<void>>();
-  const reason = new ScopeEnded('scope ended');
   let aborted = false;
 
   const signal: Signal = {
@@ -29,7 +31,7 @@ export function createScope(parent?: Signal): Scope {
       return aborted;
     },
     get reason() {
-      return aborted ? reason : undefined;
+      return aborted ? ENDED : undefined;
     },
     addEventListener: (_type, listener) => {
       listeners.add(listener);
@@ -54,7 +56,7 @@ export function createScope(parent?: Signal): Scope {
     run(task, failed) {
       const done: Promise<void> = task(signal)
         .catch((error: unknown) => {
-          if (error !== reason && !(error instanceof ScopeEnded)) failed(error);
+          if (!(error instanceof ScopeEnded)) failed(error);
         })
         .finally(() => tasks.delete(done));
       tasks.add(done);

@@ -96,6 +96,10 @@ export class FrameSocket implements Connection {
     }
   }
 
+  hasFrame(): boolean {
+    return this.#buffered >= LENGTH_BYTES && this.#buffered >= LENGTH_BYTES + this.#peekLength();
+  }
+
   close(): void {
     this.#end();
     this.#socket.destroy();

@@ -113,6 +113,10 @@ class End implements Connection {
     }
   }
 
+  hasFrame(): boolean {
+    return this.#inbox.length > 0;
+  }
+
   close(): void {
     if (!this.open) return;
     this.open = false;

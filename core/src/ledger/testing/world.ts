@@ -22,7 +22,9 @@ export async function open(
   env: TestEnv = testEnv(),
 ): Promise<Opened> {
   const engine = wrap(memoryEngine('inmem', disk));
-  return { ledger: await openLedger(engine, await engine.acquire(), env), engine, disk, env };
+  const ledger = await openLedger(engine, await engine.acquire(), env);
+  await ledger.indexed();
+  return { ledger, engine, disk, env };
 }
 
 /** Writes entries in one transaction; `undefined` deletes. */

@@ -11,6 +11,7 @@ import type { Signal } from '../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN } from '../../base/limits.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
 import type { ReplicationDeps } from '../deps.ts';
+import { SCAN_VERSION } from '../frames/frame.ts';
 import { execute } from '../plan.ts';
 import { DISABLED, type Link, type RoleRow, saveRole } from '../rows.ts';
 import { createScope, type Scope, ScopeEnded } from '../scope.ts';
@@ -98,9 +99,10 @@ export function createBootstrapper(options: BootstrapperDeps): Bootstrapper {
       view.progress = newProgress(env.clock.monotonic());
       const progress = view.progress;
       const bytesPerSecond = deps.config.syncBytesPerSecond ?? 0;
+      const scans = welcome.version >= SCAN_VERSION;
       await runSync(
         env,
-        { ledger: target, questions: conversation.questions, progress, bytesPerSecond },
+        { ledger: target, questions: conversation.questions, progress, bytesPerSecond, scans },
         signal,
       );
       await keepOwn(conversation, target);

@@ -1,6 +1,12 @@
 /** A link to the primary while it lasts: one reader, one pinger, questions, and the stream of records. */
 import type { Env, Signal } from '../../base/env.ts';
-import { CONNECT_MS_MAX, HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../base/limits.ts';
+import {
+  CONNECT_MS_MAX,
+  GROUP_COMMIT_TRANSACTIONS_MAX,
+  HEARTBEAT_MS,
+  LINK_SILENCE_MS_MAX,
+  SHIP_BYTES_MAX,
+} from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { Channel } from '../frames/channel.ts';
 import type { Frame, FrameOf } from '../frames/frame.ts';
@@ -87,9 +93,27 @@ export function converse(deps: ConversationDeps, parent: Signal): Conversation {
     }
   };
 
+  /** Frames of records that came during a commit share the next one, so a slow disk builds no queue. */
   const read = async () => {
+    let held: FrameOf<'records'>[] = [];
+    let heldBytes = 0;
+    const applyHeld = async () => {
+      const last = held.at(-1);
+      const records = held.flatMap((frame) => frame.records);
+      held = [];
+      heldBytes = 0;
+      if (last !== undefined) await handle({ ...last, records });
+    };
     for (;;) {
       const frame = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
+      if (frame?.kind === 'records') {
+        held.push(frame);
+        for (const { bytes } of frame.records) heldBytes += bytes.length;
+        const full = heldBytes >= SHIP_BYTES_MAX / 2 || held.length >= GROUP_COMMIT_TRANSACTIONS_MAX;
+        if (full || !channel.connection.hasFrame()) await applyHeld();
+        continue;
+      }
+      await applyHeld();
       if (frame === undefined) return;
       await handle(frame);
     }

@@ -11,6 +11,7 @@ export type Question =
   | FrameOf<'nodes-request'>
   | FrameOf<'fetch-request'>
   | FrameOf<'range-request'>
+  | FrameOf<'scan-request'>
   | FrameOf<'log-request'>
   | FrameOf<'hash-request'>;
 export type Answer =
@@ -25,6 +26,7 @@ type AnswerTo = {
   readonly 'nodes-request': FrameOf<'nodes-answer'>;
   readonly 'fetch-request': FrameOf<'entries-answer'>;
   readonly 'range-request': FrameOf<'entries-answer'>;
+  readonly 'scan-request': FrameOf<'entries-answer'>;
   readonly 'log-request': FrameOf<'log-answer'>;
   readonly 'hash-request': FrameOf<'hash-answer'>;
 };
@@ -33,6 +35,7 @@ const ANSWER_KIND: { readonly [K in Question['kind']]: AnswerTo[K]['kind'] } = {
   'nodes-request': 'nodes-answer',
   'fetch-request': 'entries-answer',
   'range-request': 'entries-answer',
+  'scan-request': 'entries-answer',
   'log-request': 'log-answer',
   'hash-request': 'hash-answer',
 };

@@ -139,6 +139,7 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
   ],
   'fetch-request': [{ kind: 'fetch-request', id: 1, class: 'shared', keys: [hash('b')] }],
   'range-request': [{ kind: 'range-request', id: 1, class: 'shared', path: 'abc' }],
+  'scan-request': [{ kind: 'scan-request', id: 1, after: 'shared/é', bytes: 70_000 }],
   'entries-answer': [
     { kind: 'entries-answer', id: 1, entries: [{ key: 'k', value: Uint8Array.of(0) }], more: true },
   ],
@@ -176,6 +177,7 @@ test('the numbers of the kinds are those that other releases use', () => {
     'nodes-answer': 16,
     'fetch-request': 17,
     'range-request': 18,
+    'scan-request': 24,
     'entries-answer': 19,
     'log-request': 20,
     'log-answer': 21,

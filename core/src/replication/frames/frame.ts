@@ -2,7 +2,7 @@
  * All frames of a replication link, by number. A number is never reused; a frame of an unknown number ends the
  * link (R27: halt, never skip). New fields are appended to a frame and read only when `more` says so.
  */
-import { type Bytes, concat } from '../../base/bytes.ts';
+import type { Bytes } from '../../base/bytes.ts';
 import {
   type BootstrapPackage,
   type BootstrapRequest,
@@ -20,8 +20,10 @@ import { type Refuse, readRefuse, readWelcome, type Welcome, writeRefuse, writeW
 import { FrameReader, FrameWriter, MalformedFrame } from './wire.ts';
 
 /** Level of this protocol. N and N-1 understand each other. */
-export const PROTOCOL_VERSION = 1;
+export const PROTOCOL_VERSION = 2;
 export const PROTOCOL_VERSION_MIN = 1;
+/** From this level on a primary answers a scan-request. */
+export const SCAN_VERSION = 2;
 
 export type Frame =
   | Hello
@@ -42,6 +44,7 @@ export type Frame =
   | sync.NodesAnswer
   | sync.FetchRequest
   | sync.RangeRequest
+  | sync.ScanRequest
   | sync.EntriesAnswer
   | sync.LogRequest
   | sync.LogAnswer
@@ -81,6 +84,7 @@ const CODECS: { readonly [K in FrameKind]: Codec<K> } = {
   'log-answer': { number: 21, write: sync.writeLogAnswer, read: sync.readLogAnswer },
   'hash-request': { number: 22, write: sync.writeHashRequest, read: sync.readHashRequest },
   'hash-answer': { number: 23, write: sync.writeHashAnswer, read: sync.readHashAnswer },
+  'scan-request': { number: 24, write: sync.writeScanRequest, read: sync.readScanRequest },
 };
 
 const BY_NUMBER: ReadonlyMap<number, (from: FrameReader) => Frame> = new Map(
@@ -92,8 +96,8 @@ export function encodeFrame(frame: Frame): Bytes {
   const writer = new FrameWriter();
   // The table pairs each kind with the codec of exactly that kind; the union cannot say so.
   const codec = CODECS[frame.kind] as Codec<FrameKind>;
-  codec.write(writer, frame as never);
-  return withChecksum(concat(Uint8Array.of(codec.number), writer.finish()));
+  codec.write(writer.number(codec.number), frame as never);
+  return withChecksum(writer.finish());
 }
 
 /** The frame in `bytes`. Throws MalformedFrame for anything that no codec wrote. */

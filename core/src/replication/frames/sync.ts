@@ -15,6 +15,9 @@ import type { Head, SealedRecord, TrieNode } from '../../ledger/ledger.ts';
 import { readSealedRecords, writeSealedRecords } from './follow.ts';
 import { type FrameReader, type FrameWriter, MalformedFrame, readHead, writeHead } from './wire.ts';
 
+/** Most bytes that one scan-request brings: pings wait behind them, and the next question costs a round trip. */
+export const SCAN_BYTES_MAX: number = 8 * 1024 * 1024;
+
 export type SyncClass = 'shared' | 'local';
 const CLASSES: readonly SyncClass[] = ['shared', 'local'];
 
@@ -53,6 +56,13 @@ export type RangeRequest = {
   readonly id: number;
   readonly class: SyncClass;
   readonly path: string;
+};
+/** The entries behind the key `after` in key order, about `bytes` of them, for a side that has nothing. None at the end. */
+export type ScanRequest = {
+  readonly kind: 'scan-request';
+  readonly id: number;
+  readonly after: string;
+  readonly bytes: number;
 };
 /** Entries that the primary has now; keys it no longer has are absent. `more`: another answer follows. */
 export type EntriesAnswer = {
@@ -173,6 +183,18 @@ export function writeRangeRequest(to: FrameWriter, frame: RangeRequest): void {
 }
 export function readRangeRequest(from: FrameReader): RangeRequest {
   return { kind: 'range-request', id: from.number(), class: readClass(from), path: readPath(from) };
+}
+
+export function writeScanRequest(to: FrameWriter, frame: ScanRequest): void {
+  to.number(frame.id).text(frame.after).number(frame.bytes);
+}
+export function readScanRequest(from: FrameReader): ScanRequest {
+  return {
+    kind: 'scan-request',
+    id: from.number(),
+    after: from.text(FRAME_KEY_BYTES_MAX),
+    bytes: from.number(),
+  };
 }
 
 export function writeEntriesAnswer(to: FrameWriter, frame: EntriesAnswer): void {

@@ -3,7 +3,9 @@
  * their length, hashes are 32 bytes on the wire and hex in core. A reader never trusts a length: it checks it
  * against what is left, so a hostile frame cannot make it allocate.
  */
-import { type Bytes, concat, EMPTY, fromHex, text, toHex, utf8 } from '../../base/bytes.ts';
+
+import { brief, briefUtf8 } from '../../base/brief.ts';
+import { type Bytes, EMPTY, fromHex, text, toHex } from '../../base/bytes.ts';
 import { FRAME_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import type { Epoch, Head } from '../../ledger/ledger.ts';
 
@@ -17,18 +19,17 @@ const HASH_BYTES = 32;
 const NAME_LENGTH_MAX = 128;
 
 export class FrameWriter {
-  readonly #parts: Bytes[] = [];
+  /** Single bytes and whole fields, copied once when the length of all is known. */
+  readonly #parts: (Bytes | number)[] = [];
 
   number(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a frame number: ${value}`);
-    const bytes: number[] = [];
     let rest = value;
     while (rest >= 0x80) {
-      bytes.push((rest % 0x80) | 0x80);
+      this.#parts.push((rest % 0x80) | 0x80);
       rest = Math.floor(rest / 0x80);
     }
-    bytes.push(rest);
-    this.#parts.push(Uint8Array.from(bytes));
+    this.#parts.push(rest);
     return this;
   }
 
@@ -49,7 +50,7 @@ export class FrameWriter {
   }
 
   text(value: string): this {
-    return this.bytes(utf8(value));
+    return this.bytes(briefUtf8(value));
   }
 
   /** A hex hash of exactly 32 bytes. */
@@ -67,7 +68,16 @@ export class FrameWriter {
   }
 
   finish(): Bytes {
-    return concat(...this.#parts);
+    let length = 0;
+    for (const part of this.#parts) length += typeof part === 'number' ? 1 : part.length;
+    const frame = brief(length);
+    let at = 0;
+    for (const part of this.#parts) {
+      if (typeof part === 'number') frame[at] = part;
+      else frame.set(part, at);
+      at += typeof part === 'number' ? 1 : part.length;
+    }
+    return frame;
   }
 }
 

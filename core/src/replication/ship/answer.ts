@@ -4,7 +4,7 @@ import type { Ledger } from '../../ledger/ledger.ts';
 import type { Entry } from '../../storage/engine.ts';
 import type { Question } from '../apply/questions.ts';
 import type { Frame } from '../frames/frame.ts';
-import type { SyncClass } from '../frames/sync.ts';
+import { SCAN_BYTES_MAX, type ScanRequest, type SyncClass } from '../frames/sync.ts';
 import { pairsBelow } from '../sync/compare.ts';
 import { hashAt } from '../sync/fork.ts';
 
@@ -17,6 +17,7 @@ export async function answer(
   send: (frame: Frame) => Promise<void>,
 ): Promise<void> {
   const { id } = question;
+  await ledger.indexed();
   switch (question.kind) {
     case 'head-request':
       return send({ kind: 'head-answer', id, head: ledger.head(), oldest: ledger.oldest() });
@@ -30,6 +31,8 @@ export async function answer(
       const keys = keysBelow(ledger, question.class, question.path);
       return sendEntries(ledger, id, question.class, keys, send);
     }
+    case 'scan-request':
+      return sendScan(ledger, question, send);
     case 'log-request': {
       const retained = question.index >= ledger.oldest();
       const records = retained ? await ledger.read(question.index, SHIP_BYTES_MAX) : [];
@@ -37,6 +40,24 @@ export async function answer(
     }
     case 'hash-request':
       return send({ kind: 'hash-answer', id, hash: await hashAt(ledger, question.index) });
+  }
+}
+
+async function sendScan(
+  ledger: Ledger,
+  asked: ScanRequest,
+  send: (frame: Frame) => Promise<void>,
+): Promise<void> {
+  let { after } = asked;
+  let left = Math.max(1, Math.min(asked.bytes, SCAN_BYTES_MAX));
+  for (let more = true; more; ) {
+    const entries = await ledger.scan(after, Math.min(left, SHIP_BYTES_MAX));
+    for (const { key, value } of entries) {
+      left -= key.length + value.length;
+      after = key;
+    }
+    more = entries.length > 0 && left > 0;
+    await send({ kind: 'entries-answer', id: asked.id, entries, more });
   }
 }
 

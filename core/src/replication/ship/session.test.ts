@@ -29,6 +29,7 @@ test('the log is kept from the first question of a comparison on, however often 
     peerCertificate: new Uint8Array(),
     bytesSent: 0,
     bytesReceived: 0,
+    hasFrame: () => false,
     send: async () => undefined,
     receive: async () => undefined,
     close: () => undefined,

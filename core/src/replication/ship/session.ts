@@ -31,6 +31,7 @@ const SERVED: { readonly [kind in FrameKind]?: string } = {
   'nodes-request': 'vault.replication.rpc.server.conflicting_pages_request',
   'fetch-request': 'vault.replication.rpc.dr.server.fetch_keys_request',
   'range-request': 'vault.replication.rpc.dr.server.fetch_keys_request',
+  'scan-request': 'vault.replication.rpc.dr.server.fetch_keys_request',
   'log-request': 'vault.replication.rpc.server.stream_wals_request',
 };
 
@@ -233,6 +234,7 @@ export function createSession(deps: SessionDeps): Session {
       case 'nodes-request':
       case 'fetch-request':
       case 'range-request':
+      case 'scan-request':
       case 'log-request':
       case 'hash-request':
         await answer(ledger, frame, send);

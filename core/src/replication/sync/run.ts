@@ -2,7 +2,7 @@
  * Brings a ledger to the state of the primary by comparing tries, while the primary goes on writing.
  *
  *   1  note the primary's head H0
- *   2  compare, fetch what differs, delete what the primary does not have
+ *   2  compare, fetch what differs, delete what the primary does not have; an empty side takes all in key order
  *   3  note its head H1, replay the records H0+1 .. H1 over the result
  *   4  settle at H1: the roots must be those of H1, or the next round begins
  *
@@ -19,6 +19,7 @@ import type { Entry } from '../../storage/engine.ts';
 import type { Questions } from '../apply/questions.ts';
 import type { SyncClass } from '../frames/sync.ts';
 import { compareAt } from './compare.ts';
+import { copyInKeyOrder } from './first-copy.ts';
 import type { SyncProgress } from './progress.ts';
 
 /** Several rounds did not reach the primary's root: both sides must be checked before it goes on. */
@@ -32,6 +33,8 @@ export type SyncOptions = {
   readonly progress: SyncProgress;
   /** Bytes per second that may be fetched; 0 is unlimited. */
   readonly bytesPerSecond: number;
+  /** Whether the primary answers a scan-request. */
+  readonly scans?: boolean;
   /** Gets entries of this side before they are replaced or dropped. */
   readonly replaced?: (entries: readonly Entry[]) => Promise<void>;
 };
@@ -52,7 +55,7 @@ export async function runSync(env: Env, options: SyncOptions, signal: Signal): P
     progress.phase = 'diff';
     const before = await questions.ask({ kind: 'head-request' });
     const compared = env.clock.monotonic();
-    for (const keyClass of CLASSES) await transferDifferences(env, options, keyClass, signal);
+    await transferAll(env, options, signal);
     env.metrics.sample('vault.replication.merkleDiff', env.clock.monotonic() - compared);
     const head = await replay(options, before.head.index);
     if (head === undefined) continue;
@@ -83,6 +86,14 @@ async function replay(options: SyncOptions, index: number): Promise<Head | undef
     next = last.index + 1;
   }
   return head;
+}
+
+async function transferAll(env: Env, options: SyncOptions, signal: Signal): Promise<void> {
+  const filling = options.ledger.filling();
+  if (filling !== undefined && options.scans === true) return copyInKeyOrder(env, options, filling, signal);
+  // A copy that was begun with a newer primary keeps what it has.
+  await filling?.finish(() => undefined);
+  for (const keyClass of CLASSES) await transferDifferences(env, options, keyClass, signal);
 }
 
 async function transferDifferences(

@@ -93,6 +93,10 @@ class MemoryConnection implements Connection {
     return this.#in.take(this.#held);
   }
 
+  hasFrame(): boolean {
+    return this.#in.frames.length > 0 && !this.#held();
+  }
+
   close(): void {
     this.#out.end();
     this.#in.end();

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { utf8 } from '../../base/bytes.ts';
+import { Fault } from '../../base/refusal.ts';
+import { contents, open, tamper, write } from '../../ledger/testing/world.ts';
+import { type Answer, createQuestions, type Question } from '../apply/questions.ts';
+import { createScope } from '../scope.ts';
+import { answer } from '../ship/answer.ts';
+import { newProgress } from './progress.ts';
+import { runSync } from './run.ts';
+
+const ENTRIES = 2500;
+
+/** A primary with two pages of entries, and an empty ledger that syncs from it. `between` runs after each page. */
+async function joining() {
+  const primary = await open();
+  await write(
+    primary.ledger,
+    Object.fromEntries(Array.from({ length: ENTRIES }, (_, i) => [`shared/k${i}`, `${i}`])),
+  );
+  const ledger = await (await open()).ledger.stage();
+  const seen = { asked: [] as Question['kind'][], entries: 0 };
+  const sync = async (scans: boolean, between?: () => Promise<unknown>) => {
+    const questions = createQuestions((question) => {
+      seen.asked.push(question.kind);
+      return answer(primary.ledger, question, async (frame) => {
+        await questions.deliver(frame as Answer);
+        if (frame.kind !== 'entries-answer') return;
+        seen.entries += frame.entries.length;
+        if (frame.more) await between?.();
+      });
+    });
+    const progress = newProgress(0);
+    await runSync(
+      primary.env,
+      { ledger, questions, progress, bytesPerSecond: 0, scans },
+      createScope().signal,
+    );
+    assert.deepEqual(ledger.head(), primary.ledger.head());
+    assert.deepEqual(await contents(ledger), await contents(primary.ledger));
+    assert.deepEqual((await ledger.verify()).corrupted, []);
+    return progress;
+  };
+  return { primary, ledger, seen, sync };
+}
+
+test('a first copy takes one question and one round, while the primary writes before and behind its place', async () => {
+  const { primary, seen, sync } = await joining();
+  const changes = {
+    'local/new': 'x',
+    'shared/k0': undefined,
+    'shared/k1': 'x',
+    'shared/k998': undefined,
+    'shared/z': 'x',
+  };
+  const { round, done, total } = await sync(true, () => write(primary.ledger, changes));
+  assert.deepEqual(
+    seen.asked.filter((kind) => /scan|fetch|range/.test(kind)),
+    ['scan-request'],
+  );
+  assert.deepEqual([round, done], [1, total]);
+});
+
+test('a primary of the first release gets no question that it does not know', async () => {
+  const { seen, sync } = await joining();
+  await sync(false);
+  assert.equal(seen.asked.includes('scan-request'), false);
+});
+
+for (const scans of [true, false]) {
+  test(`a copy that was cut off fetches only what it lacks, from ${scans ? 'the same' : 'an older'} primary`, async () => {
+    const { primary, seen, sync } = await joining();
+    await assert.rejects(
+      sync(true, () => Promise.reject(new Fault('cut'))),
+      /cut/,
+    );
+    await write(primary.ledger, { 'shared/k0': undefined, 'shared/k1': 'changed' });
+    await sync(scans);
+    // Besides: the history of epochs, and the changed entry once more.
+    assert.equal(seen.entries, ENTRIES + 2);
+  });
+}
+
+test('a copy of a value that rotted on the primary never settles', async () => {
+  const { primary, ledger, sync } = await joining();
+  await tamper(primary.disk, [{ key: 'g/1/data/shared/k7', value: utf8('rotten') }]);
+  await assert.rejects(sync(true), /damaged/);
+  assert.equal(ledger.repairing(), true);
+});
