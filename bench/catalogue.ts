@@ -1,13 +1,39 @@
 /** Every measurement by its name, in groups. */
 import type { Measurement } from './measurement.ts';
 import { catchUp } from './measurements/catch-up.ts';
+import { etcd } from './measurements/etcd.ts';
 import { firstCopy } from './measurements/first-copy.ts';
+import { firstPaint } from './measurements/first-paint.ts';
+import { floors } from './measurements/floors.ts';
 import { lag } from './measurements/lag.ts';
+import { ledger } from './measurements/ledger.ts';
 import { memory } from './measurements/memory.ts';
+import { mounts } from './measurements/mounts.ts';
+import { policies } from './measurements/policies.ts';
+import { postgresql } from './measurements/postgresql.ts';
+import { requests } from './measurements/requests.ts';
+import { secondaries } from './measurements/secondaries.ts';
+import { stalls } from './measurements/stalls.ts';
 import { start } from './measurements/start.ts';
+import { syncs } from './measurements/syncs.ts';
+import { tokens } from './measurements/tokens.ts';
+import { twoCores } from './measurements/two-cores.ts';
 
 const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>> = {
-  targets: { 'first-copy': firstCopy, 'catch-up': catchUp, lag, start, memory },
+  targets: {
+    'first-copy': firstCopy,
+    'catch-up': catchUp,
+    lag,
+    start,
+    memory,
+    requests,
+    mounts,
+    'two-cores': twoCores,
+    stalls,
+  },
+  scale: { tokens, policies, secondaries },
+  context: { floors, syncs, etcd },
+  parts: { postgresql, ledger, 'first-paint': firstPaint },
 };
 
 export const MEASUREMENTS: ReadonlyMap<string, Measurement> = new Map(

@@ -25,8 +25,11 @@ export type Settings = {
   readonly data: string;
   /** A server with Vault's API that takes OpenBao's place. */
   readonly peer: string | undefined;
+  /** Whether the peers are left out. */
   readonly alone: boolean;
+  /** A part of the name of the cases to run. */
   readonly only: string;
+  /** The folder for CPU profiles. */
   readonly profile: string | undefined;
 };
 
@@ -63,4 +66,11 @@ export function measurement<Name extends SizeName>(
   declared: Measurement<Name> & { readonly sizes: Readonly<Record<Name, number>> },
 ): Measurement {
   return declared;
+}
+
+/** The cases that `--only` asks for. */
+export function chosen<Case extends { readonly name: string }>(run: Run, cases: readonly Case[]): Case[] {
+  const found = cases.filter(({ name }) => name.includes(run.only));
+  if (found.length > 0) return found;
+  throw new Error(`--only ${run.only} fits none of: ${cases.map(({ name }) => name).join('; ')}`);
 }

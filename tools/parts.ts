@@ -25,6 +25,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   sim: { kind: 'test', places: ['sim/src'] },
   fuzz: { kind: 'test', places: ['fuzz'] },
   soak: { kind: 'test', places: ['soak'] },
+  bench: { kind: 'test', places: ['bench'] },
   acceptance: { kind: 'test', places: ['acceptance'], realTime: true },
   hosts: { kind: 'proof', places: ['acceptance/hosts'], realTime: true, alone: 1 },
   nodes: { kind: 'proof', places: ['acceptance/nodes', 'chaos/nodes.test.ts'], realTime: true, alone: 1 },

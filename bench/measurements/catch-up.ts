@@ -26,7 +26,7 @@ export const catchUp = measurement({
     await expectEqual(primary, secondary);
     const nodes = [secondary.node, primary.node];
     for (const node of nodes) await node.stop();
-    await fill(run, primary, { kind: 'backlog', from: 0, count: records });
+    await fill(run, primary, { kind: 'backlog', layout: 'folders', count: records });
     for (const { dataFolder } of nodes) copyStorage(dataFolder, `${dataFolder}-before`);
     const tell = await inTurns(run, rounds, async () => {
       for (const node of nodes) await node.stop('SIGKILL');

@@ -45,7 +45,8 @@ export function addResult(file: string, result: Result): void {
   const results = before.toSpliced(place === -1 ? before.length : place + 1, 0, result).flatMap((old) => {
     if (old === result || !same(old)) return [old];
     const figures = old.figures.filter(({ name }) => !names.has(name));
-    return figures.length === 0 ? [] : [{ ...old, figures }];
+    const { failure: _outdated, ...rest } = old;
+    return figures.length === 0 ? [] : [{ ...rest, figures }];
   });
   const short = (_: string, value: unknown) =>
     typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(5)) : value;

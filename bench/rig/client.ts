@@ -25,7 +25,7 @@ export function clientOf(address: string, caFile: string, token: string): Client
         'x-vault-token': token,
         ...(payload !== undefined && { 'content-length': Buffer.byteLength(payload) }),
       };
-      request(new URL(`/v1/${path}`, address), { method, agent, headers }, (response) => {
+      request(new URL(path, `${address}/v1/`), { method, agent, headers }, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.once('error', reject);

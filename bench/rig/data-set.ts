@@ -16,8 +16,8 @@ import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Run } from '../measurement.ts';
-import { secretPath } from './secrets.ts';
-import { type Keys, Server } from './server.ts';
+import { type Layout, secretPath } from './secrets.ts';
+import { type Keys, Server, type ServerOptions } from './server.ts';
 import { atRest } from './usage.ts';
 
 export type DataSet = {
@@ -31,7 +31,7 @@ export type DataSet = {
 export type Filling = {
   /** A set has many secrets in a record and keeps no log. A backlog has one in each, as requests leave them. */
   readonly kind: 'set' | 'backlog';
-  readonly from: number;
+  readonly layout: Layout;
   readonly count: number;
 };
 
@@ -39,9 +39,9 @@ const SETTLE_MS_MAX = 600_000;
 const SETTLED_MS = 1000;
 
 /** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
-export async function dataSet(run: Run, secrets: number): Promise<DataSet> {
-  const folder = folderOf(run, secrets);
-  if (!existsSync(folder)) await makeSet(run, secrets);
+export async function dataSet(run: Run, secrets: number, layout: Layout = 'folders'): Promise<DataSet> {
+  const folder = folderOf(run, secrets, layout);
+  if (!existsSync(folder)) await makeSet(run, secrets, layout);
   const set: DataSet = JSON.parse(readFileSync(join(folder, 'set.json'), 'utf8'));
   if (set.commit === run.commit) return set;
   run.say(`opening ${folder} with this version`);
@@ -51,17 +51,22 @@ export async function dataSet(run: Run, secrets: number): Promise<DataSet> {
   });
   server.keys = set.keys;
   await server.open();
-  for (const n of [0, secrets - 1]) await server.client.call('GET', secretPath(n));
+  for (const n of [0, secrets - 1]) await server.client.call('GET', secretPath(n, layout));
   await atRest(server.pid, SETTLE_MS_MAX, SETTLED_MS);
   await server.node.stop();
   return describe(folder, { ...set, commit: run.commit });
 }
 
 /** A server over its own copy of the set, not yet started. */
-export async function serverWithSet(run: Run, name: string, secrets: number): Promise<Server> {
-  const { keys } = await dataSet(run, secrets);
-  const server = await Server.create(run, name);
-  copyStorage(join(folderOf(run, secrets), 'data'), server.node.dataFolder);
+export async function serverWithSet(
+  run: Run,
+  name: string,
+  secrets: number,
+  { layout = 'folders', ...options }: ServerOptions & { readonly layout?: Layout } = {},
+): Promise<Server> {
+  const { keys } = await dataSet(run, secrets, layout);
+  const server = await Server.create(run, name, options);
+  copyStorage(join(folderOf(run, secrets, layout), 'data'), server.node.dataFolder);
   server.keys = keys;
   return server;
 }
@@ -91,14 +96,14 @@ export async function fill(run: Run, { node, keys }: Server, filling: Filling): 
   return Number(bytes);
 }
 
-async function makeSet(run: Run, secrets: number): Promise<void> {
+async function makeSet(run: Run, secrets: number, layout: Layout): Promise<void> {
   const folder = join(run.scratch, 'new-set');
   const options = { dataFolder: join(folder, 'data') };
   await using server = await Server.fresh({ ...run, profile: undefined }, 'set', options);
   await server.node.stop();
-  const bytes = await fill(run, server, { kind: 'set', from: 0, count: secrets });
+  const bytes = await fill(run, server, { kind: 'set', layout, count: secrets });
   describe(folder, { keys: server.keys, bytes, commit: '' });
-  renameSync(folder, folderOf(run, secrets));
+  renameSync(folder, folderOf(run, secrets, layout));
 }
 
 function describe(folder: string, set: DataSet): DataSet {
@@ -106,6 +111,6 @@ function describe(folder: string, set: DataSet): DataSet {
   return set;
 }
 
-function folderOf(run: Run, secrets: number): string {
-  return join(run.data, `secrets-${secrets}`);
+function folderOf(run: Run, secrets: number, layout: Layout): string {
+  return join(run.data, `secrets-${secrets}${layout === 'flat' ? '-flat' : ''}`);
 }

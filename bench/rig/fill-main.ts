@@ -24,7 +24,7 @@ const SHAPES = { set: { secrets: 2000, records: 7 }, backlog: { secrets: 1, reco
 const PROGRESS_MS = 5000;
 
 const [folder = '', share = '', filling = ''] = process.argv.slice(2);
-const { kind, from, count }: Filling = JSON.parse(filling);
+const { kind, layout, count }: Filling = JSON.parse(filling);
 
 const engine = await openLevelEngine(join(folder, DATABASE_FOLDER), { type: 'raft' });
 const ledger = await openLedger(engine, await engine.acquire(), env);
@@ -44,13 +44,13 @@ const { history } = withNewVersion(newHistory(env.clock.now()), settings, env.cl
 let done = 0;
 
 function writeRecord(secrets: number): Promise<void> {
-  const first = from + done;
+  const first = done;
   done = Math.min(count, done + secrets);
-  const end = from + done;
+  const end = done;
   return barrier.transact(async (tx) => {
     const place = { view: viewOf(tx, prefix), mount };
-    for (let n = first; n < end; n++) storeHistory(place, secretName(n), history);
-    for (let n = first; n < end; n++) storeVersion(place, secretName(n), 1, { value: VALUE });
+    for (let n = first; n < end; n++) storeHistory(place, secretName(n, layout), history);
+    for (let n = first; n < end; n++) storeVersion(place, secretName(n, layout), 1, { value: VALUE });
   });
 }
 

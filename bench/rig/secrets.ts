@@ -3,11 +3,15 @@
 export const VALUE = '0123456789abcdef'.repeat(19).slice(0, 300);
 export const SECRET_BODY = JSON.stringify({ data: { value: VALUE } });
 
-/** A thousand in a folder. The order of the numbers is the order of the keys. */
-export function secretName(n: number): string {
-  return `app${String(Math.floor(n / 1000)).padStart(5, '0')}/k${String(n % 1000).padStart(3, '0')}`;
+/** A thousand secrets in each folder, or all at the top of the mount. */
+export type Layout = 'folders' | 'flat';
+
+/** The order of the numbers is the order of the keys. */
+export function secretName(n: number, layout: Layout): string {
+  const digits = String(n).padStart(8, '0');
+  return `app${digits.slice(0, -3)}${layout === 'flat' ? '-' : '/'}k${digits.slice(-3)}`;
 }
 
-export function secretPath(n: number): string {
-  return `secret/data/${secretName(n)}`;
+export function secretPath(n: number, layout: Layout = 'folders'): string {
+  return `secret/data/${secretName(n, layout)}`;
 }

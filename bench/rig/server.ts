@@ -10,7 +10,7 @@ import { SECRET_BODY, secretPath } from './secrets.ts';
 
 export type Keys = { readonly share: string; readonly token: string };
 
-export type Peer = { readonly name: string; readonly program: string };
+export type Peer = { readonly name: string; readonly program: string; readonly native: boolean };
 
 export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder'> & {
   /** The server's core by default. */
@@ -18,6 +18,8 @@ export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder'> & {
   readonly peer?: Peer;
   /** Arguments of Node.js, which `bin/holdfast` does not pass on. */
   readonly nodeFlags?: readonly string[];
+  /** A program that runs the server and leaves it its process id. */
+  readonly prefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 };
 
@@ -25,8 +27,13 @@ export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder'> & {
 export function peerOf(run: Run): Peer | undefined {
   if (run.alone) return undefined;
   const program = run.peer ?? needOpenBao();
-  const [, name, version] = /^(\w+) v?([\d.]+)/.exec(must(program, ['version'])) ?? [];
-  return { name: name === undefined ? basename(program) : `${name} ${version}`, program };
+  const said = must(program, ['version']);
+  const [, name, version] = /^(\w+) v?([\d.]+)/.exec(said) ?? [];
+  return {
+    name: name === undefined ? basename(program) : `${name} ${version}`,
+    program,
+    native: !/holdfast/i.test(said),
+  };
 }
 
 export class Server implements AsyncDisposable {
@@ -43,7 +50,7 @@ export class Server implements AsyncDisposable {
 
   /** Configured, and not yet started. It ends with the measurement at the latest. */
   static async create(run: Run, name: string, options: ServerOptions = {}): Promise<Server> {
-    const { cores = run.cores.server, peer, nodeFlags = [], env = {}, ...storage } = options;
+    const { cores = run.cores.server, peer, nodeFlags = [], prefix = [], env = {}, ...storage } = options;
     const folder = mkdtempSync(join(run.scratch, `${name}-`));
     const profiled = run.profile !== undefined && peer === undefined;
     const profile = ['--cpu-prof', `--cpu-prof-dir=${run.profile}/${basename(folder)}`];
@@ -52,7 +59,13 @@ export class Server implements AsyncDisposable {
       ...{ name, folder, ui: false, ...storage },
       ...(peer?.name.startsWith('OpenBao') && { extraConfig: 'unsafe_allow_api_audit_creation = true' }),
       launch: {
-        prefix: ['taskset', '-c', cores, ...(flags.length > 0 ? [process.execPath, ...flags] : [])],
+        prefix: [
+          ...prefix,
+          'taskset',
+          '-c',
+          cores,
+          ...(flags.length > 0 ? [process.execPath, ...flags] : []),
+        ],
         program: peer?.program ?? join(ROOT, 'bin', flags.length > 0 ? 'holdfast.cjs' : 'holdfast'),
         env,
       },

@@ -14,19 +14,13 @@ const MIB = 1024 * 1024;
 const POLICY_PATHS = 15_000;
 const BATCH_ITEMS = 7500;
 
-/** The secrets that lists and snapshots are made of. */
-export function fill(client: Client, { keys }: Sizes): Promise<void> {
-  const key = (n: number): string => `plain/app/key-${String(n).padStart(7, '0')}`;
-  return client.many(keys, (n) => client.call('POST', key(n), { value: `value ${n}` }));
-}
-
 export function casesOf({ keys, entities }: Sizes): readonly Case[] {
   let snapshot: Buffer;
   return [
     { name: 'nothing but the pings', run: () => new Promise((resolve) => setTimeout(resolve, 1000)) },
     {
       name: `LIST of ${keys} secrets`,
-      run: (client) => client.json('LIST', 'plain/app'),
+      run: (client) => client.json('LIST', 'secret/metadata'),
     },
     {
       name: `LIST of ${entities} entities`,
@@ -62,14 +56,14 @@ function policyCases(): readonly Case[] {
       run: (client) => client.call('PUT', 'sys/policies/acl/large', { policy: rules.join('') }),
     },
     {
-      name: '  a token with it is made and used',
+      name: 'policy: a token with it is made and used',
       run: async (client) => {
         token = (await client.json('POST', 'auth/token/create', { policies: ['large'] })).auth.client_token;
         await client.call('POST', 'sys/capabilities', { token, paths: ['plain/team-7/x'] });
       },
     },
     {
-      name: '  used again',
+      name: 'policy: the token is used again',
       run: (client) => client.call('POST', 'sys/capabilities', { token, paths: ['plain/team-8/x'] }),
     },
   ];

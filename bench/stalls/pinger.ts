@@ -7,7 +7,7 @@ const PAUSE_MS = 3;
 
 const { address, caFile } = workerData as { readonly address: string; readonly caFile: string };
 const agent = new Agent({ ca: readFileSync(caFile), keepAlive: true, maxSockets: 1 });
-let times: number[] = [];
+const times: number[] = [];
 
 function ping(): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -23,13 +23,15 @@ function ping(): Promise<void> {
   });
 }
 
-// Each message asks for the times since the one before.
+// Each message asks for the times since the one before. The answer waits for a ping under way, which may be the longest.
+let asked = false;
 parentPort?.on('message', () => {
-  parentPort?.postMessage(times);
-  times = [];
+  asked = true;
 });
 
 for (;;) {
   await ping();
+  if (asked) parentPort?.postMessage(times.splice(0));
+  asked = false;
   await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
 }

@@ -22,6 +22,8 @@ export const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 export type Staged = {
   readonly disk?: MemoryDisk;
+  /** The engine in place of one over `disk`. */
+  readonly engine?: StorageEngine;
   readonly clusterName?: string | undefined;
   /** The share and the root token of a cluster that is on the disk already. */
   readonly known?: { readonly key: string | undefined; readonly token: string };
@@ -53,7 +55,7 @@ export function configOf(name: string, clusterName?: string): CoreConfig {
 /** An unsealed primary, whose storage can be held and made unreadable. */
 export async function stage({ disk = new MemoryDisk(), clusterName, known, ...more }: Staged = {}) {
   const env = testEnv();
-  const inner = memoryEngine('inmem', disk);
+  const inner = more.engine ?? memoryEngine('inmem', disk);
   const state = { unreadable: 'nothing', listening: 0, held: 'nothing', release() {} };
   const waitWhileHeld = async (row: string): Promise<void> => {
     if (!row.includes(state.held)) return;

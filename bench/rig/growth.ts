@@ -1,0 +1,55 @@
+/** What it costs a server to get many things of one kind, and to start with them. */
+import type { Run } from '../measurement.ts';
+import type { Target } from '../results/figure.ts';
+import { secretPath } from './secrets.ts';
+import type { Server } from './server.ts';
+import { secondsOf } from './turns.ts';
+import { cpuMs, memoryOf } from './usage.ts';
+
+const PROGRESS_MS = 5000;
+
+/** Makes `count` things through the API. The last quarter beside the second shows a cost that grows; the first warms up. */
+export async function grow(
+  run: Run,
+  server: Server,
+  count: number,
+  make: (n: number) => Promise<unknown>,
+  target?: Target,
+): Promise<void> {
+  const before = memoryOf(server.pid);
+  const cpuUs: number[] = [];
+  let made = 0;
+  const progress = setInterval(() => run.say(`${made} of ${count} made`), PROGRESS_MS);
+  const seconds = await secondsOf(async () => {
+    for (let quarter = 1; quarter <= 4; quarter++) {
+      const share = Math.floor((count * quarter) / 4) - made;
+      const begun = cpuMs(server.pid);
+      await server.client.many(share, () => make(made++));
+      cpuUs.push(((cpuMs(server.pid) - begun) * 1000) / Math.max(1, share));
+      server.dropAuditLines();
+    }
+  }).finally(() => clearInterval(progress));
+  const { rssMb, anonymousMb } = memoryOf(server.pid);
+  const beside = { name: 'second quarter', samples: cpuUs.slice(1, 2) };
+  run.report({ name: 'time to make them', unit: 's', samples: [seconds], target });
+  run.report({ name: 'CPU to make one of the last quarter', unit: 'µs', samples: cpuUs.slice(3), beside });
+  run.report({
+    name: 'RSS',
+    unit: 'MB',
+    samples: [rssMb],
+    beside: { name: 'before', samples: [before.rssMb] },
+  });
+  run.report({
+    name: 'anonymous memory',
+    unit: 'MB',
+    samples: [anonymousMb],
+    beside: { name: 'before', samples: [before.anonymousMb] },
+  });
+}
+
+export async function restart(run: Run, server: Server): Promise<void> {
+  await server.node.stop();
+  const seconds = await secondsOf(() => server.open().then(() => server.client.call('GET', secretPath(0))));
+  run.report({ name: 'start to first read', unit: 's', samples: [seconds] });
+  run.report({ name: 'RSS after the start', unit: 'MB', samples: [memoryOf(server.pid).rssMb] });
+}

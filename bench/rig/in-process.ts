@@ -1,0 +1,36 @@
+/** Load on code in this very process. */
+import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { percentile } from '../results/figure.ts';
+import type { Served } from './load.ts';
+
+/** About what the write of a secret adds to LevelDB's log. */
+const APPEND_BYTES = 2000;
+
+/** Runs `work` again and again from so many sides at once. */
+export async function repeat(sides: number, seconds: number, work: (n: number) => unknown): Promise<Served> {
+  const timesMs: number[] = [];
+  const cpu = process.cpuUsage();
+  const begun = performance.now();
+  let count = 0;
+  const side = async (): Promise<void> => {
+    for (let now = begun; now < begun + seconds * 1000; now = performance.now()) {
+      await work(count++);
+      timesMs.push(performance.now() - now);
+    }
+  };
+  await Promise.all(Array.from({ length: sides }, side));
+  const perSecond = (count * 1000) / (performance.now() - begun);
+  const { user, system } = process.cpuUsage(cpu);
+  return { count, perSecond, cpuUs: (user + system) / count, p99Ms: percentile(timesMs, 0.99) };
+}
+
+/** The floor of a durable write: one append and fdatasync after the other. */
+export function bareSyncs(folder: string, seconds: number): Promise<Served> {
+  const file = openSync(join(folder, 'appended'), 'w');
+  const block = Buffer.alloc(APPEND_BYTES, 1);
+  return repeat(1, seconds, () => {
+    writeSync(file, block);
+    fdatasyncSync(file);
+  }).finally(() => closeSync(file));
+}
