@@ -844,3 +844,17 @@ describe('opening', () => {
     );
   });
 });
+
+it('others read between the steps of a large record, see none of it, and conflict with it', async () => {
+  const env = testEnv();
+  let now = 0;
+  env.clock.monotonic = () => now++;
+  const seen = new Set<unknown>();
+  const sleep = async () => void seen.add(await between.get('shared/k0'));
+  const { ledger } = await open(undefined, undefined, { ...env, timers: { sleep } });
+  const between = ledger.begin();
+  await write(ledger, Object.fromEntries(Array.from({ length: 2000 }, (_, i) => [`shared/k${i}`, 'x'])));
+  assert.deepEqual([...seen], [undefined]);
+  await assert.rejects(ledger.validate(between), Conflict);
+  assert.deepEqual((await ledger.verify()).corrupted, []);
+});

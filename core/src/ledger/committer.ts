@@ -5,6 +5,7 @@
 import { assert } from '../base/assert.ts';
 import { uuid } from '../base/ids.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX, RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../base/limits.ts';
+import { paceOf, type Steps } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { Draft } from './content.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from './epochs.ts';
@@ -13,6 +14,9 @@ import { type CommitResult, Conflict, type Epoch, type Op } from './ledger.ts';
 import { encodeRecord, opBytesMax } from './record.ts';
 import { keyClassOf } from './rows.ts';
 import type { Transaction } from './transaction.ts';
+
+/** Entries of a large record that are placed before others may have a turn: some 5 ms. */
+const STEP_OPS = 128;
 
 type Waiting = {
   readonly transaction: Transaction;
@@ -70,13 +74,18 @@ export class Committer {
     const draft = this.#journal.draft();
     const placed: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
     const refused: { readonly waiting: Waiting; readonly error: unknown }[] = [];
+    const { clock, timers } = this.#journal.env;
+    const pace = paceOf({ clock, timers: { sleep: async (ms) => timers?.sleep?.(ms) } });
     let taken = 0;
     while (taken < this.#queue.length && placed.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
       const waiting = this.#queue[taken] as Waiting;
       if (placed.length > 0 && !this.#fits(waiting, draft)) break;
       taken += 1;
       try {
-        placed.push({ waiting, result: this.#place(waiting, draft) });
+        const steps = this.#place(waiting, draft);
+        let step = steps.next();
+        for (; !step.done; step = steps.next()) await pace();
+        placed.push({ waiting, result: step.value });
       } catch (error) {
         refused.push({ waiting, error });
       }
@@ -95,7 +104,7 @@ export class Committer {
   }
 
   /** Puts one transaction into the draft. Throws before it changes anything there. */
-  #place({ transaction, epoch }: Waiting, draft: Draft): CommitResult {
+  *#place({ transaction, epoch }: Waiting, draft: Draft): Steps<CommitResult> {
     const journal = this.#journal;
     const writes = [...transaction.writes];
     const own = writes.filter(([key]) => keyClassOf(key) === 'own');
@@ -118,14 +127,20 @@ export class Committer {
     for (const [key, value] of own) draft.write(key, value);
     const opened = epoch ?? (replicated.length > 0 ? this.#firstEpoch(draft) : undefined);
     if (opened !== undefined) replicated.push([EPOCHS_KEY, encodeEpochs([...draft.epochs, opened])]);
-    if (replicated.length > 0) this.#append(replicated, draft);
+    if (replicated.length > 0) yield* this.#append(replicated, draft);
     for (const [key] of [...own, ...replicated]) journal.recent.note(sequence, key);
     return { position: draft.position, appended: replicated.length > 0 };
   }
 
-  #append(writes: readonly (readonly [string, Op['value']])[], draft: Draft): void {
+  *#append(writes: readonly (readonly [string, Op['value']])[], draft: Draft): Steps<void> {
     const { index, hash } = draft.position;
-    const ops = writes.map(([key, value]): Op => ({ key, value, was: draft.write(key, value) }));
+    const ops: Op[] = [];
+    for (const [key, value] of writes) {
+      ops.push({ key, value, was: draft.write(key, value) });
+      if (ops.length % STEP_OPS !== 0) continue;
+      draft.digest();
+      yield;
+    }
     const epoch = draft.epochs.at(-1);
     assert(epoch !== undefined, 'commit: no epoch is open');
     const record = {
@@ -136,6 +151,7 @@ export class Committer {
       ops,
     };
     draft.append(record, encodeRecord(record));
+    if (ops.length > STEP_OPS) yield;
   }
 
   /** A ledger's first record opens its first epoch, unless the caller does so. */

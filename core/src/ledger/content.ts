@@ -169,6 +169,12 @@ export class Draft {
     this.#position = positionOf(position);
   }
 
+  /** Hashes the changes so far, so that `finish` has little left to do. */
+  digest(): void {
+    this.#tries.shared.finish();
+    this.#tries.local.finish();
+  }
+
   /** The content with everything in the draft, and the rows that make it durable. */
   finish(): { readonly content: Content; readonly writes: readonly Write[] } {
     const shared = this.#tries.shared.finish();

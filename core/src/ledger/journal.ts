@@ -5,7 +5,7 @@
  */
 import type { Bytes } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
-import type { Clock, Entropy, Log, Metrics, Signal } from '../base/env.ts';
+import type { Clock, Entropy, Log, Metrics, Signal, Timers } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import { NotActive } from '../node/place.ts';
 import type { Fence, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
@@ -23,6 +23,8 @@ export type LedgerEnv = {
   readonly crypto: Crypto;
   readonly log: Log;
   readonly metrics: Metrics;
+  /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
+  readonly timers?: Partial<Timers>;
 };
 
 type Waiter = {

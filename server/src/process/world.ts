@@ -50,7 +50,8 @@ export function systemTimers(): Timers {
         signal?.removeEventListener('abort', abort);
         resolve();
       }, ms);
-      timer.unref();
+      // A sleep of no length is a turn in the middle of work that has to end.
+      if (ms > 0) timer.unref();
       signal?.addEventListener('abort', abort, { once: true });
     });
   return {
