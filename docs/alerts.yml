@@ -16,7 +16,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is sealed: unseal it with the key shares"
       - alert: HoldfastReplaced
-        expr: vault_core_active == 0 and on(instance) vault_core_unsealed == 1
+        expr: vault_core_fenced == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} was replaced by a promoted cluster: demote it and let it follow"

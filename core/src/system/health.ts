@@ -61,7 +61,7 @@ function passesFor(core: Core, state: NodeState, fields: HealthFields): NodeStat
 }
 
 function isTrue(flag: string | undefined): boolean {
-  return flag !== undefined && /^(1|t|true)?$/i.test(flag);
+  return flag !== undefined && /^(1|t|true)$/i.test(flag);
 }
 
 function healthJson(core: Core, { initialized, sealed, standby }: Standing): Json {

@@ -31,6 +31,7 @@ function gaugeState(core: SystemContext['core']): void {
   metrics.gauge('vault.core.unsealed', sealed ? 0 : 1, labels);
   // A DR secondary is the active node of its own cluster, as in Vault: being one is no alarm.
   metrics.gauge('vault.core.active', sealed || state === 'fenced' || state === 'standby' ? 0 : 1, labels);
+  metrics.gauge('vault.core.fenced', state === 'fenced' ? 1 : 0, labels);
   metrics.gauge('vault.core.performance_standby', 0, labels);
 }
 

@@ -54,6 +54,15 @@ describe('sys/health', () => {
     }
   });
 
+  test('an empty standbyok is false, as in Vault', async () => {
+    const node = await systemNode();
+    await node.open();
+    node.become('standby');
+    const status = async (standbyok: string) =>
+      (await node.ask('read', 'sys/health', { query: { standbyok } })).status;
+    assert.deepEqual([await status(''), await status('true')], [429, 200]);
+  });
+
   test('a malformed parameter is a 400 without text', async () => {
     const node = await systemNode();
     const malformed = [
@@ -294,6 +303,16 @@ describe('sys/metrics', () => {
     node.become('dr-secondary');
     refused(await node.ask('read', 'sys/metrics', { token }), 400, PATH_DISABLED);
     assert.equal((await node.ask('read', 'sys/metrics', { unauthenticatedMetrics: true })).status, 200);
+  });
+
+  test('tells a replaced primary from a node that stands by', async () => {
+    const node = await systemNode();
+    await node.open();
+    for (const state of ['fenced', 'standby', 'active'] as const) {
+      node.become(state);
+      await node.ask('read', 'sys/metrics', { unauthenticatedMetrics: true });
+      assert.equal(node.env.metrics.value('vault.core.fenced'), state === 'fenced' ? 1 : 0, state);
+    }
   });
 
   test('is JSON, or text for Prometheus by parameter or by header', async () => {
