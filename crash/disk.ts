@@ -1,5 +1,5 @@
 /**
- * The disk after a power cut. What was synced is there. Of what was not, each write may be there, be missing, or
+ * The disk after a power cut. Synced data is there. Of the rest, each write may be there, be missing, or
  * be torn at a sector, in any combination. Names follow a journal (ext4, xfs): a sync that ended made every
  * earlier change of names durable; of the later ones a prefix is.
  */

@@ -42,7 +42,7 @@ const ROLE_OPTIONS = {
 const ROLE_ID = {
   type: 'string',
   pasted: true,
-  description: 'What a login names the role by. A random UUID when it is not given.',
+  description: 'The id by which a login names the role. A random UUID when it is not given.',
 } as const satisfies Field;
 
 const SECRET_ID = {

@@ -6,7 +6,7 @@ import { TOKEN_FIELDS } from './token-fields.ts';
 export const certConfig = declare({
   backend: 'cert',
   path: 'config',
-  synopsis: 'What holds for every certificate.',
+  synopsis: 'Settings for every certificate.',
   description: 'A write changes the settings that it names.',
   fields: {
     disable_binding: {

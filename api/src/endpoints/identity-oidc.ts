@@ -145,7 +145,7 @@ export const identityOidcConfiguration = declare({
   backend: 'identity',
   path: 'oidc/.well-known/openid-configuration',
   synopsis: 'Says where the keys of identity tokens are.',
-  description: 'What OpenID Connect discovery asks for, without a token.',
+  description: 'The discovery document of OpenID Connect. It needs no token.',
   fields: {},
   operations: { read: { summary: 'Show the OpenID configuration.', access: 'unauthenticated' } },
 });

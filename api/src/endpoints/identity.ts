@@ -268,7 +268,7 @@ export const identityGroupName = declare({
 });
 
 const GROUP_ALIAS_FIELDS = {
-  name: { type: 'string', description: 'What the auth method calls the group.' },
+  name: { type: 'string', description: 'The name of the group at the auth method.' },
   mount_accessor: { type: 'string', pasted: true, description: 'Accessor of the auth method.' },
   canonical_id: {
     type: 'string',

@@ -39,7 +39,7 @@ configuration.`,
     },
     oidc_response_types: {
       type: 'list',
-      description: 'What the issuer is asked for: "code" (when empty) or "id_token".',
+      description: 'The response types to ask the issuer for: "code" (when empty) or "id_token".',
     },
     jwks_url: { type: 'string', description: 'Address of the JSON Web Key Set.' },
     jwks_ca_pem: {
@@ -61,11 +61,14 @@ configuration.`,
       type: 'list',
       description: 'Algorithms that tokens may be signed with, such as RS256 and ES256.',
     },
-    bound_issuer: { type: 'string', description: 'What the claim "iss" has to be. Anything when empty.' },
+    bound_issuer: {
+      type: 'string',
+      description: 'The required value of the claim "iss". Anything when empty.',
+    },
     default_role: { type: 'string', name: true, description: 'The role of logins that name none.' },
     provider_config: {
       type: 'map',
-      description: 'What is special about the issuer. "provider" is azure, gsuite, ibmisam or secureauth.',
+      description: 'Settings for one kind of issuer. "provider" is azure, gsuite, ibmisam or secureauth.',
     },
     namespace_in_state: {
       type: 'bool',
@@ -106,7 +109,7 @@ Claims are named by themselves ("groups") or by a JSON pointer ("/resource/roles
     user_claim_json_pointer: { type: 'bool', description: 'Whether user_claim is a JSON pointer.' },
     groups_claim: { type: 'string', description: 'The claim that lists the groups of who logs in.' },
     bound_audiences: { type: 'list', description: 'The claim "aud" has to hold one of these.' },
-    bound_subject: { type: 'string', description: 'What the claim "sub" has to be.' },
+    bound_subject: { type: 'string', description: 'The required value of the claim "sub".' },
     bound_claims: {
       type: 'map',
       description: 'Claims, each with the value that it has to have, or a list of them.',

@@ -34,7 +34,7 @@ is true. A write replaces the whole configuration.`,
       description:
         'Public keys or certificates (PEM) that have to have signed the tokens, before the cluster is asked.',
     },
-    issuer: { type: 'string', description: 'What the claim "iss" has to be.', deprecated: true },
+    issuer: { type: 'string', description: 'The required value of the claim "iss".', deprecated: true },
     disable_iss_validation: {
       type: 'bool',
       default: true,
@@ -93,7 +93,7 @@ export const kubernetesRole = declare({
       type: 'string',
       choices: ['serviceaccount_uid', 'serviceaccount_name'],
       description:
-        'What names the entity: the UID of the service account (when empty), or namespace and name.',
+        'The name of the entity: the UID of the service account (when empty), or namespace and name.',
     },
     ...TOKEN_FIELDS,
     ...OLD_TOKEN_FIELDS,

@@ -34,7 +34,7 @@ Options of the type "file":
   fields: {
     path: PATH,
     type: { type: 'string', required: true, description: 'Type of the device: "file".' },
-    description: { type: 'string', default: '', description: 'What the device is for, for people.' },
+    description: { type: 'string', default: '', description: 'The purpose of the device, for people.' },
     options: { type: 'kvpairs', description: 'Options of the device.' },
     local: { type: 'bool', default: false, description: 'Whether performance secondaries do without it.' },
   },

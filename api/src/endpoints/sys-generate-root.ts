@@ -49,7 +49,7 @@ const OPEN = { access: 'unauthenticated', unaudited: true, outsideTransaction: t
 
 const HOW_IT_GOES = `Someone starts an attempt and tells the key holders its nonce. Each holder hands in one
 share with that nonce; the answer to the last one carries the token, hidden by the one-time password or
-encrypted to the OpenPGP key of whoever started. There is one attempt at a time. Wrong shares show when as many
+encrypted to the OpenPGP key that began the attempt. There is one attempt at a time. Wrong shares show when as many
 as the threshold came: the count starts again at 0, and the right shares stay accepted.`;
 
 const ROOT_ATTEMPT = {

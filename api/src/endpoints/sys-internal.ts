@@ -35,7 +35,7 @@ export const sysInternalUiNamespaces = declare({
 export const sysInternalUiResultantAcl = declare({
   backend: 'sys',
   path: 'internal/ui/resultant-acl',
-  synopsis: 'What all policies of the caller grant together.',
+  synopsis: 'The sum of all policies of the caller.',
   description: 'Shows the rules that follow from all policies of the calling token.',
   fields: {},
   operations: { read: { summary: "Show the caller's rules.", access: 'token' } },

@@ -13,7 +13,7 @@ export const sysLoggers = declare({
   backend: 'sys',
   path: 'loggers',
   synopsis: 'Shows or sets how much this node writes to its log.',
-  description: `Levels are per subsystem. What is set here lasts until the server ends or reads its configuration
+  description: `Levels are per subsystem. A level set here lasts until the server ends or reads its configuration
 again; the level of the configuration comes back with a delete.`,
   fields: { level: LEVEL },
   operations: {

@@ -4,7 +4,7 @@ import { declare, type Field } from '../endpoint.ts';
 /** What a mount is made of; auth methods take the same. */
 export const MOUNT_FIELDS = {
   type: { type: 'string', description: 'Type of the backend, for example "kv" or "userpass".' },
-  description: { type: 'string', description: 'What the mount is for, for people.' },
+  description: { type: 'string', description: 'The purpose of the mount, for people.' },
   config: {
     type: 'map',
     description:
@@ -39,7 +39,7 @@ export const TUNE_FIELDS = {
     type: 'string',
     description: 'Longest lease TTL below the mount; "system" goes back to the system default.',
   },
-  description: { type: 'string', description: 'What the mount is for, for people.' },
+  description: { type: 'string', description: 'The purpose of the mount, for people.' },
   audit_non_hmac_request_keys: {
     type: 'list',
     description: 'Request members that audit devices show in clear.',

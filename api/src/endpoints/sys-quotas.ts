@@ -10,8 +10,8 @@ const NAME = {
 export const sysQuotasConfig = declare({
   backend: 'sys',
   path: 'quotas/config',
-  synopsis: 'What holds for all rate limits.',
-  description: `Shows or sets the paths that no rate limit counts, and how much is told of refused requests. What is not given
+  synopsis: 'Settings for all rate limits.',
+  description: `Shows or sets the paths that no rate limit counts, and how much is told of refused requests. An omitted field
 takes its default: no path is exempt then.`,
   fields: {
     rate_limit_exempt_paths: {

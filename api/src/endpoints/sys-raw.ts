@@ -11,7 +11,7 @@ only with \`raw_storage_endpoint = true\` in the configuration, for repairs unde
 here is checked by nobody.
 
 Keys begin with \`shared/\` (replicated to every secondary) or \`local/\` (to DR secondaries): \`shared/core/mounts\`,
-\`shared/logical/<uuid of the mount>/...\`, \`local/token/...\`. What opens the storage (keyring, sealed root key,
+\`shared/logical/<uuid of the mount>/...\`, \`local/token/...\`. The key material of the storage (keyring, sealed root key,
 configuration of the seal, epochs) and what belongs to this cluster alone cannot be reached.`,
   fields: {
     path: { type: 'string', in: 'path', description: 'Key of the entry.' },

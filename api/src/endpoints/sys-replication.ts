@@ -95,7 +95,7 @@ because repeated synchronizations did not converge, or when a link hangs.`;
 
 const STATUS_HELP = `The members that Vault has keep its names and types. Further members tell which cluster serves now, whether a
 primary is protected, how far a secondary is behind, what its promotion would stop and lose, what its host lacks for it,
-and which commands are allowed now. What is not known is null.`;
+and which commands are allowed now. An unknown value is null.`;
 
 export const sysReplicationStatus = declare({
   backend: 'sys',
@@ -208,7 +208,7 @@ encrypted to that key instead, and the secondary needs no access to this API.`,
       type: 'string',
       public: true,
       default: '',
-      description: 'What secondary/generate-public-key answered on the cluster that becomes the secondary.',
+      description: 'The answer of secondary/generate-public-key on the cluster that becomes the secondary.',
     },
   },
   operations: { update: { summary: 'Make an activation token.', access: 'sudo' } },
@@ -256,7 +256,7 @@ export const sysReplicationDrStrandedSet = declare({
   },
 });
 
-const STRANDED_RECORDS_HELP = `For putting lost writes back by hand. What belongs to a key-value mount comes with its request path and,
+const STRANDED_RECORDS_HELP = `For putting lost writes back by hand. A write to a key-value mount comes with its request path and,
 where it was written, with its value as the mount stored it; of everything else (tokens, policies, mounts, keys)
 only the storage key is shown. Entries that were kept because the log did not reach back far enough come last,
 without an index.`;

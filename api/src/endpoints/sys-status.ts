@@ -90,7 +90,7 @@ export const sysConfigStateSanitized = declare({
   backend: 'sys',
   path: 'config/state/sanitized',
   synopsis: 'Shows the configuration in force, without its secrets.',
-  description: `What the configuration files came to. Values that could be secret are left out.`,
+  description: `The settings of all configuration files together. Values that could be secret are left out.`,
   fields: {},
   operations: { read: { summary: 'Show the configuration.', access: 'token' } },
 });

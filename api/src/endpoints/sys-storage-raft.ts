@@ -8,7 +8,7 @@ const WITH_TOKEN = { access: 'token', ...ON_DR_SECONDARY } as const;
 /** Clients that carry a DR operation token in the body write where others read. */
 const READ_BY_UPDATE = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 
-const ONE_NODE = 'A cluster has one node for now.';
+const ONE_NODE = 'Nodes form a cluster by sharing a PostgreSQL database, without Raft.';
 
 export const sysStorageRaftConfiguration = declare({
   backend: 'sys',

@@ -54,7 +54,7 @@ export const sysWrappingPubkey = declare({
   backend: 'sys',
   path: 'wrapping/pubkey',
   synopsis: 'Shows the public key that wrapping tokens in JWT form are signed with.',
-  description: `Whoever receives a wrapping token as a JWT can check with it that this cluster made it (ES512). The
+  description: `The receiver of a wrapping token in JWT form can check with it that this cluster made it (ES512). The
 coordinates are decimal numbers.`,
   fields: {},
   operations: { read: { summary: 'Show the public key.', access: 'unauthenticated' } },

@@ -153,7 +153,7 @@ export const transitKeyTrim = declare({
   backend: 'transit',
   path: 'keys/{name}/trim',
   synopsis: 'Deletes old versions of a key.',
-  description: 'What was encrypted with the deleted versions is lost for good.',
+  description: 'Data encrypted with the deleted versions is lost for good.',
   fields: {
     name: TRANSIT_KEY_NAME,
     min_available_version: {
@@ -329,7 +329,7 @@ export const transitBackup = declare({
 });
 
 const RESTORE = {
-  backup: { type: 'string', description: 'What backup/{name} answered.', sensitive: true },
+  backup: { type: 'string', description: 'The answer of backup/{name}.', sensitive: true },
   force: { type: 'bool', default: false, description: 'Replaces a key of the same name.' },
 } as const satisfies Readonly<Record<string, Field>>;
 

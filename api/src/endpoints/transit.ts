@@ -10,7 +10,7 @@ const PLAINTEXT = {
 } as const satisfies Field;
 const CIPHERTEXT = {
   type: 'string',
-  description: 'What encrypt answered: "vault:v1:...".',
+  description: 'The answer of encrypt: "vault:v1:...".',
 } as const satisfies Field;
 const CONTEXT = {
   type: 'string',
@@ -211,8 +211,8 @@ export const transitSignAlgorithm = declare({
 
 const VERIFY = {
   ...SIGNATURE,
-  signature: { type: 'string', description: 'What sign answered.' },
-  hmac: { type: 'string', description: 'What hmac answered, in place of a signature.' },
+  signature: { type: 'string', description: 'The answer of sign.' },
+  hmac: { type: 'string', description: 'The answer of hmac, in place of a signature.' },
   batch_input: batch('input, context, and signature or hmac'),
 } as const satisfies Readonly<Record<string, Field>>;
 

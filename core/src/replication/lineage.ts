@@ -78,7 +78,7 @@ export function threatOf(
     const outdated = peer.announces && last.counter < (currentEpoch(mine)?.counter ?? 0);
     return givenUp || outdated ? undefined : { kind: 'epoch', epoch: last };
   }
-  // Whoever begins to write opens an epoch, so the last epoch of a primary is always its own.
+  // A cluster that begins to write opens an epoch, so the last epoch of a primary is always its own.
   const sameReign = relation.onlyMine === undefined;
   if (!sameReign || peer.clusterId === myClusterId) return undefined;
   const unlike = mineAtPeersHead !== undefined && mineAtPeersHead !== peer.head.hash;

@@ -16,7 +16,7 @@ Usage: {program} audit enable [options] TYPE [CONFIG K=V...]
       $ {program} audit enable file file_path=/var/log/audit.log
 `,
   flags: flags({
-    description: { kind: 'string', usage: 'What the device is for, in words.' },
+    description: { kind: 'string', usage: 'The purpose of the device, in words.' },
     local: { kind: 'bool', usage: 'Keep the device on this cluster: it is not replicated.' },
     path: { kind: 'string', usage: 'Name of the device; its type when not given.' },
   }),

@@ -20,7 +20,7 @@ export const configurationFlags = flags({
     kind: 'duration',
     usage: 'Life of leases that ask for none, as "30m"; "system" for the server\'s own.',
   },
-  description: { kind: 'string', usage: 'What the mount is for, in words.' },
+  description: { kind: 'string', usage: 'The purpose of the mount, in words.' },
   'listing-visibility': {
     kind: 'string',
     usage: 'Whether the UI lists the mount before login: "unauth" or "hidden".',

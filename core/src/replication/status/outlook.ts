@@ -114,7 +114,7 @@ export function lossText({
   losesNothing,
 }: Outlook): string {
   if (losesNothing) return 'Nothing is lost: the primary was demoted, and everything it wrote is here.';
-  if (tookOver !== undefined) return `What was written there since ${rfc3339(tookOver)} is missing here.`;
+  if (tookOver !== undefined) return `Every write made there since ${rfc3339(tookOver)} is missing here.`;
   if (records === undefined) return 'Nobody knows how many writes are missing here.';
   const known =
     records === 0

@@ -154,7 +154,7 @@ export function ActionForm({
 
 /** In the words of this page. */
 const HELP: Readonly<Record<string, string>> = {
-  ciphertext: 'What “Encrypt” gave: it begins with vault:v.',
-  signature: 'What “Sign” gave.',
+  ciphertext: 'The result of “Encrypt”: it begins with vault:v.',
+  signature: 'The result of “Sign”.',
   hmac: 'Or what “HMAC” gave, in place of a signature.',
 };

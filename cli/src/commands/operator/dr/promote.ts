@@ -164,7 +164,7 @@ function warningOf(status: TreeMap, program: string): string {
   const [danger, advice] =
     status.get('role') === 'replaced'
       ? [
-          `${primary} serves in place of this cluster. It stops when it hears of the promotion, and what it wrote is missing here.`,
+          `${primary} serves in place of this cluster. It stops when it hears of the promotion, and each of its writes is missing here.`,
           wrap(
             'Nothing is lost when this cluster follows it first, with update-primary, and takes over when that one was demoted.',
           ),
