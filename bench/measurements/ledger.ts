@@ -93,10 +93,11 @@ async function follow(source: Ledger, engine: StorageEngine) {
       await follower.apply(await source.read(follower.head().index + 1, SHIP_BYTES_MAX));
   });
   const verifyS = await secondsOf(() => follower.verify());
-  const entries = (await follower.node('shared', ''))?.count ?? 0;
+  const entries = follower.node('shared', '')?.count ?? 0;
   await follower.close();
   const openS = await secondsOf(async () => {
     follower = await ledgerOver(engine);
+    await follower.indexed();
   });
   await follower.close();
   await engine.close();

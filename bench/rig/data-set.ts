@@ -29,7 +29,7 @@ export type DataSet = {
 };
 
 export type Filling = {
-  /** A set has many secrets in a record and keeps no log. A backlog has one in each, as requests leave them. */
+  /** A set has no log. A backlog has a record for each secret, as requests leave them. */
   readonly kind: 'set' | 'backlog';
   readonly layout: Layout;
   readonly count: number;
@@ -81,7 +81,7 @@ export function copyStorage(from: string, to: string): void {
   }
 }
 
-/** Writes new secrets into the storage of a stopped server, on two cores. Gives their bytes. */
+/** Writes new secrets into the storage of a stopped server, on two cores. Gives the bytes of a set. */
 export async function fill(run: Run, { node, keys }: Server, filling: Filling): Promise<number> {
   run.say(`writing ${filling.count.toLocaleString('en-US')} secrets offline`);
   const heap = [`--max-old-space-size=${Math.floor(totalmem() / 2 ** 21)}`, '--max-semi-space-size=64'];

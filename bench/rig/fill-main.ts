@@ -1,7 +1,4 @@
-/**
- * Writes new KV v2 secrets into a stopped server's storage, through the product's own engine, barrier and ledger, and prints
- * their bytes. It reads nothing and writes in key order, so LevelDB has little to merge.
- */
+/** Writes new KV v2 secrets into a stopped server's storage through the product's own code, and prints the bytes of a set. */
 import { join } from 'node:path';
 import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
 import { viewOf } from '@holdfast/core/barrier/view';
@@ -17,10 +14,10 @@ import { openLevelEngine } from '@holdfast/server/storage/level';
 import { DATABASE_FOLDER } from '@holdfast/server/storage/open-storage';
 import type { Filling } from './data-set.ts';
 import { env } from './env.ts';
+import { multiply } from './multiply.ts';
 import { secretName, secretPath, VALUE } from './secrets.ts';
 
-/** Secrets in a record, and records in a commit. Two entries a secret stay below the ledger's bounds of both. */
-const SHAPES = { set: { secrets: 2000, records: 7 }, backlog: { secrets: 1, records: 1024 } };
+const RECORDS_AT_ONCE = 1024;
 const PROGRESS_MS = 5000;
 
 const [folder = '', share = '', filling = ''] = process.argv.slice(2);
@@ -41,46 +38,37 @@ const prefix = mountPrefix(mount);
 const settings = await barrier.read((tx) => loadSettings(viewOf(tx, prefix)));
 const { history } = withNewVersion(newHistory(env.clock.now()), settings, env.clock.now());
 
-let done = 0;
+const nameOf = (n: number): string => secretName(n, layout);
 
-function writeRecord(secrets: number): Promise<void> {
-  const first = done;
-  done = Math.min(count, done + secrets);
-  const end = done;
+function writeSecret(n: number): Promise<void> {
   return barrier.transact(async (tx) => {
     const place = { view: viewOf(tx, prefix), mount };
-    for (let n = first; n < end; n++) storeHistory(place, secretName(n, layout), history);
-    for (let n = first; n < end; n++) storeVersion(place, secretName(n, layout), 1, { value: VALUE });
+    storeVersion(place, nameOf(n), 1, { value: VALUE });
+    storeHistory(place, nameOf(n), history);
   });
 }
 
-/** All secrets have the size of the first. */
-async function bytesOfFirst(): Promise<number> {
-  const keys: string[] = [];
-  const stop = ledger.onChange((changed) => keys.push(...changed.filter((key) => key.startsWith(prefix))));
-  await writeRecord(1);
-  stop();
-  let bytes = 0;
-  for (const key of keys) bytes += key.length + ((await ledger.begin().get(key))?.length ?? 0);
-  return bytes;
+let toldAt = performance.now();
+
+function progress(text: string): void {
+  if (performance.now() - toldAt < PROGRESS_MS) return;
+  toldAt = performance.now();
+  console.error(`         ${text}`);
 }
 
-function tellProgress(): void {
-  const { user, system } = process.cpuUsage();
-  const pace = `${Math.round(done / process.uptime())} a second, ${Math.round((user + system) / done)} µs of CPU each`;
-  console.error(`         ${done} of ${count}: ${pace}, ${Math.round(process.memoryUsage.rss() / 1e6)} MB`);
+if (kind === 'set') {
+  await writeSecret(0);
+  process.stdout.write(String(await multiply(barrier, count, nameOf, progress)));
+} else {
+  for (let first = 0; first < count; first += RECORDS_AT_ONCE) {
+    const length = Math.min(RECORDS_AT_ONCE, count - first);
+    await Promise.all(Array.from({ length }, (_, n) => writeSecret(first + n)));
+    progress(`records: ${first + length} of ${count}`);
+  }
 }
-
-const bytes = count * (await bytesOfFirst());
-const progress = setInterval(tellProgress, PROGRESS_MS);
-const shape = SHAPES[kind];
-while (done < count) {
-  await Promise.all(Array.from({ length: shape.records }, () => writeRecord(shape.secrets)));
-  if (kind === 'set') await ledger.truncateBefore(ledger.head().index + 1);
-}
-clearInterval(progress);
 await seal.seal();
 await ledger.close();
 await engine.close();
-tellProgress();
-console.log(bytes);
+const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+const cpuS = (userCPUTime + systemCPUTime) / 1e6;
+console.error(`         written with ${cpuS.toFixed(1)} s of CPU and ${Math.round(maxRSS / 1000)} MB`);
