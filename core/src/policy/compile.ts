@@ -30,17 +30,32 @@ export type NamedRule = PathRule & { readonly policy?: string };
 
 /** The Acl of `rules` for one identity. Rules whose template has no value for it do not exist. */
 export function compileAcl(rules: Iterable<NamedRule>, identity: TemplateIdentity | undefined): Acl {
-  return atOnce(compileRules(rules, identity));
+  return aclOf([{ index: atOnce(compileRules(rules, identity)) }]);
+}
+
+/** Rules by their paths. */
+export type RuleIndex = {
+  readonly entries: readonly Entry[];
+  readonly exact: ReadonlyMap<string, Entry>;
+  readonly patterns: PatternTrie<Entry>;
+};
+
+/** `policy` names the rules of `index` that have no name of their own. */
+export type AclPart = { readonly index: RuleIndex; readonly policy?: string };
+
+/** The Acl of all rules in `parts`. It asks each part at each question, so that many Acls can share one index. */
+export function aclOf(parts: readonly AclPart[]): Acl {
+  return new CompiledAcl(parts);
 }
 
 /** Rules that are compiled in one step. */
 const STEP_RULES = 500;
 
-/** The same for policies that may have many. */
+/** The index of `rules` for one identity. */
 export function* compileRules(
   rules: Iterable<NamedRule>,
   identity: TemplateIdentity | undefined,
-): Steps<Acl> {
+): Steps<RuleIndex> {
   const byText = new Map<string, Entry>();
   let seen = 0;
   for (const rule of rules) {
@@ -54,7 +69,11 @@ export function* compileRules(
     if (pattern === undefined) continue;
     const before = byText.get(pattern.text);
     const value = before === undefined ? rule.permissions : mergePermissions(before.value, rule.permissions);
-    byText.set(pattern.text, { pattern, value, rules: [...(before?.rules ?? []), rule] });
+    byText.set(pattern.text, {
+      pattern,
+      value,
+      rules: before === undefined ? [rule] : [...before.rules, rule],
+    });
   }
   const entries = [...byText.values()];
   const exact = new Map<string, Entry>();
@@ -66,7 +85,7 @@ export function* compileRules(
     if (i % STEP_RULES === 0) yield;
   }
   patterns.finish();
-  return new CompiledAcl(entries, exact, patterns);
+  return { entries, exact, patterns };
 }
 
 type Entry = {
@@ -76,16 +95,21 @@ type Entry = {
   readonly rules: readonly NamedRule[];
 };
 
+/** The entries of one pattern in several parts. */
+type Sum = Pick<Entry, 'pattern' | 'value'> & { readonly sources: readonly (readonly [AclPart, Entry])[] };
+
+function added(sum: Sum | undefined, part: AclPart, entry: Entry): Sum {
+  const { pattern, value } = entry;
+  if (sum === undefined) return { pattern, value, sources: [[part, entry]] };
+  return { pattern, value: mergePermissions(sum.value, value), sources: [...sum.sources, [part, entry]] };
+}
+
 class CompiledAcl implements Acl {
   readonly root = false;
-  readonly #entries: readonly Entry[];
-  readonly #exact: ReadonlyMap<string, Entry>;
-  readonly #patterns: PatternTrie<Entry>;
+  readonly #parts: readonly AclPart[];
 
-  constructor(entries: readonly Entry[], exact: ReadonlyMap<string, Entry>, patterns: PatternTrie<Entry>) {
-    this.#entries = entries;
-    this.#exact = exact;
-    this.#patterns = patterns;
+  constructor(parts: readonly AclPart[]) {
+    this.#parts = parts;
   }
 
   decide(question: AccessQuestion): AccessAnswer {
@@ -98,9 +122,13 @@ class CompiledAcl implements Acl {
   }
 
   grantingPolicies({ operation, path }: Pick<AccessQuestion, 'operation' | 'path'>): readonly string[] {
-    const rules = this.#find(path, operation === 'list')?.rules ?? [];
-    const granting = rules.filter((rule) => rule.permissions.capabilities.has(operation));
-    return [...new Set(granting.flatMap(({ policy }) => policy ?? []))];
+    const names = new Set<string>();
+    for (const [part, { rules }] of this.#find(path, operation === 'list')?.sources ?? []) {
+      for (const { permissions, policy = part.policy } of rules) {
+        if (policy !== undefined && permissions.capabilities.has(operation)) names.add(policy);
+      }
+    }
+    return [...names];
   }
 
   capabilities(path: string): readonly Capability[] {
@@ -111,16 +139,14 @@ class CompiledAcl implements Acl {
 
   reaches(prefix: string): boolean {
     const parts = prefix.replace(/\/$/, '').split('/');
-    return this.#entries.some(
-      ({ pattern, value }) =>
-        grants(value) && (reachesBelow(pattern, parts) || pattern.text === prefix.slice(0, -1)),
-    );
+    const near = ({ pattern }: Entry) => reachesBelow(pattern, parts) || pattern.text === prefix.slice(0, -1);
+    return this.#sums(near).some(({ value }) => grants(value));
   }
 
   resultant(): ResultantAcl {
     const exact: Record<string, { capabilities: readonly Capability[] }> = Object.create(null);
     const glob: Record<string, { capabilities: readonly Capability[] }> = Object.create(null);
-    for (const { pattern, value } of this.#entries) {
+    for (const { pattern, value } of this.#sums(() => true)) {
       const shown = { capabilities: value.capabilities.size === 0 ? (['deny'] as const) : sorted(value) };
       if (pattern.wildcards > 0) glob[pattern.text] = shown;
       else if (pattern.glob) glob[pattern.text.slice(0, -1)] = shown;
@@ -129,23 +155,45 @@ class CompiledAcl implements Acl {
     return { root: false, exact_paths: exact, glob_paths: glob };
   }
 
-  #find(requested: string, list: boolean): Entry | undefined {
+  /** The rules for each `wanted` pattern, added up over the parts. */
+  #sums(wanted: (entry: Entry) => boolean): readonly Sum[] {
+    const byText = new Map<string, Sum>();
+    for (const part of this.#parts) {
+      for (const entry of part.index.entries) {
+        if (wanted(entry)) byText.set(entry.pattern.text, added(byText.get(entry.pattern.text), part, entry));
+      }
+    }
+    return [...byText.values()];
+  }
+
+  /** The most specific match of all parts. Each part that has this pattern finds it as its own best one. */
+  #best(kind: 'exact' | 'pattern', path: string): Sum | undefined {
+    let best: Sum | undefined;
+    for (const part of this.#parts) {
+      const entry = kind === 'exact' ? part.index.exact.get(path) : part.index.patterns.find(path)?.value;
+      if (entry === undefined) continue;
+      const order = best === undefined ? 1 : moreSpecific(entry.pattern, best.pattern);
+      if (order >= 0) best = added(order === 0 ? best : undefined, part, entry);
+    }
+    return best;
+  }
+
+  #find(requested: string, list: boolean): Sum | undefined {
     const path = requested.replace(/^\/+/, '');
-    const exact = this.#exact.get(path);
+    const exact = this.#best('exact', path);
     if (exact !== undefined) return exact;
-    if (!list || !path.endsWith('/')) return this.#patterns.find(path)?.value;
+    if (!list || !path.endsWith('/')) return this.#best('pattern', path);
 
     const bare = path.slice(0, -1);
-    const exactBare = this.#exact.get(bare);
+    const exactBare = this.#best('exact', bare);
     if (exactBare !== undefined) return exactBare;
-    const folder = this.#patterns.find(path);
-    const entry = this.#patterns.find(bare);
-    if (folder === undefined || entry === undefined) return (folder ?? entry)?.value;
+    const folder = this.#best('pattern', path);
+    const entry = this.#best('pattern', bare);
+    if (folder === undefined || entry === undefined) return folder ?? entry;
     // The rule for the folder decides, unless one that names the path more exactly denies it: asking with a
     // slash must not be a way around a denial (GHSA-xp3c-3jw3-4vcr).
-    const denied =
-      entry.value.value.capabilities.has('deny') && moreSpecific(entry.pattern, folder.pattern) > 0;
-    return denied ? entry.value : folder.value;
+    const denied = entry.value.capabilities.has('deny') && moreSpecific(entry.pattern, folder.pattern) > 0;
+    return denied ? entry : folder;
   }
 }
 

@@ -1,8 +1,9 @@
 /** The compiled Acl against a matcher that is written for clarity only and shares no code with it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { atOnce } from '../base/pace.ts';
 import type { Capability } from './acl.ts';
-import { compileAcl } from './compile.ts';
+import { aclOf, compileAcl, compileRules } from './compile.ts';
 import { parsePolicy } from './policy.ts';
 
 type Rule = { readonly path: string; readonly capabilities: readonly Capability[] };
@@ -86,7 +87,7 @@ const SEGMENTS = ['a', 'b', 'ab', 'abc', 'a+', '+a', ''];
 const OPERATIONS = ['create', 'read', 'update', 'delete', 'list', 'patch'] as const;
 const CAPABILITIES = [...OPERATIONS, 'sudo', 'deny'] as const;
 
-test('50,000 random questions get the answer of the slow matcher', () => {
+test('50,000 random questions get the answer of the slow matcher, however the rules are spread over policies', () => {
   const random = generator(20_260_517);
   const pick = <T>(items: readonly T[]) => items[random(items.length)] as T;
   const path = (wild: boolean) => {
@@ -110,7 +111,16 @@ test('50,000 random questions get the answer of the slow matcher', () => {
     const source = rules.map(
       (rule) => `path "${rule.path}" { capabilities = ${JSON.stringify(rule.capabilities)} }`,
     );
-    const acl = compileAcl(parsePolicy(source.join('\n')).rules, undefined);
+    const count = 1 + (questions % 4);
+    const parsed = parsePolicy(source.join('\n')).rules;
+    const policies = Array.from({ length: count }, (_, n) => parsed.filter((_, i) => i % count === n));
+    const acl = aclOf(
+      policies.map((own, n) => ({ policy: `p${n}`, index: atOnce(compileRules(own, undefined)) })),
+    );
+    const named = policies.flatMap((own, n) => own.map((rule) => ({ ...rule, policy: `p${n}` })));
+    const whole = compileAcl(named, undefined);
+    assert.deepEqual(acl.resultant(), whole.resultant());
+    assert.equal(acl.reaches('a/'), whole.reaches('a/'));
     for (let i = 0; i < 25; i++, questions++) {
       const asked = random(4) === 0 ? `${path(false)}/`.replace(/^\/+/, '') : path(false);
       const operation = pick(OPERATIONS);
@@ -120,6 +130,8 @@ test('50,000 random questions get the answer of the slow matcher', () => {
       assert.equal(answer.allowed, expected.includes(operation), context);
       assert.equal(answer.sudo, expected.includes('sudo'), context);
       assert.deepEqual(acl.capabilities(asked), slowCapabilities(rules, asked, true), context);
+      const question = { operation, path: asked };
+      assert.equal(acl.grantingPolicies(question).join(), whole.grantingPolicies(question).join(), context);
       if (answer.allowed) granted += 1;
     }
   }

@@ -174,3 +174,23 @@ test('others get a turn while a policy of thousands of paths is read and compile
     assert.deepEqual(acl.capabilities('team-14999/x'), ['read']);
   }
 });
+
+test('a templated denial outweighs the grant of another policy, in small sets and in large ones', async () => {
+  const store = mapStore();
+  await store.transact(async (tx) => {
+    await putPolicy(tx, 'grant', 'path "ann" { capabilities = ["read"] }');
+    await putPolicy(tx, 'own', 'path "{{identity.entity.name}}" { capabilities = ["deny"] }');
+  });
+  for (const more of [0, 20]) {
+    const names = ['grant', 'own', ...Array.from({ length: more }, (_, i) => `p${i}`)];
+    for (const name of ['bob', undefined, 'ann', undefined]) {
+      const identity =
+        name === undefined
+          ? undefined
+          : { entity: { id: name, name, metadata: {}, aliases: [] }, groups: [] };
+      const acl = await store.read((tx) => loadAcl(tx, names, identity));
+      assert.equal(acl.decide(read('ann')).allowed, name !== 'ann', `${more} ${name}`);
+      assert.deepEqual(acl.grantingPolicies(read('ann')), ['grant']);
+    }
+  }
+});

@@ -7,18 +7,25 @@
 import type { Tx } from '../barrier/store.ts';
 import { ACL_CACHE_MAX } from '../base/limits.ts';
 import { inTurns, type Pace, UNPACED } from '../base/pace.ts';
+import { RecentlyUsed } from '../base/recently-used.ts';
 import type { Acl } from './acl.ts';
-import { compileRules, ROOT_ACL } from './compile.ts';
+import { type AclPart, aclOf, compileRules, type NamedRule, ROOT_ACL, type RuleIndex } from './compile.ts';
 import { policyNames } from './names.ts';
-import { forgetParsed, parsedPolicy, remember } from './parsed.ts';
+import { forgetParsed, parsedPolicy } from './parsed.ts';
 import { getPolicy } from './policies.ts';
-import type { ParsedPolicy } from './policy.ts';
+import { isTemplated, type ParsedPolicy } from './policy.ts';
 import type { TemplateIdentity } from './template.ts';
 
 /** `acl` may still be under way: all who need it wait for the same one. */
 type CompiledSet = { readonly texts: readonly string[]; readonly acl: Promise<Acl> };
 
-const compiledByNames = new Map<string, CompiledSet>();
+const compiledByNames = new RecentlyUsed<CompiledSet>(ACL_CACHE_MAX);
+
+/** The rules without templates of each parsed policy, for as long as that is kept. All sets with the policy share them. */
+const fixedRules = new WeakMap<ParsedPolicy, Promise<RuleIndex>>();
+
+/** A question costs a lookup for each shared policy. A larger set gets one index of its own. */
+const SHARED_POLICIES_MAX = 8;
 
 /**
  * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone,
@@ -37,7 +44,7 @@ export async function loadAcl(
     const policy = await getPolicy(tx, name);
     texts.push(policy?.text ?? '');
   }
-  return aclOfTexts(wanted, texts, identity, pace);
+  return await aclOfTexts(wanted, texts, identity, pace);
 }
 
 /** Forgets all policies, as sealing must. */
@@ -52,25 +59,49 @@ async function aclOfTexts(
   identity: TemplateIdentity | undefined,
   pace: Pace,
 ): Promise<Acl> {
-  const policies = await Promise.all(texts.map((text) => parsedPolicy(text, pace)));
-  const templated = policies.some((policy) => policy.templated);
+  const templated =
+    identity !== undefined && (await parsedAll(texts, pace)).some((policy) => policy.templated);
   const key = JSON.stringify(templated ? [names, identity] : [names]);
   const known = compiledByNames.get(key);
   const isCurrent = known?.texts.every((text, i) => text === texts[i]);
   const set =
-    known !== undefined && isCurrent ? known : { texts, acl: compiled(names, policies, identity, pace) };
-  remember(compiledByNames, key, set, ACL_CACHE_MAX);
-  return set.acl;
+    known !== undefined && isCurrent ? known : { texts, acl: compiled(names, texts, identity, pace) };
+  if (set !== known) compiledByNames.set(key, set);
+  return await set.acl;
 }
 
-function compiled(
+async function parsedAll(texts: readonly string[], pace: Pace): Promise<readonly ParsedPolicy[]> {
+  const policies: ParsedPolicy[] = [];
+  for (const text of texts) {
+    policies.push(await parsedPolicy(text, pace));
+    if (policies.length > SHARED_POLICIES_MAX) await pace();
+  }
+  return policies;
+}
+
+async function compiled(
   names: readonly string[],
-  policies: readonly ParsedPolicy[],
+  texts: readonly string[],
   identity: TemplateIdentity | undefined,
   pace: Pace,
 ): Promise<Acl> {
-  const named = policies.flatMap(({ rules }, i) =>
-    rules.map((rule) => ({ ...rule, policy: names[i] ?? '' })),
-  );
-  return inTurns(compileRules(named, identity), pace);
+  const policies = await parsedAll(texts, pace);
+  const indexOf = (rules: readonly NamedRule[]) => inTurns(compileRules(rules, identity), pace);
+  if (policies.length > SHARED_POLICIES_MAX) {
+    const named = policies.flatMap(({ rules }, i) =>
+      rules.map((rule) => ({ ...rule, policy: names[i] ?? '' })),
+    );
+    return aclOf([{ index: await indexOf(named) }]);
+  }
+  const parts: AclPart[] = [];
+  for (const [i, parsed] of policies.entries()) {
+    const policy = names[i] ?? '';
+    const fixed = fixedRules.get(parsed) ?? indexOf(parsed.rules.filter((rule) => !isTemplated(rule)));
+    fixedRules.set(parsed, fixed);
+    parts.push({ policy, index: await fixed });
+    if (parsed.templated && identity !== undefined) {
+      parts.push({ policy, index: await indexOf(parsed.rules.filter(isTemplated)) });
+    }
+  }
+  return aclOf(parts);
 }

@@ -15,6 +15,11 @@ export type PathRule = {
   readonly permissions: Permissions;
 };
 
+/** Whether its path has `{{…}}`. */
+export function isTemplated(rule: PathRule): boolean {
+  return rule.path.length > 1;
+}
+
 export type ParsedPolicy = {
   readonly rules: readonly PathRule[];
   /** Whether a path has `{{…}}`. */
@@ -78,7 +83,7 @@ export function* readPolicy(source: string): Steps<ParsedPolicy> {
         : [
             `The policy gives "${twice.text}" twice (line ${twice.position.line}): lists are put together, and of other values the last one counts.`,
           ];
-    return { rules, templated: rules.some((rule) => rule.path.length > 1), warnings };
+    return { rules, templated: rules.some(isTemplated), warnings };
   } catch (error) {
     if (error instanceof HclError) throw badRequest(`failed to parse policy: ${hclErrorText(error)}`);
     if (error instanceof PolicyError) throw badRequest(`failed to parse policy: ${error.message}`);
