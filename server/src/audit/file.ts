@@ -79,8 +79,8 @@ class FileDevice implements AuditDevice {
   }
 
   async #flush(): Promise<void> {
-    // A trip to the thread pool costs more than a line: all lines of this turn of the event loop share one.
-    await new Promise((next) => setImmediate(next));
+    // A trip to the thread pool costs more than a line: the requests that can run now add theirs first.
+    await new Promise((next) => process.nextTick(next));
     const lines = this.#waiting;
     this.#waiting = [];
     const block = lines.map(({ line }) => `${line}\n`).join('');

@@ -10,6 +10,7 @@ import { archiveFile } from '../snapshot/open.ts';
 import { uploadOf } from '../snapshot/upload.ts';
 import { type BodyBudget, readBody } from './body.ts';
 import { certificatesInHeader, type Shown } from './client-certificates.ts';
+import { createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
 import { MISDIRECTED, ORIGIN_HEADER, type Rules, type Way, writeOrigin } from './forward-protocol.ts';
 import type { ClientAddress } from './forwarded-for.ts';
@@ -48,6 +49,7 @@ export function createApiCalls(deps: {
   readonly requestMsMax: number;
 }): ApiCalls {
   const { budget, forwarder } = deps;
+  const joinCohort = createCohorts();
   return async (call) => {
     const { request, response, target, rules, handler } = call;
     const method = request.method ?? '';
@@ -61,6 +63,7 @@ export function createApiCalls(deps: {
     };
     const here = async (): Promise<HttpAnswer> => {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
+      await joinCohort();
       const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
       if (ofAnySize) return await handler.handle({ ...parsed, upload: archiveFile(uploadOf(request)) });
       return await handleInTime(handler, parsed, rules.requestMsMax ?? deps.requestMsMax);

@@ -206,7 +206,8 @@ async function handlerAtStart({ handler, started, startMsMax }: FrontDeps): Prom
 function clientOf({ request, way, rules }: Exchange): Client {
   if (way.believed !== undefined) return { ...way.client, forwarded: way.believed };
   const chain = request.headersDistinct['x-forwarded-for'];
-  return { ...way.client, ...clientAddress(rules.forwardedFor, way.client.address, chain) };
+  const { address, forwarded } = clientAddress(rules.forwardedFor, way.client.address, chain);
+  return { address, port: way.client.port, forwarded };
 }
 
 function movedTo(location: string): HttpAnswer {

@@ -69,7 +69,10 @@ export function unwrapProxied(
   });
   return {
     client: (end) =>
-      clients.get(endName(end)) ?? { address: end.remoteAddress ?? '', port: end.remotePort ?? 0 },
+      (clients.size === 0 ? undefined : clients.get(endName(end))) ?? {
+        address: end.remoteAddress ?? '',
+        port: end.remotePort ?? 0,
+      },
   };
 }
 

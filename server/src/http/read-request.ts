@@ -114,7 +114,8 @@ function header(incoming: Incoming, name: string): string | undefined {
 }
 
 function token(incoming: Incoming): string | undefined {
-  const own = pastedText(header(incoming, 'x-vault-token') ?? '');
+  const sent = header(incoming, 'x-vault-token') ?? '';
+  const own = /^[\w.-]*$/.test(sent) ? sent : pastedText(sent);
   if (own !== '') return own;
   for (const value of incoming.headers['authorization'] ?? []) {
     if (/^bearer /i.test(value)) return pastedText(value.slice('Bearer '.length)) || undefined;

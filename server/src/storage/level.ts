@@ -9,8 +9,8 @@
  * and the barrier's (authenticated encryption).
  */
 import { assert } from '@holdfast/core/base/assert';
-import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import { briefUtf8 } from '@holdfast/core/base/brief';
+import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
@@ -120,7 +120,10 @@ class LevelEngine implements StorageEngine {
   async get(key: Key): Promise<Bytes | undefined> {
     assert(!this.#closed, 'get from a closed engine');
     const pooled = () => this.#reads.get(key);
-    return this.#direct.read(() => (this.#changing === undefined ? readNow(this.#database, key) : pooled()), pooled);
+    return this.#direct.read(
+      () => (this.#changing === undefined ? readNow(this.#database, key) : pooled()),
+      pooled,
+    );
   }
 
   async range(range: Range): Promise<readonly Entry[]> {

@@ -1,0 +1,28 @@
+/**
+ * Starts the requests of one turn of the event loop together. They then pass each `await` one after the other, so the
+ * processor runs each piece of code many times in a row. The code of a whole request is larger than its caches.
+ *
+ * No request waits for a later one: a cohort starts as soon as the event loop has read the sockets that were ready.
+ */
+
+/** The data of more requests would push the code out of the caches again. */
+export const COHORT_REQUESTS_MAX = 64;
+
+/** The function that a request calls to join the next cohort; its promise resolves at the start. */
+export function createCohorts(): () => Promise<void> {
+  let start: Promise<void> | undefined;
+  let members = 0;
+  return () => {
+    if (start === undefined || members === COHORT_REQUESTS_MAX) {
+      members = 0;
+      start = new Promise((resolve) => {
+        setImmediate(() => {
+          start = undefined;
+          resolve();
+        });
+      });
+    }
+    members += 1;
+    return start;
+  };
+}
