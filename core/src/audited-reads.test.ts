@@ -73,3 +73,17 @@ test('a primary whose ledger has ended answers nothing from its cache', async ()
   await vault.core.barrier.ledger.close();
   assert.equal((await call('read', 'auth/token/lookup-self')).status, 500);
 });
+
+test('the lines of a token follow each change of its entry', async () => {
+  const { call, callAs, lines } = await audited();
+  const { json } = await call('update', 'auth/token/create', { num_uses: 3 });
+  const token = String((json['auth'] as Json)['client_token']);
+  for (let i = 0; i < 2; i++) {
+    const answer = callAs(token, 'read', 'kv/a');
+    while (await isWaiting(answer)) lines.at(-1)?.resolve();
+  }
+  assert.deepEqual(
+    lines.map(({ line }) => (line['auth'] as Json)['remaining_uses']),
+    [3, 3, 2, 2],
+  );
+});

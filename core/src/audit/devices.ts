@@ -13,8 +13,9 @@ import type { Store } from '../barrier/store.ts';
 import type { Env, Log, LogLevel } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { isLight } from '../base/json-text.ts';
-import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS } from '../base/limits.ts';
+import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS, AUDIT_TOKENS_BYTES_MAX } from '../base/limits.ts';
 import { atOnce, inTurns, paceOf } from '../base/pace.ts';
+import { RecentlyUsed } from '../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import type { AuditBroker, AuditRecord } from './broker.ts';
 import type { AuditDevice, OpenDevice } from './device.ts';
@@ -76,7 +77,14 @@ const METRICS = {
 const SMALL_LETTERS_MAX = 4096;
 
 function isSmall({ request, envelope, response, errors }: AuditRecord): boolean {
-  const data = [request.body, request.query, envelope, response?.bare, errors];
+  const data = [
+    request.body,
+    request.query,
+    envelope?.['data'],
+    envelope?.['warnings'],
+    response?.bare,
+    errors,
+  ];
   return response?.raw === undefined && isLight(data, SMALL_LETTERS_MAX);
 }
 
@@ -283,7 +291,12 @@ class Broker implements AuditBroker {
     const hmac = auditHmac(this.#deps.env.crypto, entry.salt);
     return {
       entry,
-      style: { ...lineOptions(entry.options), hmac, headers: this.#headers },
+      style: {
+        ...lineOptions(entry.options),
+        hmac,
+        headers: this.#headers,
+        tokens: new RecentlyUsed(AUDIT_TOKENS_BYTES_MAX),
+      },
       device: undefined,
       opening: undefined,
       closed: false,

@@ -6,11 +6,14 @@
 import { text } from '../base/bytes.ts';
 import { jsonText, quoted } from '../base/json-text.ts';
 import type { Steps } from '../base/pace.ts';
+import type { RecentlyUsed } from '../base/recently-used.ts';
 import { rfc3339 } from '../base/time.ts';
 import { isFirstLogin, tokenOfBlock } from '../logical/auth-block.ts';
 import type { Caller } from '../logical/context.ts';
 import type { AuthBlock, Request, Response } from '../logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import { SERVICE_PREFIX } from '../tokens/token-text.ts';
 import type { AuditRecord, LineHead } from './broker.ts';
 import type { AuditedHeaders } from './headers.ts';
 import { type HashRules, hashedJson } from './hmac.ts';
@@ -21,7 +24,20 @@ import type { LineOptions } from './options.ts';
 export type LineStyle = LineOptions & {
   readonly hmac: (value: string) => string;
   readonly headers: AuditedHeaders;
+  /** By token id, weighed in bytes. It ends with the device, so at a seal too. */
+  readonly tokens?: RecentlyUsed<TokenMembers>;
 };
+
+/** The members of a line that follow from the caller's token alone. */
+type TokenMembers = { readonly token: TokenEntry } & Readonly<
+  Record<
+    'clientId' | 'clientToken' | 'clientTokenAccessor' | 'names' | 'policies' | 'facts' | 'issueTime',
+    string
+  >
+>;
+
+/** Memory of `TokenMembers` beside the texts of their token. */
+const TOKEN_OVERHEAD_BYTES = 900;
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -88,22 +104,17 @@ function* headMembers(
   hmac: LineStyle['hmac'],
 ): Steps<string> {
   const { request, caller, mount } = record;
-  const token = secret(request.token, style);
-  const tokenAccessor = accessor(caller?.token.accessor, style);
-  const auth =
-    caller === undefined
-      ? loginAuth(record, style)
-      : member('client_token', caller.tokenText === request.token ? token : secret(caller.tokenText, style)) +
-        member('accessor', tokenAccessor) +
-        callerAuth(caller, record, now);
+  const known = caller && tokenMembers(caller, record, style);
+  const auth = known && caller ? callerAuth(caller, known, record, now) : loginAuth(record, style);
+  const isCallers = known !== undefined && caller?.tokenText === request.token;
   const clear = mount?.config.auditNonHmacRequestKeys ?? [];
   const data = yield* hashed(requestData(request), style, { hmac, clear, shown: [], numbers: () => true });
   const asked =
-    member('client_id', caller && record.clientId?.()) +
+    (known?.clientId ?? '') +
     member('operation', record.operation ?? request.operation) +
     mountMembers(mount, 'mount_running_version') +
-    member('client_token', token) +
-    member('client_token_accessor', tokenAccessor) +
+    (isCallers ? known.clientToken : member('client_token', secret(request.token, style))) +
+    (known?.clientTokenAccessor ?? '') +
     jsonMember('namespace', '{"id":"root"}') +
     member('path', request.path) +
     member('request_uri', requestUri(request.path)) +
@@ -134,22 +145,53 @@ function policyResults({ caller, allowed, operation, request }: AuditRecord): st
   return jsonMember('policy_results', `{"allowed":${allowed}${more}}`);
 }
 
-function callerAuth(caller: Caller, record: AuditRecord, now: number): string {
-  const { token, policies } = caller;
+/** Three hashes and a dozen members, which are the same in every line of a token until its entry changes. */
+function tokenMembers({ token, tokenText }: Caller, record: AuditRecord, style: LineStyle): TokenMembers {
+  // The id of a service token stands for one text. A raw line holds the text itself, which no cache is to keep.
+  const kept = tokenText.startsWith(SERVICE_PREFIX) && !style.raw ? style.tokens : undefined;
+  const known = kept?.get(token.id);
+  if (known?.token === token) return known;
+  const shownAccessor = accessor(token.accessor, style);
+  const made = {
+    token,
+    clientId: member('client_id', record.clientId?.()),
+    clientToken: member('client_token', secret(tokenText, style)),
+    clientTokenAccessor: member('client_token_accessor', shownAccessor),
+    names: [member('accessor', shownAccessor), member('display_name', token.displayName)].join(''),
+    policies: policyMembers(token.policies, token),
+    facts: [
+      member('metadata', token.metadata),
+      member('remaining_uses', token.numUses),
+      member('entity_id', token.entityId),
+      member('token_type', token.type),
+    ].join(''),
+    issueTime: member('token_issue_time', rfc3339(token.creationTime)),
+  };
+  // The token itself, and its texts once more in the members.
+  kept?.set(token.id, made, TOKEN_OVERHEAD_BYTES + 3 * JSON.stringify(token).length);
+  return made;
+}
+
+function policyMembers(all: readonly string[], token: TokenEntry): string {
   const own = new Set(token.policies);
-  const inherited = policies.filter((policy) => !own.has(policy));
+  const inherited = all.filter((policy) => !own.has(policy));
+  return [
+    member('policies', all),
+    member('token_policies', token.policies),
+    member('identity_policies', inherited),
+  ].join('');
+}
+
+function callerAuth(caller: Caller, known: TokenMembers, record: AuditRecord, now: number): string {
+  const { token, policies } = caller;
   return (
-    member('display_name', token.displayName) +
-    member('policies', policies) +
-    member('token_policies', token.policies) +
-    member('identity_policies', inherited) +
+    known.clientToken +
+    known.names +
+    (policies === token.policies ? known.policies : policyMembers(policies, token)) +
     policyResults(record) +
-    member('metadata', token.metadata) +
-    member('remaining_uses', token.numUses) +
-    member('entity_id', token.entityId) +
-    member('token_type', token.type) +
+    known.facts +
     member('token_ttl', ttlOf(caller, now)) +
-    member('token_issue_time', rfc3339(token.creationTime))
+    known.issueTime
   );
 }
 

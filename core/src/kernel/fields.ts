@@ -143,8 +143,12 @@ export function meantPath(
   parameters: Readonly<Record<string, string>>,
   path: string,
 ): string {
-  const typed = Object.entries(parameters).filter(([name]) => fields[name]?.uuid);
-  return typed.reduce((meant, [, value]) => meant.replace(value, lowerUuid(value)), path);
+  let meant = path;
+  for (const name of Object.keys(parameters)) {
+    const value = fields[name]?.uuid ? parameters[name] : undefined;
+    if (value !== undefined) meant = meant.replace(value, lowerUuid(value));
+  }
+  return meant;
 }
 
 /** Says nothing of the key itself. */
@@ -185,7 +189,8 @@ export function validateFields(
   const given = new Set<string>();
   const replaced: string[] = [];
   const takesQuery = operation === 'read' || operation === 'list' || operation === 'delete';
-  for (const [name, field] of Object.entries(endpoint.fields)) {
+  for (const name of Object.keys(endpoint.fields)) {
+    const field = endpoint.fields[name] as Field;
     const inPath = Object.hasOwn(parameters, name);
     const inBody = field.in !== 'query' && Object.hasOwn(body, name) ? body[name] : undefined;
     const inQuery = takesQuery || field.in === 'query' ? query[name] : undefined;

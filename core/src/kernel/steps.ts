@@ -55,7 +55,7 @@ export async function callerOf(
 ): Promise<Caller> {
   const identity = entry.entityId === '' ? undefined : await identityOfToken(tx, entry.entityId);
   const inherited = entry.noIdentityPolicies ? [] : (identity?.policies ?? []);
-  const policies = [...new Set([...entry.policies, ...inherited])];
+  const policies = inherited.length === 0 ? entry.policies : [...new Set([...entry.policies, ...inherited])];
   const acl = await loadAcl(tx, policies, identity?.template, pace);
   return { token: entry, tokenText, policies, acl };
 }

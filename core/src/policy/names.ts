@@ -7,6 +7,9 @@ export function policyName(name: string): string {
 
 /** Names made comparable, without empty ones and repetitions, sorted. */
 export function policyNames(names: readonly string[]): readonly string[] {
+  // A token carries them so, and asks at each request.
+  if (names.every((name, i) => name > (i === 0 ? '' : (names[i - 1] ?? '')) && name === policyName(name)))
+    return names;
   return [...new Set(names.map(policyName))].filter((name) => name !== '').sort();
 }
 
