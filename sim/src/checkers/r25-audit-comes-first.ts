@@ -7,9 +7,15 @@ export const R25: Invariant = {
   sentence: 'Nothing is done or answered that an audit device has not taken before.',
   watch: (world) => {
     const lines = new Map<string, Set<string>>();
+    /** The hashed token in the lines of each request, and the token that each hash stands for. */
+    const hashes = new Map<string, string | undefined>();
+    const tokens = new Map<string, string | undefined>();
     return {
       audited(machine, line) {
-        const { type, request } = JSON.parse(line) as { type: string; request?: { id?: string } };
+        const { type, request } = JSON.parse(line) as {
+          type: string;
+          request?: { id?: string; client_token?: string };
+        };
         const key = `${machine.name}/${request?.id ?? ''}`;
         let types = lines.get(key);
         if (types === undefined) {
@@ -17,6 +23,7 @@ export const R25: Invariant = {
           lines.set(key, types);
         }
         types.add(type);
+        hashes.set(key, request?.client_token);
       },
       // While no device works, orders about the devices themselves are kept in this node's own record: here its log.
       logged(machine, _level, message, fields) {
@@ -24,6 +31,13 @@ export const R25: Invariant = {
         lines.set(`${machine.name}/${String(fields['request_id'])}`, new Set(['request', 'response']));
       },
       answered(machine, request, reply) {
+        const hash = hashes.get(`${machine.name}/${request.id}`);
+        if (hash !== undefined) {
+          if (tokens.has(hash) && tokens.get(hash) !== request.token) {
+            world.violate('R25', `${request.id} is in the audit trail under another token`);
+          }
+          tokens.set(hash, request.token);
+        }
         const operation = world.operations.of(request);
         if (operation === undefined || !world.audited.has(machine.name)) return;
         // A refusal is an answer too; a secondary has no trail, nor has who is about to be one, nor a node that stands by.

@@ -1,6 +1,7 @@
 /** All mutants: by the floor that they are in, and those of a judge. */
 import { BARRIER_MUTANTS } from '../../mutants/barrier.ts';
 import { BY_HAND_MUTANTS } from '../../mutants/by-hand.ts';
+import { CACHE_MUTANTS } from '../../mutants/caches.ts';
 import { KERNEL_MUTANTS } from '../../mutants/kernel.ts';
 import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
@@ -14,6 +15,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPLICATION_MUTANTS,
   ...TOKEN_MUTANTS,
   ...KERNEL_MUTANTS,
+  ...CACHE_MUTANTS,
   ...NODE_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];

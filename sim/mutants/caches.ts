@@ -1,0 +1,74 @@
+/** Each cache and each shortcut of the request path, made wrong. */
+import type { Mutant } from '../src/mutants/mutant.ts';
+
+export const CACHE_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'parsed-outlives-its-bytes',
+    file: 'barrier/entry-cache.ts',
+    find: 'if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);',
+    replace: `if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
+        Object.assign(this.get(key) ?? {}, writing.wanted, { value });`,
+    also: [
+      {
+        file: 'barrier/entry-cache.ts',
+        find: 'wanted: this.get(key) !== undefined',
+        replace: 'wanted: this.get(key)',
+      },
+    ],
+    breaks: 'a written entry keeps the document that was parsed from its old value',
+    profile: 'tenants',
+  },
+  {
+    name: 'cached-before-the-commit',
+    file: 'barrier/entry-cache.ts',
+    find: 'const result = await commit();',
+    replace:
+      'for (const { key, value } of begun) this.set(key, value);\n      const result = await commit();',
+    breaks: 'reads see a value whose commit has failed or is under way',
+    profile: 'contention',
+  },
+  {
+    name: 'rules-kept-by-name',
+    file: 'policy/load.ts',
+    find: 'new WeakMap<ParsedPolicy, Promise<RuleIndex>>()',
+    replace: 'new Map()',
+    also: [
+      { file: 'policy/load.ts', find: 'fixedRules.get(parsed)', replace: 'fixedRules.get(policy)' },
+      { file: 'policy/load.ts', find: 'fixedRules.set(parsed,', replace: 'fixedRules.set(policy,' },
+    ],
+    breaks: 'a changed policy keeps its compiled rules',
+    profile: 'tenants',
+  },
+  {
+    name: 'audited-as-another-token',
+    file: 'audit/entry.ts',
+    find: 'kept?.get(token.id);\n  if (known?.token === token) return known;',
+    replace: 'kept?.get(token.type);\n  if (known !== undefined) return known;',
+    also: [{ file: 'audit/entry.ts', find: 'kept?.set(token.id,', replace: 'kept?.set(token.type,' }],
+    breaks: 'audit lines name the token of an earlier request',
+    profile: 'audited',
+  },
+  {
+    name: 'head-of-another-request',
+    file: 'kernel/pass.ts',
+    find: 'lineHeads: [],',
+    replace: 'lineHeads: (core.lineHeads ??= []),',
+    also: [
+      {
+        file: 'audit/entry.ts',
+        find: 'before.caller !== caller ||',
+        replace: 'before.caller?.token !== caller?.token ||',
+      },
+    ],
+    breaks: 'audit lines repeat an earlier request of the same token',
+    profile: 'audited',
+  },
+  {
+    name: 'read-outruns-its-line',
+    file: 'kernel/steps.ts',
+    find: '    await pass.requestLine;\n',
+    replace: '',
+    breaks: 'a read is answered although no audit device took its request line',
+    profile: 'audited',
+  },
+];
