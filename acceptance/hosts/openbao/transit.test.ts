@@ -216,13 +216,34 @@ const SETTINGS: readonly Compared[] = [
   'POST transit/encrypt/new9 {"plaintext":""}',
 ];
 
+const XCHACHA = [
+  'POST transit/keys/xc {"type":"xchacha20-poly1305"}',
+  'POST transit/encrypt/xc2 {"type":"xchacha20-poly1305","plaintext":""}',
+  'xc=data.ciphertext POST transit/encrypt/xc {"plaintext":"YQ==","associated_data":"Yg=="}',
+  'POST transit/decrypt/xc {"ciphertext":"$xc","associated_data":"Yg=="}',
+  'POST transit/decrypt/xc {"ciphertext":"$xc"}',
+  'POST transit/decrypt/xc {"ciphertext":"vault:v1:AAAAAAAAAAAAAAAAAAAAAAAA"}',
+];
+
+const LOOSE_TYPES = [
+  'nil=data.ciphertext POST transit/encrypt/loose {"plaintext":null}',
+  'POST transit/decrypt/loose {"ciphertext":"$nil"}',
+  'POST transit/keys/signer {"type":"ed25519"}',
+  'POST transit/keys/signer/rotate {}',
+  'POST transit/sign/signer {"batch_input":[{"input":"YQ==","key_version":"1","reference":7}]}',
+  'POST transit/hmac/signer {"batch_input":[{"input":"YQ==","key_version":"1"},{"input":"","key_version":1}]}',
+  'POST transit/verify/signer {"batch_input":[{"input":"YQ==","hmac":"vault:v1:YQ==","key_version":"1"}]}',
+];
+
 test('keys, ciphertexts and signatures are answered as OpenBao answers them', (t) =>
-  answersBeside(t, [...KEYS, ...CIPHERTEXTS, ...SIGNATURES, ...SETTINGS]));
+  answersBeside(t, [...KEYS, ...CIPHERTEXTS, ...SIGNATURES, ...XCHACHA, ...LOOSE_TYPES, ...SETTINGS]));
 
 const PASSING = [
   { type: 'aes128-gcm96' },
   { type: 'aes256-gcm96', derived: true },
   { type: 'chacha20-poly1305', derived: true, convergent_encryption: true },
+  { type: 'xchacha20-poly1305' },
+  { type: 'xchacha20-poly1305', derived: true, convergent_encryption: true },
   { type: 'ed25519' },
   { type: 'ed25519', derived: true },
   { type: 'ecdsa-p256' },
@@ -267,6 +288,9 @@ test('a key that is restored on the other server opens and verifies what its own
       if (!/^e/.test(options.type)) {
         const { ciphertext } = await must(from, 'POST', `encrypt/${name}`, { plaintext: input, context });
         uses.push(['decrypt', { ciphertext, context }, { plaintext: input }]);
+        if (options.convergent_encryption) {
+          uses.push(['encrypt', { plaintext: input, context }, { ciphertext, key_version: 1 }]);
+        }
       }
       for (const form of /^[er]/.test(options.type)
         ? [{}, { hash_algorithm: 'sha3-512' }, { prehashed: true }]
@@ -304,7 +328,7 @@ test('a derived key that both servers imported opens on each what the other made
     const body = { type: 'transit' };
     await server.ask({ method: 'POST', path: 'sys/mounts/transit', body, token: server.rootToken, headers });
   }
-  for (const type of ['aes256-gcm96', 'chacha20-poly1305']) {
+  for (const type of ['aes256-gcm96', 'chacha20-poly1305', 'xchacha20-poly1305']) {
     const key = randomBytes(32);
     for (const server of servers) {
       const { public_key: wrappingKey } = await must(server, 'GET', 'wrapping_key');

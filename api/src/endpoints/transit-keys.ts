@@ -12,6 +12,7 @@ export const TRANSIT_KEY_TYPES: readonly string[] = [
   'aes128-gcm96',
   'aes256-gcm96',
   'chacha20-poly1305',
+  'xchacha20-poly1305',
   'ed25519',
   'ecdsa-p256',
   'ecdsa-p384',

@@ -59,7 +59,7 @@ on this path.`,
     type: {
       type: 'string',
       default: 'aes256-gcm96',
-      choices: TRANSIT_KEY_TYPES.filter((type) => /^(?:aes|chacha|rsa)/.test(type)),
+      choices: TRANSIT_KEY_TYPES.filter((type) => /^(?:aes|x?chacha|rsa)/.test(type)),
       description: 'Type of a key that is made.',
     },
     convergent_encryption: {

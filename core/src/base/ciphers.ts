@@ -5,8 +5,15 @@
 import type { Bytes } from './bytes.ts';
 import type { HashAlgorithm } from './keys.ts';
 
-/** All have nonces of 12 bytes and tags of 16. */
-export type Cipher = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305';
+/** All have tags of 16 bytes. */
+export type Cipher = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305' | 'xchacha20-poly1305';
+
+export const NONCE_BYTES: { readonly [cipher in Cipher]: number } = {
+  'aes-128-gcm': 12,
+  'aes-256-gcm': 12,
+  'chacha20-poly1305': 12,
+  'xchacha20-poly1305': 24,
+};
 
 export type CipherTask =
   /** Gives ciphertext || tag. */

@@ -13,6 +13,35 @@ export type CipherOperations = {
 export function cipherOperations(crypto: NodeCrypto): CipherOperations {
   const TAG = { authTagLength: 16 } as const;
 
+  /**
+   * HChaCha20 (draft-irtf-cfrg-xchacha, 2.2) is the first and the last row of ChaCha20's state after its rounds. A block of
+   * the key stream is that state plus the initial one, which has the constant and `input` in those rows. So OpenSSL does
+   * the rounds, and subtracting eight public words gives the result.
+   */
+  function hChaCha20(key: Uint8Array, input: Uint8Array): Uint8Array {
+    const block = crypto.createCipheriv('chacha20', key, input).update(new Uint8Array(64));
+    const added = Buffer.concat([Buffer.from('expand 32-byte k'), input]);
+    const subkey = Buffer.alloc(32);
+    for (let at = 0; at < subkey.length; at += 4) {
+      subkey.writeInt32LE((block.readInt32LE(at < 16 ? at : at + 32) - added.readInt32LE(at)) | 0, at);
+    }
+    block.fill(0);
+    return subkey;
+  }
+
+  /** OpenSSL lacks XChaCha20. It is ChaCha20 under a key from the first 16 bytes of the nonce, with the other 8 as nonce. */
+  function forOpenSsl<T extends CipherTask & { kind: 'seal' | 'open' }>(task: T): T {
+    if (task.cipher !== 'xchacha20-poly1305') return task;
+    const nonce = new Uint8Array(12);
+    nonce.set(task.nonce.subarray(16), 4);
+    return {
+      ...task,
+      cipher: 'chacha20-poly1305',
+      key: hChaCha20(task.key, task.nonce.subarray(0, 16)),
+      nonce,
+    };
+  }
+
   function seal(task: CipherTask & { kind: 'seal' }): Uint8Array {
     const cipher = crypto.createCipheriv(task.cipher as 'aes-256-gcm', task.key, task.nonce, TAG);
     cipher.setAAD(task.aad, { plaintextLength: task.message.length });
@@ -44,8 +73,8 @@ export function cipherOperations(crypto: NodeCrypto): CipherOperations {
   return {
     ciphers: (tasks) =>
       tasks.map((task) => {
-        if (task.kind === 'seal') return seal(task);
-        if (task.kind === 'open') return open(task);
+        if (task.kind === 'seal') return seal(forOpenSsl(task));
+        if (task.kind === 'open') return open(forOpenSsl(task));
         const mac = crypto.createHmac(task.hash.replace('sha2-', 'sha'), task.key);
         return new Uint8Array(mac.update(task.message).digest());
       }),

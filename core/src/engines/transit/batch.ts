@@ -69,6 +69,23 @@ export function batchItems(
   return items;
 }
 
+/**
+ * The items of sign, verify and hmac, which Vault reads as maps of texts. A number counts as its digits, and the
+ * `key_version` of an item has no effect.
+ */
+export function textItems(input: unknown, names: readonly string[]): readonly Item[] {
+  const known = [...names, 'reference'];
+  const asTexts = (item: Readonly<Record<string, unknown>>) =>
+    goType(item) === 'map[string]interface {}'
+      ? Object.fromEntries(known.map((name) => [name, digitsOf(item[name]) ?? item[name]]))
+      : item;
+  return batchItems(Array.isArray(input) ? input.map(asTexts) : input, names);
+}
+
+function digitsOf(value: unknown): string | undefined {
+  return typeof value === 'number' ? String(value) : exactNumberText(value);
+}
+
 const MISTAKES_TOLD_MAX = 10;
 
 function unreadable(why: string): ItemFailure {

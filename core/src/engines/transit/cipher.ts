@@ -4,7 +4,7 @@
  * never share a nonce.
  */
 import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
-import type { CipherTask } from '../../base/ciphers.ts';
+import { type Cipher, type CipherTask, NONCE_BYTES } from '../../base/ciphers.ts';
 import type { Env } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
@@ -14,7 +14,6 @@ import type { Key, KeyVersion, Versions } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
 
 export const PREFIX = 'vault:v';
-const NONCE_BYTES = 12;
 const CONVERGENT_KEY_BYTES = 32;
 const OAEP = { hash: 'sha2-256' } as const;
 
@@ -78,19 +77,28 @@ export function encryptionVersion(key: Key, asked: number): number {
 
 type Sealing = { readonly number: number; readonly task: CipherTask; readonly head: Bytes };
 
-function sealing(env: Env, ring: Ring, item: Item, message: Bytes, number: number, aad: Bytes): Sealing {
+function sealing(
+  env: Env,
+  ring: Ring,
+  cipher: Cipher,
+  item: Item,
+  message: Bytes,
+  number: number,
+  aad: Bytes,
+): Sealing {
   const { key } = ring;
-  const { cipher, keyBytes = 0 } = KEY_TYPES[key.type];
+  const { keyBytes = 0 } = KEY_TYPES[key.type];
   const version = versionOf(ring, number);
   const context = bytesOf(item, 'context');
   const given = bytesOf(item, 'nonce');
   const scheme = convergentVersion(key, version);
   if (given.length > 0 && scheme !== 1) throw userError('provided nonce not allowed for this key');
   const derived = keyFor(env, key, version, context, keyBytes + (scheme > 2 ? CONVERGENT_KEY_BYTES : 0));
-  const nonce = nonceFor(env, scheme, message, given, scheme > 2 ? derived.slice(keyBytes) : context);
+  const macKey = scheme > 2 ? derived.slice(keyBytes) : context;
+  const nonce = nonceFor(env, NONCE_BYTES[cipher], scheme, message, given, macKey);
   const task = {
     kind: 'seal' as const,
-    cipher: cipher as NonNullable<typeof cipher>,
+    cipher,
     key: derived.slice(0, keyBytes),
     nonce,
     aad,
@@ -99,12 +107,19 @@ function sealing(env: Env, ring: Ring, item: Item, message: Bytes, number: numbe
   return { number, task, head: scheme === 1 ? EMPTY : nonce };
 }
 
-function nonceFor(env: Env, scheme: number, message: Bytes, given: Bytes, macKey: Bytes): Bytes {
-  if (scheme === 0) return env.entropy.bytes(NONCE_BYTES);
-  if (scheme > 1) return env.crypto.macKey(macKey).mac(message).slice(0, NONCE_BYTES);
-  if (given.length === NONCE_BYTES) return given;
+function nonceFor(
+  env: Env,
+  length: number,
+  scheme: number,
+  message: Bytes,
+  given: Bytes,
+  macKey: Bytes,
+): Bytes {
+  if (scheme === 0) return env.entropy.bytes(length);
+  if (scheme > 1) return env.crypto.macKey(macKey).mac(message).slice(0, length);
+  if (given.length === length) return given;
   throw userError(
-    `base64-decoded nonce must be ${NONCE_BYTES} bytes long when using convergent encryption with this key`,
+    `base64-decoded nonce must be ${length} bytes long when using convergent encryption with this key`,
   );
 }
 
@@ -138,7 +153,7 @@ export async function encryptMessages(
       const number = encryptionVersion(key, item.keyVersion);
       return cipher === undefined
         ? { number, message, publicKey: versionOf(ring, number).publicKey ?? '' }
-        : sealing(env, ring, item, message, number, aad);
+        : sealing(env, ring, cipher, item, message, number, aad);
     }),
   );
   const sealed = await env.crypto.ciphers.run(
@@ -225,9 +240,9 @@ function opening(env: Env, ring: Ring, item: Item, index: number): Opening {
   if (decoded instanceof ItemFailure) throw userError('invalid ciphertext: could not decode base64');
   if (cipher === undefined) return { version, message: decoded, task: undefined };
   const derived = keyFor(env, key, version, context, keyBytes).slice(0, keyBytes);
-  const head = scheme === 1 ? 0 : NONCE_BYTES;
-  const nonce = scheme === 1 ? given : decoded.slice(0, NONCE_BYTES);
-  if (nonce.length !== NONCE_BYTES) throw userError('invalid ciphertext length');
+  const head = scheme === 1 ? 0 : NONCE_BYTES[cipher];
+  const nonce = scheme === 1 ? given : decoded.slice(0, head);
+  if (nonce.length !== NONCE_BYTES[cipher]) throw userError('invalid ciphertext length');
   const message = decoded.subarray(head);
   return { version, message, task: { kind: 'open', cipher, key: derived, nonce, aad, message } };
 }
@@ -248,7 +263,7 @@ export async function decryptItems(
     prepared.map(async (one): Promise<Bytes | ItemFailure> => {
       if (one instanceof ItemFailure) return one;
       if (one.task === undefined) return decryptWithRsa(env, one.version, one.message);
-      const name = ring.key.type === 'chacha20-poly1305' ? 'chacha20poly1305' : 'cipher';
+      const name = ring.key.type.endsWith('chacha20-poly1305') ? 'chacha20poly1305' : 'cipher';
       return opened[next++] ?? userError(`${name}: message authentication failed`);
     }),
   );

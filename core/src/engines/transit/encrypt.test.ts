@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { base64, type Data, listed, transitWorld } from './testing/world.ts';
 
-const CIPHERS = ['aes128-gcm96', 'aes256-gcm96', 'chacha20-poly1305', 'rsa-2048'];
+const CIPHERS = ['aes128-gcm96', 'aes256-gcm96', 'chacha20-poly1305', 'xchacha20-poly1305', 'rsa-2048'];
 
 test('every cipher gives back what it encrypted, an empty text too', async () => {
   const { write } = await transitWorld();
@@ -279,4 +279,10 @@ test('null in a batch is refused as a plaintext, and stands for a missing contex
   const [status, error = ''] = await refusal('encrypt/k', { batch_input: [{ plaintext: null }] });
   assert.equal(status, 500);
   assert.match(error, /'\[0\].plaintext' expected type 'string', got unconvertible type '<nil>'/);
+});
+
+test('a single plaintext of null is the empty one', async () => {
+  const { write } = await transitWorld();
+  const { ciphertext } = await write('encrypt/k', { plaintext: null });
+  assert.deepEqual(await write('decrypt/k', { ciphertext }), { plaintext: '' });
 });

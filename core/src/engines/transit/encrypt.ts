@@ -50,9 +50,11 @@ function isLong({ with: key, items }: Question): boolean {
   return ('type' in key && KEY_TYPES[key.type].cipher === undefined) || isLarge(items);
 }
 
-async function read({ view, fields }: Call): Promise<Question> {
+async function read({ view, fields, request }: Call): Promise<Question> {
   const isBatch = fields.batch_input !== undefined;
-  const { plaintext, context, nonce, associated_data } = fields;
+  const { context, nonce, associated_data } = fields;
+  // Go's clients send null for a nil slice of bytes, and Vault encrypts it as the empty text.
+  const plaintext = request.body['plaintext'] === null ? '' : fields.plaintext;
   if (!isBatch && plaintext === undefined) throw userError('missing plaintext to encrypt');
   const items = isBatch
     ? batchItems(fields.batch_input, NAMES, { name: 'plaintext', missing: 'missing plaintext to encrypt' })

@@ -5,7 +5,7 @@ import { type Bytes, EMPTY, equalConstantTime, fromBase64, toBase64 } from '../.
 import type { HashAlgorithm } from '../../base/keys.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { base64Bytes } from './base64.ts';
-import { answerItems, attempt, batchItems, type Item, inSteps, isLarge, single } from './batch.ts';
+import { answerItems, attempt, type Item, inSteps, isLarge, single, textItems } from './batch.ts';
 import { PREFIX, versioned, versionsNamed } from './cipher.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, requireKey, type Versions } from './key.ts';
@@ -24,7 +24,7 @@ async function hmac({ view, fields }: Call): Promise<Work> {
   );
   const isBatch = fields.batch_input !== undefined;
   if (!isBatch && fields.input === undefined) throw userError('missing input for HMAC');
-  const items = isBatch ? batchItems(fields.batch_input, ['input']) : single({ input: fields.input });
+  const items = isBatch ? textItems(fields.batch_input, ['input']) : single({ input: fields.input });
   return {
     isLong: isLarge(items),
     async answer(env, signal) {

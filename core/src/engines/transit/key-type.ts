@@ -1,4 +1,4 @@
-/** The types of keys, and what each can do. Names and abilities are Vault's. */
+/** The types of keys, and what each can do. Names and abilities are Vault's; `xchacha20-poly1305` is OpenBao's. */
 import type { Cipher } from '../../base/ciphers.ts';
 import type { KeyType as AsymmetricType } from '../../base/keys.ts';
 
@@ -6,6 +6,7 @@ export type KeyType =
   | 'aes128-gcm96'
   | 'aes256-gcm96'
   | 'chacha20-poly1305'
+  | 'xchacha20-poly1305'
   | 'ed25519'
   | 'ecdsa-p256'
   | 'ecdsa-p384'
@@ -54,6 +55,7 @@ export const KEY_TYPES: { readonly [type in KeyType]: Abilities } = {
   'aes128-gcm96': symmetric('aes-128-gcm', 16),
   'aes256-gcm96': symmetric('aes-256-gcm', 32),
   'chacha20-poly1305': symmetric('chacha20-poly1305', 32),
+  'xchacha20-poly1305': symmetric('xchacha20-poly1305', 32),
   ed25519: {
     encrypts: false,
     signs: true,

@@ -144,3 +144,24 @@ test('HMACs come from keys of every type, and a batch tells of each item', async
   ]);
   assert.deepEqual(await refusal('hmac/a/none', { input }), [400, 'algorithm cannot be none']);
 });
+
+test('the key_version of an item has no effect on signatures and HMACs, and a number counts as text', async () => {
+  const { write } = await transitWorld();
+  await write('keys/k', { type: 'ed25519' });
+  await write('keys/k/rotate');
+  for (const path of ['sign/k', 'hmac/k']) {
+    assert.deepEqual(
+      await write(path, { batch_input: [{ input: 'YQ==', key_version: '1', reference: 7 }] }),
+      await write(path, { batch_input: [{ input: 'YQ==', reference: '7' }] }),
+    );
+  }
+});
+
+test('an ed25519 key refuses hash_algorithm=none by itself, as in Vault', async () => {
+  const { write, refusal } = await transitWorld();
+  await write('keys/k', { type: 'ed25519' });
+  assert.deepEqual(await refusal('sign/k', { input: 'YQ==', hash_algorithm: 'none' }), [
+    400,
+    'hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15',
+  ]);
+});

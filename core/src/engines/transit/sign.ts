@@ -1,7 +1,7 @@
 /** <mount>/sign/{name}, with the hash in the path or not. */
 import { transitSign, transitSignAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../logical/context.ts';
-import { answerItems, attemptAll, batchItems, inSteps, single } from './batch.ts';
+import { answerItems, attemptAll, inSteps, single, textItems } from './batch.ts';
 import { getVersions, requireKey } from './key.ts';
 import { checkOptions, signatureOptions, signItem } from './signature.ts';
 import { type Work, working } from './working.ts';
@@ -14,7 +14,7 @@ async function sign({ view, fields }: Call): Promise<Work> {
   checkOptions(key, options, 'signing');
   const isBatch = fields.batch_input !== undefined;
   const { input = '', context, key_version: asked } = fields;
-  const items = isBatch ? batchItems(fields.batch_input, ['input', 'context']) : single({ input, context });
+  const items = isBatch ? textItems(fields.batch_input, ['input', 'context']) : single({ input, context });
   const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
   return {
     isLong: true,

@@ -18,7 +18,7 @@ import { pem } from './pem.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Vault's numbers of the types. */
+/** Vault's numbers of the types, and OpenBao's for the cipher that Vault lacks. */
 const TYPE_NUMBERS: { readonly [type in KeyType]: number } = {
   'aes256-gcm96': 0,
   'ecdsa-p256': 1,
@@ -31,9 +31,10 @@ const TYPE_NUMBERS: { readonly [type in KeyType]: number } = {
   'aes128-gcm96': 8,
   'rsa-3072': 9,
   hmac: 11,
+  'xchacha20-poly1305': 11,
 };
 
-/** OpenBao has 10 for `hmac`. There 11 is a cipher that Vault lacks; only `hmac` keys have a size. */
+/** OpenBao has 10 for `hmac`. Only `hmac` keys have a size, which tells the two meanings of 11 apart. */
 const HMAC_NUMBERS: readonly number[] = [10, 11];
 
 const CURVES: { readonly [type: string]: readonly [crv: string, bytes: number] } = {

@@ -1,7 +1,7 @@
 /** <mount>/verify/{name}: signatures and HMACs, with the hash in the path or not. */
 import { transitVerify, transitVerifyAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../logical/context.ts';
-import { answerItems, attemptAll, batchItems, type Item, inSteps, isLarge, single } from './batch.ts';
+import { answerItems, attemptAll, type Item, inSteps, isLarge, single, textItems } from './batch.ts';
 import { versionsNamed } from './cipher.ts';
 import { userError } from './failure.ts';
 import { verifyHmacs } from './hmac.ts';
@@ -15,7 +15,7 @@ async function verify({ view, fields }: Call): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
   const { input = '', context, signature, hmac } = fields;
   const items = isBatch
-    ? batchItems(fields.batch_input, ['input', 'context', 'signature', 'hmac'])
+    ? textItems(fields.batch_input, ['input', 'context', 'signature', 'hmac'])
     : single({ input, context, signature, hmac });
   if (proofOf(items, isBatch) === 'hmac') {
     return verifyHmacs(view, fields.name, items, isBatch, hashName(fields));
