@@ -7,6 +7,7 @@ import { assert } from '../base/assert.ts';
 import { type Bytes, EMPTY, utf8, wipe } from '../base/bytes.ts';
 import { uuid } from '../base/ids.ts';
 import { TRANSACTION_RETRIES_MAX } from '../base/limits.ts';
+import { paceOf } from '../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { nextEpoch } from '../ledger/epochs.ts';
 import type { LedgerEnv } from '../ledger/journal.ts';
@@ -45,6 +46,8 @@ const ALONE_RETRIES_MAX = 64;
 /** How many encryptions were made with the active key, rounded up, kept across restarts. Per cluster. */
 const ENCRYPTIONS_KEY = 'own/core/encryptions';
 const ENCRYPTIONS_STEP = 1024;
+/** Entries that a commit encrypts in one go: a millisecond or two. */
+const SEALED_AT_ONCE_MAX = 128;
 
 type Attempt<T> = { readonly tx: BarrierTx; readonly ledgerTx: LedgerTransaction; readonly result: T };
 
@@ -227,8 +230,9 @@ class AesGcmBarrier implements BarrierControl {
         await this.#confirm(attempt);
         return attempt.result;
       }
+      const ahead = attempt.tx.writes.size > SEALED_AT_ONCE_MAX ? await this.#sealAhead(attempt) : undefined;
       await pass();
-      await this.#commit(attempt, this.#open(), () => this.ledger.commit(attempt.ledgerTx));
+      await this.#commit(attempt, this.#open(), () => this.ledger.commit(attempt.ledgerTx), ahead);
       return attempt.result;
     });
   }
@@ -315,10 +319,28 @@ class AesGcmBarrier implements BarrierControl {
     await this.ledger.advanced(-1);
   }
 
+  /**
+   * Encrypts the replicated entries of a large transaction in turns, and says under which keyring. A seal or a rotation may
+   * come in between, so the commit keeps this work only while that keyring is still the one in use.
+   */
+  async #sealAhead({ tx, ledgerTx }: Attempt<unknown>): Promise<OpenKeyring | undefined> {
+    const { clock, timers } = this.#env;
+    const pace = paceOf({ clock, timers: { sleep: async (ms) => timers?.sleep?.(ms) } });
+    const keyring = this.#open();
+    for (const [key, value] of tx.writes) {
+      if (value === undefined || UNENCRYPTED_KEYS.has(key) || key.startsWith('own/')) continue;
+      if (this.#keyring !== keyring) return undefined;
+      ledgerTx.put(key, this.#sealFor(USE_ENTRY, utf8(key), value, keyring));
+      await pace();
+    }
+    return keyring;
+  }
+
   async #commit(
     { tx, ledgerTx }: Attempt<unknown>,
     keyring: OpenKeyring,
     commit: () => Promise<CommitResult>,
+    sealedAhead?: OpenKeyring,
   ): Promise<void> {
     const { clock, metrics } = this.#env;
     const written = tx.writes.get(KEYRING_KEY);
@@ -333,7 +355,7 @@ class AesGcmBarrier implements BarrierControl {
           ledgerTx.put(key, value);
         } else if (key.startsWith('own/')) {
           ledgerTx.put(key, this.#sealOwn(key, value, active));
-        } else {
+        } else if (sealedAhead !== active) {
           ledgerTx.put(key, this.#sealFor(USE_ENTRY, utf8(key), value, active));
           sealed += 1;
         }

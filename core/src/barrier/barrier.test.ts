@@ -1077,3 +1077,43 @@ describe('the cipher', () => {
 it('the end of a class comes after all its keys', () => {
   assert.equal(prefixEnd('shared/'), 'shared0');
 });
+
+describe('a large transaction', () => {
+  const keys = Array.from({ length: 200 }, (_, i) => `shared/k${i}`);
+
+  /** Writes all keys; `between` runs in the tenth turn that the encryption gives to others. */
+  async function interrupted(between: (barrier: BarrierControl) => unknown) {
+    const { ledger, env } = await open();
+    let ms = 0;
+    let turns = 0;
+    const clock = { ...env.clock, now: () => 0, monotonic: () => (ms += 10) };
+    const sleep = async (): Promise<void> => {
+      if (++turns === 10) await between(barrier);
+    };
+    const barrier = createBarrier(ledger, { ...env, clock, timers: { sleep } });
+    await barrier.initialize(ROOT_KEY, async () => undefined);
+    const written = barrier.transact(async (tx) => {
+      for (const key of keys) tx.put(key, utf8(key));
+    });
+    return { barrier, ledger, written };
+  }
+
+  it('lets others write while it encrypts each entry once', async () => {
+    const { barrier, written } = await interrupted((store) => put(store, 'shared/other', 'x'));
+    await written;
+    assert.equal(barrier.keyStatus().encryptions, keys.length + 1);
+    for (const key of keys) assert.equal(await get(barrier, key), key);
+  });
+
+  it('is stored under the new key when a rotation comes in between', async () => {
+    const { ledger, written } = await interrupted((store) => store.transact((tx) => store.rotate(tx)));
+    await written;
+    for (const key of keys) assert.equal(termOf((await ledger.begin().get(key)) ?? utf8('')), 2);
+  });
+
+  it('stores nothing when a seal comes in between', async () => {
+    const { ledger, written } = await interrupted((store) => store.seal());
+    await assert.rejects(written, isSealed);
+    assert.equal(ledger.head().index, 1);
+  });
+});
