@@ -13,6 +13,7 @@ export type Sizes = { readonly keys: number; readonly entities: number };
 const MIB = 1024 * 1024;
 const POLICY_PATHS = 15_000;
 const BATCH_ITEMS = 7500;
+const GROUP_MEMBERS = 3000;
 
 export function casesOf({ keys, entities }: Sizes): readonly Case[] {
   let snapshot: Buffer;
@@ -38,9 +39,28 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
       name: 'snapshot is restored',
       run: (client) => client.call('POST', 'sys/storage/raft/snapshot', snapshot),
     },
+    ...groupCases(),
     ...policyCases(),
     ...bodyCases(),
     ...transitCases(),
+  ];
+}
+
+function groupCases(): readonly Case[] {
+  const ids: string[] = [];
+  return [
+    {
+      name: `group gets ${GROUP_MEMBERS} members`,
+      prepare: (client) =>
+        client.many(GROUP_MEMBERS, async () =>
+          ids.push((await client.json('POST', 'identity/entity', {})).data.id),
+        ),
+      run: (client) => client.call('POST', 'identity/group/name/g', { member_entity_ids: ids }),
+    },
+    {
+      name: `group loses ${GROUP_MEMBERS} members`,
+      run: (client) => client.call('POST', 'identity/group/name/g', { member_entity_ids: [] }),
+    },
   ];
 }
 

@@ -4,6 +4,7 @@ import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { GROUPS_OF_ENTITY_MAX } from '../base/limits.ts';
+import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { policyNames } from '../policy/names.ts';
 import { forgetMembers } from './gone-members.ts';
@@ -110,12 +111,17 @@ export function newGroup(env: Env, name = ''): Group {
  * Stores `group` with its memberships, moving what changed since `before` (undefined for a new one). Refusal 400
  * when the name or the alias is taken, a member does not exist, or groups would contain each other in a circle.
  */
-export async function saveGroup(tx: Tx, group: Group, before: Group | undefined): Promise<void> {
+export async function saveGroup(
+  tx: Tx,
+  group: Group,
+  before: Group | undefined,
+  pace: Pace = UNPACED,
+): Promise<void> {
   const policies = policyNames(group.policies);
   if (policies.includes('root')) throw badRequest('policies cannot contain root');
   const entities = [...new Set(group.memberEntityIds)];
   const groups = [...new Set(group.memberGroupIds)];
-  await checkMembers(tx, group.id, entities, groups, before);
+  await checkMembers(tx, group.id, entities, groups, before, pace);
 
   const nameKey = groupNameKey(group.name);
   const owner = await getJson<string>(tx, nameKey);
@@ -124,8 +130,8 @@ export async function saveGroup(tx: Tx, group: Group, before: Group | undefined)
   putJson(tx, nameKey, group.id);
 
   await moveAlias(tx, group, before);
-  moveMembers(tx, before?.memberEntityIds ?? [], entities, (id) => entityGroupKey(id, group.id));
-  moveMembers(tx, before?.memberGroupIds ?? [], groups, (id) => groupParentKey(id, group.id));
+  await moveMembers(tx, pace, before?.memberEntityIds ?? [], entities, (id) => entityGroupKey(id, group.id));
+  await moveMembers(tx, pace, before?.memberGroupIds ?? [], groups, (id) => groupParentKey(id, group.id));
   putJson(tx, groupKey(group.id), {
     ...group,
     policies,
@@ -138,7 +144,7 @@ export async function saveGroup(tx: Tx, group: Group, before: Group | undefined)
 /** Removes the group from its members, from the groups it is in, and itself. */
 export async function deleteGroup(tx: Tx, group: Group): Promise<void> {
   await forgetMembers(tx, group.id, group.memberEntityIds);
-  moveMembers(tx, group.memberGroupIds, [], (id) => groupParentKey(id, group.id));
+  for (const id of group.memberGroupIds) tx.delete(groupParentKey(id, group.id));
   for (const parent of await groupsOf(tx, await parentIds(tx, group.id))) {
     const memberGroupIds = parent.memberGroupIds.filter((id) => id !== group.id);
     await saveGroup(tx, { ...parent, memberGroupIds }, parent);
@@ -254,9 +260,11 @@ async function checkMembers(
   entities: readonly string[],
   groups: readonly string[],
   before: Group | undefined,
+  pace: Pace,
 ): Promise<void> {
   for (const id of without(entities, before?.memberEntityIds)) {
     if ((await tx.get(entityKey(id))) === undefined) throw badRequest(`invalid entity ID "${id}"`);
+    await pace();
   }
   const newGroups = without(groups, before?.memberGroupIds);
   if (newGroups.length === 0) return;
@@ -265,6 +273,7 @@ async function checkMembers(
     if (id === groupId) throw badRequest(`member group ID "${id}" is same as the ID of the group`);
     if (above.has(id)) throw badRequest(`cyclic relationship detected for member group ID "${id}"`);
     if ((await tx.get(groupKey(id))) === undefined) throw badRequest(`invalid member group ID "${id}"`);
+    await pace();
   }
 }
 
@@ -304,14 +313,21 @@ async function groupsOf(tx: Tx, ids: readonly string[]): Promise<readonly Group[
   return groups;
 }
 
-function moveMembers(
+async function moveMembers(
   tx: Tx,
+  pace: Pace,
   before: readonly string[],
   after: readonly string[],
   keyOf: (id: string) => string,
-): void {
-  for (const id of without(before, after)) tx.delete(keyOf(id));
-  for (const id of without(after, before)) putJson(tx, keyOf(id), true);
+): Promise<void> {
+  for (const id of without(before, after)) {
+    tx.delete(keyOf(id));
+    await pace();
+  }
+  for (const id of without(after, before)) {
+    putJson(tx, keyOf(id), true);
+    await pace();
+  }
 }
 
 /** By a set, for a group may have thousands of members. */

@@ -106,7 +106,7 @@ async function save(tx: Tx, env: Env, before: Entity | undefined, given: Given):
   const base = before ?? newEntity(env);
   const entity: Entity = {
     ...base,
-    name: given.name ? checkedName(given.name) : base.name,
+    name: checkedName(given.name, base.name),
     metadata: checkedMetadata('entity', given.metadata, base.metadata),
     policies: given.policies ?? base.policies,
     disabled: given.disabled ?? base.disabled,

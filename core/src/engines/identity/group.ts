@@ -8,6 +8,7 @@ import {
 } from '@holdfast/api/endpoints/identity';
 import type { Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { deleteGroup, type Group, getGroup, groupByName, newGroup, saveGroup } from '../../identity/group.ts';
 import { GROUPS } from '../../identity/keys.ts';
@@ -80,14 +81,14 @@ async function save(tx: Tx, env: Env, before: Group | undefined, given: Given): 
   const group: Group = {
     ...base,
     type,
-    name: given.name ? checkedName(given.name) : base.name,
+    name: checkedName(given.name, base.name),
     metadata: checkedMetadata('group', given.metadata, base.metadata),
     policies: given.policies ?? base.policies,
     memberEntityIds: given.member_entity_ids ?? base.memberEntityIds,
     memberGroupIds: given.member_group_ids ?? base.memberGroupIds,
     lastUpdateTime: env.clock.now(),
   };
-  await saveGroup(tx, group, before);
+  await saveGroup(tx, group, before, paceOf(env));
   return before === undefined ? { data: { id: group.id, name: group.name } } : NO_CONTENT;
 }
 

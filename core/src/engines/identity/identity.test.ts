@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getEntity, saveEntity } from '../../identity/entity.ts';
+import { getEntity, newEntity, saveEntity } from '../../identity/entity.ts';
+import { newGroup, saveGroup } from '../../identity/group.ts';
 import { dropMount, mountByAccessor } from '../../mounts/table.ts';
 import {
   entityBatchDeleteRoute,
@@ -293,15 +294,7 @@ test('a name that no path can hold is refused, every other one is found again', 
     [entityRoute, entityNameRoute],
     [groupRoute, groupNameRoute],
   ] as const) {
-    for (const name of [
-      'CORP\\alice',
-      'Jose\u0301',
-      'a//b',
-      '/team',
-      'a b ',
-      '\u{1f468}\u200d\u{1f467}',
-      '%2F',
-    ]) {
+    for (const name of ['CORP\\alice', 'Jose\u0301', '/team', 'a b ', '\u{1f468}\u200d\u{1f467}', '%2F']) {
       await write(route, { name });
       assert.equal((await read(byName, { name }))?.['name'], name);
     }
@@ -313,6 +306,41 @@ test('a name that no path can hold is refused, every other one is found again', 
       );
     }
   }
+});
+
+test('bodies and paths refuse the same names, and a stored one stays usable by id', async () => {
+  const { env, store, write, read } = await identityWorld();
+  const entity = { ...newEntity(env), name: 'old//' };
+  const group = newGroup(env, 'old//');
+  await store.transact(async (tx) => {
+    await saveEntity(tx, entity, undefined);
+    await saveGroup(tx, group, undefined);
+  });
+  for (const [route, byName, byId, { id }] of [
+    [entityRoute, entityNameRoute, entityIdRoute, entity],
+    [groupRoute, groupNameRoute, groupIdRoute, group],
+  ] as const) {
+    for (const name of ['x/', 'a//b', '/', '\u20ac'.repeat(1400)]) {
+      await assert.rejects(write(route, { name }), refused(/^name cannot/));
+      await assert.rejects(write(byName, {}, { name }), refused(/^name cannot/));
+      await assert.rejects(write(byId, { name }, { id }), refused(/^name cannot/));
+    }
+    await write(byId, { name: 'old//', policies: 'p' }, { id });
+    await write(byId, { name: 'new' }, { id });
+    assert.deepEqual((await read(byName, { name: 'new' }))?.['policies'], ['p']);
+  }
+});
+
+test('other requests get turns while a group checks, adds and removes members', async () => {
+  const { env, entity, write } = await identityWorld();
+  const ids = [await entity('a'), await entity('b'), await entity('c')];
+  // Each step uses up a whole turn of this clock.
+  let ms = 0;
+  let turns = 0;
+  Object.assign(env.clock, { monotonic: () => (ms += 10) });
+  Object.assign(env.timers, { sleep: async () => void turns++ });
+  for (const member_entity_ids of [ids, []]) await write(groupRoute, { name: 'g', member_entity_ids });
+  assert.ok(turns >= 3 * ids.length, `${turns} turns`);
 });
 
 test('a list of several pages has everything once, each with its row', async () => {

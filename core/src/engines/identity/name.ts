@@ -1,13 +1,25 @@
 /** Names of entities and groups, which are given in a body and asked for in a path, and of keys and roles. */
+import { utf8 } from '../../base/bytes.ts';
+import { PATH_BYTES_MAX } from '../../base/limits.ts';
 import { isPrintable } from '../../base/printable.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 
-/** `name`, when a path can hold it too: nobody could ask for any other. Refusal 400 otherwise. */
-export function checkedName(name: string): string {
+const NAME_BYTES_MAX = PATH_BYTES_MAX - '/v1/identity/entity/name/'.length;
+
+/**
+ * The name after a write. Refusal 400 for a new one that a path cannot hold. The `current` one always passes, since clients
+ * repeat it with every change.
+ */
+export function checkedName(name: string | undefined, current: string): string {
+  if (!name || name === current) return current;
+  if (utf8(name).length > NAME_BYTES_MAX)
+    throw badRequest(`name cannot contain more than ${NAME_BYTES_MAX} bytes`);
   if (!isPrintable(name)) throw badRequest('name contains unprintable characters, such as a line break');
   if (name.split('/').some((part) => part === '.' || part === '..')) {
     throw badRequest('name cannot contain "." or ".." between slashes');
   }
+  // A slash at the beginning passes: the groups of Keycloak have one.
+  if (name.includes('//') || name.endsWith('/')) throw badRequest('name cannot contain "//" or end in "/"');
   return name;
 }
 
