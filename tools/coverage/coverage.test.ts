@@ -7,6 +7,7 @@ import type { BackendName } from '@holdfast/api';
 import { createRouter } from '@holdfast/core/kernel/router';
 import { declared } from '../endpoints.ts';
 import { ROOT } from '../layers.ts';
+import { DOCUMENTED_PATHS, knownPaths } from './known-paths.ts';
 import { coveragePage } from './page.ts';
 
 const PAGE = join(ROOT, 'docs', 'coverage.md');
@@ -27,4 +28,19 @@ test('no path that the router knows is called missing', async () => {
   assert.ok(missing.length > 0);
   const served = missing.filter(({ backend, path }) => router.find(backend, path) !== undefined);
   assert.deepEqual(served, []);
+});
+
+test('engines and auth methods have every documented operation, save login MFA, the OIDC provider and CMAC', async () => {
+  const endpoints = new Set((await declared()).map(({ endpoint }) => endpoint));
+  const router = createRouter([...endpoints].map((endpoint) => ({ endpoint, handlers: {} })));
+  const exempt = /^(?:sys|transit cmac|identity (?:mfa|oidc\/(?:assignment|client|provider|scope)))\b/;
+  const wanted = knownPaths(DOCUMENTED_PATHS).filter(
+    ({ backend, path }) => !exempt.test(`${backend} ${path}`),
+  );
+  const missing = wanted.filter(({ backend, path, operations }) => {
+    const here = router.find(backend as BackendName, path)?.route.endpoint.operations ?? {};
+    return operations.some((operation) => !(operation in here));
+  });
+  assert.ok(wanted.length > 0);
+  assert.deepEqual(missing, []);
 });

@@ -1,7 +1,7 @@
 /**
- * The paths of Vault's API that are known, in `known-paths.txt`: a line for each, with its backend, its path below the mount and
- * its operations. They come from the OpenAPI document of OpenBao's server, which began as Vault's, and what it has alone is
- * left out. Of DR replication, which OpenBao lacks, they come from the pages of Vault's documentation.
+ * The paths of Vault's API that are known: a line for each, with its backend, its path below the mount and its operations.
+ * `documented-paths.txt` has those of Vault's documentation. `known-paths.txt` has those of the OpenAPI document of OpenBao's
+ * server, which began as Vault's and also names paths that the documentation leaves out.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ export type KnownPath = {
   readonly operations: readonly string[];
 };
 
+export const DOCUMENTED_PATHS = join(ROOT, 'tools', 'coverage', 'documented-paths.txt');
 export const KNOWN_PATHS = join(ROOT, 'tools', 'coverage', 'known-paths.txt');
 
 /** Which of the engines that are called alike is meant: `kubernetes` logs in, this one makes accounts. */
@@ -72,8 +73,8 @@ function operationsOf(methods: Readonly<Record<string, Operation>>): readonly st
 }
 
 /** The lines of the file that begin with `#` say where the others are from. */
-export function knownPaths(): readonly KnownPath[] {
-  return readFileSync(KNOWN_PATHS, 'utf8')
+export function knownPaths(file: string): readonly KnownPath[] {
+  return readFileSync(file, 'utf8')
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {

@@ -1,20 +1,31 @@
 /** docs/coverage.md: the paths of Vault's API, whether Holdfast has them, and whether tests ask for them. */
-import type { Endpoint } from '@holdfast/api';
+import type { BackendName, Endpoint } from '@holdfast/api';
+import { sysReplicationPerformanceCommands } from '@holdfast/api/endpoints/sys-replication-performance';
+import { createRouter } from '@holdfast/core/kernel/router';
 import { declared } from '../endpoints.ts';
-import { type KnownPath, knownPaths } from './known-paths.ts';
+import { DOCUMENTED_PATHS, KNOWN_PATHS, type KnownPath, knownPaths } from './known-paths.ts';
 import { type Tested, testedEndpoints } from './tested.ts';
 
 /** Paths are alike when they differ in the names of their parameters only. */
-function shape(path: string): string {
-  return path.replaceAll(/\{[^}]*\}/g, '{}').replace(/\/$/, '');
+function keyOf({ backend, path }: Pick<KnownPath, 'backend' | 'path'>): string {
+  return `${backend} ${path}`.replaceAll(/\{[^}]*\}/g, '{}').replace(/\/$/, '');
 }
 
+/** The first source that names a path decides about its operations. */
+const SOURCES = [
+  ['Vault', DOCUMENTED_PATHS],
+  ['OpenBao', KNOWN_PATHS],
+] as const;
+
 type Row = {
+  readonly source?: (typeof SOURCES)[number][0];
   readonly backend: string;
   readonly path: string;
-  /** In Vault; empty for what only Holdfast has. */
+  /** In the source; empty for what only Holdfast has. */
   readonly known: readonly string[];
   readonly here: readonly string[];
+  /** Declared only to tell clients that Holdfast lacks it. */
+  readonly isRefused: boolean;
   readonly tested: Tested;
 };
 
@@ -22,12 +33,15 @@ const UNTESTED: Tested = { inMemory: false, atServers: false };
 
 const INTRODUCTION = `# Which paths of Vault's API there are
 
-Every path of an engine or auth method that Holdfast has, with its operations. The list of Vault's paths is in
-[known-paths.txt](../tools/coverage/known-paths.txt), which says where it is from; those of Holdfast are its declarations in
+Every path of an engine or auth method that Holdfast has, with its operations. The reference is Vault's public API
+documentation: all pages of these areas in 1.14, and further paths from pages of 1.18 and from new pages of \`sys\`.
+[documented-paths.txt](../tools/coverage/documented-paths.txt) names the pages. The
+[OpenAPI document of OpenBao](../tools/coverage/known-paths.txt) adds undocumented paths. Holdfast's paths are its declarations in
 [api/src/endpoints](../api/src/endpoints). A path counts as tested when the text of a test asks for it, with the core in memory or
 at real servers; paths that a test puts together are not seen. \`UPDATE=1 npm test -- tools/coverage\` writes this page, and a test keeps it up to date.
 
-[Clients](clients.md) says what to do instead of what is missing.
+[Clients](clients.md) says what to do instead of what is missing. The commands of performance replication count as missing:
+the server refuses them with 400.
 `;
 
 export async function coveragePage(): Promise<string> {
@@ -37,7 +51,7 @@ export async function coveragePage(): Promise<string> {
   const absent = backends.filter((name) => !present.includes(name));
   const of = (name: string) => rows.filter(({ backend }) => backend === name);
   const summary = present.map((name) => {
-    const known = of(name).filter((row) => row.known.length > 0);
+    const known = of(name).filter((row) => row.source === 'Vault');
     const here = of(name).filter((row) => row.here.length > 0);
     const both = known.filter((row) => row.here.length > 0);
     const count = (is: (tested: Tested) => boolean) => here.filter(({ tested }) => is(tested)).length;
@@ -54,45 +68,47 @@ export async function coveragePage(): Promise<string> {
   const missing = absent.map((name) => `\`${name}\` (${of(name).length} paths)`).join(', ');
   return [
     INTRODUCTION,
-    '| | in Vault | of these here | besides | tested | at real servers |\n|---|---|---|---|---|---|',
+    '| | documented | of these here | besides | tested | at real servers |\n|---|---|---|---|---|---|',
     `${summary.join('\n')}\n`,
-    `Not in Holdfast as a whole: ${missing}.\n`,
+    `Engines of OpenBao that Holdfast lacks as a whole: ${missing}.\n`,
     ...present.map((name) => section(name, of(name))),
   ].join('\n');
 }
 
 function section(name: string, rows: readonly Row[]): string {
-  const lines = rows.map(({ path, known, here, tested }) => {
+  const lines = rows.map(({ path, source = '', known, here, isRefused, tested }) => {
     const missing = known.filter((operation) => !here.includes(operation));
-    const has = here.length === 0 ? '**no**' : here.join(', ');
+    const has = here.join(', ') || (isRefused ? '**refused**' : '**no**');
     const lacks = here.length === 0 || missing.length === 0 ? '' : `, without ${missing.join(', ')}`;
     const where = [tested.inMemory && 'in memory', tested.atServers && 'servers'].filter(
       (one) => one !== false,
     );
-    return `| \`${path}\` | ${has}${lacks} | ${where.join(', ')} |`;
+    return `| \`${path}\` | ${has}${lacks} | ${where.join(', ')} | ${source} |`;
   });
-  return `## ${name}\n\n| path | here | tested |\n|---|---|---|\n${lines.join('\n')}\n`;
+  return `## ${name}\n\n| path | here | tested | named by |\n|---|---|---|---|\n${lines.join('\n')}\n`;
 }
 
 async function allRows(): Promise<readonly Row[]> {
   const testedOf = testedEndpoints();
   const ours = new Map<string, { readonly endpoint: Endpoint; readonly operations: string[] }>();
-  /** A rest that may be empty: `raw/{path...}` serves `raw`, too. */
-  const shorter = new Map<string, string>();
   for (const { endpoint } of await declared()) {
-    const key = `${endpoint.backend} ${shape(endpoint.path)}`;
+    const key = keyOf(endpoint);
     const found = ours.get(key) ?? { endpoint, operations: [] };
     found.operations.push(...Object.keys(endpoint.operations));
     ours.set(key, found);
-    if (endpoint.path.endsWith('/{path...}')) shorter.set(key.replace(/\/\{\}$/, ''), key);
   }
+  const router = createRouter([...ours.values()].map(({ endpoint }) => ({ endpoint, handlers: {} })));
   const rows = new Map<string, Row>();
-  for (const known of knownPaths()) {
-    const own = `${known.backend} ${shape(known.path)}`;
-    const key = ours.has(own) ? own : (shorter.get(own) ?? own);
-    // Vault names some paths twice, by what stands in them: `random/{source}` and `random/{urlbytes}`.
-    const operations = [...new Set([...(rows.get(key)?.known ?? []), ...known.operations])];
-    rows.set(key, rowOf({ ...known, operations }, ours.get(key), testedOf));
+  for (const [source, file] of SOURCES) {
+    for (const known of knownPaths(file)) {
+      // The router finds nothing for a backend that Holdfast lacks.
+      const key = keyOf(router.find(known.backend as BackendName, known.path)?.route.endpoint ?? known);
+      const before = rows.get(key);
+      if (before !== undefined && before.source !== source) continue;
+      // One declaration may serve several known paths: `plugins/catalog/auth` and `plugins/catalog/secret`.
+      const operations = [...new Set([...(before?.known ?? []), ...known.operations])];
+      rows.set(key, { ...rowOf({ ...known, operations }, ours.get(key), testedOf), source });
+    }
   }
   for (const [key, found] of ours) {
     const { backend, path } = found.endpoint;
@@ -106,11 +122,13 @@ function rowOf(
   found: { readonly endpoint: Endpoint; readonly operations: readonly string[] } | undefined,
   testedOf: (endpoint: Endpoint) => Tested,
 ): Row {
+  const isRefused = found !== undefined && sysReplicationPerformanceCommands.includes(found.endpoint);
   return {
     backend,
     path: found?.endpoint.path ?? path,
     known: operations,
-    here: found?.operations ?? [],
+    here: isRefused ? [] : (found?.operations ?? []),
+    isRefused,
     tested: found === undefined ? UNTESTED : testedOf(found.endpoint),
   };
 }

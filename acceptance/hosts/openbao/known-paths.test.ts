@@ -1,4 +1,4 @@
-/** The list that docs/coverage.md compares with is that of OpenBao's real server; `UPDATE=1` writes it. */
+/** The second list that docs/coverage.md compares with is that of OpenBao's real server; `UPDATE=1` writes it. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -27,7 +27,7 @@ test('the list of known paths is that of the server', async (t) => {
   await ask('POST', 'sys/mounts/kv2', { type: 'kv', options: { version: '2' } });
   const lines = knownPathsIn(await ask('GET', 'sys/internal/specs/openapi?generic_mount_paths=true'));
   const written = readFileSync(KNOWN_PATHS, 'utf8');
-  // The last block; those before it are from elsewhere.
+  // The comment at the top stays.
   const begin = written.lastIndexOf('\n#');
   const head = written.slice(0, written.indexOf('\n', begin + 1) + 1);
   if (process.env['UPDATE']) writeFileSync(KNOWN_PATHS, `${head}${lines.join('\n')}\n`);
