@@ -118,6 +118,7 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
     request: async () => undefined,
     response: async () => undefined,
     localRecord: async () => undefined,
+    takesAtOnce: () => false,
   };
   const core: Core = {
     ...node.core,

@@ -169,6 +169,7 @@ export async function systemNode(
       request: async () => undefined,
       response: async () => undefined,
       localRecord: async () => undefined,
+      takesAtOnce: () => true,
     } as unknown as Core['audit'],
     loggers: {
       levels: () => Object.fromEntries(levels),
