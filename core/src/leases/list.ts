@@ -1,11 +1,14 @@
 /** Looking at many leases. */
 import { getJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
+import { prefixEnd } from '../storage/engine.ts';
 import { LEASE_PREFIX } from '../tokens/keys.ts';
 import type { SecretLease } from './lease.ts';
 
 /** Most leases that counting looks at in one request. */
 const COUNT_ROWS_MAX = 10_000;
+/** Leases of tokens are never given up. Counting jumps over them, or they would hide the secrets behind them. */
+const OF_LOGINS = `${LEASE_PREFIX}auth/`;
 
 /** Names below a lease id prefix, folders with a trailing slash. */
 export function listLeases(tx: Tx, prefix: string): Promise<readonly string[]> {
@@ -22,7 +25,7 @@ export async function irrevocableLeases(
   let after: string | undefined;
   for (let seen = 0; seen < COUNT_ROWS_MAX && found.length < limit; ) {
     const keys = await tx.scan(LEASE_PREFIX, 500, after);
-    for (const key of keys) {
+    for (const key of keys.filter((one) => !one.startsWith(OF_LOGINS))) {
       const lease = await getJson<SecretLease>(tx, key);
       if (lease?.kind === 'secret' && lease.irrevocable && found.length < limit) {
         found.push({ id: lease.id, mountPath: lease.mountPath, error: lease.revokeError ?? '' });
@@ -30,7 +33,7 @@ export async function irrevocableLeases(
     }
     if (keys.length < 500) break;
     seen += keys.length;
-    after = keys.at(-1);
+    after = keys.at(-1)?.startsWith(OF_LOGINS) ? prefixEnd(OF_LOGINS) : keys.at(-1);
   }
   return found;
 }
