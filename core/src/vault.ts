@@ -14,6 +14,7 @@ import { type Bytes, wipe } from './base/bytes.ts';
 import type { Env } from './base/env.ts';
 import { uuid } from './base/ids.ts';
 import type { Outside } from './base/outside.ts';
+import { paceOf } from './base/pace.ts';
 import { Refusal } from './base/refusal.ts';
 import { steadyClock } from './base/steady-clock.ts';
 import { type ActiveScope, enterActive } from './kernel/active-scope.ts';
@@ -31,6 +32,7 @@ import type { Backend } from './logical/backend.ts';
 import type { Route } from './logical/context.ts';
 import { pathHelp } from './logical/path-help.ts';
 import { QUOTAS, quotaRules } from './mounts/quotas.ts';
+import { listTablesThatFit } from './mounts/stored-table.ts';
 import { createDefaultMounts } from './mounts/table.ts';
 import type { Place } from './node/place.ts';
 import { forgetPolicies } from './policy/load.ts';
@@ -226,6 +228,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     if (!active) return;
     await readEdge();
     await store.transact((tx) => recordVersion(tx, { env, config }));
+    if (replication.drMode() === 'primary') await listTablesThatFit(store, paceOf(env));
     scope = await enterActive({
       env,
       store,

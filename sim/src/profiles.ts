@@ -585,6 +585,21 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       safetyMs: 14_000,
     },
   },
+  'paged-mounts': {
+    about: 'mounts come and go in a table that is too large for a list, with failovers in between',
+    scenario: {
+      ...QUIET,
+      commands: { switchover: 2, failover: 2, rejoin: 4 },
+      operatorMs: 2000,
+      thinkMs: 25,
+      readDelayChance: 0.1,
+      clusters: 2,
+      clients: 1,
+      tenants: 3,
+      pagedMounts: true,
+      safetyMs: 6000,
+    },
+  },
   strangers: {
     about: 'clients who may not',
     scenario: { ...QUIET, thinkMs: 30, clients: 3 },

@@ -278,7 +278,11 @@ function responseData(response: Response | undefined, envelope: Members): Member
   return isMembers(response.bare) ? response.bare : { items: response.bare };
 }
 
+/** A longer body, such as a table of 100,000 mounts, is shown by its length: hashing it would hold up other requests. */
+const RAW_BODY_BYTES_MAX: number = 1024 * 1024;
+
 function asText(bytes: Uint8Array): string {
+  if (bytes.length > RAW_BODY_BYTES_MAX) return `${bytes.length} bytes`;
   try {
     return text(bytes);
   } catch {

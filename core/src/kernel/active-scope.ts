@@ -14,7 +14,7 @@ import { createExpiry } from '../leases/expiry.ts';
 import type { SecretLease } from '../leases/lease.ts';
 import { needsStorage } from '../leases/list.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
-import { gaugeUsage } from '../leases/usage.ts';
+import { gaugeSecrets, gaugeUsage } from '../leases/usage.ts';
 import type { Backend } from '../logical/backend.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
 import { createScope } from '../replication/scope.ts';
@@ -111,15 +111,20 @@ export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
   for (const { what, step } of backends.flatMap(({ jobs }) => jobs ?? [])) {
     job(what, (signal) => step(store, env, signal, outside));
   }
-  let settled = false;
-  job('counting tokens and leases', async (signal) => {
-    // A node that has just become active has better things to do than to count.
-    const begun = env.clock.monotonic();
-    if (settled) await gaugeUsage(store, env, signal);
-    settled = true;
-    const wanted = (env.clock.monotonic() - begun) * USAGE_PAUSE_FACTOR;
-    return Math.min(Math.max(wanted, USAGE_INTERVAL_MS_MIN), USAGE_INTERVAL_MS_MAX);
-  });
+  const counting = (what: string, gauge: typeof gaugeUsage) => {
+    let settled = false;
+    job(what, async (signal) => {
+      // A node that has just become active has better things to do than to count.
+      const begun = env.clock.monotonic();
+      if (settled) await gauge(store, env, signal);
+      settled = true;
+      const wanted = (env.clock.monotonic() - begun) * USAGE_PAUSE_FACTOR;
+      return Math.min(Math.max(wanted, USAGE_INTERVAL_MS_MIN), USAGE_INTERVAL_MS_MAX);
+    });
+  };
+  counting('counting tokens and leases', gaugeUsage);
+  // A round of many mounts takes minutes, and the other gauges do not wait for it.
+  counting('counting secrets', gaugeSecrets);
   job('deletion of removed mounts', async (signal) => {
     await deleteRemovedMounts(store, signal, needsStorage);
     return DELETION_INTERVAL_MS;

@@ -23,6 +23,7 @@ import type { Work } from './in-flight.ts';
 import { countedFailure } from './lockout.ts';
 import { kindOf, MATRIX, type Row, type Step } from './matrix.ts';
 import { auditRecord, newPass, type Pass, restart, type Target, undeclared } from './pass.ts';
+import { inItsTurn } from './serial.ts';
 import { handlerOf, jsonBody, STEPS, tokenDeps } from './steps.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
@@ -342,7 +343,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
     work.clientId = () => auditRecord(pass).clientId?.() ?? '';
     const begun = clock.monotonic();
     try {
-      await runMatrix(pass, stepAside);
+      await inItsTurn(core, handlerOf(pass), () => runMatrix(pass, stepAside));
     } catch (thrown) {
       const failure = await judged(pass, thrown);
       const counted = await countedFailure(pass, failure);

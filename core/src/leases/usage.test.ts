@@ -85,3 +85,9 @@ test('counting ends at its bound, however many there are', async () => {
   assert.equal(await countRows(store, { timers }, 'x/', never), USAGE_ROWS_MAX);
   assert.equal(read(), USAGE_ROWS_MAX);
 });
+
+test('a page that is read again after a conflict counts once', async () => {
+  const { store, timers } = pretended(1500);
+  const twice: Pick<Store, 'read'> = { read: (work) => store.read(work).then(() => store.read(work)) };
+  assert.equal(await countRows(twice, { timers }, 'x/', never), 1500);
+});

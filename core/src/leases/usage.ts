@@ -7,8 +7,9 @@ import type { Store, Tx } from '../barrier/store.ts';
 import type { Env, Labels, Metrics, Signal } from '../base/env.ts';
 import { USAGE_ROWS_MAX } from '../base/limits.ts';
 import { ENTITIES } from '../identity/keys.ts';
-import { type MountEntry, mountPrefix, mountRequestPath } from '../mounts/mount.ts';
-import { backendOf, listMounts } from '../mounts/table.ts';
+import { type MountEntry, mountPrefix } from '../mounts/mount.ts';
+import { backendOf, findMount } from '../mounts/table.ts';
+import { mountsForJob } from '../mounts/walk.ts';
 import { LEASE_PREFIX, TOKEN_PREFIX } from '../tokens/keys.ts';
 import { isExpired } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -26,23 +27,26 @@ const LABEL_VALUES_MAX = 500;
 type Reads = Pick<Store, 'read'>;
 type Timers = Pick<Env, 'timers'>;
 
-/** Calls `visit` with every key below `prefix`, at most USAGE_ROWS_MAX. Rejects when the signal is aborted. */
-async function eachPage(
+/**
+ * What `read` makes of each page of keys below `prefix`, at most USAGE_ROWS_MAX keys. `read` may run again, so counting is
+ * left to the caller. Rejects when the signal is aborted.
+ */
+async function* eachPage<T>(
   store: Reads,
   env: Timers,
   prefix: string,
   signal: Signal,
   page: { readonly rows: number; readonly pauseMs: number },
-  visit: (tx: Tx, keys: readonly string[]) => Promise<void>,
-): Promise<void> {
+  read: (tx: Tx, keys: readonly string[]) => Promise<T>,
+): AsyncGenerator<T> {
   let after: string | undefined;
   for (let seen = 0; seen < USAGE_ROWS_MAX; ) {
     const limit = Math.min(page.rows, USAGE_ROWS_MAX - seen);
-    const keys = await store.read(async (tx) => {
+    const { keys, made } = await store.read(async (tx) => {
       const found = await tx.scan(prefix, limit, after);
-      await visit(tx, found);
-      return found;
+      return { keys: found, made: await read(tx, found) };
     });
+    yield made;
     seen += keys.length;
     if (keys.length < limit) return;
     after = keys.at(-1);
@@ -52,14 +56,15 @@ async function eachPage(
 
 /** Rows below `prefix`, at most USAGE_ROWS_MAX. Rejects when the signal is aborted. */
 export async function countRows(store: Reads, env: Timers, prefix: string, signal: Signal): Promise<number> {
+  const page = { rows: PAGE_ROWS, pauseMs: PAUSE_MS };
   let count = 0;
-  await eachPage(store, env, prefix, signal, { rows: PAGE_ROWS, pauseMs: PAUSE_MS }, async (_tx, keys) => {
+  for await (const keys of eachPage(store, env, prefix, signal, page, async (_tx, found) => found)) {
     count += keys.length;
-  });
+  }
   return count;
 }
 
-/** Sets Vault's gauges of usage. A gauge at USAGE_ROWS_MAX says "so many or more". */
+/** Sets Vault's gauges of tokens, leases and entities. A gauge at USAGE_ROWS_MAX says "so many or more". */
 export async function gaugeUsage(
   store: Reads,
   env: Pick<Env, 'timers' | 'metrics' | 'clock'>,
@@ -72,24 +77,25 @@ export async function gaugeUsage(
   await gaugeTokens(store, env, signal);
   const entities = await countRows(store, env, ENTITIES, signal);
   metrics.gauge('vault.identity.entity.count', entities, { namespace: 'root' });
-  const secrets = new Map<string, number>();
-  for (const mount of await store.read((tx) => listMounts(tx, 'mounts'))) {
-    const prefix = secretsPrefix(mount);
-    if (prefix !== undefined) secrets.set(mount.path, await countRows(store, env, prefix, signal));
-  }
-  gaugeEach(metrics, 'vault.secret.kv.count', 'mount_point', secrets);
 }
 
-/** Where a mount has one row for each of its secrets. */
-function secretsPrefix(mount: MountEntry): string | undefined {
-  switch (backendOf(mount)) {
-    case 'kv-v1':
-      return mountPrefix(mount);
-    case 'kv-v2':
-      return `${mountPrefix(mount)}metadata/`;
-    default:
-      return undefined;
+/** Sets the gauge of secrets for the fullest key-value mounts. */
+export async function gaugeSecrets(
+  store: Reads,
+  env: Pick<Env, 'timers' | 'metrics' | 'clock'>,
+  signal: Signal,
+): Promise<void> {
+  let secrets = new Map<string, number>();
+  for await (const mount of mountsForJob(store, env, { table: 'mounts', type: 'kv' }, signal)) {
+    secrets.set(mount.path, await countRows(store, env, secretsPrefix(mount), signal));
+    if (secrets.size === 2 * LABEL_VALUES_MAX) secrets = greatest(secrets);
   }
+  gaugeEach(env.metrics, 'vault.secret.kv.count', 'mount_point', secrets);
+}
+
+/** Where a key-value mount has one row for each of its secrets. */
+function secretsPrefix(mount: MountEntry): string {
+  return backendOf(mount) === 'kv-v2' ? `${mountPrefix(mount)}metadata/` : mountPrefix(mount);
 }
 
 /** The lease of a token ends in its storage id and is never given up: only those of secrets are opened. */
@@ -103,14 +109,30 @@ async function countLeases(
   let all = 0;
   let irrevocable = 0;
   const page = { rows: OPENED_PAGE_ROWS, pauseMs: OPENED_PAUSE_MS };
-  await eachPage(store, env, LEASE_PREFIX, signal, page, async (tx, keys) => {
-    all += keys.length;
-    for (const key of keys.filter((one) => !OF_TOKEN.test(one))) {
-      const lease = await getJson<LeaseRow>(tx, key);
-      if (lease?.kind === 'secret' && lease.irrevocable) irrevocable += 1;
-    }
-  });
+  for await (const counted of eachPage(store, env, LEASE_PREFIX, signal, page, leasesAt)) {
+    all += counted.all;
+    irrevocable += counted.irrevocable;
+  }
   return { all, irrevocable };
+}
+
+async function leasesAt(tx: Tx, keys: readonly string[]) {
+  let irrevocable = 0;
+  for (const key of keys.filter((one) => !OF_TOKEN.test(one))) {
+    const lease = await getJson<LeaseRow>(tx, key);
+    if (lease?.kind === 'secret' && lease.irrevocable) irrevocable += 1;
+  }
+  return { all: keys.length, irrevocable };
+}
+
+async function tokensAt(tx: Tx, keys: readonly string[]) {
+  const found: { readonly token: TokenEntry; readonly method: string }[] = [];
+  for (const key of keys) {
+    const token = await getJson<TokenEntry>(tx, key);
+    if (token === undefined) continue;
+    found.push({ token, method: (await findMount(tx, token.mountPath))?.mount.type ?? 'token' });
+  }
+  return found;
 }
 
 async function gaugeTokens(
@@ -118,24 +140,21 @@ async function gaugeTokens(
   env: Pick<Env, 'timers' | 'metrics' | 'clock'>,
   signal: Signal,
 ): Promise<void> {
-  const methods = await store.read((tx) => listMounts(tx, 'auth'));
-  const typeOf = new Map(methods.map((mount) => [mountRequestPath(mount), mount.type]));
   const byTtl = new Map<string, number>();
   const byPolicy = new Map<string, number>();
   const byMethod = new Map<string, number>();
   let count = 0;
   const page = { rows: OPENED_PAGE_ROWS, pauseMs: OPENED_PAUSE_MS };
-  await eachPage(store, env, TOKEN_PREFIX, signal, page, async (tx, keys) => {
+  for await (const tokens of eachPage(store, env, TOKEN_PREFIX, signal, page, tokensAt)) {
     const now = env.clock.now();
-    for (const key of keys) {
-      const token = await getJson<TokenEntry>(tx, key);
-      if (token === undefined || isExpired(token, now)) continue;
+    for (const { token, method } of tokens) {
+      if (isExpired(token, now)) continue;
       count += 1;
       add(byTtl, ttlBucket(token.creationTtlMs));
-      add(byMethod, typeOf.get(token.mountPath) ?? 'token');
+      add(byMethod, method);
       for (const policy of token.policies) add(byPolicy, policy);
     }
-  });
+  }
   env.metrics.gauge('vault.token.count', count, { namespace: 'root' });
   gaugeEach(env.metrics, 'vault.token.count.by_ttl', 'creation_ttl', byTtl);
   gaugeEach(env.metrics, 'vault.token.count.by_policy', 'policy', byPolicy);
@@ -146,14 +165,17 @@ function add(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 
+function greatest(counts: ReadonlyMap<string, number>): Map<string, number> {
+  return new Map([...counts].sort(([, a], [, b]) => b - a).slice(0, LABEL_VALUES_MAX));
+}
+
 /** What was shown last, so that a value that nobody has any more is shown as 0 once and not as it was. */
 const shown = new WeakMap<Metrics, Map<string, readonly string[]>>();
 
 function gaugeEach(metrics: Metrics, name: string, label: string, counts: ReadonlyMap<string, number>): void {
   const last = shown.get(metrics) ?? new Map<string, readonly string[]>();
   shown.set(metrics, last);
-  const most = [...counts].sort(([, a], [, b]) => b - a).slice(0, LABEL_VALUES_MAX);
-  const current = new Map(most);
+  const current = greatest(counts);
   const labels = (value: string): Labels => ({ namespace: 'root', [label]: value });
   for (const value of last.get(name) ?? []) if (!current.has(value)) metrics.gauge(name, 0, labels(value));
   for (const [value, count] of current) metrics.gauge(name, count, labels(value));

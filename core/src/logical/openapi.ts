@@ -3,6 +3,7 @@
  * that Vault's own document has, which code generators for Vault read.
  */
 import type { Endpoint, Field, FieldType, OperationDeclaration, OperationName } from '@holdfast/api';
+import { atOnce, type Steps } from '../base/pace.ts';
 import type { Json } from './request.ts';
 
 /** Where a backend's endpoints appear in the document. */
@@ -189,6 +190,11 @@ function shownPath(mount: DocumentedMount, endpoint: Endpoint): string {
 
 /** The document of the given mounts. `version` is the API level it claims. */
 export function openApiDocument(mounts: readonly DocumentedMount[], version: string): Json {
+  return atOnce(openApiSteps(mounts, version));
+}
+
+/** The same for many mounts. */
+export function* openApiSteps(mounts: readonly DocumentedMount[], version: string): Steps<Json> {
   const paths: Record<string, Json> = {};
   const schemas: Record<string, Schema> = {};
   for (const mount of named(mounts)) {
@@ -202,7 +208,13 @@ export function openApiDocument(mounts: readonly DocumentedMount[], version: str
       if (writes !== undefined && !endpoint.freeForm && bodyFields(endpoint).length > 0) {
         schemas[schemaName(mount, endpoint)] = requestSchema(endpoint);
       }
+      yield;
     }
+  }
+  const sorted: Record<string, unknown> = {};
+  for (const path of Object.keys(paths).sort()) {
+    sorted[path] = paths[path];
+    yield;
   }
   return {
     openapi: '3.0.2',
@@ -212,7 +224,7 @@ export function openApiDocument(mounts: readonly DocumentedMount[], version: str
       version,
       license: { name: 'Apache-2.0', url: 'https://www.apache.org/licenses/LICENSE-2.0' },
     },
-    paths: Object.fromEntries(Object.entries(paths).sort(([a], [b]) => (a < b ? -1 : 1))),
+    paths: sorted,
     components: { schemas },
   };
 }

@@ -8,7 +8,8 @@ import { mapStore } from '../storage/testing/map-store.ts';
 import { deleteRemovedMounts } from './deletions.ts';
 import { addMount, type MountDeps, type MountInput, moveMount, removeMount } from './lifecycle.ts';
 import { mountPrefix } from './mount.ts';
-import { backendOf, createDefaultMounts, findMount, listMounts, mountAt } from './table.ts';
+import { backendOf, createDefaultMounts, findMount, mountAt } from './table.ts';
+import { allMounts } from './testing/mounts.ts';
 import { type MountTuning, tuneMount } from './tune.ts';
 
 const HOUR_MS = 3_600_000;
@@ -338,7 +339,7 @@ test('every wrong tuning is refused in Vault’s words and changes nothing', asy
     ],
     ['one/', { pluginVersion: 'v9.9.9' }, '400 plugin "kv", version "v9.9.9" not found in the catalog'],
   ];
-  const rows = () => store.read((tx) => listMounts(tx, 'mounts'));
+  const rows = () => store.read((tx) => allMounts(tx, 'mounts'));
   const before = await rows();
   for (const [path, tuning, expected] of cases)
     assert.equal(await refusal(tune(path, tuning)), expected, path);

@@ -5,6 +5,7 @@
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
+import { paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { type Catalog, findPlugin, noPlugin, SINGLETON_TYPES } from './catalog.ts';
 import { parseMountConfig } from './config.ts';
@@ -12,11 +13,13 @@ import { scheduleDeletion } from './deletions.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
 import { quotasFollowMount } from './quotas.ts';
-import { dropMount, listMounts, type MountTable, mountAt, newAccessor, storeMount } from './table.ts';
+import { dropMount, freeAccessor, type MountTable, mountAt, mountInTheWay, storeMount } from './table.ts';
 
 export type MountDeps = {
   readonly env: Env;
   readonly catalog: Catalog;
+  /** This cluster does not replicate. */
+  readonly isAlone?: boolean;
   /** The system's longest lease TTL, ms. */
   readonly maxLeaseTtlMs: number;
   /** Revokes every lease and token below a request path prefix (`secret/`, `auth/userpass/`), within `tx`. */
@@ -88,13 +91,13 @@ async function checkFree(
   path: string,
   text: (used: string) => string,
 ): Promise<void> {
-  for (const row of await listMounts(tx, table)) {
-    if (row.path.startsWith(path) || path.startsWith(row.path)) throw badRequest(text(row.path));
-  }
+  const used = await mountInTheWay(tx, table, path);
+  if (used !== undefined) throw badRequest(text(used.path));
 }
 
 /** Mounts a secrets engine or enables an auth method. Refusal 400 with Vault's texts. */
 export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Promise<MountEntry> {
+  const writing = { pace: paceOf(deps.env), isAlone: deps.isAlone };
   const path = mountPath(input.path);
   const config = parseMountConfig(input.config ?? {}, input.table, deps.maxLeaseTtlMs);
   const { type, options } = resolveType(input);
@@ -118,7 +121,7 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
     type,
     description: input.description ?? '',
     uuid: uuid(deps.env.entropy),
-    accessor: newAccessor(deps.env.entropy, input.table === 'auth' ? `auth_${type}` : type),
+    accessor: await freeAccessor(tx, deps.env.entropy, input.table === 'auth' ? `auth_${type}` : type),
     local: input.local ?? false,
     sealWrap: input.sealWrap ?? false,
     externalEntropyAccess: input.externalEntropyAccess ?? false,
@@ -126,7 +129,7 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
     config,
     runningVersion: plugin.version,
   };
-  await storeMount(tx, entry);
+  await storeMount(tx, entry, writing);
   return entry;
 }
 
@@ -135,6 +138,7 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
  * mounted is no error, as in Vault, so that nobody learns what exists. Refusal 400 for protected mounts.
  */
 export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, path: string): Promise<void> {
+  const writing = { pace: paceOf(deps.env), isAlone: deps.isAlone };
   const at = mountPath(path);
   if (table === 'auth' && at === 'token/') throw badRequest('token credential backend cannot be disabled');
   const entry = await mountAt(tx, table, at);
@@ -143,7 +147,7 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
     throw badRequest(`cannot unmount ${quoted(at)}`);
   }
   await deps.revokePrefix(tx, mountRequestPath(entry));
-  await dropMount(tx, entry);
+  await dropMount(tx, entry, writing);
   await quotasFollowMount(tx, mountRequestPath(entry));
   scheduleDeletion(tx, deps.env, entry);
 }
@@ -163,6 +167,7 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   if (from === '' || to === '') throw badRequest("both 'from' and 'to' path must be specified as a string");
   if (from.trim() !== from) throw badRequest("'from' path cannot contain trailing whitespace");
   if (to.trim() !== to) throw badRequest("'to' path cannot contain trailing whitespace");
+  const writing = { pace: paceOf(deps.env), isAlone: deps.isAlone };
   const source = mountPath(from);
   const target = mountPath(to);
   if (target === '/' || target === 'auth/') throw badRequest(`invalid destination mount path ${quoted(to)}`);
@@ -190,7 +195,7 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   const moved = { ...entry, path: splitTable(target).path };
   await checkFree(tx, table, moved.path, (used) => `path already in use at ${quoted(prefix + used)}`);
   await deps.revokePrefix(tx, source);
-  await storeMount(tx, moved);
+  await storeMount(tx, moved, writing);
   await quotasFollowMount(tx, source, mountRequestPath(moved));
   return moved;
 }

@@ -5,7 +5,8 @@ import { testEnv } from '../base/testing/env.ts';
 import { mapStore } from '../storage/testing/map-store.ts';
 import { addMount, type MountDeps } from './lifecycle.ts';
 import { mountRequestPath } from './mount.ts';
-import { backendOf, createDefaultMounts, findMount, listMounts, mountByAccessor } from './table.ts';
+import { backendOf, createDefaultMounts, findMount, mountByAccessor } from './table.ts';
+import { allMounts } from './testing/mounts.ts';
 
 async function world() {
   const store = mapStore();
@@ -23,8 +24,8 @@ async function world() {
 test('a new cluster has the mounts of Vault with its descriptions', async () => {
   const { store } = await world();
   const rows = await store.read(async (tx) => [
-    ...(await listMounts(tx, 'mounts')),
-    ...(await listMounts(tx, 'auth')),
+    ...(await allMounts(tx, 'mounts')),
+    ...(await allMounts(tx, 'auth')),
   ]);
   assert.deepEqual(
     rows.map((row) => [mountRequestPath(row), row.type, row.local, row.description, backendOf(row)]),
@@ -74,7 +75,7 @@ test('a path leads to the mount it lies below, and to the path below that', asyn
 test('a mount is found by its accessor', async () => {
   const { store } = await world();
   await store.read(async (tx) => {
-    const [first] = await listMounts(tx, 'auth');
+    const [first] = await allMounts(tx, 'auth');
     assert.equal((await mountByAccessor(tx, first?.accessor ?? ''))?.path, 'token/');
     assert.equal(await mountByAccessor(tx, 'kv_00000000'), undefined);
   });

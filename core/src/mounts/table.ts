@@ -1,17 +1,19 @@
 /**
  * The mount tables: which backend answers below which path.
  *
- * Stored as one JSON list per table and key class: `shared/core/mounts`, `shared/core/auth` for what every
- * follower has, `local/core/mounts`, `local/core/auth` for local mounts. Mounts never nest, so at most one row
- * fits a request path.
+ * Mounts never nest, so at most one fits a request path, and it is the last one that is sorted at or before that path.
+ * Every look-up here is a search; walk.ts goes through all mounts, and stored-table.ts knows how they are stored.
  */
-import { putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
-import { type Bytes, EMPTY, text, toHex } from '../base/bytes.ts';
+import { toHex } from '../base/bytes.ts';
 import type { Entropy, Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
+import { UNPACED } from '../base/pace.ts';
+import { Fault } from '../base/refusal.ts';
 import { CORE_PLUGIN_VERSION } from './catalog.ts';
-import { type MountConfig, type MountEntry, mountRequestPath } from './mount.ts';
+import type { MountConfig, MountEntry } from './mount.ts';
+import { EVERY_MOUNT, keyOf, type Selection } from './orders.ts';
+import { changePart, itemsBehind, mountUpTo, type Part, type Writing } from './stored-table.ts';
 
 export type MountTable = MountEntry['table'];
 
@@ -29,56 +31,35 @@ export const DEFAULT_CONFIG: MountConfig = {
   tokenType: 'default-service',
 };
 
-function tableKey(table: MountTable, local: boolean): string {
-  return `${local ? 'local' : 'shared'}/core/${table}`;
-}
+export const MOUNT_TABLES: readonly MountTable[] = ['mounts', 'auth'];
 
-type Parsed = {
-  readonly bytes: Bytes;
-  readonly rows: readonly MountEntry[];
-  readonly byRequestPath: ReadonlyMap<string, MountEntry>;
-  /** Most segments in a mount's request path: longer prefixes need no look. */
-  readonly depthMax: number;
-};
+/** Most letters of mounts that `mountsBehind` gathers from many pages. */
+const BATCH_LETTERS_MAX: number = 256 * 1024;
 
-const NOTHING: Parsed = { bytes: EMPTY, rows: [], byRequestPath: new Map(), depthMax: 0 };
-
-/** Parsed tables by their content, newest first: every request reads them, few change them. */
-let recent: readonly Parsed[] = [];
-const RECENT_MAX = 16;
-
-function sameBytes(a: Bytes, b: Bytes): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
-}
-
-function parseTable(bytes: Bytes): Parsed {
-  const known =
-    recent.find((parsed) => parsed.bytes === bytes) ?? recent.find((p) => sameBytes(p.bytes, bytes));
-  if (known !== undefined) return known;
-  const rows: readonly MountEntry[] = JSON.parse(text(bytes));
-  const byRequestPath = new Map(rows.map((mount) => [mountRequestPath(mount), mount]));
-  const depthMax = Math.max(0, ...[...byRequestPath.keys()].map((path) => path.split('/').length - 1));
-  const parsed = { bytes, rows, byRequestPath, depthMax };
-  recent = [parsed, ...recent].slice(0, RECENT_MAX);
-  return parsed;
-}
-
-async function loadTable(tx: Tx, table: MountTable, local: boolean): Promise<Parsed> {
-  const bytes = await tx.get(tableKey(table, local));
-  return bytes === undefined ? NOTHING : parseTable(bytes);
-}
-
-/** All rows of a table, sorted by path. */
-export async function listMounts(tx: Tx, table: MountTable): Promise<readonly MountEntry[]> {
-  const rows = [...(await loadTable(tx, table, false)).rows, ...(await loadTable(tx, table, true)).rows];
-  return rows.sort((a, b) => (a.path < b.path ? -1 : 1));
+/** The mount at or above `path` (with trailing slash, without `auth/`). */
+async function mountOver(tx: Tx, table: MountTable, path: string): Promise<MountEntry | undefined> {
+  const key = keyOf(EVERY_MOUNT, path);
+  for (const local of [false, true]) {
+    const mount = await mountUpTo(tx, { table, local }, key);
+    if (mount !== undefined && path.startsWith(mount.path)) return mount;
+  }
+  return undefined;
 }
 
 /** The row whose path is exactly `path` (with trailing slash, without `auth/`), or undefined. */
 export async function mountAt(tx: Tx, table: MountTable, path: string): Promise<MountEntry | undefined> {
-  return (await listMounts(tx, table)).find((mount) => mount.path === path);
+  const mount = await mountOver(tx, table, path);
+  return mount?.path === path ? mount : undefined;
+}
+
+/** The mount at or above `path`, or else the first one below it. */
+export async function mountInTheWay(
+  tx: Tx,
+  table: MountTable,
+  path: string,
+): Promise<MountEntry | undefined> {
+  const [next] = await mountsBehind(tx, table, EVERY_MOUNT, path, 1);
+  return next?.path.startsWith(path) ? next : mountOver(tx, table, path);
 }
 
 /**
@@ -86,26 +67,60 @@ export async function mountAt(tx: Tx, table: MountTable, path: string): Promise<
  * the trailing slash of a mount (`secret`) means the mount's root.
  */
 export async function findMount(tx: Tx, requestPath: string): Promise<FoundMount | undefined> {
-  const table: MountTable = requestPath.startsWith('auth/') ? 'auth' : 'mounts';
-  for (const local of [false, true]) {
-    const { byRequestPath, depthMax } = await loadTable(tx, table, local);
-    let at = -1;
-    for (let depth = 1; depth <= depthMax; depth++) {
-      const slash = requestPath.indexOf('/', at + 1);
-      const prefix = slash < 0 ? `${requestPath}/` : requestPath.slice(0, slash + 1);
-      const mount = byRequestPath.get(prefix);
-      if (mount !== undefined) return { mount, rest: requestPath.slice(prefix.length) };
-      if (slash < 0) break;
-      at = slash;
-    }
-  }
-  return undefined;
+  const isAuth = requestPath.startsWith('auth/');
+  const path = isAuth ? requestPath.slice('auth/'.length) : requestPath;
+  const mount = await mountOver(tx, isAuth ? 'auth' : 'mounts', `${path}/`);
+  return mount && { mount, rest: path.slice(mount.path.length) };
 }
 
 /** The mount with that accessor in either table, or undefined. */
 export async function mountByAccessor(tx: Tx, accessor: string): Promise<MountEntry | undefined> {
-  const rows = [...(await listMounts(tx, 'mounts')), ...(await listMounts(tx, 'auth'))];
-  return rows.find((mount) => mount.accessor === accessor);
+  for (const table of MOUNT_TABLES) {
+    const [mount] = await mountsBehind(tx, table, { order: 'accessor', value: accessor }, '', 1);
+    if (mount?.accessor === accessor) return mount;
+  }
+  return undefined;
+}
+
+export async function mountByUuid(tx: Tx, part: Part, id: string): Promise<MountEntry | undefined> {
+  const [mount] = await ofPartBehind(tx, part, { order: 'uuid', value: id }, '', 1);
+  return mount?.uuid === id ? mount : undefined;
+}
+
+/** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
+export async function mountsBehind(
+  tx: Tx,
+  table: MountTable,
+  selection: Selection,
+  path: string,
+  limit: number,
+): Promise<readonly MountEntry[]> {
+  const shared = await ofPartBehind(tx, { table, local: false }, selection, path, limit);
+  const local = await ofPartBehind(tx, { table, local: true }, selection, path, limit);
+  const both = [...shared, ...local].sort((a, b) => (a.path < b.path ? -1 : 1));
+  // Behind the last mount that was read of one part, that part may have more.
+  const last = both.findIndex((mount) => mount === shared.at(-1) || mount === local.at(-1));
+  return both.slice(0, Math.min(limit, last + 1));
+}
+
+async function ofPartBehind(
+  tx: Tx,
+  part: Part,
+  selection: Selection,
+  path: string,
+  limit: number,
+): Promise<readonly MountEntry[]> {
+  const prefix = keyOf(selection, '');
+  const mounts: MountEntry[] = [];
+  let letters = 0;
+  for (const [key, value] of await itemsBehind(tx, part, selection.order, prefix + path)) {
+    if (!key.startsWith(prefix) || mounts.length === limit || letters > BATCH_LETTERS_MAX) break;
+    const mount = value ?? (await mountUpTo(tx, part, keyOf(EVERY_MOUNT, key.slice(prefix.length))));
+    if (mount === undefined) continue;
+    mounts.push(mount);
+    if (value === null && limit > 1) letters += JSON.stringify(mount).length;
+  }
+  return mounts;
 }
 
 /** Which declared endpoints answer below the mount. There are none for a type that this version does not know. */
@@ -117,26 +132,38 @@ export function backendOf(mount: MountEntry): string {
 }
 
 /** Puts `entry` into its table, replacing the row with its uuid. */
-export async function storeMount(tx: Tx, entry: MountEntry): Promise<void> {
-  const { rows } = await loadTable(tx, entry.table, entry.local);
-  const replaced = rows.some((row) => row.uuid === entry.uuid);
-  const next = replaced ? rows.map((row) => (row.uuid === entry.uuid ? entry : row)) : [...rows, entry];
-  putJson(tx, tableKey(entry.table, entry.local), next);
+export async function storeMount(
+  tx: Tx,
+  entry: MountEntry,
+  writing: Writing = { pace: UNPACED },
+): Promise<void> {
+  await changePart(tx, entry, { before: await mountByUuid(tx, entry, entry.uuid), after: entry }, writing);
 }
 
-/** Takes `entry` out of its table. */
-export async function dropMount(tx: Tx, entry: MountEntry): Promise<void> {
-  const { rows } = await loadTable(tx, entry.table, entry.local);
-  putJson(
-    tx,
-    tableKey(entry.table, entry.local),
-    rows.filter((row) => row.uuid !== entry.uuid),
-  );
+/** Takes `entry`, as it was read in `tx`, out of its table. */
+export async function dropMount(
+  tx: Tx,
+  entry: MountEntry,
+  writing: Writing = { pace: UNPACED },
+): Promise<void> {
+  await changePart(tx, entry, { before: entry }, writing);
 }
 
 /** `<type>_<8 hex digits>`. */
-export function newAccessor(entropy: Entropy, type: string): string {
+function newAccessor(entropy: Entropy, type: string): string {
   return `${type}_${toHex(entropy.bytes(4))}`;
+}
+
+/** Draws of an accessor; even in a full table only one in 10,000 is taken. */
+const ACCESSOR_DRAWS_MAX = 8;
+
+/** An accessor that no mount has. Among 100,000 draws of 32 bits, two are more likely equal than not. */
+export async function freeAccessor(tx: Tx, entropy: Entropy, type: string): Promise<string> {
+  for (let draw = 0; draw < ACCESSOR_DRAWS_MAX; draw++) {
+    const accessor = newAccessor(entropy, type);
+    if ((await mountByAccessor(tx, accessor)) === undefined) return accessor;
+  }
+  throw new Fault('the source of randomness gives accessors that are taken');
 }
 
 function builtin(

@@ -1,6 +1,7 @@
 /** Changing the settings of a mount in place (`sys/mounts/<path>/tune`, `sys/auth/<path>/tune`). */
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
+import { paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { parseDuration } from '../base/time.ts';
 import { type Catalog, findPlugin } from './catalog.ts';
@@ -187,7 +188,11 @@ function tunedOptions(mount: MountEntry, given: MountTuning['options']): TunedOp
  */
 export async function tuneMount(
   tx: Tx,
-  deps: { readonly env: Pick<Env, 'clock'>; readonly catalog: Catalog },
+  deps: {
+    readonly env: Pick<Env, 'clock' | 'timers'>;
+    readonly catalog: Catalog;
+    readonly isAlone?: boolean;
+  },
   path: string,
   tuning: MountTuning,
 ): Promise<{ readonly mount: MountEntry; readonly warning: string | undefined }> {
@@ -206,7 +211,7 @@ export async function tuneMount(
     options,
     ...(becomesVersioned && { versionedSince: deps.env.clock.now() }),
   };
-  await storeMount(tx, tuned);
+  await storeMount(tx, tuned, { pace: paceOf(deps.env), isAlone: deps.isAlone });
   const warning =
     upgrade &&
     `Upgrading mount from version ${upgrade.from} to version ${upgrade.to}. This mount will be unavailable for a brief period and will resume service shortly.`;

@@ -2,19 +2,19 @@
 import { sysAuth, sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { serial } from '../kernel/serial.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
 import { addMount, removeMount } from '../mounts/lifecycle.ts';
 import { mountPath } from '../mounts/mount-path.ts';
-import { listMounts, mountAt } from '../mounts/table.ts';
+import { mountAt } from '../mounts/table.ts';
 import { mountDeps } from './mount-deps.ts';
 import { mountInfo } from './mount-info.ts';
-import { mountInput, tableResponse } from './mounts.ts';
+import { mountListing } from './mount-listing.ts';
+import { mountInput } from './mounts.ts';
 
 type Call = SystemContext<typeof sysAuthMount>;
 
-async function readTable({ tx }: SystemContext<typeof sysAuth>): Promise<Response> {
-  return tableResponse(await listMounts(tx, 'auth'));
-}
+const readTable = mountListing<typeof sysAuth>(() => ({ tables: 'auth', shown: mountInfo }));
 
 async function read({ tx, fields }: Call): Promise<Response> {
   const path = mountPath(fields.path);
@@ -34,4 +34,8 @@ async function remove({ tx, fields, core }: Call): Promise<Response> {
 }
 
 export const authRoute = systemRoute(sysAuth, { read: readTable });
-export const authMountRoute = systemRoute(sysAuthMount, { read, update, delete: remove });
+export const authMountRoute = systemRoute(sysAuthMount, {
+  read,
+  update: serial(update),
+  delete: serial(remove),
+});

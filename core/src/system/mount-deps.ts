@@ -8,6 +8,7 @@ export function mountDeps(core: Core): MountDeps {
   return {
     env: core.env,
     catalog: core.backends,
+    isAlone: core.replication.drMode() === 'disabled',
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
     async revokePrefix(tx, prefix) {
       await revokePrefix(tx, tokenDeps(core), prefix, { force: false });

@@ -2,23 +2,17 @@
 import { sysMount, sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { serial } from '../kernel/serial.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
 import { addMount, type MountInput, removeMount } from '../mounts/lifecycle.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
-import { findMount, listMounts } from '../mounts/table.ts';
+import { findMount } from '../mounts/table.ts';
 import { mountDeps } from './mount-deps.ts';
 import { mountInfo } from './mount-info.ts';
+import { mountListing } from './mount-listing.ts';
 
 type Call = SystemContext<typeof sysMount>;
-
-/** The answer that shows `mounts` by their paths. */
-export function tableResponse(mounts: readonly MountEntry[]): Response {
-  return {
-    data: Object.fromEntries(mounts.map((mount) => [mount.path, mountInfo(mount)])),
-    topLevel: true,
-  };
-}
 
 /** The members of a mount request for the table of secrets engines or of auth methods. */
 export function mountInput(
@@ -39,9 +33,7 @@ export function mountInput(
   };
 }
 
-async function readTable({ tx }: SystemContext<typeof sysMounts>): Promise<Response> {
-  return tableResponse(await listMounts(tx, 'mounts'));
-}
+const readTable = mountListing<typeof sysMounts>(() => ({ tables: 'mounts', shown: mountInfo }));
 
 async function read({ tx, fields }: Call): Promise<Response> {
   const path = mountPath(fields.path);
@@ -61,4 +53,4 @@ async function remove({ tx, fields, core }: Call): Promise<Response> {
 }
 
 export const mountsRoute = systemRoute(sysMounts, { read: readTable });
-export const mountRoute = systemRoute(sysMount, { read, update, delete: remove });
+export const mountRoute = systemRoute(sysMount, { read, update: serial(update), delete: serial(remove) });

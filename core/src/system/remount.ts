@@ -4,6 +4,7 @@ import { putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { uuid } from '../base/ids.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { serial } from '../kernel/serial.ts';
 import type { Response } from '../logical/request.ts';
 import { moveMount } from '../mounts/lifecycle.ts';
 import { mountRequestPath } from '../mounts/mount.ts';
@@ -48,4 +49,4 @@ async function update({ tx, fields, core, env }: SystemContext<typeof sysRemount
   return { data: { migration_id: migration.id }, topLevel: true };
 }
 
-export const remountRoute = systemRoute(sysRemount, { update });
+export const remountRoute = systemRoute(sysRemount, { update: serial(update) });

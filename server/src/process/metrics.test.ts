@@ -162,6 +162,13 @@ test('labels from outside cannot fill the memory', () => {
   assert.equal(metrics.series().length, METRICS_SERIES_MAX);
 });
 
+test('the series of many mounts leave room for others', () => {
+  const metrics = createMetrics({ clock: testEnv().clock });
+  for (let i = 0; i < METRICS_SERIES_MAX; i++) metrics.sample(`vault.route.read.m${i}-`, 1);
+  metrics.increment('vault.audit.log_request_failure');
+  assert.ok(metrics.series().some(({ name }) => name === 'vault.audit.log_request_failure'));
+});
+
 test('values that are no numbers are dropped', () => {
   const metrics = createMetrics({ clock: testEnv().clock });
   metrics.gauge('vault.a', Number.NaN);

@@ -8,6 +8,8 @@ import type { Clock, Labels, Metrics } from '@holdfast/core/base/env';
 export const METRICS_INTERVAL_MS = 10_000;
 /** Most series; more are dropped, so that labels from outside cannot fill the memory. */
 export const METRICS_SERIES_MAX = 10_000;
+/** Each mount has series of its own. They begin only while there are fewer than this in all, and so leave room for others. */
+const ROUTE_SERIES_MAX = 1500;
 /** Most values per interval kept for quantiles; the newest win. */
 const QUANTILE_VALUES_MAX = 512;
 
@@ -83,7 +85,8 @@ export function createMetrics(options: {
     const id = seriesId(kind, name, labels);
     let series = all.get(id);
     if (series === undefined) {
-      if (all.size >= METRICS_SERIES_MAX) return undefined;
+      if (all.size >= (name.startsWith('vault.route.') ? ROUTE_SERIES_MAX : METRICS_SERIES_MAX))
+        return undefined;
       const shown = prefix === 'vault' ? name : name.replace(/^vault(?=\.|$)/, prefix);
       series = newSeries(kind, shown, labels, interval());
       if (OF_CLUSTER.test(name)) ofCluster.add(series);

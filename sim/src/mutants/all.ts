@@ -4,6 +4,7 @@ import { BY_HAND_MUTANTS } from '../../mutants/by-hand.ts';
 import { CACHE_MUTANTS } from '../../mutants/caches.ts';
 import { KERNEL_MUTANTS } from '../../mutants/kernel.ts';
 import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
+import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
 import { TOKEN_MUTANTS } from '../../mutants/tokens.ts';
@@ -16,6 +17,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TOKEN_MUTANTS,
   ...KERNEL_MUTANTS,
   ...CACHE_MUTANTS,
+  ...MOUNT_MUTANTS,
   ...NODE_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];

@@ -27,6 +27,7 @@ export type ImageOptions = {
   readonly realCrypto: boolean;
   readonly audit: boolean;
   readonly tenants: boolean;
+  readonly pagedMounts?: boolean;
 };
 
 export function imageOf(name: string, options: ImageOptions): Promise<Image> {
@@ -56,7 +57,17 @@ async function prepareTenants(machine: Machine, token: string): Promise<void> {
   }
 }
 
-async function make(name: string, { realCrypto, audit, tenants }: ImageOptions): Promise<Image> {
+/** Two long descriptions turn the mount table into pages; shorter ones give the mounts of tenants several leaves. */
+async function outgrowList(machine: Machine, token: string): Promise<void> {
+  for (const path of ['a', 'l', 's', 't', 'u', 'y', 'z']) {
+    const local = path >= 'y';
+    const body = { type: 'kv', local, description: 'd'.repeat(local ? 530_000 : 2200) };
+    const reply = await machine.call('update', `sys/mounts/${path}`, { token, body });
+    if (reply.kind !== 'answered' || reply.status >= 300) throw new Error(`${path}: ${shown(reply)}`);
+  }
+}
+
+async function make(name: string, { realCrypto, audit, tenants, pagedMounts }: ImageOptions): Promise<Image> {
   const random = new Random(0, `image/${name}`);
   const scheduler = new Scheduler(random);
   const nothing = () => undefined;
@@ -118,6 +129,7 @@ async function make(name: string, { realCrypto, audit, tenants }: ImageOptions):
       if (enabled.kind !== 'answered' || enabled.status !== 204)
         throw new Error(`no audit: ${shown(enabled)}`);
     }
+    if (pagedMounts) await outgrowList(machine, token);
     if (tenants) await prepareTenants(machine, token);
     await scheduler.sleep(10);
     machine.crash(false);

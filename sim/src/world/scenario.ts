@@ -70,6 +70,8 @@ export type Scenario = {
   readonly realCrypto: boolean;
   /** Clients with versions, trees of tokens, passwords and policies of their own; none in the oldest kept worlds. */
   readonly tenants?: number;
+  /** Whether the table of secrets engines is too large for a list. */
+  readonly pagedMounts?: boolean;
   /** Nodes of each cluster, over a database that they share; one on a disk of its own when absent. */
   readonly nodes?: number;
   /** Whether somebody borrows accounts that an engine makes outside. */

@@ -172,6 +172,7 @@ export class World {
         realCrypto: scenario.realCrypto,
         audit: scenario.audit,
         tenants: (scenario.tenants ?? 0) > 0,
+        pagedMounts: scenario.pagedMounts ?? false,
       });
       const random = this.random(`machine/${name}`);
       const disk = new SimDisk(name, random, {

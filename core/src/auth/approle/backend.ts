@@ -18,7 +18,8 @@ export const approleBackend: Backend = {
   jobs: [
     {
       what: 'clearing secret ids',
-      step: async (store, env) => ((await expireSecretIds(store, env)) > 0 ? 0 : EXPIRY_INTERVAL_MS),
+      step: async (store, env, signal) =>
+        (await expireSecretIds(store, env, signal)) > 0 ? 0 : EXPIRY_INTERVAL_MS,
     },
   ],
 };

@@ -3,7 +3,7 @@ import type { Store, Tx } from '../../barrier/store.ts';
 import { viewOf } from '../../barrier/view.ts';
 import type { BackendJob } from '../../logical/backend.ts';
 import { mountPrefix } from '../../mounts/mount.ts';
-import { listMounts } from '../../mounts/table.ts';
+import { mountsForJob } from '../../mounts/walk.ts';
 import { type Asking, reasonOf } from '../jose/answer.ts';
 import { fetchedList, getOrigin, LISTS, putList, type Write } from './lists.ts';
 
@@ -12,23 +12,23 @@ const INTERVAL_MS = 60_000;
 
 type Outdated = { readonly prefix: string; readonly name: string; readonly url: string };
 
-async function outdatedLists(tx: Tx, now: number): Promise<readonly Outdated[]> {
+async function outdatedLists(tx: Tx, prefix: string, now: number): Promise<readonly Outdated[]> {
   const found: Outdated[] = [];
-  for (const mount of await listMounts(tx, 'auth')) {
-    if (mount.type !== 'cert') continue;
-    const prefix = mountPrefix(mount);
-    const view = viewOf(tx, prefix);
-    for (const name of await view.list(LISTS)) {
-      const { url, nextUpdate = 0 } = (await getOrigin(view, name)) ?? {};
-      if (url !== undefined && nextUpdate <= now) found.push({ prefix, name, url });
-    }
+  const view = viewOf(tx, prefix);
+  for (const name of await view.list(LISTS)) {
+    const { url, nextUpdate = 0 } = (await getOrigin(view, name)) ?? {};
+    if (url !== undefined && nextUpdate <= now) found.push({ prefix, name, url });
   }
   return found;
 }
 
 /** Fetches all that are out of date, each on its own: an address that is silent delays only itself. */
 export async function fetchNewerLists(store: Store, world: Asking): Promise<void> {
-  const outdated = await store.read((tx) => outdatedLists(tx, world.env.clock.now()));
+  const { env, signal } = world;
+  const outdated: Outdated[] = [];
+  for await (const mount of mountsForJob(store, env, { table: 'auth', type: 'cert' }, signal)) {
+    outdated.push(...(await store.read((tx) => outdatedLists(tx, mountPrefix(mount), env.clock.now()))));
+  }
   await Promise.all(
     outdated.map(async ({ prefix, name, url }) => {
       try {

@@ -30,7 +30,7 @@ import { parseCustomMetadata } from '../../logical/custom-metadata.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { mountByAccessor } from '../../mounts/table.ts';
 import { listed } from './listed.ts';
-import { aliasInfo, mountsByAccessor, shownAlias } from './shown.ts';
+import { aliasInfo, mountsOf, shownAlias } from './shown.ts';
 
 type Found = { readonly entity: Entity; readonly alias: Alias };
 
@@ -59,9 +59,11 @@ const onAlias = {
 };
 
 const onAliasIds = {
-  list: listed<typeof identityEntityAliasIds>(ALIASES, async (tx, mounts, id) => {
+  list: listed<typeof identityEntityAliasIds>(ALIASES, async (tx, id) => {
     const found = await findAlias(tx, id);
-    return found === undefined ? [] : [{ key: id, info: aliasInfo(mounts, found.alias, found.entity.id) }];
+    return found === undefined
+      ? []
+      : [{ key: id, info: aliasInfo(await mountsOf(tx, [found.alias]), found.alias, found.entity.id) }];
   }),
 };
 
@@ -69,7 +71,7 @@ const onAliasId = {
   read: async ({ tx, fields }: Context<typeof identityEntityAliasId>) => {
     const found = await findAlias(tx, fields.id);
     if (found === undefined) return {};
-    const shown = shownAlias(await mountsByAccessor(tx), found.alias, found.entity.id);
+    const shown = shownAlias(await mountsOf(tx, [found.alias]), found.alias, found.entity.id);
     return { data: { ...shown, namespace_id: 'root' } };
   },
   update: ({ tx, env, fields }: Context<typeof identityEntityAliasId>) =>

@@ -7,7 +7,7 @@ import { type Alias, deleteEntity, type Entity, getEntity, saveEntity } from '..
 import { inheritMemberships } from '../../identity/group.ts';
 import { route } from '../../logical/context.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
-import { type Mounts, mountOf, mountsByAccessor } from './shown.ts';
+import { type Mounts, mountOf, mountsOf } from './shown.ts';
 
 export const entityMergeRoute = route(identityEntityMerge, {
   update: async ({ tx, env, fields }) => {
@@ -40,7 +40,7 @@ async function merge(
     if (from === undefined) throw badRequest('entity id to merge from is invalid');
     others.push(from);
   }
-  if (kept.length === 0) refuseClashes(to, others, await mountsByAccessor(tx));
+  if (kept.length === 0) refuseClashes(to, others, await mountsOf(tx, to.aliases));
 
   let aliases = to.aliases;
   for (const from of others) aliases = mergedAliases(aliases, from, kept);

@@ -27,7 +27,7 @@ import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { listed } from './listed.ts';
 import { checkedMetadata } from './metadata.ts';
 import { checkedName } from './name.ts';
-import { entityInfo, shownEntity } from './shown.ts';
+import { entityInfo, mountsOf, shownEntity } from './shown.ts';
 
 export const entityRoute = route(identityEntity, {
   update: async ({ tx, env, fields }) => {
@@ -38,14 +38,16 @@ export const entityRoute = route(identityEntity, {
 });
 
 export const entityIdsRoute = route(identityEntityIds, {
-  list: listed(ENTITIES, async (tx, mounts, id) => {
+  list: listed(ENTITIES, async (tx, id) => {
     const entity = await getEntity(tx, id);
-    return entity === undefined ? [] : [{ key: id, info: entityInfo(mounts, entity) }];
+    return entity === undefined
+      ? []
+      : [{ key: id, info: entityInfo(await mountsOf(tx, entity.aliases), entity) }];
   }),
 });
 
 export const entityNamesRoute = route(identityEntityNames, {
-  list: listed(ENTITIES, async (tx, _mounts, id) => {
+  list: listed(ENTITIES, async (tx, id) => {
     const entity = await getEntity(tx, id);
     return entity === undefined ? [] : [{ key: entity.name }];
   }),

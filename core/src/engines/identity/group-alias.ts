@@ -22,7 +22,7 @@ import { route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { mountByAccessor } from '../../mounts/table.ts';
 import { listed } from './listed.ts';
-import { groupAliasInfo, mountsByAccessor, shownGroupAlias } from './shown.ts';
+import { groupAliasInfo, mountsOf, shownGroupAlias } from './shown.ts';
 
 type Given = {
   readonly name: string | undefined;
@@ -36,11 +36,11 @@ export const groupAliasRoute = route(identityGroupAlias, {
 });
 
 export const groupAliasIdsRoute = route(identityGroupAliasIds, {
-  list: listed(GROUP_ALIASES, async (tx, mounts, id) => {
+  list: listed(GROUP_ALIASES, async (tx, id) => {
     const group = await groupByAliasId(tx, id);
     return group?.alias === undefined
       ? []
-      : [{ key: id, info: groupAliasInfo(mounts, group.alias, group.id) }];
+      : [{ key: id, info: groupAliasInfo(await mountsOf(tx, [group.alias]), group.alias, group.id) }];
   }),
 });
 
@@ -48,7 +48,7 @@ export const groupAliasIdRoute = route(identityGroupAliasId, {
   read: async ({ tx, fields }) => {
     const group = await groupByAliasId(tx, fields.id);
     if (group?.alias === undefined) return {};
-    const shown = shownGroupAlias(await mountsByAccessor(tx), group.alias, group.id);
+    const shown = shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id);
     return { data: { ...shown, custom_metadata: null, local: false, namespace_id: 'root' } };
   },
   update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),

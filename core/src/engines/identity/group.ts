@@ -28,14 +28,14 @@ export const groupRoute = route(identityGroup, {
 });
 
 export const groupIdsRoute = route(identityGroupIds, {
-  list: listed(GROUPS, async (tx, mounts, id) => {
+  list: listed(GROUPS, async (tx, id) => {
     const group = await getGroup(tx, id);
-    return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, mounts, group) }];
+    return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group) }];
   }),
 });
 
 export const groupNamesRoute = route(identityGroupNames, {
-  list: listed(GROUPS, async (tx, _mounts, id) => {
+  list: listed(GROUPS, async (tx, id) => {
     const group = await getGroup(tx, id);
     return group === undefined ? [] : [{ key: group.name }];
   }),

@@ -8,7 +8,6 @@ import { paceOf } from '../../base/pace.ts';
 import type { Handler } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
 import type { Json } from '../../logical/request.ts';
-import { type Mounts, mountsByAccessor } from './shown.ts';
 
 /** One key of the list, and its row in key_info; lists of names have none. */
 export type Row = { readonly key: string; readonly info?: Json };
@@ -18,18 +17,17 @@ const PAGE_ENTRIES = 100;
 /** A handler that lists what the entries below `prefix` say, in the order of their names. */
 export function listed<E extends Endpoint>(
   prefix: string,
-  rowsOf: (tx: Tx, mounts: Mounts, name: string) => Promise<readonly Row[]>,
+  rowsOf: (tx: Tx, name: string) => Promise<readonly Row[]>,
 ): Handler<E> {
   return reaching<E, undefined, Json>({
     ask: async () => undefined,
     reach: async (_question, { env, readAll }) => {
       const pace = paceOf(env);
       const names = await readAll((tx) => tx.list(prefix));
-      const mounts = await readAll(mountsByAccessor);
       const rows: Row[] = [];
       for (let at = 0; at < names.length; at += PAGE_ENTRIES) {
         const page = names.slice(at, at + PAGE_ENTRIES);
-        rows.push(...(await readAll((tx) => rowsOfPage(tx, mounts, page, rowsOf))));
+        rows.push(...(await readAll((tx) => rowsOfPage(tx, page, rowsOf))));
         await pace();
       }
       const info: Record<string, Json> = Object.create(null);
@@ -43,11 +41,10 @@ export function listed<E extends Endpoint>(
 
 async function rowsOfPage(
   tx: Tx,
-  mounts: Mounts,
   names: readonly string[],
-  rowsOf: (tx: Tx, mounts: Mounts, name: string) => Promise<readonly Row[]>,
+  rowsOf: (tx: Tx, name: string) => Promise<readonly Row[]>,
 ): Promise<readonly Row[]> {
   const rows: Row[] = [];
-  for (const name of names) rows.push(...(await rowsOf(tx, mounts, name)));
+  for (const name of names) rows.push(...(await rowsOf(tx, name)));
   return rows;
 }

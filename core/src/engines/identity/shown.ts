@@ -11,7 +11,7 @@ import {
 } from '../../identity/group.ts';
 import type { Json } from '../../logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../../mounts/mount.ts';
-import { listMounts } from '../../mounts/table.ts';
+import { mountByAccessor } from '../../mounts/table.ts';
 
 /** Go has no value for these while they are empty, and clients of Vault have seen `null` ever since. */
 function orNull<T extends object | null>(value: T): T | null {
@@ -20,10 +20,14 @@ function orNull<T extends object | null>(value: T): T | null {
 
 export type Mounts = ReadonlyMap<string, MountEntry>;
 
-/** Read once for an answer: lists show thousands of aliases. */
-export async function mountsByAccessor(tx: Tx): Promise<Mounts> {
-  const mounts = [...(await listMounts(tx, 'mounts')), ...(await listMounts(tx, 'auth'))];
-  return new Map(mounts.map((mount) => [mount.accessor, mount]));
+/** The mounts at which `aliases` log in. */
+export async function mountsOf(tx: Tx, aliases: readonly (Alias | GroupAlias)[]): Promise<Mounts> {
+  const mounts = new Map<string, MountEntry>();
+  for (const { mountAccessor } of aliases) {
+    const mount = await mountByAccessor(tx, mountAccessor);
+    if (mount !== undefined) mounts.set(mountAccessor, mount);
+  }
+  return mounts;
 }
 
 /** Where the alias logs in; nothing when the auth method is gone. */
@@ -55,7 +59,7 @@ export async function shownEntity(tx: Tx, entity: Entity): Promise<Json> {
   const { direct, inherited } = await groupsOfEntity(tx, entity.id);
   const directIds = direct.map((group) => group.id);
   const inheritedIds = inherited.map((group) => group.id);
-  const mounts = await mountsByAccessor(tx);
+  const mounts = await mountsOf(tx, entity.aliases);
   return {
     aliases: entity.aliases.map((alias) => shownAlias(mounts, alias, entity.id)),
     creation_time: rfc3339(entity.creationTime),
@@ -90,7 +94,9 @@ export function shownGroupAlias(mounts: Mounts, alias: GroupAlias, canonicalId: 
 export async function shownGroup(tx: Tx, group: Group): Promise<Json> {
   return {
     alias:
-      group.alias === undefined ? {} : shownGroupAlias(await mountsByAccessor(tx), group.alias, group.id),
+      group.alias === undefined
+        ? {}
+        : shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id),
     creation_time: rfc3339(group.creationTime),
     id: group.id,
     last_update_time: rfc3339(group.lastUpdateTime),
@@ -143,9 +149,9 @@ export function groupAliasInfo(mounts: Mounts, alias: GroupAlias, canonicalId: s
 }
 
 /** One row of key_info in lists of groups. */
-export async function groupInfo(tx: Tx, mounts: Mounts, group: Group): Promise<Json> {
+export async function groupInfo(tx: Tx, group: Group): Promise<Json> {
   return {
-    ...(group.alias && { alias: aliasRow(mounts, group.alias) }),
+    ...(group.alias && { alias: aliasRow(await mountsOf(tx, [group.alias]), group.alias) }),
     name: group.name,
     num_member_entities: (await memberEntityIds(tx, group)).length,
     num_parent_groups: (await parentIds(tx, group.id)).length,

@@ -3,7 +3,7 @@ import type { Store } from '../../barrier/store.ts';
 import { viewOf } from '../../barrier/view.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { mountPrefix } from '../../mounts/mount.ts';
-import { listMounts } from '../../mounts/table.ts';
+import { mountsForJob } from '../../mounts/walk.ts';
 import { ItemFailure } from './failure.ts';
 import { getKey, getVersions, type Key, listKeys } from './key.ts';
 import { nextVersion, putNext } from './rotate.ts';
@@ -24,11 +24,8 @@ async function dueTime(view: Parameters<typeof getKey>[0], key: Key): Promise<nu
 
 /** Rotates every key of every mount that is due. Returns how many. */
 export async function rotateDueKeys(store: Store, env: Env, signal: Signal): Promise<number> {
-  const mounts = (await store.read((tx) => listMounts(tx, 'mounts'))).filter(
-    ({ type }) => type === 'transit',
-  );
   let rotated = 0;
-  for (const mount of mounts) {
+  for await (const mount of mountsForJob(store, env, { table: 'mounts', type: 'transit' }, signal)) {
     const prefix = mountPrefix(mount);
     let from = '';
     for (let isMore = true; isMore && !signal.aborted; ) {

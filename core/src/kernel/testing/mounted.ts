@@ -71,7 +71,15 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
   };
   const cipher = { seal: (plaintext: Uint8Array) => plaintext, open: (sealed: Uint8Array) => sealed };
   // Handlers of this family reach only these parts.
-  const core = { env, store, config, backends: BACKENDS, routes, barrier: { cipher } } as unknown as Core;
+  const core = {
+    env,
+    store,
+    config,
+    backends: BACKENDS,
+    routes,
+    barrier: { cipher },
+    replication: { drMode: () => 'disabled' },
+  } as unknown as Core;
 
   type Found = {
     readonly route: Route;

@@ -1,8 +1,10 @@
 /** What the data of a new primary takes the place of, in plain words, for whoever has just ordered it. */
+
+import { paceOf } from '../../base/pace.ts';
 import { rfc3339 } from '../../base/time.ts';
-import type { MountEntry } from '../../mounts/mount.ts';
 import { mountRequestPath } from '../../mounts/mount.ts';
-import { listMounts } from '../../mounts/table.ts';
+import { MOUNT_TABLES } from '../../mounts/table.ts';
+import { eachMount } from '../../mounts/walk.ts';
 import { type History, relate } from '../lineage.ts';
 import type { Runtime } from '../runtime.ts';
 import { TEXT } from '../texts.ts';
@@ -25,16 +27,13 @@ export async function replacedData(runtime: Runtime, theirs: History): Promise<s
       ? TEXT.replacesBranch(head.index - relation.limit, written)
       : undefined;
   }
-  const mounts = await barrier.read(async (tx) => [
-    ...(await listMounts(tx, 'mounts')),
-    ...(await listMounts(tx, 'auth')),
-  ]);
-  const names = namesOf(mounts);
+  const names: string[] = [];
+  for (const table of MOUNT_TABLES) {
+    for await (const mount of eachMount(barrier, paceOf(runtime.deps.env), table)) {
+      if (!BUILT_IN.has(mountRequestPath(mount))) names.push(mountRequestPath(mount));
+    }
+  }
   return names.length === 0 ? undefined : TEXT.replacesAll(shortList(names), written);
-}
-
-function namesOf(mounts: readonly MountEntry[]): readonly string[] {
-  return mounts.map(mountRequestPath).filter((path) => !BUILT_IN.has(path));
 }
 
 function shortList(names: readonly string[]): string {

@@ -1,6 +1,7 @@
 /** sys/auth/<path>/tune: settings of an auth method. */
 import { sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { serial } from '../../kernel/serial.ts';
 import type { Response } from '../../logical/request.ts';
 import { mountPath } from '../../mounts/mount-path.ts';
 import { tune, tuning } from '../mounts/tune.ts';
@@ -15,4 +16,4 @@ async function update(call: Call): Promise<Response> {
   return tune(call, `auth/${mountPath(call.fields.path)}`);
 }
 
-export const authTuneRoute = systemRoute(sysAuthTune, { read, update });
+export const authTuneRoute = systemRoute(sysAuthTune, { read, update: serial(update) });

@@ -3,11 +3,13 @@ import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import type { Tx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Core, type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { serial } from '../../kernel/serial.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { effectiveDefaultTtlMs, effectiveMaxTtlMs } from '../../mounts/config.ts';
 import { mountPath, quoted } from '../../mounts/mount-path.ts';
 import { findMount } from '../../mounts/table.ts';
 import { tuneMount } from '../../mounts/tune.ts';
+import { mountDeps } from '../mount-deps.ts';
 import { configLists, lockoutInfo } from '../mount-info.ts';
 
 type Call = SystemContext<typeof sysMountTune>;
@@ -39,7 +41,7 @@ export async function tune(
   { tx, core, fields }: Pick<Call, 'tx' | 'core'> & { readonly fields: Omit<Call['fields'], 'path'> },
   path: string,
 ): Promise<Response> {
-  const { warning } = await tuneMount(tx, { env: core.env, catalog: core.backends }, path, {
+  const { warning } = await tuneMount(tx, mountDeps(core), path, {
     defaultLeaseTtl: fields.default_lease_ttl,
     maxLeaseTtl: fields.max_lease_ttl,
     description: fields.description,
@@ -64,4 +66,4 @@ async function update(call: Call): Promise<Response> {
   return tune(call, mountPath(call.fields.path));
 }
 
-export const mountTuneRoute = systemRoute(sysMountTune, { read, update });
+export const mountTuneRoute = systemRoute(sysMountTune, { read, update: serial(update) });

@@ -73,8 +73,8 @@ const WHAT: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
   [/^(?:shared|local)\/logical\/([^/]+)\/(.+)$/, (mount, path) => `${mount}${path}`],
   [/^(?:shared|local)\/auth\/([^/]+)\/(.+)$/, (mount, path) => `${mount}${path}`],
   [/^shared\/core\/policy\/acl\/(.+)$/, (name) => `Policy ${name}`],
-  [/^(?:shared|local)\/core\/mounts$/, () => 'Table of secrets engines'],
-  [/^(?:shared|local)\/core\/auth$/, () => 'Table of auth methods'],
+  [/^(?:shared|local)\/core\/mounts(?:-pages\/.+)?$/, () => 'Table of secrets engines'],
+  [/^(?:shared|local)\/core\/auth(?:-pages\/.+)?$/, () => 'Table of auth methods'],
   [/^(?:shared|local)\/core\/audit$/, () => 'Table of audit devices'],
   [/^(?:shared|local)\/(?:token|lease)\/.*$/, () => 'Tokens and leases'],
 ];

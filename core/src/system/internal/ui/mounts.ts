@@ -1,26 +1,24 @@
 /** sys/internal/ui/mounts: the mounts a caller can see, and the one that serves a path. */
 import { sysInternalUiMount, sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
-import type { Tx } from '../../../barrier/store.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import type { Caller } from '../../../logical/context.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../../../mounts/mount.ts';
 import { mountPath, quoted } from '../../../mounts/mount-path.ts';
-import { findMount, listMounts } from '../../../mounts/table.ts';
+import { EVERY_MOUNT, PUBLIC_MOUNTS, type Selection } from '../../../mounts/orders.ts';
+import { findMount } from '../../../mounts/table.ts';
 import { mountInfo, shownOptions } from '../../mount-info.ts';
+import { mountListing } from '../../mount-listing.ts';
 
-/** The mounts of `table` that `caller` (undefined: nobody) may know of. */
-export async function visibleMounts(
-  tx: Tx,
-  table: MountEntry['table'],
-  caller: Caller | undefined,
-): Promise<readonly MountEntry[]> {
-  const mounts = await listMounts(tx, table);
-  return mounts.filter(
-    (mount) =>
-      mount.config.listingVisibility === 'unauth' || caller?.acl.reaches(mountRequestPath(mount)) === true,
-  );
+/** Whether `caller` (undefined: nobody) may know of `mount`. */
+export function isVisible(mount: MountEntry, caller: Caller | undefined): boolean {
+  return mount.config.listingVisibility === 'unauth' || caller?.acl.reaches(mountRequestPath(mount)) === true;
+}
+
+/** Where the visible mounts are: a request without a token never goes through a large table. */
+export function selectionFor(caller: Caller | undefined): Selection {
+  return caller === undefined ? PUBLIC_MOUNTS : EVERY_MOUNT;
 }
 
 function shown(mount: MountEntry, caller: Caller | undefined): Json {
@@ -28,13 +26,11 @@ function shown(mount: MountEntry, caller: Caller | undefined): Json {
   return { description: mount.description, options: shownOptions(mount), type: mount.type };
 }
 
-async function readAll({ tx, caller }: SystemContext<typeof sysInternalUiMounts>): Promise<Response> {
-  const table = async (name: MountEntry['table']) => {
-    const mounts = await visibleMounts(tx, name, caller);
-    return Object.fromEntries(mounts.map((mount) => [mount.path, shown(mount, caller)]));
-  };
-  return { data: { auth: await table('auth'), secret: await table('mounts') } };
-}
+const readAll = mountListing<typeof sysInternalUiMounts>(({ caller }) => ({
+  tables: { auth: 'auth', secret: 'mounts' },
+  selection: selectionFor(caller),
+  shown: (mount) => (isVisible(mount, caller) ? shown(mount, caller) : undefined),
+}));
 
 const NOTHING_MOUNTED = 'no secrets engine is mounted there; "secrets list" shows those that are';
 

@@ -54,7 +54,7 @@ export async function showSet(core: Core, id: string, from: number, limit: numbe
   const whole = await setId(core, id);
   const changes = await core.replication.strandedChanges(whole, from, limit);
   if (changes === undefined) throw notFound();
-  const placeOf = await core.store.read((tx) => storedPlaces(tx, core.backends));
+  const placeOf = await storedPlaces(core, changes);
   return {
     data: {
       id: whole,

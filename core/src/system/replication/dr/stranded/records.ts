@@ -13,8 +13,10 @@ const RECORDS_MAX = 1000;
 export async function exportSet(core: Core, id: string, from: number, limit: number): Promise<Response> {
   if (from < 0 || limit < 1 || limit > RECORDS_MAX)
     throw badRequest(`limit must be between 1 and ${RECORDS_MAX}`);
-  const placeOf = await core.store.read((tx) => storedPlaces(tx, core.backends));
   const whole = await setId(core, id);
+  // The keys come first: their mounts say which values may be opened.
+  const keys = await core.replication.exportStranded(whole, { from, limit }, () => false);
+  const placeOf = await storedPlaces(core, keys.records ?? []);
   const { records, next } = await core.replication.exportStranded(
     whole,
     { from, limit },

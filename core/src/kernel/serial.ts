@@ -1,0 +1,21 @@
+/**
+ * Handlers whose transactions always conflict with each other, as changes of a mount table do. Side by side, all but one
+ * would do their work in vain, up to nine times each; so they wait in line. Only their speed depends on it.
+ */
+import { Mutex } from '../ledger/mutex.ts';
+import type { Core } from './core.ts';
+
+const lines = new WeakMap<Core, Mutex>();
+
+/** Marks a handler: its request begins when those of all marked handlers before it have ended. */
+export function serial<H extends object>(handler: H): H {
+  return Object.assign(handler, { serial: true });
+}
+
+/** Runs a request for `handler`, in line when it is marked. */
+export function inItsTurn<T>(core: Core, handler: object, work: () => Promise<T>): Promise<T> {
+  if (!('serial' in handler)) return work();
+  const line = lines.get(core) ?? new Mutex();
+  lines.set(core, line);
+  return line.run(work);
+}

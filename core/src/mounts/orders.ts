@@ -1,0 +1,41 @@
+/** The orders in which a mount table is searched. A key begins with the name of its order and ends with the mount's path. */
+import type { MountEntry } from './mount.ts';
+import type { Item } from './page-tree.ts';
+
+/** The order by path holds the mounts themselves; the others only lead to a path. */
+export type MountItem = Item<MountEntry | null>;
+
+/** As their keys are sorted. */
+export const ORDERS = ['accessor', 'path', 'type', 'uuid', 'visibility'] as const;
+export type Order = (typeof ORDERS)[number];
+
+/** The mounts that have `value` in `order`. */
+export type Selection = { readonly order: Order; readonly value: string };
+
+export const EVERY_MOUNT: Selection = { order: 'path', value: '' };
+/** The mounts that are shown without a token. */
+export const PUBLIC_MOUNTS: Selection = { order: 'visibility', value: 'unauth' };
+
+/** Undefined leaves the mount out of the order. No value has a colon. */
+const VALUE_OF: { readonly [order in Order]: (mount: MountEntry) => string | undefined } = {
+  accessor: (mount) => mount.accessor,
+  path: () => '',
+  type: (mount) => mount.type,
+  uuid: (mount) => mount.uuid,
+  visibility: (mount) => (mount.config.listingVisibility === 'unauth' ? 'unauth' : undefined),
+};
+
+export function keyOf({ order, value }: Selection, path: string): string {
+  return `${order}:${value}:${path}`;
+}
+
+/** The items of `mounts` in one order, sorted. */
+export function itemsOf(mounts: readonly MountEntry[], order: Order): readonly MountItem[] {
+  const items: MountItem[] = [];
+  for (const mount of mounts) {
+    const value = VALUE_OF[order](mount);
+    if (value !== undefined)
+      items.push([keyOf({ order, value }, mount.path), order === 'path' ? mount : null]);
+  }
+  return items.sort((a, b) => (a[0] < b[0] ? -1 : 1));
+}

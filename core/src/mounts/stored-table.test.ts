@@ -1,0 +1,153 @@
+/** `testing/format-1.json.gz` has the four entries that a server of version 0.1.0 wrote for 2,007 mounts, by their keys. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { Tx } from '../barrier/store.ts';
+import { utf8 } from '../base/bytes.ts';
+import { systemNode } from '../system/testing/system-node.ts';
+import { stage } from '../testing/stage.ts';
+import { type MountEntry, mountRequestPath } from './mount.ts';
+import { LIST_BYTES_MAX, PART_BYTES_MAX } from './stored-table.ts';
+import { dropMount, findMount, freeAccessor, mountByAccessor, mountByUuid, storeMount } from './table.ts';
+import { allMounts, appendToList, numberedMount } from './testing/mounts.ts';
+
+const WRITTEN: Record<string, string> = JSON.parse(
+  gunzipSync(readFileSync(new URL('./testing/format-1.json.gz', import.meta.url))).toString(),
+);
+const MOUNTS: readonly MountEntry[] = Object.values(WRITTEN).flatMap((list) => JSON.parse(list));
+
+async function storeOfFormat1() {
+  const { barrier, open } = await systemNode();
+  await open();
+  barrier.setCaching(true);
+  await barrier.transact(async (tx) => {
+    for (const [key, list] of Object.entries(WRITTEN)) tx.put(key, utf8(list));
+  });
+  return barrier;
+}
+
+/** The table as version 0.1.0 reads it. */
+async function asLists(tx: Tx, table: string): Promise<readonly MountEntry[]> {
+  const list = async (keyClass: string) =>
+    (await getJson<MountEntry[]>(tx, `${keyClass}/core/${table}`)) ?? [];
+  return [...(await list('shared')), ...(await list('local'))].sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+async function assertFound(tx: Tx): Promise<void> {
+  for (const mount of MOUNTS.filter(({ path }, at) => at % 7 === 0 || !path.startsWith('m'))) {
+    assert.deepEqual(await findMount(tx, `${mountRequestPath(mount)}a/b`), { mount, rest: 'a/b' });
+    assert.equal((await mountByAccessor(tx, mount.accessor))?.path, mount.path);
+    assert.equal((await mountByUuid(tx, mount, mount.uuid))?.path, mount.path);
+  }
+}
+
+/** A mount that makes its list so many bytes longer than the longest of version 0.1.0. */
+function filling(table: MountEntry['table'], local: boolean, beyond: number): MountEntry {
+  const mount = numberedMount(5000, { table, local, description: 'ü' });
+  const used = utf8(
+    `${WRITTEN[`${local ? 'local' : 'shared'}/core/${table}`]},${JSON.stringify(mount)}`,
+  ).length;
+  return { ...mount, description: `ü${'d'.repeat(LIST_BYTES_MAX - used + beyond)}` };
+}
+
+test('the tables of version 0.1.0 are read as they are', async () => {
+  const store = await storeOfFormat1();
+  assert.equal(MOUNTS.length, 2007);
+  await store.read(assertFound);
+  await store.read(async (tx) =>
+    assert.deepEqual(await allMounts(tx, 'mounts'), await asLists(tx, 'mounts')),
+  );
+});
+
+for (const [table, local] of [
+  ['mounts', false],
+  ['auth', true],
+] as const) {
+  test(`version 0.1.0 reads the table "${table}" up to the last byte that it could hold, and beyond that no part`, async () => {
+    const store = await storeOfFormat1();
+    await store.transact((tx) => storeMount(tx, filling(table, local, 0)));
+    const full = await store.read((tx) => asLists(tx, table));
+    assert.equal(full.length, MOUNTS.filter((mount) => mount.table === table).length + 1);
+
+    await store.transact((tx) => storeMount(tx, filling(table, local, 1)));
+    for (const key of [`shared/core/${table}`, `local/core/${table}`]) {
+      await assert.rejects(
+        store.read((tx) => getJson(tx, key)),
+        /mounts v2: upgrade/,
+      );
+    }
+    await store.read(assertFound);
+
+    await store.transact((tx) => storeMount(tx, filling(table, local, 0)));
+    assert.deepEqual(await store.read((tx) => asLists(tx, table)), full);
+    for (const keyClass of ['shared', 'local']) {
+      assert.deepEqual(await store.read((tx) => tx.scan(`${keyClass}/core/${table}-pages/`, 1)), []);
+    }
+  });
+}
+
+test('a change by version 0.1.0 counts, also in a table that has been in pages', async () => {
+  const store = await storeOfFormat1();
+  const large = filling('mounts', false, 1);
+  await store.transact((tx) => storeMount(tx, large));
+  await store.transact((tx) => dropMount(tx, large));
+  await store.read(assertFound);
+  await store.transact((tx) => appendToList(tx, 3000, 3001));
+  const found = async () => (await store.read((tx) => findMount(tx, 'm3000/x')))?.mount;
+  assert.deepEqual(await found(), numberedMount(3000));
+  await store.transact((tx) => storeMount(tx, large));
+  assert.deepEqual(await found(), numberedMount(3000));
+});
+
+test('a full table refuses a mount, and a table of a later format is not read', async () => {
+  const store = await storeOfFormat1();
+  await store.transact(async (tx) => {
+    await storeMount(tx, filling('mounts', false, 1));
+    putJson(tx, 'shared/core/mounts-pages/head', { bytes: PART_BYTES_MAX, lastPage: 1000 });
+    tx.put('shared/core/auth', utf8('mounts v3: upgrade'));
+  });
+  await assert.rejects(
+    store.transact((tx) => storeMount(tx, numberedMount(3000))),
+    { status: 413 },
+  );
+  await assert.rejects(
+    store.read((tx) => findMount(tx, 'auth/token/')),
+    /does not know/,
+  );
+});
+
+test('an accessor that is taken is drawn again', async () => {
+  const store = await storeOfFormat1();
+  await store.transact((tx) => storeMount(tx, numberedMount(0x1000)));
+  let last = 0;
+  const entropy = { bytes: () => Uint8Array.of(0, 0, 0x10, last++) };
+  assert.equal(await store.read((tx) => freeAccessor(tx, entropy, 'kv')), 'kv_00001001');
+});
+
+test('a cluster that is alone takes pages early, and has lists again as a primary', async () => {
+  const { vault, call } = await stage();
+  const listed = () => vault.core.store.read((tx) => asLists(tx, 'mounts'));
+  const mount = (path: string) =>
+    call('update', `sys/mounts/${path}`, { type: 'kv', description: 'd'.repeat(70_000) });
+  const before = (await listed()).length;
+  await call('update', 'sys/replication/dr/primary/disable');
+  await mount('one');
+  await assert.rejects(listed(), /mounts v2: upgrade/);
+  await call('update', 'sys/replication/dr/primary/enable');
+  assert.equal((await listed()).length, before + 1);
+  await mount('two');
+  assert.equal((await listed()).length, before + 2);
+  await vault.close();
+});
+
+test('a list as long as the one that was just written does not pass for it', async () => {
+  const store = await storeOfFormat1();
+  await store.transact((tx) => storeMount(tx, numberedMount(3000)));
+  await store.transact(async (tx) => {
+    tx.put('shared/core/mounts', utf8(WRITTEN['shared/core/mounts'] ?? ''));
+    await appendToList(tx, 3001, 3002);
+  });
+  assert.equal(await store.read((tx) => findMount(tx, 'm3000/x')), undefined);
+});

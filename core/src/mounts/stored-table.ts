@@ -1,0 +1,257 @@
+/**
+ * How a mount table is stored (docs/formats/mount-table.md). It has two parts, one for each key class: local mounts, and
+ * all others.
+ *
+ * While each part fits into one entry, both are lists (format 1), which version 0.1.0 reads and writes too. Otherwise both
+ * are trees of pages (format 2), and a notice that version 0.1.0 cannot parse stands in place of each list. A table has one
+ * form at a time, and changes it in the record of the mount that makes the difference.
+ *
+ * A cluster that does not replicate has no such reader, and leaves the lists much earlier: each change writes a whole one.
+ */
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { Store, Tx } from '../barrier/store.ts';
+import { type Bytes, concat, text, utf8 } from '../base/bytes.ts';
+import type { Pace } from '../base/pace.ts';
+import { Fault, Refusal } from '../base/refusal.ts';
+import type { MountEntry } from './mount.ts';
+import { itemsOf, type MountItem, ORDERS, type Order } from './orders.ts';
+import { PageTree, placeOf } from './page-tree.ts';
+
+export type Part = Pick<MountEntry, 'table' | 'local'>;
+
+/** A mount comes (only `after`), goes (only `before`) or changes. */
+export type Change = { readonly before?: MountEntry | undefined; readonly after?: MountEntry | undefined };
+
+export type Writing = {
+  readonly pace: Pace;
+  /** This cluster does not replicate, so no secondary of version 0.1.0 can have its tables. */
+  readonly isAlone?: boolean | undefined;
+};
+
+/** The longest list that a cluster writes while it is alone, bytes: some 130 mounts. */
+const LIST_BYTES_ALONE_MAX: number = 64 * 1024;
+/** The largest entry of version 0.1.0, bytes. */
+export const LIST_BYTES_MAX: number = 1024 * 1024;
+/** The largest part, in the bytes of its list: some 200,000 mounts. sys/mounts holds one and a half times that in memory. */
+export const PART_BYTES_MAX: number = 96 * 1024 * 1024;
+
+/** Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20 letters whole. */
+const NOTICE = 'mounts v2: upgrade';
+/** Items of a list that `itemsBehind` gives at a time. */
+const LIST_ITEMS_MAX = 128;
+
+type List = {
+  readonly kind: 'list';
+  readonly mounts: readonly MountEntry[];
+  readonly bytes: number;
+  /** Each order is sorted when it is first searched. The barrier forgets it together with the entry. */
+  readonly sorted: Map<Order, readonly MountItem[]>;
+};
+type Form = List | { readonly kind: 'pages' };
+
+/** Only changes read it, so a new mount does not make requests to other mounts run again. */
+type Head = { readonly bytes: number; readonly lastPage: number };
+
+/** A list is its opening bracket, and each mount with the comma or bracket behind it. */
+const NO_MOUNTS: List = { kind: 'list', mounts: [], bytes: 1, sorted: new Map() };
+
+/** The mount with the greatest key at or before `key`, which is a key of the order by path. */
+export async function mountUpTo(tx: Tx, part: Part, key: string): Promise<MountEntry | undefined> {
+  const form = await formOf(tx, part);
+  if (form.kind === 'pages') return (await treeOf(tx, part).floor(key))?.[1] ?? undefined;
+  const items = sortedItems(form, 'path');
+  return items[placeOf(items, key)]?.[1] ?? undefined;
+}
+
+/** Some of the items that follow `key` of `order`, at least one when there is one. Those of later orders may follow. */
+export async function itemsBehind(
+  tx: Tx,
+  part: Part,
+  order: Order,
+  key: string,
+): Promise<readonly MountItem[]> {
+  const form = await formOf(tx, part);
+  if (form.kind === 'pages') return treeOf(tx, part).behind(key);
+  const items = sortedItems(form, order);
+  const from = placeOf(items, key) + 1;
+  return items.slice(from, from + LIST_ITEMS_MAX);
+}
+
+/** All mounts of a table that is stored as lists, sorted by path; undefined for a larger one. */
+export async function smallTable(tx: Tx, table: Part['table']): Promise<readonly MountEntry[] | undefined> {
+  const shared = await formOf(tx, { table, local: false });
+  const local = await formOf(tx, { table, local: true });
+  if (shared.kind === 'pages' || local.kind === 'pages') return undefined;
+  return [...shared.mounts, ...local.mounts].sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Stores a change of `part`, and leaves the table in the form that its size asks for. Refusal 413 when it is full. */
+export async function changePart(
+  tx: Tx,
+  part: Part,
+  change: Change,
+  { pace, isAlone }: Writing,
+): Promise<void> {
+  const other = { table: part.table, local: !part.local };
+  const bytes = (await bytesOfPart(tx, part)) - bytesOf(change.before) + bytesOf(change.after);
+  if (bytes > PART_BYTES_MAX) {
+    throw new Refusal(413, `the mount table would be larger than ${PART_BYTES_MAX} bytes`);
+  }
+  const fits =
+    Math.max(bytes, await bytesOfPart(tx, other)) <= (isAlone ? LIST_BYTES_ALONE_MAX : LIST_BYTES_MAX);
+  const form = await formOf(tx, part);
+  await pace();
+  if (form.kind === 'list' && fits) return changeList(tx, part, form, change);
+  if (form.kind === 'list') for (const each of [part, other]) await turnIntoPages(tx, each, pace);
+  await changePages(tx, part, change, bytes);
+  if (fits) for (const each of [part, other]) await turnIntoList(tx, each, pace);
+}
+
+/** Turns the tables that version 0.1.0 could hold into lists. A primary does so before it serves and lets a secondary in. */
+export async function listTablesThatFit(store: Store, pace: Pace): Promise<void> {
+  for (const table of ['mounts', 'auth'] as const) {
+    const parts = [false, true].map((local) => ({ table, local }));
+    await store.transact(async (tx) => {
+      for (const part of parts) {
+        const head = await getJson<Head>(tx, headKey(part));
+        if (head === undefined || head.bytes > LIST_BYTES_MAX) return;
+      }
+      for (const part of parts) await turnIntoList(tx, part, pace);
+    });
+  }
+}
+
+const LIST_KEYS = {
+  mounts: { shared: 'shared/core/mounts', local: 'local/core/mounts' },
+  auth: { shared: 'shared/core/auth', local: 'local/core/auth' },
+} as const;
+
+function listKey({ table, local }: Part): string {
+  return LIST_KEYS[table][local ? 'local' : 'shared'];
+}
+
+function headKey(part: Part): string {
+  return `${listKey(part)}-pages/head`;
+}
+
+function treeOf(tx: Tx, part: Part): PageTree<MountEntry | null> {
+  return new PageTree(tx, `${listKey(part)}-pages/`);
+}
+
+async function formOf(tx: Tx, part: Part): Promise<Form> {
+  return (await tx.parsed(listKey(part), parseForm)) ?? NO_MOUNTS;
+}
+
+/** The list that was last made longer, until the next list is read: that is mostly this one, and then needs no parsing. */
+let appended: { readonly bytes: Bytes; readonly list: List } | undefined;
+
+function parseForm(bytes: Bytes): Form {
+  const known = appended;
+  appended = undefined;
+  if (known !== undefined && sameBytes(known.bytes, bytes)) return known.list;
+  const stored = text(bytes);
+  if (stored === NOTICE) return { kind: 'pages' };
+  if (!stored.trimStart().startsWith('[')) {
+    throw new Fault('the mount table has a format that this version does not know: upgrade Holdfast');
+  }
+  const mounts: readonly MountEntry[] = JSON.parse(stored);
+  return mounts.length === 0 ? NO_MOUNTS : { kind: 'list', mounts, bytes: bytes.length, sorted: new Map() };
+}
+
+function sameBytes(a: Bytes, b: Bytes): boolean {
+  if (a.length !== b.length) return false;
+  const wordsOfA = new DataView(a.buffer, a.byteOffset, a.length);
+  const wordsOfB = new DataView(b.buffer, b.byteOffset, b.length);
+  let at = 0;
+  for (; at + 4 <= a.length; at += 4)
+    if (wordsOfA.getInt32(at, true) !== wordsOfB.getInt32(at, true)) return false;
+  for (; at < a.length; at++) if (a[at] !== b[at]) return false;
+  return true;
+}
+
+/** `list` with one more mount, in every order that is sorted already. */
+function longer(list: List, mount: MountEntry, bytes: number): List {
+  const sorted = new Map(list.sorted);
+  for (const [order, items] of list.sorted) {
+    const [item] = itemsOf([mount], order);
+    if (item !== undefined) sorted.set(order, items.toSpliced(placeOf(items, item[0]) + 1, 0, item));
+  }
+  return { kind: 'list', mounts: [...list.mounts, mount], bytes, sorted };
+}
+
+function sortedItems(list: List, order: Order): readonly MountItem[] {
+  let items = list.sorted.get(order);
+  if (items === undefined) {
+    items = itemsOf(list.mounts, order);
+    list.sorted.set(order, items);
+  }
+  return items;
+}
+
+async function headOf(tx: Tx, part: Part): Promise<Head> {
+  const head = await getJson<Head>(tx, headKey(part));
+  if (head === undefined) throw new Fault(`the entry ${headKey(part)} is missing`);
+  return head;
+}
+
+async function bytesOfPart(tx: Tx, part: Part): Promise<number> {
+  const form = await formOf(tx, part);
+  return form.kind === 'list' ? form.bytes : (await headOf(tx, part)).bytes;
+}
+
+function bytesOf(mount: MountEntry | undefined): number {
+  return mount === undefined ? 0 : utf8(JSON.stringify(mount)).length + 1;
+}
+
+async function changeList(tx: Tx, part: Part, list: List, { before, after }: Change): Promise<void> {
+  const { mounts } = list;
+  const key = listKey(part);
+  const stored = before === undefined && mounts.length > 0 ? await tx.get(key) : undefined;
+  if (stored !== undefined) {
+    // Copying the bytes of the other mounts is many times faster than writing them anew.
+    const open = stored.subarray(0, stored.lastIndexOf(']'.charCodeAt(0)));
+    const row = JSON.stringify(after);
+    const bytes = concat(open, utf8(`,${row}]`));
+    // Only a commit proves that `list` and `stored` were read from the same entry.
+    tx.afterCommit(() => {
+      appended = { bytes, list: longer(list, JSON.parse(row), bytes.length) };
+    });
+    return tx.put(key, bytes);
+  }
+  const changed = mounts.flatMap((mount) => (mount.uuid === before?.uuid ? (after ?? []) : mount));
+  putJson(tx, key, before === undefined ? [...changed, after] : changed);
+}
+
+async function changePages(tx: Tx, part: Part, { before, after }: Change, bytes: number): Promise<void> {
+  const tree = treeOf(tx, part);
+  let { lastPage } = await headOf(tx, part);
+  const fresh = () => ++lastPage;
+  for (const order of ORDERS) {
+    const [oldKey] = (before && itemsOf([before], order)[0]) ?? [];
+    const [key, value] = (after && itemsOf([after], order)[0]) ?? [];
+    if (oldKey !== undefined && oldKey !== key) await tree.set(oldKey, undefined, fresh);
+    if (key !== undefined && (key !== oldKey || value !== null)) await tree.set(key, value, fresh);
+  }
+  putJson(tx, headKey(part), { bytes, lastPage } satisfies Head);
+}
+
+async function turnIntoPages(tx: Tx, part: Part, pace: Pace): Promise<void> {
+  const form = await formOf(tx, part);
+  if (form.kind === 'pages') return;
+  let items: readonly MountItem[] = [];
+  for (const order of ORDERS) {
+    items = items.concat(sortedItems(form, order));
+    await pace();
+  }
+  let lastPage = 0;
+  await treeOf(tx, part).fill(items, () => ++lastPage, pace);
+  putJson(tx, headKey(part), { bytes: form.bytes, lastPage } satisfies Head);
+  tx.put(listKey(part), utf8(NOTICE));
+}
+
+async function turnIntoList(tx: Tx, part: Part, pace: Pace): Promise<void> {
+  if ((await formOf(tx, part)).kind === 'list') return;
+  const mounts = (await treeOf(tx, part).drain(pace)).flatMap(([, mount]) => mount ?? []);
+  tx.delete(headKey(part));
+  putJson(tx, listKey(part), mounts);
+}

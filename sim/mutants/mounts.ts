@@ -1,0 +1,38 @@
+/** Bugs in what a node remembers of its mount tables. */
+import type { Mutant } from '../src/mutants/mutant.ts';
+
+export const MOUNT_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'an-order-outlives-its-list',
+    file: 'mounts/stored-table.ts',
+    find: 'bytes: bytes.length, sorted: new Map() }',
+    // Lists of as many mounts pass for the same list.
+    replace: 'bytes: bytes.length, sorted: (parseForm[mounts[0].uuid + mounts.length] ??= new Map()) }',
+    breaks: 'requests are routed by the sorted mounts of an earlier list',
+    profile: 'tenants',
+  },
+  {
+    name: 'a-list-is-known-by-its-length',
+    file: 'mounts/stored-table.ts',
+    find: 'sameBytes(known.bytes, bytes)',
+    replace: 'known.bytes.length === bytes.length && text(bytes).includes(known.list.mounts[0].uuid)',
+    also: [
+      { file: 'mounts/stored-table.ts', find: '  appended = undefined;', replace: '' },
+      {
+        file: 'mounts/stored-table.ts',
+        find: 'appended = { bytes,',
+        replace: 'if (appended?.bytes.length !== bytes.length) appended = { bytes,',
+      },
+    ],
+    breaks: 'the list that was last made longer passes for later ones of its length',
+    profile: 'tenants',
+  },
+  {
+    name: 'a-page-outlives-its-entry',
+    file: 'mounts/page-tree.ts',
+    find: 'return JSON.parse(text(bytes));',
+    replace: 'return (parsePage[bytes.length + text(bytes).slice(0, 300)] ??= JSON.parse(text(bytes)));',
+    breaks: 'requests are routed by an earlier page of the mount table that begins alike and is as long',
+    profile: 'paged-mounts',
+  },
+];
