@@ -107,10 +107,15 @@ export class Committer {
   *#place({ transaction, epoch }: Waiting, draft: Draft): Steps<CommitResult> {
     const journal = this.#journal;
     const writes = [...transaction.writes];
-    const own = writes.filter(([key]) => keyClassOf(key) === 'own');
-    const replicated = writes.filter(
-      ([key, value]) => keyClassOf(key) !== 'own' && (value !== undefined || draft.has(key)),
-    );
+    const own: typeof writes = [];
+    const replicated: typeof writes = [];
+    let looked = 0;
+    for (const write of writes) {
+      const [key, value] = write;
+      if (keyClassOf(key) === 'own') own.push(write);
+      else if (value !== undefined || draft.has(key)) replicated.push(write);
+      if (++looked % STEP_OPS === 0) yield;
+    }
     assert(!transaction.writes.has(EPOCHS_KEY), 'only openEpoch writes the history of epochs');
     if (transaction.conflicts()) throw new Conflict('something that was read has changed');
     assertSize(writes);
@@ -150,7 +155,9 @@ export class Committer {
       previousHash: hash,
       ops,
     };
-    draft.append(record, encodeRecord(record));
+    const bytes = encodeRecord(record);
+    if (ops.length > STEP_OPS) yield;
+    draft.append(record, bytes);
     if (ops.length > STEP_OPS) yield;
   }
 
