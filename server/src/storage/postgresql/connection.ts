@@ -2,7 +2,7 @@
  * One connection to the database, made when it is needed and anew when it was lost. Statements go out at once, one behind
  * the other, and are answered in order; each is a transaction of its own.
  *
- * Of several hosts the first that takes writes is used: a replica may lack what was just written.
+ * Of several hosts the one that takes writes is used (hosts.ts): a replica may lack what was just written.
  */
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -10,6 +10,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
+import { Hosts, mostTelling, type Reached } from './hosts.ts';
 import { passwordFromFile } from './password-file.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
 
@@ -20,6 +21,8 @@ export type Row = readonly unknown[];
 export type Ask = (asked: string, values: readonly Parameter[]) => Promise<readonly Row[]>;
 
 const KEEP_ALIVE_MS = 10_000;
+/** Time for the last answers and the farewell, ms: a silent host must not hold up a shutdown. */
+const CLOSE_MS_MAX = 1000;
 const BYTEA = 17;
 
 const FACTS = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on'";
@@ -27,18 +30,22 @@ const FACTS = "SELECT pg_is_in_recovery(), current_setting('transaction_read_onl
 /** A host, and whether to speak TLS with it. */
 type Way = DatabaseHost & { readonly tls: boolean };
 
+type Session = Reached & { readonly client: pg.Client };
+
 export class Connection {
   readonly #address: DatabaseAddress;
   readonly #log: Log | undefined;
-  readonly #ways: readonly Way[];
+  readonly #hosts: Hosts;
   #client: Promise<pg.Client> | undefined;
-  #closed = false;
+  readonly #closing = new AbortController();
+  /** Whether the log has said that the connection is not encrypted. */
+  #warned = false;
   #opened: (ask: Ask) => Promise<void> = async () => undefined;
 
   constructor(address: DatabaseAddress, log?: Log) {
     this.#address = address;
     this.#log = log;
-    this.#ways = address.hosts.flatMap((host) => waysTo(host, address.tls.mode));
+    this.#hosts = Hosts.of(address);
   }
 
   /** Sets what is to be done first on each new connection. When it rejects, the connection is given up. */
@@ -63,9 +70,9 @@ export class Connection {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closing.abort(new DatabaseProblem('unreached', 'the connection is closed'));
     const client = await this.#client?.catch(() => undefined);
-    await client?.end().catch(() => undefined);
+    if (client !== undefined) await leave(client);
   }
 
   async #connectedWithin(msMax: number): Promise<pg.Client> {
@@ -83,7 +90,7 @@ export class Connection {
   }
 
   async #connected(): Promise<pg.Client> {
-    if (this.#closed) throw new DatabaseProblem('unreached', 'the connection is closed');
+    this.#closing.signal.throwIfAborted();
     if (this.#client === undefined) {
       const opening = this.#open().then((client) => this.#greet(client));
       this.#client = opening;
@@ -100,7 +107,7 @@ export class Connection {
       await this.#opened((asked, values) => ask(client, asked, values, connectMsMax));
       return client;
     } catch (error) {
-      client.end().catch(() => undefined);
+      void leave(client);
       throw connectProblem(error);
     }
   }
@@ -113,50 +120,65 @@ export class Connection {
       },
       () => undefined,
     );
-    client.end().catch(() => undefined);
+    void leave(client);
   }
 
-  /** The first way that leads to a server that takes writes; else to one that is read-only for now, but no replica. */
   async #open(): Promise<pg.Client> {
-    let reading: pg.Client | undefined;
+    const session = await this.#hosts.find((host, signal) => this.#reach(host, signal), this.#closing.signal);
+    session.client.once('end', () => this.#hosts.forget(session));
+    return session.client;
+  }
+
+  async #reach(host: DatabaseHost, signal: AbortSignal): Promise<Session> {
     const problems: DatabaseProblem[] = [];
-    for (const way of this.#ways) {
+    for (const way of waysTo(host, this.#address.tls.mode)) {
+      signal.throwIfAborted();
       try {
-        const client = await this.#reach(way);
-        const readOnly = await this.#isReadOnly(client, way);
-        if (!readOnly) {
-          await reading?.end();
-          return client;
-        }
-        if (reading === undefined) reading = client;
-        else await client.end();
+        const { client, readOnly } = await this.#enter(way, signal);
+        return { host, client, readOnly, end: () => this.#drop(client) };
       } catch (error) {
         problems.push(connectProblem(error));
       }
     }
-    if (reading !== undefined) return reading;
     // Of two ways to one host the second is the one without TLS, which says more about why.
-    throw problems.find(({ kind }) => kind === 'rejected') ?? problems.at(-1);
+    throw mostTelling(problems);
   }
 
-  async #isReadOnly(client: pg.Client, way: Way): Promise<boolean> {
+  /** Logs in at a server that is no replica. */
+  async #enter(way: Way, signal: AbortSignal): Promise<Pick<Session, 'client' | 'readOnly'>> {
+    const client = this.#clientFor(way);
+    const database = placeText(way);
+    const giveUp = () => client.connection.stream.destroy();
+    signal.addEventListener('abort', giveUp);
     try {
-      const { rows } = await client.query<[boolean, boolean]>({ text: FACTS, rowMode: 'array' });
-      const [replica, readOnly] = rows[0] ?? [true, true];
+      const [facts] = await client
+        .connect()
+        .then(() => ask(client, FACTS, [], this.#address.connectMsMax))
+        .catch((error: unknown) => {
+          const { kind, message, state } = connectProblem(error);
+          throw new DatabaseProblem(kind, `cannot reach the database at ${database}: ${message}`, state);
+        });
+      const [replica, readOnly] = facts ?? [true, true];
       if (replica) {
         throw new DatabaseProblem(
           'unreached',
-          `the database at ${placeText(way)} is a replica, which takes no writes`,
+          `the database at ${database} is a replica, which takes no writes`,
         );
       }
-      return readOnly;
+      if (!way.tls && !isNear(way.host) && !this.#warned) {
+        this.#warned = true;
+        this.#log?.write('warn', 'the connection to the database is not encrypted', { database });
+      }
+      return { client, readOnly: readOnly === true };
     } catch (error) {
-      await client.end().catch(() => undefined);
+      void leave(client);
       throw error;
+    } finally {
+      signal.removeEventListener('abort', giveUp);
     }
   }
 
-  async #reach(way: Way): Promise<pg.Client> {
+  #clientFor(way: Way): pg.Client {
     const { user, database, applicationName, options, connectMsMax, tls } = this.#address;
     const { host, port } = way;
     const client = new pg.Client({
@@ -173,16 +195,6 @@ export class Connection {
     });
     // What ends a connection shows in the statements on it, and in the next one.
     client.on('error', () => this.#drop(client));
-    await client.connect().catch((error: unknown) => {
-      client.end().catch(() => undefined);
-      const { kind, message, state } = connectProblem(error);
-      throw new DatabaseProblem(kind, `cannot reach the database at ${placeText(way)}: ${message}`, state);
-    });
-    if (!way.tls && !isNear(host)) {
-      this.#log?.write('warn', 'the connection to the database is not encrypted', {
-        database: placeText(way),
-      });
-    }
     return client;
   }
 
@@ -208,6 +220,12 @@ async function ask(
   const query = { text, values: [...values], rowMode: 'array' as const, query_timeout: msMax };
   const { rows } = await client.query<unknown[]>(query);
   return rows;
+}
+
+async function leave(client: pg.Client): Promise<void> {
+  const late = setTimeout(() => client.connection.stream.destroy(), CLOSE_MS_MAX);
+  await client.end().catch(() => undefined);
+  clearTimeout(late);
 }
 
 function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): readonly Way[] {

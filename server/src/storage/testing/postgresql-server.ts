@@ -3,7 +3,15 @@
  * every way that a real one dies, and it can have a replica.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { appendFileSync, chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  chownSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
@@ -21,7 +29,19 @@ const DATABASE = 'vault';
 /** Not fsync: what the tests end is the process, never the machine. */
 const SETTINGS = ['fsync=off', 'shared_buffers=32MB', 'max_connections=40', 'autovacuum_naptime=10s'];
 
+/** A network namespace for a server. Only root enters one. */
+export type ServerHost = {
+  readonly address: string;
+  /** Program and arguments that run another program there. */
+  readonly enter: readonly string[];
+};
+
+/** A host has no other server, so a new one takes the place of an old one. */
+const HOST_PORT = 5432;
+
 export type ServerOptions = {
+  /** This machine's 127.0.0.1 by default. */
+  readonly host?: ServerHost;
   /** Lines of postgresql.conf. */
   readonly settings?: readonly string[];
   /** Empties the write-ahead log to disk as a real server does. */
@@ -30,15 +50,25 @@ export type ServerOptions = {
 
 export class PostgresqlServer implements AsyncDisposable {
   readonly folder: string;
+  readonly address: string;
   readonly port: number;
   readonly password: string = PASSWORD;
   readonly #programs: string;
+  readonly #host: ServerHost | undefined;
   readonly #owner: { readonly uid: number; readonly gid: number } | undefined;
   #child: ChildProcess | undefined;
   #said = '';
 
-  private constructor(folder: string, port: number, programs: string, owner?: { uid: number; gid: number }) {
+  private constructor(
+    folder: string,
+    port: number,
+    programs: string,
+    owner?: { uid: number; gid: number },
+    host?: ServerHost,
+  ) {
     this.folder = folder;
+    this.address = host?.address ?? '127.0.0.1';
+    this.#host = host;
     this.port = port;
     this.#programs = programs;
     this.#owner = owner;
@@ -46,7 +76,7 @@ export class PostgresqlServer implements AsyncDisposable {
 
   /** Makes a server and starts it. */
   static async start(options: ServerOptions = {}): Promise<PostgresqlServer> {
-    const server = await PostgresqlServer.#prepare();
+    const server = await PostgresqlServer.#prepare(options.host);
     const passwordFile = join(server.folder, 'password');
     writeFileSync(passwordFile, PASSWORD, { mode: 0o644 });
     server.#run('initdb', [
@@ -55,13 +85,16 @@ export class PostgresqlServer implements AsyncDisposable {
     ]);
     const durable = options.durable === true ? ['fsync=on'] : [];
     server.configure([...SETTINGS, ...durable, ...(options.settings ?? [])]);
+    if (options.host !== undefined) {
+      appendFileSync(join(server.data, 'pg_hba.conf'), 'host all,replication all samenet scram-sha-256\n');
+    }
     await server.start();
     await server.sql(`CREATE ROLE ${USER} LOGIN PASSWORD '${PASSWORD}'`, 'postgres');
     await server.sql(`CREATE DATABASE ${DATABASE} OWNER ${USER}`, 'postgres');
     return server;
   }
 
-  static async #prepare(): Promise<PostgresqlServer> {
+  static async #prepare(host?: ServerHost): Promise<PostgresqlServer> {
     const programs = needPostgresql();
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-postgresql-'));
     // The server refuses to run as root.
@@ -69,7 +102,13 @@ export class PostgresqlServer implements AsyncDisposable {
     const owner = isRoot() ? { uid: id('-u'), gid: id('-g') } : undefined;
     if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
     chmodSync(folder, 0o755);
-    return new PostgresqlServer(folder, await freePort(), programs, owner);
+    return new PostgresqlServer(
+      folder,
+      host === undefined ? await freePort() : HOST_PORT,
+      programs,
+      owner,
+      host,
+    );
   }
 
   get data(): string {
@@ -83,15 +122,30 @@ export class PostgresqlServer implements AsyncDisposable {
 
   /** The address as an operator writes it. */
   url(parameters = '', port: number = this.port): string {
-    return `postgres://${USER}:${PASSWORD}@127.0.0.1:${port}/${DATABASE}${parameters}`;
+    return `postgres://${USER}:${PASSWORD}@${this.address}:${port}/${DATABASE}${parameters}`;
   }
 
   async start(): Promise<void> {
-    const child = spawn(
-      join(this.#programs, 'postgres'),
-      ['-D', this.data, '-p', String(this.port), '-h', '127.0.0.1', '-k', this.folder],
-      { stdio: ['ignore', 'ignore', 'pipe'], cwd: this.folder, env: { LC_ALL: 'C' }, ...this.#owner },
-    );
+    const [program = '', ...args] = [
+      ...this.#wayToHost(),
+      ...[
+        join(this.#programs, 'postgres'),
+        '-D',
+        this.data,
+        '-p',
+        String(this.port),
+        '-h',
+        this.address,
+        '-k',
+        this.folder,
+      ],
+    ];
+    const child = spawn(program, args, {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      cwd: this.folder,
+      env: { LC_ALL: 'C', PATH: process.env['PATH'] },
+      ...(this.#host === undefined && this.#owner),
+    });
     this.#child = child;
     this.#said = '';
     await new Promise<void>((resolve, reject) => {
@@ -108,20 +162,31 @@ export class PostgresqlServer implements AsyncDisposable {
     return this.#said;
   }
 
-  /** "fast" ends connections in order, "immediate" is a crash. */
-  async stop(how: 'fast' | 'immediate'): Promise<void> {
+  /** "fast" ends connections in order, "immediate" is a crash, "killed" one without a last word to clients. */
+  async stop(how: 'fast' | 'immediate' | 'killed'): Promise<void> {
     const child = this.#child;
+    if (how === 'killed') this.signal('SIGKILL');
     this.#child = undefined;
     if (child === undefined || child.exitCode !== null) return;
     const closed = new Promise((resolve) => child.once('close', resolve));
-    child.kill(how === 'fast' ? 'SIGINT' : 'SIGQUIT');
+    if (how !== 'killed') child.kill(how === 'fast' ? 'SIGINT' : 'SIGQUIT');
     await closed;
+  }
+
+  /** Sends `signal` to every process of the server. Each leads a process group of its own. */
+  signal(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
+    const child = this.#child;
+    // A parent that stands still neither starts nor buries a child, so the list stays true.
+    if (child === undefined || !child.kill('SIGSTOP')) return;
+    const children = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8');
+    for (const pid of children.match(/\d+/g) ?? []) process.kill(Number(pid), signal);
+    child.kill(signal);
   }
 
   /** Runs statements with all rights; gives the rows of the last. */
   async sql(text: string, database: string = DATABASE): Promise<readonly Record<string, unknown>[]> {
     const client = new pg.Client({
-      ...{ host: '127.0.0.1', port: this.port, user: OWNER, password: PASSWORD, database },
+      ...{ host: this.address, port: this.port, user: OWNER, password: PASSWORD, database },
     });
     await client.connect();
     try {
@@ -133,13 +198,19 @@ export class PostgresqlServer implements AsyncDisposable {
   }
 
   /** A second server that follows this one. */
-  async replica(): Promise<PostgresqlServer> {
-    const copy = await PostgresqlServer.#prepare();
+  async replica(host?: ServerHost): Promise<PostgresqlServer> {
+    const copy = await PostgresqlServer.#prepare(host);
     copy.#run('pg_basebackup', ['-D', copy.data, '-R', '-X', 'stream', '-c', 'fast', '--no-sync'], {
-      ...{ PGHOST: '127.0.0.1', PGPORT: String(this.port), PGUSER: OWNER, PGPASSWORD: PASSWORD },
+      ...{ PGHOST: this.address, PGPORT: String(this.port), PGUSER: OWNER, PGPASSWORD: PASSWORD },
     });
     await copy.start();
     return copy;
+  }
+
+  /** Sets whether a commit waits for a replica. */
+  async setSynchronous(waits: boolean): Promise<void> {
+    await this.sql(`ALTER SYSTEM SET synchronous_standby_names = '${waits ? '*' : ''}'`, 'postgres');
+    await this.sql('SELECT pg_reload_conf()', 'postgres');
   }
 
   async promote(): Promise<void> {
@@ -149,6 +220,13 @@ export class PostgresqlServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop('immediate');
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** Root enters the host and gives up its rights there. The shared memory of a killed server ends with its namespace. */
+  #wayToHost(): readonly string[] {
+    if (this.#host === undefined || this.#owner === undefined) return [];
+    const { uid, gid } = this.#owner;
+    return [...this.#host.enter, 'unshare', '--ipc', `--setuid=${uid}`, `--setgid=${gid}`];
   }
 
   #run(program: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): void {
