@@ -3,6 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import type { NodeCard } from '@holdfast/core/node/lease';
+import { until } from '../../../../tools/cluster/node.ts';
 import { systemClock } from '../../process/world.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { type PostgresqlLeaser, postgresqlLeaser } from './leaser.ts';
@@ -128,6 +129,37 @@ test('a lease outlives a lost connection, and a database that is gone', async ()
     assert.equal(await lease?.renew(), true, 'nobody else has taken it');
   });
 });
+
+test('a database whose commits take a third of the lease renews it', { timeout: 180_000 }, async (t) => {
+  const storage = databaseConfig(server.url(), { table: 'slow' });
+  await (await openPostgresqlEngine(storage)).close();
+  // The clock stands, so that a busy machine takes nothing from the lease.
+  const leaser = postgresqlLeaser(storage, { clock: { ...clock, monotonic: () => 0 } });
+  const held = await leaser.acquire(card('a'));
+  assert.ok(held);
+  t.after(() => held.release().finally(() => leaser.close()));
+  await server.sql(`
+    CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.55); RETURN NEW; END';
+    CREATE TRIGGER linger BEFORE UPDATE ON slow FOR EACH ROW EXECUTE FUNCTION linger()`);
+  assert.equal(await held.renew(), true);
+});
+
+test('tries that were given up leave no sessions behind while a synchronous replica is away', () =>
+  leasers(4, async (a, b, c, d) => {
+    assert.ok(a && b && c && d);
+    const held = await a.acquire(card('a'));
+    assert.ok(held);
+    await server.setSynchronous(true);
+    try {
+      await until('a renewal waits for the replica', async () => !(await held.renew()));
+      const tries = [b.acquire(card('b')), c.echo(card('c')), d.echo(card('c')), held.release()];
+      await Promise.all(tries.map((some) => assert.rejects(some, /no answer about the lease/)));
+      const waiting = "SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'";
+      await until('no session waits for a row', async () => (await server.sql(waiting)).length === 0);
+    } finally {
+      await server.setSynchronous(false);
+    }
+  }));
 
 test('a database that does not answer costs a node less time than a connection may take', async () => {
   const silent = createServer();

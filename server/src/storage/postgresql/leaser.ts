@@ -17,10 +17,20 @@ import { quoted, WRITER_PATH } from './statements.ts';
 const NODES = 'holdfast/node/';
 /** How long a node that says nothing is still listed, ms. */
 const MEMBER_MS = 60_000;
-/** Time for one try, ms: a connection that hangs must not cost the lease. */
-const TRY_MS_MAX = 500;
+/**
+ * A renewal waits for as long as the lease lasts, and this long at least, ms. A busy database answers sooner on the
+ * connection that stands than on a new one.
+ */
+const RENEW_MS_MIN = 500;
 const ASK_MS_MAX = 2000;
 const PAUSE_MS = 25;
+
+/**
+ * A condition that always holds, and bounds the statement's wait for a row. A commit keeps its rows while its synchronous
+ * replica is away, and a session that waits behind it does not notice that its client has left: try after try would
+ * use up the connections of the database.
+ */
+const WAITS_BRIEFLY = `set_config('lock_timeout', '${ASK_MS_MAX}', true) IS NOT NULL`;
 
 type LeaseStatements = {
   readonly take: string;
@@ -40,12 +50,13 @@ function leaseStatements(name: string): LeaseStatements {
   return {
     // $4 is this process: a lease whose winning it never heard of is its own.
     take: `
-      INSERT INTO ${table} AS held (parent_path, path, key, value) VALUES ('', '${WRITER_PATH}', 'lease', ${value})
+      INSERT INTO ${table} AS held (parent_path, path, key, value)
+      SELECT '', '${WRITER_PATH}', 'lease', ${value} WHERE ${WAITS_BRIEFLY}
       ON CONFLICT (path, key) DO UPDATE SET value = excluded.value
       WHERE ${until('held.')} < ${now} OR starts_with(${field('held.', 'holder')}, $4)
       RETURNING true`,
-    renew: `UPDATE ${table} SET value = ${value} WHERE ${row} AND ${field('', 'holder')} = $1 RETURNING true`,
-    release: `DELETE FROM ${table} WHERE ${row} AND ${field('', 'holder')} = $1`,
+    renew: `UPDATE ${table} SET value = ${value} WHERE ${row} AND ${field('', 'holder')} = $1 AND ${WAITS_BRIEFLY} RETURNING true`,
+    release: `DELETE FROM ${table} WHERE ${row} AND ${field('', 'holder')} = $1 AND ${WAITS_BRIEFLY}`,
     holder: `SELECT ${field('', 'node')} FROM ${table} WHERE ${row} AND ${until()} >= ${now}`,
   };
 }
@@ -57,10 +68,10 @@ function memberStatements(name: string): MemberStatements {
   return {
     echo: `
       INSERT INTO ${table} (ha_key, ha_identity, ha_value, valid_until)
-      VALUES ('${NODES}' || $1, $1, $2, now() + $3 * interval '1 millisecond')
+      SELECT '${NODES}' || $1::text, $1::text, $2::text, now() + $3 * interval '1 millisecond' WHERE ${WAITS_BRIEFLY}
       ON CONFLICT (ha_key) DO UPDATE
       SET ha_identity = excluded.ha_identity, ha_value = excluded.ha_value, valid_until = excluded.valid_until`,
-    forget: `DELETE FROM ${table} WHERE starts_with(ha_key, '${NODES}') AND valid_until < now()`,
+    forget: `DELETE FROM ${table} WHERE starts_with(ha_key, '${NODES}') AND valid_until < now() AND ${WAITS_BRIEFLY}`,
     members: `
       SELECT ha_value, extract(epoch FROM now() - valid_until)::float8 * 1000 + $1
       FROM ${table} WHERE starts_with(ha_key, '${NODES}') AND valid_until >= now() ORDER BY ha_key`,
@@ -102,7 +113,8 @@ export function postgresqlLeaser(
         // A lost connection is made anew for as long as the lease lasts; after that, once more.
         for (let first = true; !ended && (first || clock.monotonic() < until); first = false) {
           const asked = clock.monotonic();
-          const asking = ask(statements.renew, [identity, card, LEASE_MS], TRY_MS_MAX);
+          const msMax = Math.max(RENEW_MS_MIN, until - asked);
+          const asking = ask(statements.renew, [identity, card, LEASE_MS], msMax);
           const rows = await asking.catch(() => undefined);
           if (rows === undefined) {
             await sleep(PAUSE_MS);
