@@ -1,10 +1,6 @@
 /** Faults of the table in chaos/README.md that no scenario here makes, each with the reason. */
 export const ABSENT: readonly { readonly row: string; readonly why: string }[] = [
   {
-    row: 'C15',
-    why: 'a storage engine that fails over (etcd, PostgreSQL): this server has only engines of its own in one process',
-  },
-  {
     row: 'C18',
     why: 'the web interface open during a failover needs a browser: npm test -- browser, web/e2e',
   },

@@ -1,6 +1,7 @@
 /** Compares what clients were told with what clusters hold. Every complaint is a sentence; none means all is well. */
 import { inSync, operationToken, promote, type Site } from '../acceptance/site.ts';
 import type { AnyJson } from '../tools/cluster/api.ts';
+import { until } from '../tools/cluster/node.ts';
 import type { Event, History } from './history.ts';
 import type { Tally } from './tally.ts';
 import { Wire } from './wire.ts';
@@ -64,6 +65,12 @@ export async function holdingsOf(site: Asked, events: readonly Event[]): Promise
     address: new URL(site.node.address).host,
     caFile: site.node.tls.caFile,
   });
+  // A busy machine may cost a node its lease: its 503 then asks for another try, and tells nothing of the data.
+  const read = (path: string, token: string) =>
+    until(`an answer to ${path}`, async () => {
+      const answer = await wire.call('GET', path, token);
+      return !(answer.status === 503 && /try again|not active/.test(answer.text)) && answer;
+    });
   const missing: string[] = [];
   const present: string[] = [];
   const deadTokens: string[] = [];
@@ -74,7 +81,7 @@ export async function holdingsOf(site: Asked, events: readonly Event[]): Promise
   try {
     await each(events, async (event) => {
       if (event.kind === 'put') {
-        const answer = await wire.call('GET', `secret/data/${event.subject}`, site.rootToken);
+        const answer = await read(`secret/data/${event.subject}`, site.rootToken);
         if (answer.status === 200) {
           present.push(event.subject);
           if (answer.json.data.data.value !== event.value) wrong.push(`${event.subject} has another value`);
@@ -83,7 +90,7 @@ export async function holdingsOf(site: Asked, events: readonly Event[]): Promise
         else if (event.outcome === 'acknowledged') missing.push(event.subject);
       } else if (event.kind === 'token' && event.outcome === 'acknowledged') {
         const revocation = revocations.get(event.subject);
-        const answer = await wire.call('GET', 'auth/token/lookup-self', event.subject);
+        const answer = await read('auth/token/lookup-self', event.subject);
         const valid = answer.status === 200;
         if (!valid && answer.status !== 403) wrong.push(`token lookup: ${answer.status}`);
         if (revocation === undefined && !valid) deadTokens.push(event.subject);

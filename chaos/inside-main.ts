@@ -1,89 +1,28 @@
-/** The part of the scenario "hosts" that runs on the network it is about: see scenarios/hosts.ts. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { demoteDrained, follow, inSync, promote, rejoin, startSite } from '../acceptance/site.ts';
-import { checkBoth, demand } from './check.ts';
-import { Load, type Target } from './load.ts';
+/** Runs the part of a scenario that belongs on a network of namespaces: see inside.ts. */
+import { writeFileSync } from 'node:fs';
+import type { Order, Report } from './inside.ts';
 import { Lan } from './namespaces.ts';
-import { HOSTS } from './scenarios/hosts.ts';
+import { SCENARIOS } from './scenarios.ts';
 import { World } from './world.ts';
 
-type Fault = { readonly name: string; readonly make: (lan: Lan) => void };
+const { scenario, seed, prefix, hosts, words, reportFile }: Order = JSON.parse(process.argv[2] ?? '');
+const inside = SCENARIOS.find(({ name }) => name === scenario)?.inside;
+if (inside === undefined) throw new Error(`no scenario ${scenario} runs inside of a network`);
 
-const FAULTS: readonly Fault[] = [
-  {
-    name: 'cut',
-    make(lan) {
-      lan.cut('a', 'b');
-      lan.cut('b', 'a');
-    },
-  },
-  { name: 'a does not hear b', make: (lan) => lan.cut('b', 'a') },
-  { name: 'b does not hear a', make: (lan) => lan.cut('a', 'b') },
-  { name: '1 Mbit/s', make: (lan) => lan.shape('a', '1mbit') },
-];
-
-async function run(world: World, lan: Lan): Promise<string> {
-  const start = async (name: string): Promise<Target> => {
-    const host = lan.address(name);
-    const site = await startSite(world, name, { host, launch: { prefix: lan.enter(name) } });
-    return { name, site, clients: { address: `${host}:${site.node.apiPort}` } };
-  };
-  const [a, b] = await Promise.all([start('a'), start('b')]);
-  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await follow(a.site, b.site);
-  const history = world.history();
-  const seen: string[] = [];
-  const loss = world.random.between(1, 30);
-  const faults = [
-    ...FAULTS,
-    {
-      name: `${loss} % lost`,
-      make(some: Lan) {
-        some.lose('a', 'b', loss);
-        some.lose('b', 'a', loss);
-      },
-    },
-  ];
-  for (const fault of faults) {
-    fault.make(lan);
-    const load = new Load(world, a, history, world.seed, {
-      name: `host-${seen.length}`,
-      clients: 2,
-    });
-    load.start();
-    await load.reach(50);
-    await sleep(1000);
-    await load.stop();
-    if (load.failed > 0) demand([`${load.failed} writes failed (${fault.name})`]);
-    lan.heal('a');
-    lan.heal('b');
-    const begun = performance.now();
-    await inSync(a.site, b.site);
-    world.tally.cycles += 1;
-    world.tally.comparisons += 1;
-    seen.push(`${fault.name} ${Math.round(performance.now() - begun)} ms`);
-  }
-  // A switchover over a link that loses every fifth packet: slower, and nothing is lost.
-  lan.lose('b', 'a', 20);
-  const back = await demoteDrained(a.site, b.site, 'lossy');
-  await promote(b.site);
-  lan.heal('a');
-  await rejoin(a.site, b.site, 'back');
-  await checkBoth(world, b.site, a.site, history);
-  return `equal again after: ${seen.join(', ')}; switchover over a lossy link, ${back} times taken back`;
-}
-
-const [prefix = '', seed = '1'] = process.argv.slice(2);
-const world = new World(Number(seed));
-process.once('SIGTERM', () => {
-  world.end().finally(() => process.exit(1));
+const world = new World(seed);
+const interrupted = new Promise<never>((_, reject) => {
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => reject(new Error('interrupted')));
 });
-try {
-  const notes = await run(world, Lan.known(prefix, HOSTS));
-  console.log(JSON.stringify({ tally: world.tally, notes }));
-} catch (error) {
-  console.log(error instanceof Error ? `${error.name}: ${error.message}` : String(error));
-  process.exitCode = 1;
-} finally {
-  await world.end();
-}
+const story = await Promise.race([inside(world, Lan.known(prefix, hosts), words), interrupted]).then(
+  (notes) => ({ held: true, notes }),
+  (error: unknown) => ({ held: false, notes: error instanceof Error ? error.message : String(error) }),
+);
+await world.end();
+const report: Report = {
+  ...story,
+  tally: world.tally,
+  events: world.histories.flatMap(({ events }) => events),
+};
+writeFileSync(reportFile, JSON.stringify(report));
+// An interrupted story still waits for servers that are gone.
+process.exit(0);

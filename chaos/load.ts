@@ -21,6 +21,8 @@ export type LoadOptions = {
   readonly clients?: number;
   /** Requests per second of one open-loop client besides; 0 is none. */
   readonly rate?: number;
+  /** Most requests of that client that wait for an answer. */
+  readonly waitingMax?: number;
   /** Share of tokens made and revoked among all requests. */
   readonly tokens?: number;
   /** Looks at the head of the log before and after each request, so that its index is known. */
@@ -132,7 +134,7 @@ export class Load {
   async #openLoop(rate: number): Promise<void> {
     const waiting = new Set<Promise<unknown>>();
     while (!this.#stopping) {
-      if (waiting.size < OPEN_LOOP_WAITING_MAX) {
+      if (waiting.size < (this.#options.waitingMax ?? OPEN_LOOP_WAITING_MAX)) {
         const asked = this.#once();
         waiting.add(asked);
         asked.finally(() => waiting.delete(asked));

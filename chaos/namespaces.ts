@@ -15,6 +15,8 @@ function hostAt(name: string, i: number): Host {
 }
 
 export class Lan {
+  /** Networks of this process so far: two scenarios may run at a time. */
+  static #made = 0;
   /** First part of the names of the namespaces, by which `known` finds them again. */
   readonly prefix: string;
   readonly #hosts = new Map<string, Host>();
@@ -34,7 +36,7 @@ export class Lan {
   static make(world: World, names: readonly string[]): Lan {
     needRoot('network namespaces are made');
     needPrograms('ip', 'nft', 'tc');
-    const lan = new Lan(`hf${process.pid}`);
+    const lan = new Lan(`hf${process.pid}-${++Lan.#made}`);
     const hub = `${lan.prefix}hub`;
     const ip = (...args: readonly string[]): string => must('ip', args);
     const add = (name: string): void => {
@@ -73,6 +75,15 @@ export class Lan {
   /** What `from` sends to `to` is dropped on arrival. */
   cut(from: string, to: string): void {
     this.#nft(to, `add rule inet chaos in ip saddr ${this.address(from)} drop`);
+  }
+
+  /** Host `name` drops all packets from and to `others`, from one moment on. Gives the end of that. */
+  part(name: string, others: readonly string[]): () => void {
+    const far = others.filter((other) => other !== name).map((other) => this.address(other));
+    const chain = (hook: string, side: string) =>
+      `chain ${side}s { type filter hook ${hook} priority 0; ip ${side} { ${far} } drop; }`;
+    this.#nft(name, `table inet parted {\n${chain('input', 'saddr')}\n${chain('postrouting', 'daddr')}\n}`);
+    return () => this.#nft(name, 'delete table inet parted');
   }
 
   /** `percent` of the packets that reach host `name` from `from` are dropped. */

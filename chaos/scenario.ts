@@ -1,4 +1,5 @@
 /** What a scenario is: a function of a seeded world that says in one line what held, or throws. */
+import type { Lan } from './namespaces.ts';
 import type { World } from './world.ts';
 
 export type Scenario = {
@@ -12,4 +13,6 @@ export type Scenario = {
   readonly onRequest?: string;
   /** `rounds` repeats the heart of it on one stage. What it counts is in the tally of the world. */
   readonly run: (world: World, rounds: number) => Promise<string>;
+  /** The part that `runInside` starts on a network of namespaces, with the words that it was given. */
+  readonly inside?: (world: World, lan: Lan, words: readonly string[]) => Promise<string>;
 };

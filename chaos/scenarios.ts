@@ -21,6 +21,7 @@ import {
 } from './scenarios/flood.ts';
 import { hostsScenario } from './scenarios/hosts.ts';
 import { killScenario } from './scenarios/kill.ts';
+import { nodesScenario } from './scenarios/nodes.ts';
 import {
   clientPartitionScenario,
   partitionScenario,
@@ -34,6 +35,7 @@ import { tlsRotationScenario, tlsStrangersScenario } from './scenarios/tls.ts';
 import { upgradeScenario } from './scenarios/upgrade.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
+  nodesScenario,
   killScenario,
   switchoverScenario,
   failoverScenario,

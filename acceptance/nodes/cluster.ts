@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import type { Answer } from '../../tools/cluster/api.ts';
-import { ClusterNode, until } from '../../tools/cluster/node.ts';
+import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
 import { type Cleanup, Site } from '../site.ts';
 
 /** Nodes of one cluster: the keys and the root token of each are those of all. */
@@ -23,10 +23,15 @@ export async function startNodes(t: Cleanup, count: number): Promise<Nodes> {
   t.after(() => database[Symbol.asyncDispose]());
   const replica = await database.replica();
   t.after(() => replica[Symbol.asyncDispose]());
-  await database.sql("ALTER SYSTEM SET synchronous_standby_names = '*'", 'postgres');
-  await database.sql('SELECT pg_reload_conf()', 'postgres');
+  await database.setSynchronous(true);
   const sites: Site[] = [];
   for (let at = 0; at < count; at++) sites.push(await startNode(t, `node-${at}`, database.url()));
+  await initialize(sites);
+  return { database, sites, active: () => activeOf(sites) };
+}
+
+/** Initialises a cluster through its first node, unseals all, and mounts `secret`. */
+export async function initialize(sites: readonly Site[]): Promise<void> {
   const [first] = sites;
   assert.ok(first !== undefined);
   const shares = { secret_shares: 3, secret_threshold: 2 };
@@ -36,17 +41,30 @@ export async function startNodes(t: Cleanup, count: number): Promise<Nodes> {
     await site.unseal();
   }
   await first.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  const active = () =>
-    until('a node is active', async () => {
-      for (const site of sites) if ((await health(site)) === 200) return site;
-      return undefined;
-    });
-  return { database, sites, active };
 }
 
-async function startNode(t: Cleanup, name: string, url: string): Promise<Site> {
+/** Waits until one of `sites` says that it is active. */
+function activeOf(sites: readonly Site[]): Promise<Site> {
+  return until('a node is active', async () => {
+    for (const site of sites) if ((await health(site)) === 200) return site;
+    return undefined;
+  });
+}
+
+export async function startNode(
+  t: Cleanup,
+  name: string,
+  url: string,
+  options: Partial<NodeOptions> = {},
+): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-  const node = await ClusterNode.create({ name, cluster: 'nodes', folder, storage: { postgresql: url } });
+  const node = await ClusterNode.create({
+    name,
+    cluster: 'nodes',
+    folder,
+    storage: { postgresql: url },
+    ...options,
+  });
   t.after(async () => {
     await node.retire();
     rmSync(folder, { recursive: true, force: true });

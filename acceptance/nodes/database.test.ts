@@ -1,23 +1,10 @@
 /** A database that fails over to a replica without the last commits, under a cluster of two nodes. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
-import { ClusterNode, until } from '../../tools/cluster/node.ts';
-import { type Cleanup, Site } from '../site.ts';
-
-async function startNode(t: Cleanup, name: string, url: string): Promise<Site> {
-  const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-  const node = await ClusterNode.create({ name, folder, storage: { postgresql: url } });
-  t.after(async () => {
-    await node.retire();
-    rmSync(folder, { recursive: true, force: true });
-  });
-  await node.start();
-  return new Site(node);
-}
+import { until } from '../../tools/cluster/node.ts';
+import { initialize, startNode } from './cluster.ts';
 
 test('what a replica lacks when it takes over is written again, and nothing that was acknowledged is missing', async (t) => {
   const first = await PostgresqlServer.start();
@@ -28,15 +15,7 @@ test('what a replica lacks when it takes over is written again, and nothing that
     .url('?target_session_attrs=read-write')
     .replace('/vault?', `,127.0.0.1:${replica.port}/vault?`);
   const sites = [await startNode(t, 'node-a', url), await startNode(t, 'node-b', url)] as const;
-  const { keys_base64: keys, root_token: rootToken } = await sites[0].must('PUT', 'sys/init', {
-    secret_shares: 1,
-    secret_threshold: 1,
-  });
-  for (const site of sites) {
-    Object.assign(site, { keys, rootToken, threshold: 1 });
-    await site.unseal();
-  }
-  await sites[0].must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await initialize(sites);
   const write = (n: number) => sites[n % 2 === 0 ? 0 : 1].must('POST', `secret/data/${n}`, { data: { n } });
   for (let n = 0; n < 10; n++) await write(n);
   const { lsn } = (await first.sql('SELECT pg_current_wal_lsn() AS lsn', 'postgres'))[0] ?? {};

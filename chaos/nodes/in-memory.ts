@@ -1,12 +1,10 @@
 /** Clients of a cluster of three nodes in one process, on a pretended clock, while nodes and store fail. */
-import { type Node, SeveralNodes } from '../core/src/testing/several-nodes.ts';
-import { turn } from '../core/src/testing/stage.ts';
-import type { AnyJson } from '../tools/cluster/api.ts';
-import type { Operation } from './linearizable.ts';
-import { Random } from './random.ts';
+import { type Node, SeveralNodes } from '../../core/src/testing/several-nodes.ts';
+import { turn } from '../../core/src/testing/stage.ts';
+import type { Operation } from '../linearizable.ts';
+import { Random } from '../random.ts';
+import { type Door, Registers } from './registers.ts';
 
-const CLIENTS = 5;
-const KEYS = 2;
 const FAULTS_A_RUN = 3;
 
 type Fault = (nodes: SeveralNodes, active: Node, last: (msMax: number) => Promise<void>) => Promise<void>;
@@ -47,7 +45,12 @@ export async function historyOfNodes(
   const [first] = nodes.nodes as [Node];
   const mount = { type: 'kv', options: { version: '2' } };
   await nodes.settle(nodes.call(first, 'update', 'sys/mounts/secret', mount));
-  const clients = new Clients(nodes, random);
+  const doors = nodes.nodes.map(
+    (node): Door =>
+      (key, body) =>
+        nodes.call(node, body === undefined ? 'read' : 'update', `secret/data/${key}`, body),
+  );
+  const clients = new Registers(doors, random, (ms) => nodes.env.timers.sleep(ms));
   const pass = async (ms: number): Promise<void> => {
     const end = nodes.env.clock.monotonic() + ms;
     while (nodes.env.clock.monotonic() < end) {
@@ -63,84 +66,9 @@ export async function historyOfNodes(
     await make(nodes, nodes.active() ?? first, (msMax) => pass(random.between(1, msMax)));
   }
   await pass(random.between(200, 2500));
-  const history = await clients.end();
+  await nodes.settle(clients.stop());
+  if (!(await nodes.settle(clients.readAll())))
+    throw new Error('a node does not read when all is well again');
   await nodes.close();
-  return { history, faults };
-}
-
-class Clients {
-  readonly #nodes: SeveralNodes;
-  readonly #random: Random;
-  readonly #history: Operation[] = [];
-  readonly #running: readonly Promise<void>[];
-  /** Each call and each answer has a moment of its own. */
-  #moment = 0;
-  #over = false;
-
-  constructor(nodes: SeveralNodes, random: Random) {
-    this.#nodes = nodes;
-    this.#random = random;
-    this.#running = Array.from({ length: CLIENTS }, (_, client) => this.#run(client));
-  }
-
-  /** Ends them, and reads every key through every node. */
-  async end(): Promise<readonly Operation[]> {
-    this.#over = true;
-    await this.#nodes.settle(Promise.all(this.#running));
-    for (const node of this.#nodes.nodes) {
-      for (let key = 0; key < KEYS; key++) {
-        const found = await this.#nodes.settle(this.#read(node, CLIENTS, `${key}`));
-        if (found === undefined) throw new Error(`${node.name} does not read when all is well again`);
-      }
-    }
-    return this.#history;
-  }
-
-  async #run(client: number): Promise<void> {
-    const random = this.#random;
-    /** The last version of each key that this client heard of. */
-    const heard = new Map<string, number>();
-    for (let at = 0; !this.#over; at++) {
-      const node = random.pick(this.#nodes.nodes);
-      const key = `${random.between(0, KEYS - 1)}`;
-      const cas = random.chance(0.5) ? (heard.get(key) ?? 0) : undefined;
-      const version = random.chance(0.4)
-        ? await this.#read(node, client, key)
-        : await this.#write(node, client, key, `${client}.${at}`, cas);
-      if (version !== undefined) heard.set(key, version);
-      await this.#nodes.env.timers.sleep(random.between(1, 40));
-    }
-  }
-
-  /** Gives the version, unless the answer tells none. */
-  async #read(node: Node, client: number, key: string): Promise<number | undefined> {
-    const call = ++this.#moment;
-    const { status, json } = await this.#nodes.call(node, 'read', `secret/data/${key}`);
-    if (status !== 200 && status !== 404) return undefined;
-    const found = status === 200 ? (json['data'] as AnyJson) : undefined;
-    const version: number = found?.metadata.version ?? 0;
-    const value: string = found?.data.value ?? '';
-    const end = ++this.#moment;
-    this.#history.push({ client, key, kind: 'read', fate: 'done', value, version, call, end });
-    return version;
-  }
-
-  async #write(
-    node: Node,
-    client: number,
-    key: string,
-    value: string,
-    cas: number | undefined,
-  ): Promise<number | undefined> {
-    const asked = { client, key, kind: 'write', value, ...(cas !== undefined && { cas }) } as const;
-    const call = ++this.#moment;
-    const body = { data: { value }, options: cas === undefined ? {} : { cas } };
-    const { status, json } = await this.#nodes.call(node, 'update', `secret/data/${key}`, body);
-    // What did nothing is left out: a read that finds its value then fits no order.
-    if (status === 503) return undefined;
-    const version: number | undefined = status === 200 ? (json['data'] as AnyJson).version : undefined;
-    const fate = status === 200 ? 'done' : status === 400 ? 'mismatch' : 'unknown';
-    this.#history.push({ ...asked, fate, version: version ?? 0, call, end: ++this.#moment });
-    return version;
-  }
+  return { history: clients.history, faults };
 }

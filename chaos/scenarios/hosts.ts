@@ -1,42 +1,84 @@
-/**
- * C3 and C4 on hosts of their own: packets are dropped, lost and shaped by the kernel, not by a relay. The
- * clients have to be on that network too, so the heart of the scenario runs in a process inside of it.
- */
-import { spawn } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { Broken } from '../check.ts';
-import { Lan } from '../namespaces.ts';
+/** C3 and C4 on hosts of their own: packets are dropped, lost and shaped by the kernel, not by a relay. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { demoteDrained, follow, inSync, promote, rejoin, startSite } from '../../acceptance/site.ts';
+import { checkBoth, demand } from '../check.ts';
+import { runInside } from '../inside.ts';
+import { Load, type Target } from '../load.ts';
+import type { Lan } from '../namespaces.ts';
 import type { Scenario } from '../scenario.ts';
-
-export const HOSTS: readonly string[] = ['a', 'b', 'cli'];
+import type { World } from '../world.ts';
 
 export const hostsScenario: Scenario = {
   name: 'hosts',
   covers: 'C3 C4 R8 R11 R16 R20',
   about: 'network namespaces: packets dropped in one and both directions, 1 to 30 % lost, 1 Mbit/s (root)',
   rounds: 1,
-  async run(world) {
-    const lan = Lan.make(world, HOSTS);
-    const [program = '', ...args] = lan.enter('cli');
-    const inside = fileURLToPath(new URL('../inside-main.ts', import.meta.url));
-    const child = spawn(program, [...args, process.execPath, inside, lan.prefix, String(world.seed)], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    world.after(async () => {
-      child.kill('SIGTERM');
-    });
-    let out = '';
-    let err = '';
-    child.stdout.on('data', (bytes: Buffer) => {
-      out += bytes.toString('utf8');
-    });
-    child.stderr.on('data', (bytes: Buffer) => {
-      err += bytes.toString('utf8');
-    });
-    const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
-    if (code !== 0) throw new Broken(`${out.trim()} ${err.trim()}`);
-    const { tally, notes } = JSON.parse(out) as { readonly tally: object; readonly notes: string };
-    Object.assign(world.tally, tally);
-    return notes;
-  },
+  run: (world) => runInside(world, 'hosts', ['a', 'b']),
+  inside: story,
 };
+
+type Fault = { readonly name: string; readonly make: (lan: Lan) => void };
+
+const FAULTS: readonly Fault[] = [
+  {
+    name: 'cut',
+    make(lan) {
+      lan.cut('a', 'b');
+      lan.cut('b', 'a');
+    },
+  },
+  { name: 'a does not hear b', make: (lan) => lan.cut('b', 'a') },
+  { name: 'b does not hear a', make: (lan) => lan.cut('a', 'b') },
+  { name: '1 Mbit/s', make: (lan) => lan.shape('a', '1mbit') },
+];
+
+async function story(world: World, lan: Lan): Promise<string> {
+  const start = async (name: string): Promise<Target> => {
+    const host = lan.address(name);
+    const site = await startSite(world, name, { host, launch: { prefix: lan.enter(name) } });
+    return { name, site, clients: { address: `${host}:${site.node.apiPort}` } };
+  };
+  const [a, b] = await Promise.all([start('a'), start('b')]);
+  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await follow(a.site, b.site);
+  const history = world.history();
+  const seen: string[] = [];
+  const loss = world.random.between(1, 30);
+  const faults = [
+    ...FAULTS,
+    {
+      name: `${loss} % lost`,
+      make(some: Lan) {
+        some.lose('a', 'b', loss);
+        some.lose('b', 'a', loss);
+      },
+    },
+  ];
+  for (const fault of faults) {
+    fault.make(lan);
+    const load = new Load(world, a, history, world.seed, {
+      name: `host-${seen.length}`,
+      clients: 2,
+    });
+    load.start();
+    await load.reach(50);
+    await sleep(1000);
+    await load.stop();
+    if (load.failed > 0) demand([`${load.failed} writes failed (${fault.name})`]);
+    lan.heal('a');
+    lan.heal('b');
+    const begun = performance.now();
+    await inSync(a.site, b.site);
+    world.tally.cycles += 1;
+    world.tally.comparisons += 1;
+    seen.push(`${fault.name} ${Math.round(performance.now() - begun)} ms`);
+  }
+  // A switchover over a link that loses every fifth packet: slower, and nothing is lost.
+  lan.lose('b', 'a', 20);
+  const back = await demoteDrained(a.site, b.site, 'lossy');
+  await promote(b.site);
+  lan.heal('a');
+  await rejoin(a.site, b.site, 'back');
+  await checkBoth(world, b.site, a.site, history);
+  return `equal again after: ${seen.join(', ')}; switchover over a lossy link, ${back} times taken back`;
+}
