@@ -38,9 +38,20 @@ export async function initialize(sites: readonly Site[]): Promise<void> {
   const { keys_base64: keys, root_token: rootToken } = await first.must('PUT', 'sys/init', shares);
   for (const site of sites) {
     Object.assign(site, { keys, rootToken, threshold: shares.secret_threshold });
-    await site.unseal();
+    await unseal(site);
   }
   await first.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+}
+
+/** Gives keys until the node is open. On a busy machine it may miss its database for a moment, and ask for another try. */
+export async function unseal(site: Site): Promise<void> {
+  for (const key of site.keys.slice(0, site.threshold)) {
+    const { status, text } = await until(`${site.node.name} takes a key`, async () => {
+      const answer = await site.call('PUT', 'sys/unseal', { key }, { token: '' });
+      return answer.status !== 503 && answer;
+    });
+    assert.equal(status, 200, text);
+  }
 }
 
 /** Waits until one of `sites` says that it is active. */

@@ -1,9 +1,19 @@
-/** Disaster recovery between a cluster of two nodes on PostgreSQL and one on a disk: links find the active node. */
+/** Disaster recovery between clusters of several nodes on PostgreSQL and of one on a disk: links find the active node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { activationToken, follow, inSync, operationToken, promote, type Site, startSite } from '../site.ts';
-import { becomesStandby, startNodes } from './cluster.ts';
+import {
+  activationToken,
+  follow,
+  get,
+  inSync,
+  operationToken,
+  promote,
+  rejoin,
+  type Site,
+  startSite,
+} from '../site.ts';
+import { becomesStandby, type Nodes, startNodes, unseal } from './cluster.ts';
 
 async function write(site: Site, value: string): Promise<void> {
   await until(`${site.node.name} takes a write`, async () => {
@@ -51,4 +61,44 @@ test('each side follows the active node of the other, before and after a switcho
   await second.node.stop('SIGTERM');
   await write(disk, 'after the second was stopped');
   await inSync(disk, first);
+});
+
+test('three nodes follow three: standbys take every order, and open with the keys of the primary', async (t) => {
+  const [a, b] = await Promise.all([startNodes(t, 3), startNodes(t, 3)]);
+  const standbysOf = async ({ sites, active }: Nodes): Promise<readonly [Site, Site]> => {
+    const leader = await active();
+    const [one, other] = sites.filter((site) => site !== leader);
+    assert.ok(one !== undefined && other !== undefined);
+    return [one, other];
+  };
+  const [door] = await standbysOf(a);
+  const leader = await b.active();
+  const followers = await standbysOf(b);
+  const [heir] = followers;
+  const token = await activationToken(door, 'b');
+  // The token names the active node, and each node here has an authority of its own.
+  const { caFile } = (await a.active()).node.tls;
+  await heir.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: caFile });
+  for (const site of followers) {
+    await until(
+      `${site.node.name} seals itself`,
+      async () => (await site.must('GET', 'sys/seal-status')).sealed,
+    );
+    Object.assign(site, { keys: door.keys, rootToken: door.rootToken });
+    await unseal(site);
+  }
+  await inSync(door, heir);
+
+  await leader.node.stop('SIGTERM');
+  await door.must('PUT', 'sys/step-down');
+  await write(door, 'after both sides changed their active node');
+  await inSync(door, heir);
+
+  await door.must('POST', 'sys/replication/dr/primary/demote');
+  const order = { dr_operation_token: await operationToken(heir) };
+  await heir.must('POST', 'sys/replication/dr/secondary/promote', order, { token: '' });
+  const primary = await b.active();
+  for (const site of followers)
+    assert.equal(await get(site, 'x'), 'after both sides changed their active node');
+  await rejoin(door, primary, 'a');
 });

@@ -1,5 +1,5 @@
 /** Three nodes, a PostgreSQL and its synchronous replica, each on a host of its own. */
-import { initialize, startNode } from '../../acceptance/nodes/cluster.ts';
+import { initialize, startNode, unseal } from '../../acceptance/nodes/cluster.ts';
 import type { Site } from '../../acceptance/site.ts';
 import { PostgresqlServer, type ServerHost } from '../../server/src/storage/testing/postgresql-server.ts';
 import { until } from '../../tools/cluster/node.ts';
@@ -143,7 +143,7 @@ function machineOf(site: Site): Machine {
   return {
     host: node.name,
     kill: () => node.stop('SIGKILL'),
-    start: () => node.start().then(() => site.unseal()),
+    start: () => node.start().then(() => unseal(site)),
     signal: (signal) => node.signal(signal),
   };
 }
