@@ -14,7 +14,7 @@ export const upgradeScenario: Scenario = {
   about:
     'each side runs the commit before (or $CHAOS_OTHER) and this one in turn, and a switchover in between',
   rounds: 1,
-  onRequest: 'before the first release a landing may change a format on purpose, and a clone may be shallow',
+  onRequest: 'it needs a second commit, which a shallow clone lacks',
   async run(world, rounds) {
     const { commit, program } = buildOf(world, OTHER);
     const { a, b } = await world.pair({ launch: { program } });
