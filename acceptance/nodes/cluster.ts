@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
-import type { Answer } from '../../tools/cluster/api.ts';
+import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
 import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
 import { type Cleanup, Site } from '../site.ts';
 
@@ -35,23 +35,26 @@ export async function initialize(sites: readonly Site[]): Promise<void> {
   const [first] = sites;
   assert.ok(first !== undefined);
   const shares = { secret_shares: 3, secret_threshold: 2 };
-  const { keys_base64: keys, root_token: rootToken } = await first.must('PUT', 'sys/init', shares);
+  const { keys_base64: keys, root_token: rootToken } = await insist(first, 'sys/init', shares);
   for (const site of sites) {
     Object.assign(site, { keys, rootToken, threshold: shares.secret_threshold });
     await unseal(site);
   }
-  await first.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await insist(first, 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
 }
 
-/** Gives keys until the node is open. On a busy machine it may miss its database for a moment, and ask for another try. */
 export async function unseal(site: Site): Promise<void> {
-  for (const key of site.keys.slice(0, site.threshold)) {
-    const { status, text } = await until(`${site.node.name} takes a key`, async () => {
-      const answer = await site.call('PUT', 'sys/unseal', { key }, { token: '' });
-      return answer.status !== 503 && answer;
-    });
-    assert.equal(status, 200, text);
-  }
+  for (const key of site.keys.slice(0, site.threshold)) await insist(site, 'sys/unseal', { key });
+}
+
+/** Writes, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
+async function insist(site: Site, path: string, body: unknown): Promise<AnyJson> {
+  const { status, text, json } = await until(`${site.node.name} takes ${path}`, async () => {
+    const answer = await site.call('PUT', path, body);
+    return answer.status !== 503 && answer;
+  });
+  assert.ok(status < 300, `${path}: ${status} ${text}`);
+  return json;
 }
 
 /** Waits until one of `sites` says that it is active. */
