@@ -4,6 +4,7 @@
  * The keyring is an entry like others and changes only within transactions; memory follows what was committed.
  */
 import { assert } from '../base/assert.ts';
+import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, EMPTY, utf8, wipe } from '../base/bytes.ts';
 import { uuid } from '../base/ids.ts';
 import { TRANSACTION_RETRIES_MAX } from '../base/limits.ts';
@@ -330,7 +331,7 @@ class AesGcmBarrier implements BarrierControl {
     for (const [key, value] of tx.writes) {
       if (value === undefined || UNENCRYPTED_KEYS.has(key) || key.startsWith('own/')) continue;
       if (this.#keyring !== keyring) return undefined;
-      ledgerTx.put(key, this.#sealFor(USE_ENTRY, utf8(key), value, keyring));
+      ledgerTx.put(key, this.#sealFor(USE_ENTRY, briefUtf8(key), value, keyring));
       await pace();
     }
     return keyring;
@@ -356,7 +357,7 @@ class AesGcmBarrier implements BarrierControl {
         } else if (key.startsWith('own/')) {
           ledgerTx.put(key, this.#sealOwn(key, value, active));
         } else if (sealedAhead !== active) {
-          ledgerTx.put(key, this.#sealFor(USE_ENTRY, utf8(key), value, active));
+          ledgerTx.put(key, this.#sealFor(USE_ENTRY, briefUtf8(key), value, active));
           sealed += 1;
         }
       }

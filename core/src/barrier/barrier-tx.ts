@@ -1,6 +1,7 @@
 /** One attempt at a transaction: logical keys and plaintext above, a ledger transaction below. */
 import { assert } from '../base/assert.ts';
-import { type Bytes, EMPTY, utf8 } from '../base/bytes.ts';
+import { briefUtf8 } from '../base/brief.ts';
+import { type Bytes, EMPTY } from '../base/bytes.ts';
 import type { Metrics } from '../base/env.ts';
 import { ENTRY_BYTES_MAX } from '../base/limits.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
@@ -126,7 +127,7 @@ export class BarrierTx implements Tx {
     const handle = key.startsWith('own/') ? keyring.own : keyring.handles.get(term ?? -1);
     // Committed a moment ago by what rotated the key: memory is about to follow.
     if (term !== undefined && handle === undefined) throw new Conflict('the entry is under a newer key');
-    const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: utf8(key) };
+    const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: briefUtf8(key) };
     const value = handle && openEnvelope(handle, place, stored);
     if (value === undefined)
       throw new Fault('a stored entry does not decrypt: it is damaged or of another barrier');

@@ -9,6 +9,7 @@
  * Nonces are random. A key is rotated long before 2^32 encryptions, which keeps the chance of two equal nonces
  * below 2^-32 (NIST SP 800-38D, 8.3); a new epoch always has a new key.
  */
+import { brief } from '../base/brief.ts';
 import { type Bytes, concat } from '../base/bytes.ts';
 import type { AeadKey } from '../base/crypto.ts';
 import type { Entropy } from '../base/env.ts';
@@ -57,5 +58,11 @@ export function openEnvelope(key: AeadKey, place: Place, envelope: Bytes): Bytes
 }
 
 function additionalData(header: Bytes, { use, barrierId, name }: Place): Bytes {
-  return concat(Uint8Array.of(use), header, barrierId, name);
+  // None of it is secret: the storage has the names in clear.
+  const data = brief(1 + HEADER_BYTES + barrierId.length + name.length);
+  data[0] = use;
+  data.set(header, 1);
+  data.set(barrierId, 1 + HEADER_BYTES);
+  data.set(name, 1 + HEADER_BYTES + barrierId.length);
+  return data;
 }

@@ -52,7 +52,8 @@ export function aeadKey(key: Bytes): AeadKey {
       const cipher = createCipheriv(ALGORITHM, secret, nonce, { authTagLength: TAG_BYTES });
       cipher.setAAD(aad);
       const sealed = new Uint8Array(plaintext.length + TAG_BYTES);
-      sealed.set(cipher.update(plaintext));
+      // Index rows are empty.
+      if (plaintext.length > 0) sealed.set(cipher.update(plaintext));
       cipher.final();
       sealed.set(cipher.getAuthTag(), plaintext.length);
       return sealed;
