@@ -244,3 +244,12 @@ test('a folder that no file system makes is refused, and no thread is busy with 
     /unable to make the folder/,
   );
 });
+
+test('a line of megabytes arrives whole, with its surrogate pairs, before the next one', async (t) => {
+  const path = join(await folder(t), 'audit.log');
+  const device = await open('file', { file_path: path });
+  const line = `x${'😀'.repeat(600_000)}`;
+  await Promise.all([device.write(line), device.write('next')]);
+  await device.close();
+  assert.ok((await readFile(path, 'utf8')) === `${line}\nnext\n`);
+});

@@ -83,7 +83,7 @@ class FileDevice implements AuditDevice {
     await new Promise((next) => process.nextTick(next));
     const lines = this.#waiting;
     this.#waiting = [];
-    const block = lines.map(({ line }) => `${line}\n`).join('');
+    const block = lines.reduce((text, { line }) => `${text}${line}\n`, '');
     try {
       await this.#append(block);
       for (const { resolve: resolveLine } of lines) resolveLine();
@@ -126,11 +126,19 @@ class FileDevice implements AuditDevice {
   }
 }
 
+/** Letters that are encoded in one step. The line of a LIST of 100,000 names has eight million. */
+const STEP_LETTERS: number = 512 * 1024;
+
 /** In the thread pool, so that a disk that hangs holds up only the requests that wait for their lines. */
-function writeWhole(fd: number, text: string): Promise<void> {
-  return new Promise((resolve, reject) =>
-    writeFile(fd, text, (error) => (error ? reject(error) : resolve())),
-  );
+async function writeWhole(fd: number, text: string): Promise<void> {
+  for (let from = 0; from < text.length; ) {
+    let to = Math.min(from + STEP_LETTERS, text.length);
+    // Both halves of a surrogate pair go together.
+    if ((text.charCodeAt(to - 1) & 0xfc00) === 0xd800) to += 1;
+    const part = text.slice(from, to);
+    await new Promise<void>((resolve, reject) => writeFile(fd, part, (error) => (error ? reject(error) : resolve())));
+    from = to;
+  }
 }
 
 type OpenFile = {
