@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
 import { HARDENING_FLAGS } from '@holdfast/server/process/hardening';
+import { HEAP_FLAGS } from '@holdfast/server/process/heap';
 import { rolldown } from 'rolldown';
 import { ROOT } from '../tools/layers.ts';
 import { licences } from './dependencies.ts';
@@ -68,7 +69,7 @@ export async function buildProgram(origin: Origin): Promise<void> {
     writeFileSync(join(folder, part.fileName), asFunction(part.code));
   }
   writeFileSync(join(folder, 'LICENCES.txt'), licences());
-  const flags = [...HARDENING_FLAGS, '--hash-seed=1', '--random-seed=1'];
+  const flags = [...HARDENING_FLAGS, ...HEAP_FLAGS, '--hash-seed=1', '--random-seed=1'];
   execFileSync(process.execPath, [...flags, join(ROOT, 'packaging', 'compile-main.ts')], {
     stdio: 'inherit',
   });

@@ -9,6 +9,8 @@ export type Work = {
   readonly begun: number;
   /** Whom Vault counts as one client; '' until the token was looked up. */
   clientId: () => string;
+  /** Its place in the list of all. */
+  at: number;
 };
 
 export interface InFlight {
@@ -20,18 +22,25 @@ export interface InFlight {
 }
 
 export function createInFlight(clock: Pick<Clock, 'now'>): InFlight {
-  const works = new Set<Work>();
+  // No Set: each table that a Set outgrows keeps its members and points to the next table. Once one of them is in V8's old
+  // generation, later requests follow it there, with their bodies and answers.
+  const works: Work[] = [];
   return {
     enter(request) {
-      const work = { request, begun: clock.now(), clientId: () => '' };
-      works.add(work);
+      const work = { request, begun: clock.now(), clientId: () => '', at: works.length };
+      works.push(work);
       return work;
     },
-    leave: (work) => void works.delete(work),
-    count: () => works.size,
+    leave(work) {
+      const last = works.pop();
+      if (last === undefined || last === work) return;
+      last.at = work.at;
+      works[work.at] = last;
+    },
+    count: () => works.length,
     shown: () =>
       Object.fromEntries(
-        [...works].map(({ request, begun, clientId }) => [
+        works.map(({ request, begun, clientId }) => [
           request.id,
           {
             start_time: new Date(begun).toISOString(),
