@@ -550,7 +550,18 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
           await world.scheduler.sleep(random.exponential(4));
         }
       };
-      await Promise.all([...keys.map(writer), reader(), reader(), reader()]);
+      // The cache keeps a hot key through its writes. Only the first read of a key goes to the disk, and can be overtaken.
+      const newcomer = async (name: string): Promise<void> => {
+        for (let i = 0; world.now < end; i++) {
+          const subject = `${name}/k${i}`;
+          await Promise.all([
+            readSecret(world, a, subject),
+            writeSecret(world, a, subject, `${CANARY}${subject}`),
+          ]);
+          await readSecret(world, a, subject);
+        }
+      };
+      await Promise.all([...keys.map(writer), reader(), newcomer('new'), newcomer('newer')]);
     },
   },
   'short-lives': {
