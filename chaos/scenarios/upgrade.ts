@@ -1,5 +1,5 @@
 /** C16: clusters that run different builds, upgraded and downgraded one after the other in mid-stream (R27). */
-import { demoteDrained, promote, rejoin } from '../../acceptance/site.ts';
+import { demoteDrained, follow, promote, rejoin } from '../../acceptance/site.ts';
 import { checkBoth } from '../check.ts';
 import { Load } from '../load.ts';
 import { buildOf } from '../other-build.ts';
@@ -19,6 +19,21 @@ export const upgradeScenario: Scenario = {
     const { commit, program } = buildOf(world, OTHER);
     const { a, b } = await world.pair({ launch: { program } });
     const old = { program };
+    // A first copy in each direction between the two builds.
+    for (const [name, from, to] of [
+      ['up', old, {}],
+      ['down', {}, old],
+    ] as const) {
+      const source = await world.place(`${name}-source`, { launch: from });
+      const copy = await world.place(`${name}-copy`, { launch: to });
+      await source.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+      const told = world.history();
+      const load = new Load(world, source, told, world.seed, { name, clients: 2, tokens: 0.1 }).start();
+      await load.reach(40);
+      await follow(source.site, copy.site);
+      await load.stop();
+      await checkBoth(world, source.site, copy.site, told);
+    }
     /** Who is started again with which build, and whether the standby then becomes the primary. */
     const steps = [
       { place: b, launch: {}, change: true },
@@ -52,6 +67,6 @@ export const upgradeScenario: Scenario = {
       await load.stop();
     }
     await checkBoth(world, primary.site, standby.site, history);
-    return `${commit} and this build on either side, switchovers from each to the other`;
+    return `${commit} and this build on either side, first copies and switchovers from each to the other`;
   },
 };
