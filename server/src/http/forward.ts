@@ -8,7 +8,7 @@
  */
 import type { ClientRequest, IncomingMessage, ServerResponse } from 'node:http';
 import { Agent, request as open } from 'node:https';
-import { TLSSocket } from 'node:tls';
+import { createSecureContext, TLSSocket } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Elsewhere } from '@holdfast/core/kernel/answer';
@@ -119,8 +119,8 @@ function agentOf({ material }: Place): Agent {
     timeout: IDLE_MS,
     scheduling: 'lifo',
     maxCachedSessions: 0,
-    ...credentials(material),
-    minVersion: 'TLSv1.3',
+    // One for all connections: to read the certificates anew costs more than a handshake.
+    secureContext: createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' }),
     ALPNProtocols: [ALPN_REQUESTS],
     servername: ACTIVE_NAME,
     rejectUnauthorized: true,
