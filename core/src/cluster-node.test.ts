@@ -157,6 +157,24 @@ test('what a database lost when it failed over is put back by the node that wrot
   await nodes.close();
 });
 
+test('after an outage of the database the node that wrote last goes first, though others are back before it', async () => {
+  const { nodes, active, others, put, get } = await cluster();
+  const pass = (ms: number) => nodes.settle(nodes.env.timers.sleep(ms));
+  await pass(500);
+  const replica = nodes.disk.clone();
+  await put(active, 'k', 'only the writer knows');
+  nodes.disk = replica;
+  for (const { name } of nodes.nodes) nodes.leases.cut.add(name);
+  await pass(5000);
+  for (const { name } of others) nodes.leases.cut.delete(name);
+  await pass(1500);
+  nodes.leases.cut.clear();
+  await nodes.until('a node is active', () => nodes.active() !== undefined);
+  assert.equal(nodes.active()?.name, active.name);
+  assert.equal(await get(others[0], 'k'), 'only the writer knows');
+  await nodes.close();
+});
+
 test('a read notices that the database went back, though nothing else is written', async () => {
   const { nodes, active, others, put, get } = await cluster();
   await put(active, 'k', 'kept');

@@ -31,6 +31,7 @@ import { Alone } from './node/alone.ts';
 import type { Lease, Leaser, Member, NodeCard } from './node/lease.ts';
 import { after, type Life, type Turn } from './node/life.ts';
 import { NotActive, type Place } from './node/place.ts';
+import { Precedence } from './node/precedence.ts';
 import { DatabaseAway, DatabaseReach } from './node/reach.ts';
 import { createScope } from './replication/scope.ts';
 import type { StorageEngine } from './storage/engine.ts';
@@ -438,6 +439,7 @@ class ClusterNode implements NodeOfCluster {
   ): Promise<{ readonly lease: Lease; readonly errand: Errand | undefined }> {
     const { card, leaser } = this.#deps;
     const { clock } = this.#env;
+    const precedence = new Precedence(clock);
     let looked = Number.NEGATIVE_INFINITY;
     for (;;) {
       const { vault, ledger } = this.#now();
@@ -451,12 +453,13 @@ class ClusterNode implements NodeOfCluster {
         await ledger.follow();
         this.#leader = await leaser.holder();
         this.#database.answered();
+        const isFree = precedence.looked(this.#leader !== undefined && this.#leader.id !== card.id);
         if (this.#alone === undefined) this.#nameLeader();
         else this.#alone.sees(this.#leader?.id === card.id ? undefined : this.#leader?.id);
         if (this.#leader !== undefined) this.#noteServing();
         const errand = await this.#nextErrand(vault);
         const open = vault.core.nodeState() === 'standby' && clock.monotonic() >= this.#notBefore;
-        const lease = errand !== undefined || open ? await leaser.acquire(card) : undefined;
+        const lease = errand !== undefined || (open && isFree) ? await leaser.acquire(card) : undefined;
         if (lease !== undefined) {
           this.#errand = undefined;
           this.#turn(errand === undefined ? 'won' : 'asked');
@@ -465,6 +468,7 @@ class ClusterNode implements NodeOfCluster {
         this.#trouble(undefined);
       } catch (error) {
         if (signal.aborted) throw error;
+        precedence.lookFailed();
         this.#trouble(error);
       }
       await this.#pause(signal);
