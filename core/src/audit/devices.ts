@@ -19,7 +19,7 @@ import { RecentlyUsed } from '../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import type { AuditBroker, AuditRecord } from './broker.ts';
 import type { AuditDevice, OpenDevice } from './device.ts';
-import { auditLine, type LineStyle, testLine } from './entry.ts';
+import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
 import { type AuditedHeaders, DEFAULT_AUDITED_HEADERS, getAuditedHeaders } from './headers.ts';
 import { auditHmac, auditHmacFor } from './hmac.ts';
 import { lineOptions } from './options.ts';
@@ -76,15 +76,13 @@ const METRICS = {
 /** Data of so many letters holds at most 512 values: a millisecond or two of hashing. */
 const SMALL_LETTERS_MAX = 4096;
 
-function isSmall({ request, envelope, response, errors }: AuditRecord): boolean {
-  const data = [
-    request.body,
-    request.query,
-    envelope?.['data'],
-    envelope?.['warnings'],
-    response?.bare,
-    errors,
-  ];
+/** The parts of a line that may be large. */
+function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: boolean): readonly unknown[] {
+  const answer = [envelope?.['data'], envelope?.['warnings'], response?.bare, errors];
+  return withHead ? [request.body, request.query, answer] : answer;
+}
+
+function isSmall({ response }: AuditRecord, data: readonly unknown[]): boolean {
   return response?.raw === undefined && isLight(data, SMALL_LETTERS_MAX);
 }
 
@@ -109,7 +107,7 @@ class Broker implements AuditBroker {
     for (const { device, failing } of this.#opened.values()) {
       if (device === undefined || failing !== undefined) return false;
     }
-    return isSmall(record);
+    return isSmall(record, dataOf(record, true));
   }
 
   request(record: AuditRecord): Promise<void> {
@@ -237,18 +235,32 @@ class Broker implements AuditBroker {
 
   async #writeAll(type: 'request' | 'response', record: AuditRecord): Promise<void> {
     if (this.#opened.size === 0) return;
-    const { clock, metrics } = this.#deps.env;
+    const { clock, crypto, metrics } = this.#deps.env;
     const begun = clock.monotonic();
     const now = clock.now();
     const devices = [...this.#opened.values()];
     const failures: [Opened, unknown][] = [];
-    const small = isSmall(record);
     const writes = devices.map(async (opened) => {
       try {
         const device = opened.device ?? (await this.#open(opened));
-        const line = small
-          ? atOnce(auditLine(type, record, this.#styleOf(opened), now))
-          : await this.#largeLine(type, record, opened, now);
+        const style = this.#styleOf(opened);
+        const pace = paceOf(this.#deps.env);
+        const data = dataOf(record, knownHead(record, style, now) === undefined);
+        let line: string;
+        if (isSmall(record, data)) {
+          line = atOnce(auditLine(type, record, style, now));
+        } else {
+          await pace();
+          const ahead = await auditHmacFor(
+            crypto,
+            opened.entry.salt,
+            style.hmac,
+            style.raw ? [] : data,
+            pace,
+          );
+          line = await inTurns(auditLine(type, record, style, now, ahead), pace);
+          await pace();
+        }
         await device.write(line);
         this.#noteSuccess(opened);
       } catch (error) {
@@ -266,20 +278,6 @@ class Broker implements AuditBroker {
     if (!ABOUT_DEVICES.test(record.request.path))
       throw new Refusal(500, 'internal error: no audit device took the request');
     if (type === 'request') await this.#keepLocally(record, 'order about audit devices');
-  }
-
-  async #largeLine(
-    type: 'request' | 'response',
-    record: AuditRecord,
-    opened: Opened,
-    now: number,
-  ): Promise<string> {
-    const { env } = this.#deps;
-    const pace = paceOf(env);
-    const style = this.#styleOf(opened);
-    const documents = style.raw ? [] : [record.request.body, record.envelope?.['data']];
-    const ahead = await auditHmacFor(env.crypto, opened.entry.salt, style.hmac, documents, pace);
-    return inTurns(auditLine(type, record, style, now, ahead), pace);
   }
 
   #styleOf(opened: Opened): LineStyle {

@@ -49,11 +49,16 @@ export function* auditLine(
   now: number,
   hmac: LineStyle['hmac'] = style.hmac,
 ): Steps<string> {
-  const known = record.heads?.find((head) => head.style === style && isSameHead(head, record, now));
+  const known = knownHead(record, style, now);
   const head = known?.text ?? (yield* headMembers(record, style, now, hmac));
   if (known === undefined) record.heads?.push({ style, record, now, text: head });
   const response = type === 'response' ? yield* responseMember(record, style, hmac) : '';
   return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${member('error', errorOf(record))}}`;
+}
+
+/** The head of an earlier line of the request, when it holds for this line too. */
+export function knownHead(record: AuditRecord, style: LineStyle, now: number): LineHead | undefined {
+  return record.heads?.find((head) => head.style === style && isSameHead(head, record, now));
 }
 
 /** A request that ran again may have found another caller, and a login names its token only in the second line. */

@@ -136,7 +136,9 @@ async function writeWhole(fd: number, text: string): Promise<void> {
     // Both halves of a surrogate pair go together.
     if ((text.charCodeAt(to - 1) & 0xfc00) === 0xd800) to += 1;
     const part = text.slice(from, to);
-    await new Promise<void>((resolve, reject) => writeFile(fd, part, (error) => (error ? reject(error) : resolve())));
+    await new Promise<void>((resolve, reject) =>
+      writeFile(fd, part, (error) => (error ? reject(error) : resolve())),
+    );
     from = to;
   }
 }

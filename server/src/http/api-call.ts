@@ -1,5 +1,6 @@
 /** A request of the API, from its body to its answer by this node or the active one. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
@@ -38,6 +39,8 @@ export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed>;
 const SNAPSHOTS = /^\/v1\/sys\/storage\/raft\/snapshot(?:-force)?$/;
 /** A body up to this size is read before it is sent on, so that a slow client holds no connection to the active node. */
 const HELD_BYTES_MAX = 256 * 1024;
+/** A body up to this size is parsed within a millisecond or two. */
+const SMALL_BODY_BYTES_MAX = 64 * 1024;
 
 export function createApiCalls(deps: {
   readonly entropy: Entropy;
@@ -65,6 +68,8 @@ export function createApiCalls(deps: {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
       await joinCohort();
       const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
+      // The kernel begins a turn of its own, which would add to the last one of the parser.
+      if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       if (ofAnySize) return await handler.handle({ ...parsed, upload: archiveFile(uploadOf(request)) });
       return await handleInTime(handler, parsed, rules.requestMsMax ?? deps.requestMsMax);
     };
