@@ -46,19 +46,13 @@ export function checkBoundClaims(bound: Claims, type: 'string' | 'glob', claims:
   for (const [name, wanted] of Object.entries(bound)) {
     const found = claimAt(claims, name);
     if (found === undefined) throw wrongClaims(`claim "${name}" is missing`);
-    const values = comparedValues(found);
+    const values = listOf(found);
     if (values === undefined) throw wrongClaims(`claim "${name}" is not a string, bool, int or list`);
     const allowed = listOf(wanted) ?? [];
     if (!values.some((value) => isAllowed(value, allowed, type))) {
       throw wrongClaims(`claim "${name}" does not match any associated bound claim values`);
     }
   }
-}
-
-/** Vault compares the whole part of a single number, and matches no number within a list. A role admits the same logins here. */
-function comparedValues(claim: unknown): readonly unknown[] | undefined {
-  if (typeof claim === 'number') return [Math.trunc(claim)];
-  return listOf(claim)?.filter((value) => typeof value !== 'number');
 }
 
 function wrongClaims(reason: string) {

@@ -157,7 +157,7 @@ test('bound claims are compared by value, in lists, by pointers and by globs', a
   const fits = { count: 1, admin: true, deep: { er: 'x' }, teams: ['b', 'c'] };
   assert.equal((await login({ jwt: await good(fits) })).status, 200);
   for (const [name, value, text] of [
-    ['count', 2, 'claim "count" does not match any associated bound claim values'],
+    ['count', 1.5, 'claim "count" does not match any associated bound claim values'],
     ['count', '1', 'claim "count" does not match any associated bound claim values'],
     ['count', null, 'claim "count" is missing'],
     ['deep', 'x', 'claim "/deep/er" is missing'],
