@@ -45,6 +45,7 @@ import { CLUSTER_KEY } from './replication/snapshot.ts';
 import type { HostFacts } from './replication/status/checks.ts';
 import { createCeremonies } from './seal/ceremonies/token-ceremonies.ts';
 import { createSeal } from './seal/control.ts';
+import { NoRoom } from './storage/engine.ts';
 import { CORS_KEY, corsRules } from './system/config/cors.ts';
 import { UI_HEADERS_KEY, uiHeaderLines } from './system/config/ui/headers.ts';
 import { systemRoutes } from './system/routes.ts';
@@ -227,8 +228,20 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     activeSince = env.clock.now();
     if (!active) return;
     await readEdge();
-    await store.transact((tx) => recordVersion(tx, { env, config }));
-    if (replication.drMode() === 'primary') await listTablesThatFit(store, paceOf(env));
+    try {
+      await store.transact((tx) => recordVersion(tx, { env, config }));
+      if (replication.drMode() === 'primary') await listTablesThatFit(store, paceOf(env));
+    } catch (error) {
+      // Reads need neither of the two, and go on with a full disk.
+      if (!(error instanceof NoRoom)) throw error;
+      env.log
+        .named('core')
+        .write(
+          'warn',
+          'could not bring the version history and the mount tables up to date; the next unseal tries again',
+          { reason: error.message },
+        );
+    }
     scope = await enterActive({
       env,
       store,

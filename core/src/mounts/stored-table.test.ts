@@ -6,6 +6,9 @@ import { gunzipSync } from 'node:zlib';
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { utf8 } from '../base/bytes.ts';
+import { engineWithCommit } from '../replication/testing/engine-with-commit.ts';
+import { NoRoom } from '../storage/engine.ts';
+import { MemoryDisk } from '../storage/memory.ts';
 import { systemNode } from '../system/testing/system-node.ts';
 import { stage } from '../testing/stage.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
@@ -150,4 +153,24 @@ test('a list as long as the one that was just written does not pass for it', asy
     await appendToList(tx, 3001, 3002);
   });
   assert.equal(await store.read((tx) => findMount(tx, 'm3000/x')), undefined);
+});
+
+test('a new primary serves from its pages when the disk has no room for the lists', async () => {
+  let full = false;
+  const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
+    full && writes.some(({ key }) => key.endsWith('/core/mounts'))
+      ? Promise.reject(new NoRoom('full'))
+      : commit(writes, fence),
+  );
+  const { vault, call } = await stage({ engine });
+  await call('update', 'sys/replication/dr/primary/disable');
+  await call('update', 'sys/mounts/one', { type: 'kv', description: 'd'.repeat(70_000) });
+  full = true;
+  await call('update', 'sys/replication/dr/primary/enable');
+  assert.equal(vault.core.nodeState(), 'active');
+  await assert.rejects(
+    vault.core.store.read((tx) => asLists(tx, 'mounts')),
+    /mounts v2/,
+  );
+  await vault.close();
 });
