@@ -79,3 +79,23 @@ it('a close waits for one page of the index at most', async () => {
   await closed;
   assert.equal(disk.scans, 1);
 });
+
+it('a rebuilding of the index leaves alone the generation that was adopted meanwhile', async () => {
+  const { promise, resolve: release } = Promise.withResolvers<void>();
+  const { ledger } = await open(undefined, (engine) =>
+    wrapped(engine, {
+      range: (range) =>
+        range.from === 'g/1/data/shared/' ? promise.then(() => engine.range(range)) : engine.range(range),
+    }),
+  );
+  await write(ledger, { 'shared/a': 'old' });
+  const rebuilt = ledger.reindex(() => undefined);
+  const staged = await ledger.stage();
+  await write(staged, { 'shared/a': 'restored' });
+  await ledger.adopt(staged);
+  await idle();
+  release();
+  await assert.rejects(rebuilt, /replaced/);
+  assert.equal(await valueAt(ledger, 'shared/a'), 'restored');
+  assert.deepEqual((await ledger.verify()).corrupted, []);
+});

@@ -1,5 +1,6 @@
 /** The check of all that is stored against the sync index, and the rebuilding of the index from the data. */
 import { equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
+import { Fault } from '../base/refusal.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { Draft, rootsOf } from './content.ts';
 import type { Journal } from './journal.ts';
@@ -60,14 +61,24 @@ export async function reindex(
   const { rows, shared, local } = journal.content;
   const total = shared.count + local.count;
   let done = 0;
+  /** A restore or a first copy may put another generation in place, of which these rows say nothing. */
+  const checkGeneration = (): void => {
+    if (journal.content.rows !== rows)
+      throw new Fault('the data was replaced while its sync index was rebuilt');
+  };
+  const step = (work: () => Promise<void>): Promise<void> =>
+    journal.exclusive(() => {
+      checkGeneration();
+      return work();
+    });
   for (const keyClass of REPLICATED_CLASSES) {
     for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`), true)) {
-      await journal.exclusive(() => mendIndexRows(journal, keyClass, page));
+      await step(() => mendIndexRows(journal, keyClass, page));
       done += page.length;
       progress(Math.min(done, total), total);
     }
     for await (const page of pagesOf(engine, rows.index(keyClass))) {
-      await journal.exclusive(() => dropIndexRows(journal, keyClass, page));
+      await step(() => dropIndexRows(journal, keyClass, page));
     }
   }
   await scanOnline(
@@ -75,6 +86,7 @@ export async function reindex(
     (keyClass) => trieOfData(engine, rows, keyClass, sha256),
     (key) => storedHash(journal, key),
     async (tries, content) => {
+      checkGeneration();
       const draft = new Draft({ ...content, ...tries }, sha256);
       draft.set({ damaged: false });
       await journal.write(draft);

@@ -15,7 +15,7 @@ import type { SaidSuccessor } from '../frames/successor.ts';
 import type { ReplicationNetwork } from '../network.ts';
 import { proven } from '../proof.ts';
 import { type Link, loadPair } from '../rows.ts';
-import { createScope, type Scope, ScopeEnded } from '../scope.ts';
+import { createScope, orAborted, type Scope, ScopeEnded } from '../scope.ts';
 import { decideCatchUp } from '../sync/decide.ts';
 import { findFork } from '../sync/fork.ts';
 import { newProgress } from '../sync/progress.ts';
@@ -337,6 +337,8 @@ export function createFollower(deps: FollowerDeps): Follower {
     following = false;
     toldTheEnd = false;
     view.connection = 'connecting';
+    // Until the index is read, the head has the roots that were stored: they prove nothing of the data that is here.
+    await orAborted(ledger.indexed(), signal);
     const hello = proven(barrier, helloOf(env, identity, link.secondaryId, 'follow', ledger));
     const asked = env.clock.monotonic();
     const dialled = await dialPrimary(env, deps.network, link, hello, signal);
