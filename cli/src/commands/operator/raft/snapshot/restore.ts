@@ -68,5 +68,5 @@ async function doneText(client: Client, path: string, force: boolean): Promise<s
   const health = await client.json('GET', 'sys/health').catch(() => undefined);
   const now = health?.get('last_wal');
   if (meta === undefined || typeof now !== 'number' || now <= meta.Index) return done;
-  return `${done} It went from record ${now} to record ${meta.Index}; what was written since is kept as a stranded set.`;
+  return `${done} It went from record ${now} to record ${meta.Index}; the newer writes are kept as a stranded set, as far back as the log goes.`;
 }
