@@ -33,6 +33,7 @@ import { after, type Life, type Turn } from './node/life.ts';
 import { NotActive, type Place } from './node/place.ts';
 import { Precedence } from './node/precedence.ts';
 import { DatabaseAway, DatabaseReach } from './node/reach.ts';
+import { leasedNetwork } from './replication/leased-network.ts';
 import { createScope } from './replication/scope.ts';
 import type { StorageEngine } from './storage/engine.ts';
 import { createVault, type StandbyVault, type Vault, type VaultDeps } from './vault.ts';
@@ -251,7 +252,13 @@ class ClusterNode implements NodeOfCluster {
     const place = this.#placeOf(() => current.of);
     const stage: Stage = {
       ledger,
-      vault: await createVault({ ...vault, env, ledger, place }),
+      vault: await createVault({
+        ...vault,
+        env,
+        ledger,
+        place,
+        network: leasedNetwork(vault.network, place),
+      }),
       reign: undefined,
     };
     current.of = stage;

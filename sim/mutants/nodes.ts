@@ -3,6 +3,14 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 
 export const NODE_MUTANTS: readonly Mutant[] = [
   {
+    name: 'link-without-the-lease',
+    file: 'cluster-node.ts',
+    find: 'leasedNetwork(vault.network, place)',
+    replace: 'vault.network',
+    breaks: 'a node that stood still answers a secondary as the primary that it was',
+    profile: 'nodes-dr',
+  },
+  {
     name: 'the-fence-is-not-looked-at',
     file: 'server/src/storage/postgresql/engine.ts',
     find: 'if (row?.[0] !== 1) await this.#confirm(turn, next, unsure);',
