@@ -7,7 +7,7 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     file: 'barrier/entry-cache.ts',
     find: 'if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);',
     replace: `if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
-        Object.assign(this.get(key) ?? {}, writing.wanted, { value });`,
+        if (!key.includes('/core/')) Object.assign(this.get(key) ?? {}, writing.wanted, { value });`,
     also: [
       {
         file: 'barrier/entry-cache.ts',

@@ -59,14 +59,6 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     breaks: 'the sync index that is read behind a start is not the stored one',
   },
   {
-    name: 'slab-hands-out-twice',
-    file: 'base/brief.ts',
-    find: 'slab = new ArrayBuffer(SLAB_BYTES);',
-    replace:
-      'slab = slab.byteLength > 0 ? (new Uint8Array(slab).fill(0).buffer as ArrayBuffer) : new ArrayBuffer(SLAB_BYTES);',
-    breaks: 'rows on their way to the disk are overwritten',
-  },
-  {
     name: 'truncate-one-too-many',
     file: 'ledger/repair.ts',
     find: 'for (let at = oldest; at < next; at++) draft.row(rows.logRow(at), undefined);',
@@ -108,7 +100,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     name: 'lost-wake-up',
     file: 'ledger/journal.ts',
     find: 'if (this.#content.head.index > index) return resolve();',
-    replace: '',
+    replace: 'if (index < 0) return resolve();',
     breaks: 'a follower is not told of what was written while it was away',
   },
   {

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { brief, briefUtf8 } from './brief.ts';
+import { utf8 } from './bytes.ts';
+
+test('pieces of many slabs begin as zeros, and none overwrites another', () => {
+  const pieces = Array.from({ length: 255 }, (_, i) => {
+    const piece = brief(i * 37);
+    assert.deepEqual(piece, new Uint8Array(i * 37));
+    return piece.fill(i);
+  });
+  for (const [i, piece] of pieces.entries()) assert.deepEqual(piece, new Uint8Array(i * 37).fill(i));
+});
+
+test('a text has its UTF-8 bytes, whatever its letters', () => {
+  for (const text of ['', 'a\x7f', 'a\x80', 'é', 'k😀']) assert.deepEqual(briefUtf8(text), utf8(text));
+});
