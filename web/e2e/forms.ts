@@ -94,7 +94,11 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   },
   'tokens/role.tsx': { screens: ['token-role'] },
   'tokens/token-facts.tsx': { screens: ['token-renew-dialog'], unguarded: 'a dialog' },
-  'transit/action-form.tsx': { screens: ['transit-sign', 'transit-hash'], unguarded: 'an order to a key' },
+  'transit/action-form.tsx': {
+    screens: ['transit-sign', 'transit-hash'],
+    valid: { 'Key version': '1' },
+    unguarded: 'an order to a key',
+  },
   'transit/create.tsx': {
     screens: ['transit-create', 'transit-restore'],
     valid: { Name: 'other', Backup: 'other' },

@@ -223,7 +223,11 @@ describe('leaving a page', () => {
   test('a secret that is half written when the session expires is there again after the login', async () => {
     const ann = await interrupted();
     assert.deepEqual(await violations(ann), []);
-    assert.equal(await ann.page.evaluate('sessionStorage.length + localStorage.length'), 0);
+    // The browser keeps the method of the last login, and nothing else.
+    assert.deepEqual(await ann.page.evaluate('[{ ...sessionStorage }, { ...localStorage }]'), [
+      {},
+      { 'holdfast-login': 'userpass auth/userpass/' },
+    ]);
     assert.equal(
       String(await ann.page.evaluate('document.documentElement.outerHTML')).includes('care'),
       false,

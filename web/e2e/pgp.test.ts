@@ -102,7 +102,7 @@ describe('OpenPGP', () => {
     await a.fill('Unseal key', keys[0] ?? '');
     await a.press('Unseal');
     await a.see('These keys do not fit together: at least one of them is wrong.');
-    await a.see('0 / 2 keys provided');
+    await a.see('1 / 2 keys provided');
     assert.equal(await a.page.getByLabel('Unseal key', { exact: true }).inputValue(), '');
     assert.deepEqual(await violations(a), []);
   });
