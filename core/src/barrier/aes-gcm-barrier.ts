@@ -325,8 +325,7 @@ class AesGcmBarrier implements BarrierControl {
    * come in between, so the commit keeps this work only while that keyring is still the one in use.
    */
   async #sealAhead({ tx, ledgerTx }: Attempt<unknown>): Promise<OpenKeyring | undefined> {
-    const { clock, timers } = this.#env;
-    const pace = paceOf({ clock, timers: { sleep: async (ms) => timers?.sleep?.(ms) } });
+    const pace = paceOf(this.#env);
     const keyring = this.#open();
     for (const [key, value] of tx.writes) {
       if (value === undefined || UNENCRYPTED_KEYS.has(key) || key.startsWith('own/')) continue;

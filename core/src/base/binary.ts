@@ -149,8 +149,9 @@ export class BinaryReader {
     }
   }
 
+  /** A view, as the values of a record are. */
   bytes32(): Bytes {
-    return this.raw(this.uint32());
+    return this.view(this.uint32());
   }
 
   #take(count: number): number {

@@ -2,7 +2,7 @@
  * Turns for everybody. Work that never waits, such as a loop over thousands of entries from memory, would hold up all other
  * requests until its end.
  */
-import type { Env } from './env.ts';
+import type { Clock, Timers } from './env.ts';
 
 /** Longest time that a piece of work goes on while others wait, ms. */
 const TURN_MS_MAX = 5;
@@ -13,11 +13,18 @@ export type Pace = () => Promise<void>;
 /** Gives nobody a turn: for work that is known to be little. */
 export const UNPACED: Pace = async () => undefined;
 
-export function paceOf({ clock, timers }: Pick<Env, 'clock' | 'timers'>): Pace {
+/** An offline tool holds up nobody, and needs no timers. */
+export function paceOf({
+  clock,
+  timers,
+}: {
+  readonly clock: Clock;
+  readonly timers?: Partial<Timers>;
+}): Pace {
   let begun = clock.monotonic();
   return async () => {
     if (clock.monotonic() - begun < TURN_MS_MAX) return;
-    await timers.sleep(0);
+    await timers?.sleep?.(0);
     begun = clock.monotonic();
   };
 }

@@ -74,14 +74,14 @@ export class Committer {
     const draft = this.#journal.draft();
     const placed: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
     const refused: { readonly waiting: Waiting; readonly error: unknown }[] = [];
-    const { clock, timers } = this.#journal.env;
-    const pace = paceOf({ clock, timers: { sleep: async (ms) => timers?.sleep?.(ms) } });
+    const pace = paceOf(this.#journal.env);
     let taken = 0;
     while (taken < this.#queue.length && placed.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
       const waiting = this.#queue[taken] as Waiting;
       if (placed.length > 0 && !this.#fits(waiting, draft)) break;
       taken += 1;
       try {
+        // Not `inTurns`: a small transaction has no step, and is placed without an await.
         const steps = this.#place(waiting, draft);
         let step = steps.next();
         for (; !step.done; step = steps.next()) await pace();

@@ -82,7 +82,7 @@ function readOp(input: BinaryReader): Op {
   if (flags > (HAS_VALUE | HAS_WAS)) throw new Fault(`log record: unknown flags ${flags} of an op`);
   const key = input.text16();
   const was = (flags & HAS_WAS) === 0 ? undefined : input.view(HASH_BYTES);
-  const value = (flags & HAS_VALUE) === 0 ? undefined : input.view(input.uint32());
+  const value = (flags & HAS_VALUE) === 0 ? undefined : input.bytes32();
   return { key, value, was };
 }
 

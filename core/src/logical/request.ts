@@ -64,7 +64,7 @@ export type Grant = {
   /** Who logged in, for identity; undefined makes no entity. */
   readonly alias: { readonly name: string; readonly metadata?: Readonly<Record<string, string>> } | undefined;
   /**
-   * The name of the group at the auth methods of `alias`: the entity joins the external groups with such an alias, and
+   * The groups of `alias`, as its auth method names them: the entity joins the external groups with such an alias, and
    * leaves the others of the same mount. Absent: it is in none.
    */
   readonly groupAliases?: readonly string[];

@@ -5,7 +5,6 @@
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
-import { paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { type Catalog, findPlugin, noPlugin, SINGLETON_TYPES } from './catalog.ts';
 import { parseMountConfig } from './config.ts';
@@ -13,6 +12,7 @@ import { scheduleDeletion } from './deletions.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
 import { quotasFollowMount } from './quotas.ts';
+import { writingOf } from './stored-table.ts';
 import { dropMount, freeAccessor, type MountTable, mountAt, mountInTheWay, storeMount } from './table.ts';
 
 export type MountDeps = {
@@ -97,7 +97,7 @@ async function checkFree(
 
 /** Mounts a secrets engine or enables an auth method. Refusal 400 with Vault's texts. */
 export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Promise<MountEntry> {
-  const writing = { pace: paceOf(deps.env), isAlone: deps.isAlone };
+  const writing = writingOf(deps);
   const path = mountPath(input.path);
   const config = parseMountConfig(input.config ?? {}, input.table, deps.maxLeaseTtlMs);
   const { type, options } = resolveType(input);
@@ -138,7 +138,7 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
  * mounted is no error, as in Vault, so that nobody learns what exists. Refusal 400 for protected mounts.
  */
 export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, path: string): Promise<void> {
-  const writing = { pace: paceOf(deps.env), isAlone: deps.isAlone };
+  const writing = writingOf(deps);
   const at = mountPath(path);
   if (table === 'auth' && at === 'token/') throw badRequest('token credential backend cannot be disabled');
   const entry = await mountAt(tx, table, at);
@@ -167,7 +167,7 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   if (from === '' || to === '') throw badRequest("both 'from' and 'to' path must be specified as a string");
   if (from.trim() !== from) throw badRequest("'from' path cannot contain trailing whitespace");
   if (to.trim() !== to) throw badRequest("'to' path cannot contain trailing whitespace");
-  const writing = { pace: paceOf(deps.env), isAlone: deps.isAlone };
+  const writing = writingOf(deps);
   const source = mountPath(from);
   const target = mountPath(to);
   if (target === '/' || target === 'auth/') throw badRequest(`invalid destination mount path ${quoted(to)}`);

@@ -17,6 +17,8 @@ type Page = { readonly height: number; readonly items: readonly Item[] };
 const ROOT = 0;
 /** A longer page is split, letters of JSON: 15 mounts or 200 children. A single longer item has a page to itself. */
 const PAGE_LETTERS_MAX = 8192;
+/** A new tree leaves room in its pages, so that the next item splits none. */
+const PAGE_LETTERS_FILLED = PAGE_LETTERS_MAX * 0.9;
 /** A shorter page joins its neighbour, so that few items are always few pages. */
 const PAGE_LETTERS_MIN = 2730;
 
@@ -64,7 +66,7 @@ export class PageTree<V> {
   /** Makes a new tree of sorted items. */
   async fill(items: readonly Item<V>[], fresh: () => number, pace: Pace): Promise<void> {
     const children: Item[] = [];
-    for (const leaf of cut({ height: 0, items }, PAGE_LETTERS_MAX * 0.9)) {
+    for (const leaf of cut({ height: 0, items }, PAGE_LETTERS_FILLED)) {
       children.push(this.#put(fresh(), leaf));
       await pace();
     }

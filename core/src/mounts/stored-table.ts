@@ -11,7 +11,8 @@
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { Store, Tx } from '../barrier/store.ts';
 import { type Bytes, concat, text, utf8 } from '../base/bytes.ts';
-import type { Pace } from '../base/pace.ts';
+import type { Env } from '../base/env.ts';
+import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { MountEntry } from './mount.ts';
 import { itemsOf, type MountItem, ORDERS, type Order } from './orders.ts';
@@ -27,6 +28,13 @@ export type Writing = {
   /** This cluster does not replicate, so no secondary of version 0.1.0 can have its tables. */
   readonly isAlone?: boolean | undefined;
 };
+
+export function writingOf(deps: {
+  readonly env: Pick<Env, 'clock' | 'timers'>;
+  readonly isAlone?: boolean;
+}): Writing {
+  return { pace: paceOf(deps.env), isAlone: deps.isAlone };
+}
 
 /** The longest list that a cluster writes while it is alone, bytes: some 130 mounts. */
 const LIST_BYTES_ALONE_MAX: number = 64 * 1024;

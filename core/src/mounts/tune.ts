@@ -1,13 +1,13 @@
 /** Changing the settings of a mount in place (`sys/mounts/<path>/tune`, `sys/auth/<path>/tune`). */
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
-import { paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { parseDuration } from '../base/time.ts';
 import { type Catalog, findPlugin } from './catalog.ts';
 import { parseListingVisibility, parseTokenType } from './config.ts';
 import type { LockoutOptions, MountConfig, MountEntry } from './mount.ts';
 import { quoted } from './mount-path.ts';
+import { writingOf } from './stored-table.ts';
 import { findMount, storeMount } from './table.ts';
 
 /** What a tune may change; what is undefined stays. */
@@ -211,7 +211,7 @@ export async function tuneMount(
     options,
     ...(becomesVersioned && { versionedSince: deps.env.clock.now() }),
   };
-  await storeMount(tx, tuned, { pace: paceOf(deps.env), isAlone: deps.isAlone });
+  await storeMount(tx, tuned, writingOf(deps));
   const warning =
     upgrade &&
     `Upgrading mount from version ${upgrade.from} to version ${upgrade.to}. This mount will be unavailable for a brief period and will resume service shortly.`;

@@ -18,6 +18,8 @@ import { createQuestions, type Questions } from './questions.ts';
 
 /** Unanswered pings that are remembered: more than a link lives without a word. */
 const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;
+/** Records that wait for a common commit, bytes. A full frame of a backlog is committed alone. */
+const HELD_BYTES_MAX: number = SHIP_BYTES_MAX / 2;
 
 export type ConversationDeps = {
   readonly env: Env;
@@ -109,7 +111,7 @@ export function converse(deps: ConversationDeps, parent: Signal): Conversation {
       if (frame?.kind === 'records') {
         held.push(frame);
         for (const { bytes } of frame.records) heldBytes += bytes.length;
-        const full = heldBytes >= SHIP_BYTES_MAX / 2 || held.length >= GROUP_COMMIT_TRANSACTIONS_MAX;
+        const full = heldBytes >= HELD_BYTES_MAX || held.length >= GROUP_COMMIT_TRANSACTIONS_MAX;
         if (full || !channel.connection.hasFrame()) await applyHeld();
         continue;
       }
