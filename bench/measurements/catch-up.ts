@@ -12,7 +12,7 @@ import {
 } from '../rig/replication.ts';
 import { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, cpuMs } from '../rig/usage.ts';
+import { atRest, watchCpu } from '../rig/usage.ts';
 
 const REST_MS_MAX = 10_000;
 
@@ -43,13 +43,13 @@ async function turn(primary: Server, secondary: Server, records: number) {
   await Promise.all([primary.open(), secondary.node.start()]);
   const head = await headOf(primary);
   await atRest(primary.pid, REST_MS_MAX);
-  const before = { primary: cpuMs(primary.pid), secondary: cpuMs(secondary.pid) };
+  const cpuUs = { primary: watchCpu(primary.pid), secondary: watchCpu(secondary.pid) };
   const seconds = await secondsOf(async () => {
     await secondary.unseal();
     await untilStatus(secondary, (status) => status.last_remote_wal >= head);
   });
-  const primaryCpuUs = ((cpuMs(primary.pid) - before.primary) * 1000) / records;
-  const secondaryCpuUs = ((cpuMs(secondary.pid) - before.secondary) * 1000) / records;
+  const primaryCpuUs = cpuUs.primary(records);
+  const secondaryCpuUs = cpuUs.secondary(records);
   await expectEqual(primary, secondary);
   if ((await statusOf(secondary)).synchronizations > 0)
     throw new Error(

@@ -15,7 +15,7 @@ import {
 } from '../rig/replication.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, cpuMs, memoryOf, watchMemory } from '../rig/usage.ts';
+import { atRest, memoryOf, watchCpu, watchMemory } from '../rig/usage.ts';
 
 const REST_MS_MAX = 10_000;
 
@@ -51,13 +51,14 @@ async function copy(run: Run, secrets: number) {
   const follow = await invite(primary, secondary);
   await atRest(primary.pid, REST_MS_MAX);
   run.say(`copying ${mb.toFixed(0)} MB`);
-  const before = { primary: cpuMs(primary.pid), secondary: cpuMs(secondary.pid), ...memoryOf(primary.pid) };
+  const cpuUs = { primary: watchCpu(primary.pid), secondary: watchCpu(secondary.pid) };
+  const before = memoryOf(primary.pid);
   const peak = watchMemory(primary.pid);
   const seconds = await secondsOf(follow);
   const { rssMb, anonymousMb } = peak();
   const used = {
-    primaryCpuUs: ((cpuMs(primary.pid) - before.primary) * 1000) / secrets,
-    secondaryCpuUs: ((cpuMs(secondary.pid) - before.secondary) * 1000) / secrets,
+    primaryCpuUs: cpuUs.primary(secrets),
+    secondaryCpuUs: cpuUs.secondary(secrets),
     rssGrowthMb: rssMb - before.rssMb,
     anonymousGrowthMb: anonymousMb - before.anonymousMb,
     secondaryRssMb: memoryOf(secondary.pid).rssMb,

@@ -9,7 +9,7 @@ import { enablePrimary, expectEqual, secondaryOf } from '../rig/replication.ts';
 import { secretPath } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
 import { inTurns } from '../rig/turns.ts';
-import { cpuMs } from '../rig/usage.ts';
+import { watchCpu } from '../rig/usage.ts';
 
 export const lag = measurement({
   about: "lag of a secondary, beside PostgreSQL's streaming replication",
@@ -22,11 +22,11 @@ export const lag = measurement({
     const secondary = await secondaryOf(run, primary);
     const ours = streamOf(primary, secondary);
     const turn = async () => {
-      const before = { primary: cpuMs(primary.pid), secondary: cpuMs(secondary.pid) };
+      const cpuUs = { primary: watchCpu(primary.pid), secondary: watchCpu(secondary.pid) };
       return {
         ...(await lagOf(ours, rate, seconds)),
-        primaryCpuUs: ((cpuMs(primary.pid) - before.primary) * 1000) / (rate * seconds),
-        secondaryCpuUs: ((cpuMs(secondary.pid) - before.secondary) * 1000) / (rate * seconds),
+        primaryCpuUs: cpuUs.primary(rate * seconds),
+        secondaryCpuUs: cpuUs.secondary(rate * seconds),
       };
     };
     run.say('warming up');

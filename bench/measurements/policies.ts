@@ -1,12 +1,8 @@
 /** Many policies, each with a token of its own: making them, using them all, and starting with them. */
 import { measurement } from '../measurement.ts';
-import { contest } from '../rig/contest.ts';
-import { grow, restart } from '../rig/growth.ts';
-import { callsOf, load } from '../rig/load.ts';
+import { grow, readWithAll, restart } from '../rig/growth.ts';
 import { secretPath } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
-
-const FEW = 10;
 
 const policyOf = (team: string): string => `
 path "secret/data/${team}/*" { capabilities = ["create", "read", "update", "delete"] }
@@ -17,7 +13,7 @@ path "${secretPath(0)}" { capabilities = ["read"] }`;
 export const policies = measurement({
   about: 'making many policies, and reads under all of them beside reads under ten',
   sizes: { policies: 10_000, connections: 32, seconds: 1, rounds: 3 },
-  async measure(run, { policies, connections, seconds, rounds }) {
+  async measure(run, { policies, ...sizes }) {
     const server = await Server.withSecrets(run, 1);
     const { client } = server;
     const tokens: string[] = [];
@@ -26,15 +22,7 @@ export const policies = measurement({
       await client.call('PUT', `sys/policies/acl/${team}`, { policy: policyOf(team) });
       tokens.push((await client.json('POST', 'auth/token/create', { policies: [team] })).auth.client_token);
     });
-    const among = (count: number) => () => {
-      const calls = callsOf(Math.min(count, policies), (n) => ({
-        path: secretPath(0),
-        token: tokens[n] ?? '',
-      }));
-      return load(run, server, { calls, connections, seconds });
-    };
-    const other = { name: `${FEW} in use`, turn: among(FEW) };
-    await contest(run, { name: 'KV read under any policy', rounds, ours: among(policies), other });
+    await readWithAll(run, server, 'KV read under any policy', tokens, sizes);
     await restart(run, server);
   },
 });

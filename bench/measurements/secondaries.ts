@@ -7,7 +7,7 @@ import { lagOf, streamOf } from '../rig/lag.ts';
 import { enablePrimary, expectEqual, secondaryOf } from '../rig/replication.ts';
 import { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
-import { cpuMs, memoryOf } from '../rig/usage.ts';
+import { memoryOf, watchCpu } from '../rig/usage.ts';
 
 export const secondaries = measurement({
   about: 'a primary with many secondaries, one of them dead, beside a primary with one',
@@ -46,9 +46,9 @@ async function primaryWith(run: Run, count: number, rate: number, seconds: numbe
   }
   const stream = streamOf(primary, watched);
   const turn = async () => {
-    const before = cpuMs(primary.pid);
+    const spent = watchCpu(primary.pid);
     const lag = await lagOf(stream, rate, seconds);
-    const cpuUs = ((cpuMs(primary.pid) - before) * 1000) / (rate * seconds);
+    const cpuUs = spent(rate * seconds);
     for (const secondary of live) await expectEqual(primary, secondary);
     return { ...lag, cpuUs, ...memoryOf(primary.pid) };
   };

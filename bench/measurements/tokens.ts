@@ -1,17 +1,12 @@
 /** Many tokens, each with a lease: making them, using them all, and starting with them. */
 import { measurement } from '../measurement.ts';
-import { contest } from '../rig/contest.ts';
-import { grow, restart } from '../rig/growth.ts';
-import { callsOf, load } from '../rig/load.ts';
-import { secretPath } from '../rig/secrets.ts';
+import { grow, readWithAll, restart } from '../rig/growth.ts';
 import { Server } from '../rig/server.ts';
-
-const FEW = 10;
 
 export const tokens = measurement({
   about: 'making many tokens with leases, and reads with all of them beside reads with ten',
   sizes: { tokens: 100_000, connections: 32, seconds: 1, rounds: 3 },
-  async measure(run, { tokens, connections, seconds, rounds }) {
+  async measure(run, { tokens, ...sizes }) {
     const server = await Server.withSecrets(run, 1);
     const { client } = server;
     await client.call('PUT', 'sys/policies/acl/reader', {
@@ -22,12 +17,7 @@ export const tokens = measurement({
       const { auth } = await client.json('POST', 'auth/token/create', { policies: ['reader'], ttl: '24h' });
       made.push(auth.client_token);
     });
-    const among = (count: number) => () => {
-      const calls = callsOf(Math.min(count, tokens), (n) => ({ path: secretPath(0), token: made[n] ?? '' }));
-      return load(run, server, { calls, connections, seconds });
-    };
-    const other = { name: `${FEW} in use`, turn: among(FEW) };
-    await contest(run, { name: 'KV read with any token', rounds, ours: among(tokens), other });
+    await readWithAll(run, server, 'KV read with any token', made, sizes);
     await restart(run, server);
   },
 });

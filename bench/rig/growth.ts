@@ -1,12 +1,15 @@
-/** What it costs a server to get many things of one kind, and to start with them. */
+/** What it costs a server to get many things of one kind, to use them, and to start with them. */
 import type { Run } from '../measurement.ts';
 import type { Target } from '../results/figure.ts';
+import { contest } from './contest.ts';
+import { callsOf, load } from './load.ts';
 import { secretPath } from './secrets.ts';
 import type { Server } from './server.ts';
 import { secondsOf } from './turns.ts';
-import { cpuMs, memoryOf } from './usage.ts';
+import { memoryOf, watchCpu } from './usage.ts';
 
 const PROGRESS_MS = 5000;
+const FEW = 10;
 
 /** Makes `count` things through the API. The last quarter beside the second shows a cost that grows; the first warms up. */
 export async function grow(
@@ -23,9 +26,9 @@ export async function grow(
   const seconds = await secondsOf(async () => {
     for (let quarter = 1; quarter <= 4; quarter++) {
       const share = Math.floor((count * quarter) / 4) - made;
-      const begun = cpuMs(server.pid);
+      const spent = watchCpu(server.pid);
       await server.client.many(share, () => make(made++));
-      cpuUs.push(((cpuMs(server.pid) - begun) * 1000) / Math.max(1, share));
+      cpuUs.push(spent(Math.max(1, share)));
       server.dropAuditLines();
     }
   }).finally(() => clearInterval(progress));
@@ -45,6 +48,22 @@ export async function grow(
     samples: [anonymousMb],
     beside: { name: 'before', samples: [before.anonymousMb] },
   });
+}
+
+/** Reads with all of `tokens`, beside reads with a few of them. */
+export function readWithAll(
+  run: Run,
+  server: Server,
+  name: string,
+  tokens: readonly string[],
+  { connections, seconds, rounds }: Readonly<Record<'connections' | 'seconds' | 'rounds', number>>,
+): Promise<void> {
+  const among = (some: readonly string[]) => () => {
+    const calls = callsOf(some.length, (n) => ({ path: secretPath(0), token: some[n] ?? '' }));
+    return load(run, server, { calls, connections, seconds });
+  };
+  const other = { name: `${FEW} in use`, turn: among(tokens.slice(0, FEW)) };
+  return contest(run, { name, rounds, ours: among(tokens), other });
 }
 
 export async function restart(run: Run, server: Server): Promise<void> {

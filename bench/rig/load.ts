@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import type { Run } from '../measurement.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import type { Server } from './server.ts';
-import { atRest, cpuMs } from './usage.ts';
+import { atRest, watchCpu } from './usage.ts';
 
 /** A request with a body is a POST. A path counts from /v1/ unless it begins with a slash. */
 export type Call = { readonly path: string; readonly body?: string; readonly token?: string };
@@ -54,7 +54,7 @@ export async function loadListener(run: Run, listener: Listener, asked: Load): P
   const line = ({ path, body = '', token = listener.token ?? 'none' }: Call): string =>
     [body === '' ? 'GET' : 'POST', path.startsWith('/') ? path : `/v1/${path}`, token, body].join('\t');
   writeFileSync(file, calls.map(line).join('\n'));
-  const before = cpuMs(listener.pid);
+  const spent = watchCpu(listener.pid);
   const { stdout } = await promisify(execFile)('wrk', [
     ...['-t1', `-c${connections}`, `-d${seconds}s`, `--timeout=${seconds + 1}s`],
     ...['-s', join(import.meta.dirname, 'load.lua'), listener.address, '--', file],
@@ -64,6 +64,6 @@ export async function loadListener(run: Run, listener: Listener, asked: Load): P
   if (count === 0) throw new Error(`no request such as ${calls[0]?.path} was answered within ${seconds} s`);
   // Work that the load leaves behind belongs to its cost, and must not fall into the turn of the other side.
   await atRest(listener.pid, AFTERMATH_MS_MAX);
-  const cpuUs = ((cpuMs(listener.pid) - before) * 1000) / count;
+  const cpuUs = spent(count);
   return { count, perSecond: (count * 1e6) / tookUs, cpuUs, p99Ms: p99Us / 1000 };
 }

@@ -23,6 +23,13 @@ export function cpuMs(pid: number): number {
   return TICK_MS * ticks.reduce((sum, count) => sum + Number(count), 0);
 }
 
+/** Counts from now on. The function that it returns gives the µs of CPU for each of `count` operations. */
+export function watchCpu(...pids: readonly number[]): (count: number) => number {
+  const spentMs = (): number => pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
+  const before = spentMs();
+  return (count) => ((spentMs() - before) * 1000) / count;
+}
+
 export function memoryOf(pid: number): Memory {
   const texts = familyOf(pid).map((one) => told(one, 'status'));
   const mb = (line: RegExp): number =>

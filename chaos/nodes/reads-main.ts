@@ -5,9 +5,10 @@
  *
  * Clients read 10 versioned secrets of 300 bytes over TLS, at the active node and through the standbys in turns. Linux only.
  */
-import { readFileSync } from 'node:fs';
+
 import { type Nodes, startNodes } from '../../acceptance/nodes/cluster.ts';
 import type { Site } from '../../acceptance/site.ts';
+import { watchCpu } from '../../bench/rig/usage.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { Wire } from '../wire.ts';
 import { World } from '../world.ts';
@@ -15,15 +16,6 @@ import { World } from '../world.ts';
 const [READS = 10_000, TURNS = 3] = process.argv.slice(2).map(Number);
 const KEYS = 10;
 const CLIENTS = 8;
-/** Linux counts in hundredths of a second. */
-const TICK_US = 10_000;
-
-function spentUs(pids: readonly (number | undefined)[]): number {
-  const ticks = pids.flatMap((pid) =>
-    readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ').slice(11, 13),
-  );
-  return ticks.reduce((sum, some) => sum + Number(some), 0) * TICK_US;
-}
 
 async function read(sites: readonly Site[]): Promise<void> {
   let left = READS;
@@ -48,12 +40,10 @@ async function turn(nodes: Nodes, through: 'active node' | 'standbys'): Promise<
   const payers = Object.entries({
     'active node': [active.node.pid],
     standbys: standbys.map(({ node }) => node.pid),
-  }).map(([name, pids]) => ({ name, pids, before: spentUs(pids) }));
+  }).map(([name, pids]) => ({ name, spent: watchCpu(...pids.filter((pid) => pid !== undefined)) }));
   await read(through === 'standbys' ? standbys : [active]);
   if ((await nodes.active()) !== active) return 'another node took over: this turn does not count';
-  const costs = payers.map(
-    ({ name, pids, before }) => `${name} ${Math.round((spentUs(pids) - before) / READS)} µs`,
-  );
+  const costs = payers.map(({ name, spent }) => `${name} ${Math.round(spent(READS))} µs`);
   return `${standbys.length + 1} nodes, clients at the ${through}: ${costs.join(', ')}`;
 }
 
