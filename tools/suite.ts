@@ -18,11 +18,13 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     await run('the browser', 'node', ['web/e2e/install-main.ts']);
   }
   const unsteady: string[] = [];
+  const failed: string[] = [];
   const runFiles = async (what: string, files: readonly string[], atOnce: number): Promise<void> => {
     if (files.length === 0) return;
     console.error(`== ${what}`);
     const done = await runTests(files, atOnce, (file) => PARTS[partOf(file) ?? '']?.realTime === true);
-    if (!done.passed) process.exit(1);
+    // The other parts still run, so that one long run shows every failure.
+    if (!done.passed) failed.push(what);
     unsteady.push(...done.unsteady);
   };
   const together = work.files.filter((file) => PARTS[partOf(file) ?? '']?.alone === undefined);
@@ -35,4 +37,6 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
   for (const file of unsteady) {
     console.error(`UNSTEADY: ${file} failed once and passed when it was run again. Look for its ✖ above.`);
   }
+  for (const what of failed) console.error(`FAILED: ${what}. Look for its ✖ above.`);
+  if (failed.length > 0) process.exit(1);
 }

@@ -1,4 +1,5 @@
 /** Clients of a cluster of three nodes in one process, on a pretended clock, while nodes and store fail. */
+import { Refusal } from '../../core/src/base/refusal.ts';
 import { type Node, SeveralNodes } from '../../core/src/testing/several-nodes.ts';
 import { turn } from '../../core/src/testing/stage.ts';
 import type { Operation } from '../linearizable.ts';
@@ -26,7 +27,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     active.goOn();
   },
   async 'the active node steps down'(nodes, active) {
-    await nodes.settle(nodes.call(active, 'update', 'sys/step-down'));
+    await nodes.settle(nodes.call(active, 'update', 'sys/step-down').catch(answerTo));
   },
   async 'the store goes back to an older state'(nodes, _, last) {
     const replica = nodes.disk.clone();
@@ -35,11 +36,19 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
+/** A node refuses a request that it can place nowhere. Its listener turns the refusal into this answer. */
+function answerTo(error: unknown): Awaited<ReturnType<Door>> {
+  if (!(error instanceof Refusal)) throw error;
+  return { status: error.status, json: { errors: error.errors } };
+}
+
 /** What clients were told in the run `seed`, and which faults there were. */
 export async function historyOfNodes(
   seed: number,
 ): Promise<{ readonly history: readonly Operation[]; readonly faults: readonly string[] }> {
   const random = new Random(seed);
+  // Drawn first, so that the seed alone decides them: the clients draw in the order of their answers.
+  const faults = Array.from({ length: FAULTS_A_RUN }, () => random.pick(Object.entries(FAULTS)));
   const nodes = new SeveralNodes();
   await nodes.begin();
   const [first] = nodes.nodes as [Node];
@@ -48,7 +57,7 @@ export async function historyOfNodes(
   const doors = nodes.nodes.map(
     (node): Door =>
       (key, body) =>
-        nodes.call(node, body === undefined ? 'read' : 'update', `secret/data/${key}`, body),
+        nodes.call(node, body === undefined ? 'read' : 'update', `secret/data/${key}`, body).catch(answerTo),
   );
   const clients = new Registers(doors, random, (ms) => nodes.env.timers.sleep(ms));
   const pass = async (ms: number): Promise<void> => {
@@ -58,11 +67,8 @@ export async function historyOfNodes(
       await nodes.env.clock.advance(random.between(1, 25));
     }
   };
-  const faults: string[] = [];
-  for (let at = 0; at < FAULTS_A_RUN; at++) {
+  for (const [, make] of faults) {
     await pass(random.between(200, 2500));
-    const [name, make] = random.pick(Object.entries(FAULTS));
-    faults.push(name);
     await make(nodes, nodes.active() ?? first, (msMax) => pass(random.between(1, msMax)));
   }
   await pass(random.between(200, 2500));
@@ -70,5 +76,5 @@ export async function historyOfNodes(
   if (!(await nodes.settle(clients.readAll())))
     throw new Error('a node does not read when all is well again');
   await nodes.close();
-  return { history: clients.history, faults };
+  return { history: clients.history, faults: faults.map(([name]) => name) };
 }
