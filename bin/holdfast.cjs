@@ -25,12 +25,37 @@ function part(name) {
   };
 }
 
+/** Flags of `bin/holdfast` under which V8 refuses the compiled code of Node's own modules, each with its default. */
+const DEFAULTS = new Map([
+  ['--disallow-code-generation-from-strings', '--no-disallow-code-generation-from-strings'],
+  ['--heap-growing-percent=50', '--heap-growing-percent=0'],
+]);
+
+const given = process.execArgv.filter((flag) => DEFAULTS.has(flag));
+const required = new Set(['node:fs', 'node:path']);
+
+/**
+ * `require` of what the program does not contain. Node's own modules load under V8's defaults, in half the time. `eval` stays
+ * forbidden meanwhile, because a context takes that rule when it is made.
+ */
+function outside(name) {
+  if (!name.startsWith('node:') || required.has(name)) return require(name);
+  required.add(name);
+  const { setFlagsFromString } = require('node:v8');
+  setFlagsFromString(given.map((flag) => DEFAULTS.get(flag)).join(' '));
+  try {
+    return require(name);
+  } finally {
+    setFlagsFromString(given.join(' '));
+  }
+}
+
 /**
  * `require` of the built program: gives V8 the code that it compiled when the package was made. It lies beside the
  * text that it was made from, so nobody can change the one without the other, and any user may read it.
  */
 function load(name) {
-  if (!name.startsWith('./')) return require(name);
+  if (!name.startsWith('./')) return outside(name);
   const known = loaded.get(name);
   if (known !== undefined) return known.exports;
   const filename = join(PROGRAM, name);
@@ -60,7 +85,7 @@ function isCurrent(command) {
 }
 
 function isUnchanged([path, bytes, changed]) {
-  const now = statSync(join(ROOT, path), { throwIfNoEntry: false });
+  const now = statSync(`${ROOT}/${path}`, { throwIfNoEntry: false });
   return now !== undefined && now.size === bytes && now.mtimeMs === changed;
 }
 

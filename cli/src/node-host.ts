@@ -1,5 +1,4 @@
 /** The real terminal, environment and home folder. */
-import { spawn } from 'node:child_process';
 import { homeFolder } from '@holdfast/server/process/home-folder';
 import { type Host, NoInput, PromptInterrupted, type Source } from './host.ts';
 import { decoded } from './input/text-file.ts';
@@ -42,6 +41,7 @@ function openBrowser(address: string): Promise<void> {
         ? ['rundll32', 'url.dll,FileProtocolHandler']
         : ['xdg-open'];
   return new Promise((resolve, reject) => {
+    const { spawn } = process.getBuiltinModule('node:child_process');
     const child = spawn(program ?? '', [...args, address], { stdio: 'ignore', detached: true });
     child.once('error', reject);
     child.once('spawn', () => {

@@ -3,7 +3,7 @@ import { text, utf8 } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';
 import type { RequestHandler } from '@holdfast/core/kernel/answer';
-import { type UiFile, type UiFiles, uiFile } from './ui.ts';
+import { type UiFile, type UiFiles, uiFile } from './ui-files.ts';
 
 const STYLE = `body { font: 1rem/1.5 system-ui, sans-serif; margin: 3rem auto; max-width: 40rem; padding: 0 1rem; }
 dt { font-weight: 600; } dd { margin: 0 0 .5rem; } code { background: #eee; padding: 0 .25rem; }

@@ -9,7 +9,8 @@ import { testEnv } from '@holdfast/core/base/testing/env';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
 import { exchange, openEdge } from './testing/edge.ts';
-import { createUi, readUiFiles, type Ui } from './ui.ts';
+import { createUi, type Ui } from './ui.ts';
+import { packUiFiles, readUiFiles } from './ui-files.ts';
 
 function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: Ui } & Disposable {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
@@ -21,7 +22,10 @@ function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: 
   writeFileSync(join(folder.path, 'assets', 'page-Ab3_-9xZ.js.gz'), 'as gzip');
   writeFileSync(join(folder.path, 'assets', 'app.css'), 'body{}');
   writeFileSync(join(folder.path, 'secret.unknown'), 'x');
+  const unpacked = readUiFiles(folder.path);
+  packUiFiles(folder.path);
   const files = readUiFiles(folder.path);
+  assert.deepEqual(files, unpacked);
   assert.ok(files);
   const index = files.get('index.html');
   assert.ok(index);

@@ -3,37 +3,16 @@
  * file name; each answer carries a content security policy under which no injected script runs. Files that the build
  * compressed (`x.js.br`, `x.js.gz` beside `x.js`) are sent so to browsers that take it.
  */
-import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
-import { extname, join, relative, sep } from 'node:path';
-import { UI_FILE_BYTES_MAX, UI_FILES_MAX } from '@holdfast/core/base/limits';
+import { extname } from 'node:path';
 import { notFound, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpAnswer } from '@holdfast/core/kernel/answer';
+import { CODINGS, type Coding, type UiFile, type UiFiles } from './ui-files.ts';
 
 export type Ui = {
   /** Answers everything outside of /v1/. Throws Refusal 404 or 405. */
   answer(path: string, method: string, headers: IncomingHttpHeaders): Promise<HttpAnswer>;
 };
-
-/** `coded` by content coding (RFC 9110, 8.4.1). */
-export type UiFile = {
-  readonly type: string;
-  readonly bytes: Uint8Array;
-  readonly etag: string;
-  readonly coded: ReadonlyMap<Coding, Uint8Array>;
-};
-
-type Coding = 'br' | 'gzip';
-
-/** The better one first. */
-const CODINGS: readonly { readonly coding: Coding; readonly ending: string }[] = [
-  { coding: 'br', ending: '.br' },
-  { coding: 'gzip', ending: '.gz' },
-];
-
-/** Files by their path below /ui/, with forward slashes. */
-export type UiFiles = ReadonlyMap<string, UiFile>;
 
 const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
@@ -56,57 +35,6 @@ const HEADERS: Readonly<Record<string, string>> = {
   'cross-origin-opener-policy': 'same-origin',
   'cross-origin-resource-policy': 'same-origin',
 };
-
-const TYPE: Readonly<Record<string, string>> = {
-  '.css': 'text/css; charset=utf-8',
-  '.html': 'text/html; charset=utf-8',
-  '.ico': 'image/x-icon',
-  '.js': 'text/javascript; charset=utf-8',
-  '.json': 'application/json',
-  '.mjs': 'text/javascript; charset=utf-8',
-  '.png': 'image/png',
-  '.svg': 'image/svg+xml',
-  '.txt': 'text/plain; charset=utf-8',
-  '.webmanifest': 'application/manifest+json',
-  '.woff2': 'font/woff2',
-};
-
-/** All files below `folder`; undefined when there is no build with an index.html. Throws Error over a limit. */
-export function readUiFiles(folder: string): UiFiles | undefined {
-  if (statSync(join(folder, 'index.html'), { throwIfNoEntry: false }) === undefined) return undefined;
-  const files = new Map<string, Uint8Array>();
-  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue;
-    const path = join(entry.parentPath, entry.name);
-    if (files.size >= UI_FILES_MAX) throw new Error(`${folder} holds more than ${UI_FILES_MAX} files`);
-    if (statSync(path).size > UI_FILE_BYTES_MAX) throw new Error(`${path} is too large to serve`);
-    files.set(relative(folder, path).split(sep).join('/'), readFileSync(path));
-  }
-  return new Map(
-    [...files]
-      .filter(([name]) => !isCodedForm(name, files))
-      .map(([name, bytes]) => [name, uiFile(name, bytes, codedForms(name, files))]),
-  );
-}
-
-function isCodedForm(name: string, files: ReadonlyMap<string, Uint8Array>): boolean {
-  return CODINGS.some(({ ending }) => name.endsWith(ending) && files.has(name.slice(0, -ending.length)));
-}
-
-function codedForms(name: string, files: ReadonlyMap<string, Uint8Array>): UiFile['coded'] {
-  const coded = new Map<Coding, Uint8Array>();
-  for (const { coding, ending } of CODINGS) {
-    const bytes = files.get(name + ending);
-    if (bytes !== undefined) coded.set(coding, bytes);
-  }
-  return coded;
-}
-
-/** A file as it is served; its type follows from the end of `name`. */
-export function uiFile(name: string, bytes: Uint8Array, coded: UiFile['coded'] = new Map()): UiFile {
-  const etag = createHash('sha256').update(bytes).digest('base64url').slice(0, 22);
-  return { type: TYPE[extname(name)] ?? 'application/octet-stream', bytes, etag, coded };
-}
 
 /** Files whose name changes with their content, as the build names them. */
 const HASHED_NAME = /^assets\/.+-[\w-]{8}\.\w+$/;

@@ -1,0 +1,85 @@
+/** The files of the built web interface, all in memory. An upgrade may then replace them below a running server. */
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { extname, join, relative, sep } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { UI_FILE_BYTES_MAX, UI_FILES_MAX } from '@holdfast/core/base/limits';
+
+/** `coded` by content coding (RFC 9110, 8.4.1). */
+export type UiFile = {
+  readonly type: string;
+  readonly bytes: Uint8Array;
+  readonly etag: string;
+  readonly coded: ReadonlyMap<Coding, Uint8Array>;
+};
+
+export type Coding = 'br' | 'gzip';
+
+/** The better one first. */
+export const CODINGS: readonly { readonly coding: Coding; readonly ending: string }[] = [
+  { coding: 'br', ending: '.br' },
+  { coding: 'gzip', ending: '.gz' },
+];
+
+/** Files by their path below /ui/, with forward slashes. */
+export type UiFiles = ReadonlyMap<string, UiFile>;
+
+const TYPE: Readonly<Record<string, string>> = {
+  '.css': 'text/css; charset=utf-8',
+  '.html': 'text/html; charset=utf-8',
+  '.ico': 'image/x-icon',
+  '.js': 'text/javascript; charset=utf-8',
+  '.json': 'application/json',
+  '.mjs': 'text/javascript; charset=utf-8',
+  '.png': 'image/png',
+  '.svg': 'image/svg+xml',
+  '.txt': 'text/plain; charset=utf-8',
+  '.webmanifest': 'application/manifest+json',
+  '.woff2': 'font/woff2',
+};
+
+/** All files with their tags, as one. Reading and hashing some 500 files one by one would take a fifth of a start. */
+const PACK = 'files.pack';
+
+/** The last step of a build. The next build empties the folder first. */
+export function packUiFiles(folder: string): void {
+  writeFileSync(join(folder, PACK), serialize(readUiFiles(folder)));
+}
+
+/** All files below `folder`; undefined when there is no build with an index.html. Throws Error over a limit. */
+export function readUiFiles(folder: string): UiFiles | undefined {
+  if (existsSync(join(folder, PACK))) return deserialize(readFileSync(join(folder, PACK)));
+  if (!existsSync(join(folder, 'index.html'))) return undefined;
+  const files = new Map<string, Uint8Array>();
+  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const path = join(entry.parentPath, entry.name);
+    if (files.size >= UI_FILES_MAX) throw new Error(`${folder} holds more than ${UI_FILES_MAX} files`);
+    if (statSync(path).size > UI_FILE_BYTES_MAX) throw new Error(`${path} is too large to serve`);
+    files.set(relative(folder, path).split(sep).join('/'), readFileSync(path));
+  }
+  return new Map(
+    [...files]
+      .filter(([name]) => !isCodedForm(name, files))
+      .map(([name, bytes]) => [name, uiFile(name, bytes, codedForms(name, files))]),
+  );
+}
+
+function isCodedForm(name: string, files: ReadonlyMap<string, Uint8Array>): boolean {
+  return CODINGS.some(({ ending }) => name.endsWith(ending) && files.has(name.slice(0, -ending.length)));
+}
+
+function codedForms(name: string, files: ReadonlyMap<string, Uint8Array>): UiFile['coded'] {
+  const coded = new Map<Coding, Uint8Array>();
+  for (const { coding, ending } of CODINGS) {
+    const bytes = files.get(name + ending);
+    if (bytes !== undefined) coded.set(coding, bytes);
+  }
+  return coded;
+}
+
+/** A file as it is served; its type follows from the end of `name`. */
+export function uiFile(name: string, bytes: Uint8Array, coded: UiFile['coded'] = new Map()): UiFile {
+  const etag = createHash('sha256').update(bytes).digest('base64url').slice(0, 22);
+  return { type: TYPE[extname(name)] ?? 'application/octet-stream', bytes, etag, coded };
+}
