@@ -89,6 +89,20 @@ test('three nodes follow three: standbys take every order, and open with the key
   }
   await inSync(door, heir);
 
+  // HashiCorp's library waits for this after it enables a primary.
+  const position = async () => (await door.must('GET', 'sys/leader')).performance_standby_last_remote_wal;
+  const before = await position();
+  await write(door, 'moves the position');
+  await until('the standby reports a later position', async () => (await position()) > before);
+  for (const [site, follows, status] of [
+    [door, true, 429],
+    [heir, false, 472],
+  ] as const) {
+    const health = await site.call('GET', 'sys/health');
+    assert.deepEqual([health.status, health.json.performance_standby], [status, follows]);
+    assert.equal((await site.must('GET', 'sys/leader')).performance_standby, follows);
+  }
+
   await leader.node.stop('SIGTERM');
   await door.must('PUT', 'sys/step-down');
   await write(door, 'after both sides changed their active node');

@@ -52,26 +52,28 @@ function check(fields: HealthFields): void {
  * A standby passes for what its cluster is when that is no place for clients, or when the caller takes one for as good. A
  * node without its database passes for a sealed one: probes that ask whether it lives take both.
  */
-function passesFor(core: Core, state: NodeState, fields: HealthFields): NodeState {
+function passesFor(core: Core, { state, performanceStandby }: Standing, fields: HealthFields): NodeState {
   if (state !== 'uninitialized' && core.place?.database.isAway()) return 'sealed';
   if (state !== 'standby') return state;
   const cluster = clusterState(core);
   if (cluster !== 'active') return cluster;
-  return isTrue(fields.standbyok) ? 'active' : 'standby';
+  return isTrue(fields.standbyok) || (performanceStandby && isTrue(fields.perfstandbyok))
+    ? 'active'
+    : 'standby';
 }
 
 function isTrue(flag: string | undefined): boolean {
   return flag !== undefined && /^(1|t|true)$/i.test(flag);
 }
 
-function healthJson(core: Core, { initialized, sealed, standby }: Standing): Json {
+function healthJson(core: Core, { initialized, sealed, standby, performanceStandby }: Standing): Json {
   const open = !sealed;
   const identity = open ? core.identity() : undefined;
   return {
     initialized,
     sealed,
     standby: sealed || standby,
-    performance_standby: false,
+    performance_standby: performanceStandby,
     replication_performance_mode: open ? 'disabled' : 'unknown',
     replication_dr_mode: open ? core.replication.drMode() : 'unknown',
     server_time_utc: Math.floor(core.env.clock.now() / 1000),
@@ -89,7 +91,7 @@ function healthJson(core: Core, { initialized, sealed, standby }: Standing): Jso
 const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   check(fields);
   const standing = standingOf(core);
-  const { status, fields: names } = CODES[passesFor(core, standing.state, fields)];
+  const { status, fields: names } = CODES[passesFor(core, standing, fields)];
   const given = names.map((name) => fields[name]).find((code) => code !== undefined);
   return { status: given === undefined ? status : Number(given), bare: healthJson(core, standing) };
 };

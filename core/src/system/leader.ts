@@ -6,7 +6,7 @@ import { standingOf } from './standing.ts';
 
 const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   const { config } = core;
-  const { sealed, standby, activeSince } = standingOf(core);
+  const { sealed, standby, performanceStandby, activeSince } = standingOf(core);
   const leader = standby ? core.place?.leader() : undefined;
   // Vault knows no leader while sealed, but says so only where there could be one.
   if (sealed && config.haEnabled) throw new Refusal(503, 'Vault is sealed');
@@ -19,8 +19,8 @@ const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
       active_time: active ? rfc3339(activeSince) : ZERO_TIME,
       leader_address: active ? config.apiAddress : (leader?.apiAddress ?? ''),
       leader_cluster_address: active ? config.clusterAddress : (leader?.clusterAddress ?? ''),
-      performance_standby: false,
-      performance_standby_last_remote_wal: 0,
+      performance_standby: performanceStandby,
+      performance_standby_last_remote_wal: performanceStandby ? core.barrier.ledger.head().index : 0,
       ...(typeof lastWal === 'number' && lastWal > 0 && { last_wal: lastWal }),
       ...(!sealed && config.storageType === 'raft' && raftIndexes(core)),
     },

@@ -3,7 +3,7 @@
  * same, whatever state the node is in.
  */
 import type { NodeState } from '@holdfast/api';
-import type { Core } from '../kernel/core.ts';
+import { type Core, clusterState } from '../kernel/core.ts';
 
 export type Standing = {
   readonly state: NodeState;
@@ -12,6 +12,11 @@ export type Standing = {
   readonly sealed: boolean;
   /** It is open, and another node of its cluster answers. */
   readonly standby: boolean;
+  /**
+   * A standby of a DR primary, which applies the active node's log. Tools for Vault's replication wait until each such node
+   * reports this, with a position that moves. It forwards every request all the same.
+   */
+  readonly performanceStandby: boolean;
   /**
    * Since when it leads its cluster, ms since 1970; undefined while it is sealed or stands by. On a DR secondary, and after
    * another cluster took its place, operators have to find the node that leads, too.
@@ -27,6 +32,8 @@ export function standingOf(core: Core): Standing {
     initialized: state !== 'uninitialized',
     sealed,
     standby: state === 'standby',
+    performanceStandby:
+      state === 'standby' && clusterState(core) === 'active' && core.replication.drMode() === 'primary',
     activeSince: sealed || state === 'standby' ? undefined : core.activeSince(),
   };
 }
