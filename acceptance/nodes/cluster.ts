@@ -115,10 +115,14 @@ export type Writers = {
 const ANSWER_MS_MAX = 2_500;
 
 /** Clients that write below `folder` all the time, to all nodes but those that gave no answer a moment ago. */
-export function startWriters({ sites }: Nodes, many: number, folder: string): Writers {
+export function startWriters(t: Cleanup, { sites }: Nodes, many: number, folder: string): Writers {
   const fates = new Map<string, Fate>();
   const silent = new Set<Site>();
   let over = false;
+  // After a failure they would keep the process alive.
+  t.after(() => {
+    over = true;
+  });
   let written = 0;
   let last = performance.now();
   let longestMs = 0;
@@ -133,7 +137,7 @@ export function startWriters({ sites }: Nodes, many: number, folder: string): Wr
       const site = sites[(writer + turn) % sites.length];
       assert.ok(site !== undefined);
       if (silent.has(site)) {
-        if (silent.size === sites.length) await listen(site);
+        if (silent.size === sites.length) await pause(10);
         continue;
       }
       const path = `${folder}/${writer}/${turn}`;

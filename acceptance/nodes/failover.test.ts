@@ -42,7 +42,7 @@ test('a lost active node is replaced, and no write is lost or done twice', async
   const nodes = await startNodes(t, NODES);
   for (const [how, lose] of Object.entries(LOSSES)) {
     await t.test(`the active node ${how}`, async (step) => {
-      const writers = startWriters(nodes, WRITERS, how.replaceAll(' ', '-'));
+      const writers = startWriters(step, nodes, WRITERS, how.replaceAll(' ', '-'));
       await goOn(writers);
       const old = await nodes.active();
       const back = await lose(old);
@@ -55,8 +55,8 @@ test('a lost active node is replaced, and no write is lost or done twice', async
       step.diagnostic(`${writes} writes, ${unknown} of unknown fate, longest pause ${longestMs} ms`);
     });
   }
-  await t.test('all nodes are started again, one of them unsealed late', async () => {
-    const writers = startWriters(nodes, WRITERS, 'all');
+  await t.test('all nodes are started again, one of them unsealed late', async (step) => {
+    const writers = startWriters(step, nodes, WRITERS, 'all');
     await goOn(writers);
     await Promise.all(nodes.sites.map(({ node }) => node.stop('SIGKILL')));
     await Promise.all(nodes.sites.map(({ node }) => node.start()));
