@@ -9,6 +9,8 @@ export type Part = {
   readonly places: readonly string[];
   /** Real browsers, processes and clocks: what fails there may be this machine's moment, and gets a second try. */
   readonly realTime?: true;
+  /** Its code keeps no state in its process, so its files may share one. */
+  readonly pure?: true;
   /**
    * A part that runs by itself, for it keeps both cores busy, and how many of its files at once. A browser mostly waits
    * for its clusters, and a power cut for its engine; simulation and chaos spread their own work.
@@ -18,7 +20,7 @@ export type Part = {
 
 export const PARTS: Readonly<Record<string, Part>> = {
   tools: { kind: 'test', places: ['tools', 'api/src'] },
-  core: { kind: 'test', places: ['core/src'] },
+  core: { kind: 'test', places: ['core/src'], pure: true },
   server: { kind: 'test', places: ['server/src'] },
   cli: { kind: 'test', places: ['cli/src'] },
   web: { kind: 'test', places: ['web/src'] },

@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ROOT } from './layers.ts';
+import { PARTS, partOf } from './parts.ts';
+import { processesOf } from './shared-processes.ts';
 
 /** More files than this do not fail by chance. */
 const SECOND_TRIES_MAX = 2;
@@ -61,7 +63,7 @@ async function runOnce(
         `--test-reporter=${REPORTER}`,
         `--test-reporter-destination=${list}`,
         `--test-concurrency=${atOnce}`,
-        ...files,
+        ...processesOf(files, (file) => PARTS[partOf(file) ?? '']?.pure === true, folder),
       ],
       { cwd: ROOT, stdio, env },
     );
