@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
 import { viewOf } from '@holdfast/core/barrier/view';
 import { assert } from '@holdfast/core/base/assert';
+import { encodeDocument } from '@holdfast/core/engines/document';
 import { newHistory, withNewVersion } from '@holdfast/core/engines/kv-v2/history';
 import { storeHistory, storeVersion } from '@holdfast/core/engines/kv-v2/secrets';
 import { loadSettings } from '@holdfast/core/engines/kv-v2/settings';
@@ -43,7 +44,7 @@ const nameOf = (n: number): string => secretName(n, layout);
 function writeSecret(n: number): Promise<void> {
   return barrier.transact(async (tx) => {
     const place = { view: viewOf(tx, prefix), mount };
-    storeVersion(place, nameOf(n), 1, { value: VALUE });
+    storeVersion(place, nameOf(n), 1, await encodeDocument(env, { value: VALUE }));
     storeHistory(place, nameOf(n), history);
   });
 }

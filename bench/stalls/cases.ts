@@ -29,6 +29,11 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
         client.many(entities, (n) => client.call('POST', 'identity/entity', { name: `person-${n}` })),
       run: (client) => client.json('LIST', 'identity/entity/id'),
     },
+    ...groupCases(),
+    ...policyCases(),
+    ...bodyCases(),
+    ...transitCases(),
+    // Last, because the server deletes the old data for a long time after a restore.
     {
       name: 'snapshot is saved',
       run: async (client) => {
@@ -39,10 +44,6 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
       name: 'snapshot is restored',
       run: (client) => client.call('POST', 'sys/storage/raft/snapshot', snapshot),
     },
-    ...groupCases(),
-    ...policyCases(),
-    ...bodyCases(),
-    ...transitCases(),
   ];
 }
 
@@ -119,6 +120,7 @@ function bodyCases(): readonly Case[] {
 function transitCases(): readonly Case[] {
   const plaintext = (bytes: number): string => randomBytes(bytes).toString('base64');
   const batch = { batch_input: Array.from({ length: BATCH_ITEMS }, () => ({ plaintext: plaintext(32) })) };
+  let ciphertext: string;
   return [
     {
       name: `transit: batch of ${BATCH_ITEMS} items`,
@@ -131,6 +133,15 @@ function transitCases(): readonly Case[] {
     {
       name: 'transit: plaintext of 3 MB',
       run: (client) => client.json('POST', 'transit/encrypt/aes', { plaintext: plaintext(3 * MIB) }),
+    },
+    {
+      name: 'transit: ciphertext of 3 MB',
+      prepare: async (client) => {
+        ({ ciphertext } = (
+          await client.json('POST', 'transit/encrypt/aes', { plaintext: plaintext(3e6) })
+        ).data);
+      },
+      run: (client) => client.json('POST', 'transit/decrypt/aes', { ciphertext }),
     },
     {
       name: 'transit: three mounts make 30 RSA keys',

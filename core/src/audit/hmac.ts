@@ -57,9 +57,11 @@ function* longTextsIn(documents: readonly unknown[]): Steps<ReadonlySet<string>>
     } else if (Array.isArray(value)) {
       for (const item of value) waiting.push(item);
     } else if (typeof value === 'object' && value !== null) {
-      for (const name of Object.keys(value)) waiting.push((value as Members)[name]);
+      for (const name of Object.keys(value)) {
+        if (waiting.push((value as Members)[name]) % STEP_VALUES === 0) yield;
+      }
     }
-    if (seen % (10 * STEP_VALUES) === 0) yield;
+    if (seen % STEP_VALUES === 0) yield;
   }
   return texts;
 }

@@ -1,4 +1,4 @@
-/** Byte strings: text encodings (RFC 4648, UTF-8), comparison and joining. Core uses Uint8Array, never Buffer. */
+/** Byte strings: text encodings (RFC 4648, UTF-8), comparison and joining. Core uses Uint8Array; only this file knows Buffer. */
 
 import type { Steps } from './pace.ts';
 
@@ -7,6 +7,19 @@ declare const TextDecoder: new (
   label: string,
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes: Uint8Array): string };
+
+type Encoding = 'hex' | 'base64' | 'base64url';
+/** Its encoders are pure, and take a millisecond for megabytes. */
+declare const Buffer: {
+  from(
+    memory: ArrayBufferLike,
+    offset?: number,
+    length?: number,
+  ): Uint8Array & {
+    toString(encoding: Encoding, from?: number, to?: number): string;
+    write(text: string, encoding: Encoding): number;
+  };
+};
 
 export type Bytes = Uint8Array;
 
@@ -69,33 +82,21 @@ export function wipe(bytes: Bytes): void {
   bytes.fill(0);
 }
 
-/** The two digits of each byte. */
-const HEX_DIGITS: Uint8Array = new TextEncoder().encode('0123456789abcdef');
-/** As many arguments as a call can surely have. */
-const DIGITS_AT_ONCE = 8192;
+/** A view of an array this small would move its bytes out of the heap, which costs more than a copy. */
+const small = Buffer.from(new ArrayBuffer(64));
 
-/** A view of a small array moves its bytes out of the heap, which costs more than to encode them. */
-function partOf(bytes: Bytes, from: number, length: number): Bytes {
-  return bytes.length <= length ? bytes : bytes.subarray(from, from + length);
+function encoded(bytes: Bytes, encoding: Encoding): string {
+  if (bytes.length > small.length)
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding);
+  small.set(bytes);
+  const letters = small.toString(encoding, 0, bytes.length);
+  Uint8Array.prototype.fill.call(small, 0);
+  return letters;
 }
 
-/**
- * Lower-case hexadecimal. All digits are put together at once: a text that grows pair by pair is kept as a tree of
- * texts, which takes ten times the memory for as long as nobody reads it.
- */
+/** Lower-case hexadecimal. */
 export function toHex(bytes: Bytes): string {
-  let out = '';
-  for (let from = 0; from < bytes.length; from += DIGITS_AT_ONCE / 2) {
-    const part = partOf(bytes, from, DIGITS_AT_ONCE / 2);
-    const digits: number[] = new Array(2 * part.length);
-    for (let i = 0; i < part.length; i++) {
-      const byte = part[i] as number;
-      digits[2 * i] = HEX_DIGITS[byte >> 4] as number;
-      digits[2 * i + 1] = HEX_DIGITS[byte & 15] as number;
-    }
-    out += String.fromCharCode.apply(null, digits);
-  }
-  return out;
+  return encoded(bytes, 'hex');
 }
 
 /** Bytes of a hexadecimal text of either case, or undefined when it is not one. */
@@ -118,70 +119,37 @@ function hexDigit(unit: number): number {
   return letter >= 0x61 && letter <= 0x66 ? letter - 0x57 : -1;
 }
 
-const STANDARD: Bytes = utf8('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/');
-const URL_SAFE: Bytes = utf8('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_');
-const PADDING = 0x3d;
-
-function encode64(bytes: Bytes, alphabet: Bytes, pad: boolean): string {
-  let out = '';
-  const step = (DIGITS_AT_ONCE / 4) * 3;
-  for (let from = 0; from < bytes.length; from += step) {
-    const part = partOf(bytes, from, step);
-    const digits: number[] = new Array(Math.ceil(part.length / 3) * 4);
-    for (let i = 0, at = 0; i < part.length; i += 3) {
-      const word = ((part[i] as number) << 16) | ((part[i + 1] ?? 0) << 8) | (part[i + 2] ?? 0);
-      digits[at++] = alphabet[word >> 18] as number;
-      digits[at++] = alphabet[(word >> 12) & 63] as number;
-      digits[at++] = i + 1 < part.length ? (alphabet[(word >> 6) & 63] as number) : PADDING;
-      digits[at++] = i + 2 < part.length ? (alphabet[word & 63] as number) : PADDING;
-    }
-    out += String.fromCharCode.apply(null, digits);
-  }
-  return pad ? out : out.replace(/=+$/, '');
-}
-
-const NO_DIGIT = 64;
-
-/** Value of each ASCII letter in either alphabet. */
-const VALUES: Bytes = new Uint8Array(128).fill(NO_DIGIT);
-for (const alphabet of [STANDARD, URL_SAFE]) {
-  for (let value = 0; value < alphabet.length; value++) VALUES[alphabet[value] as number] = value;
-}
-
 /** Standard base64 with padding (RFC 4648 section 4). */
 export function toBase64(bytes: Bytes): string {
-  return encode64(bytes, STANDARD, true);
+  return encoded(bytes, 'base64');
 }
 
 /** Standard base64 without padding (Go's RawStdEncoding). */
 export function toBase64Raw(bytes: Bytes): string {
-  return encode64(bytes, STANDARD, false);
+  return toBase64(bytes).slice(0, Math.ceil((bytes.length * 4) / 3));
 }
 
 /** base64url without padding (RFC 4648 section 5, RFC 7515). */
 export function toBase64Url(bytes: Bytes): string {
-  return encode64(bytes, URL_SAFE, false);
+  return encoded(bytes, 'base64url');
 }
 
 /** Bytes of base64 text: standard or URL alphabet, padded or not; undefined when it is neither. */
-export function fromBase64(encoded: string): Bytes | undefined {
-  const body = encoded.replace(/={1,2}$/, '');
-  if (body.length % 4 === 1 || (body.length !== encoded.length && encoded.length % 4 !== 0)) return undefined;
-  const bytes = new Uint8Array(Math.floor((body.length * 3) / 4));
-  let word = 0;
-  let bits = 0;
-  let at = 0;
-  for (let i = 0; i < body.length; i++) {
-    const value = VALUES[body.charCodeAt(i)] ?? NO_DIGIT;
-    if (value === NO_DIGIT) return undefined;
-    word = ((word << 6) | value) & 0xffffff;
-    bits += 6;
-    if (bits >= 8) {
-      bits -= 8;
-      bytes[at++] = (word >> bits) & 255;
-    }
-  }
-  return (word & ((1 << bits) - 1)) === 0 ? bytes : undefined;
+export function fromBase64(given: string): Bytes | undefined {
+  const body = given.replace(/={1,2}$/, '');
+  if (body.length !== given.length && given.length % 4 !== 0) return undefined;
+  if (LAST_DIGITS[body.length % 4]?.includes(body.slice(-1)) === false) return undefined;
+  return fromBase64Digits(body, body.length);
+}
+
+/** The digits whose spare bits are zero, by the length of the last group. */
+const LAST_DIGITS: Readonly<Record<number, string>> = { 2: 'AQgw', 3: 'AEIMQUYcgkosw048' };
+
+/** Bytes of `body`, if it has as many digits of either alphabet as its caller counted. Other ASCII letters are skipped. */
+export function fromBase64Digits(body: string, digits: number): Bytes | undefined {
+  if (digits % 4 === 1 || /[\u0080-\uffff]/.test(body)) return undefined;
+  const bytes = new Uint8Array(Math.floor((digits * 3) / 4));
+  return Buffer.from(bytes.buffer).write(body, 'base64') === bytes.length ? bytes : undefined;
 }
 
 /** XOR of two byte strings of equal length. Throws RangeError otherwise. */

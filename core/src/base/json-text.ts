@@ -7,6 +7,7 @@ import type { Steps } from './pace.ts';
 
 /** Letters of a part, about: less than a millisecond of work. */
 const PART_LETTERS: number = 128 * 1024;
+const PART_MEMBERS = 512;
 /** What a value adds to its letters: brackets, commas, and the work with it. */
 const VALUE_LETTERS = 8;
 
@@ -95,6 +96,7 @@ function* partsOfObject(members: Readonly<Record<string, unknown>>): Generator<s
   let part = '{';
   let separator = '';
   // With their values, names of an object with thousands of members would take three times as long.
+  let seen = 0;
   for (const name of Object.keys(members)) {
     const value = members[name];
     const light = isLight(value);
@@ -103,7 +105,7 @@ function* partsOfObject(members: Readonly<Record<string, unknown>>): Generator<s
     if (text === undefined) continue;
     part += `${separator}${JSON.stringify(name)}:${text}`;
     separator = ',';
-    if (light && part.length < PART_LETTERS) continue;
+    if (light && part.length < PART_LETTERS && ++seen % PART_MEMBERS !== 0) continue;
     yield part;
     part = '';
     if (!light) yield* partsOf(value);

@@ -147,6 +147,8 @@ const ESCAPED_LETTERS_MAX = 6;
 /** Letters that stand ready before a value is read: no name or number is cut in two. */
 const READY_LETTERS: number = 16 * 1024;
 
+const STEP_MEMBERS = 512;
+
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
@@ -161,7 +163,7 @@ class Reader {
   #at = 0;
   /** Whether the last part has come. */
   #whole = false;
-  /** Whether another part has come since the last turn of others. */
+  /** Whether another part, or many members, have come since the last turn of others. */
   #due = false;
   /** Line ends, and letters behind the last one, before `#source`. */
   #linesBefore = 0;
@@ -257,6 +259,7 @@ class Reader {
 
   #count(inside: number): void {
     this.#members += 1;
+    if (this.#members % STEP_MEMBERS === 0) this.#due = true;
     if (this.#members > this.#limits.membersMax || inside > this.#limits.membersOfOneMax) {
       throw new Refusal(413, 'JSON body has too many members');
     }

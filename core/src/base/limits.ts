@@ -138,7 +138,7 @@ export const ACL_CACHE_MAX = 512;
 /** Parsed policies that are kept in memory. */
 export const PARSED_POLICY_CACHE_MAX = 512;
 /** Writes that the ledger remembers to find conflicts; a transaction older than all of them runs again. */
-export const RECENT_WRITES_MAX = 65_536;
+export const RECENT_WRITES_MAX = 32_768;
 /** Newest log records kept in memory for followers that are close behind, bytes. */
 export const LOG_TAIL_BYTES_MAX: number = 8 * 1024 * 1024;
 /** Rows deleted in one commit when old data is cleared away. */

@@ -4,8 +4,8 @@
  */
 import type { Clock, Timers } from './env.ts';
 
-/** Longest time that a piece of work goes on while others wait, ms. */
-const TURN_MS_MAX = 5;
+/** Longest time that a piece of work goes on while others wait, ms. The last turn of one piece runs into the first of the next. */
+const TURN_MS_MAX = 2;
 
 /** To be awaited after each step of a long loop. */
 export type Pace = () => Promise<void>;
@@ -48,4 +48,19 @@ export async function inTurns<T>(work: Steps<T>, pace: Pace): Promise<T> {
     if (step.done) return step.value;
     await pace();
   }
+}
+
+const STEP_ITEMS = 128;
+
+/** `items.map(change)`, for many items of which each is little work. */
+export async function mapInTurns<T, U>(
+  items: readonly T[],
+  pace: Pace,
+  change: (item: T, at: number) => U,
+): Promise<U[]> {
+  const changed: U[] = [];
+  for (const item of items) {
+    if (changed.push(change(item, changed.length)) % STEP_ITEMS === 0) await pace();
+  }
+  return changed;
 }

@@ -3,62 +3,48 @@
  * read here is encrypted, signed or hashed, so a text that may mean something else is refused: a card number with spaces
  * is none. Spaces around the whole come from pasting and mean nothing.
  */
-import type { Bytes } from './bytes.ts';
+import { type Bytes, fromBase64Digits } from './bytes.ts';
 
-const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-const PADDING = 64;
-const LINE_END = 65;
-const ILLEGAL = 66;
-
-const KINDS: Bytes = new Uint8Array(128).fill(ILLEGAL);
-for (let value = 0; value < DIGITS.length; value++) KINDS[DIGITS.charCodeAt(value)] = value;
-for (const end of '\r\n') KINDS[end.charCodeAt(0)] = LINE_END;
-KINDS['='.charCodeAt(0)] = PADDING;
+const NO_DIGIT = /[^A-Za-z0-9+/\r\n]/g;
+const NO_LINE_END = /[^\r\n]/g;
 
 /** The bytes of `given`, or the place where it stops being base64, as Go's decoder counts it. */
 export function strictBase64(given: string): Bytes | number {
   const text = given.trimEnd();
-  const bytes = new Uint8Array(Math.ceil((text.length * 3) / 4));
-  let length = 0;
-  let word = 0;
-  let digits = 0;
-  let at = text.length - text.trimStart().length;
-  for (; at < text.length; at++) {
-    const kind = KINDS[text.charCodeAt(at)] ?? ILLEGAL;
-    if (kind === LINE_END) continue;
-    if (kind === PADDING) break;
-    if (kind === ILLEGAL) return at;
-    word = (word << 6) | kind;
-    digits += 1;
-    if (digits === 4) {
-      bytes[length++] = word >> 16;
-      bytes[length++] = word >> 8;
-      bytes[length++] = word;
-      word = 0;
-      digits = 0;
-    }
-  }
-  if (at === text.length) {
-    if (digits > 0) return at - digits;
-    return bytes.subarray(0, length);
-  }
-  if (digits < 2) return at;
-  at = afterLineEnds(text, at + 1);
+  const begin = text.length - text.trimStart().length;
+  const padding = text.indexOf('=');
+  const end = padding < 0 ? text.length : padding;
+  const body = text.slice(begin, end);
+  const digits = body.length - count('\n', body) - count('\r', body);
+  const bytes = body.includes('-') || body.includes('_') ? undefined : fromBase64Digits(body, digits);
+  // The search takes ten times as long as the decoding, so only a wrong text pays for it.
+  const illegal = bytes === undefined ? next(NO_DIGIT, text, begin) : end;
+  return illegal < end ? illegal : (faultAtEnd(text, end, digits % 4) ?? bytes ?? end);
+}
+
+/** Where the text behind its digits goes wrong, if anywhere. The last group has `digits` of four. */
+function faultAtEnd(text: string, end: number, digits: number): number | undefined {
+  if (end === text.length) return digits > 0 ? end - digits : undefined;
+  if (text[end] !== '=' || digits < 2) return end;
+  let at = next(NO_LINE_END, text, end + 1);
   if (digits === 2) {
     if (at === text.length) return at;
     if (text[at] !== '=') return at - 1;
-    at = afterLineEnds(text, at + 1);
+    at = next(NO_LINE_END, text, at + 1);
   }
-  if (at < text.length) return at;
-  bytes[length++] = digits === 2 ? word >> 4 : word >> 10;
-  if (digits === 3) bytes[length++] = word >> 2;
-  return bytes.subarray(0, length);
+  return at < text.length ? at : undefined;
 }
 
-function afterLineEnds(text: string, from: number): number {
-  let at = from;
-  while (KINDS[text.charCodeAt(at)] === LINE_END) at += 1;
-  return at;
+/** The place of the first such letter from `from` on, or the end. */
+function next(letter: RegExp, text: string, from: number): number {
+  letter.lastIndex = from;
+  return letter.exec(text)?.index ?? text.length;
+}
+
+function count(letter: string, text: string): number {
+  let found = 0;
+  for (let at = text.indexOf(letter); at >= 0; at = text.indexOf(letter, at + 1)) found += 1;
+  return found;
 }
 
 /** What Go says of such a place. */

@@ -1,22 +1,31 @@
 /** What the engines that store the client's own documents share: their form in storage, and listings. */
 import type { Tx } from '../barrier/store.ts';
 import { type Bytes, text, utf8 } from '../base/bytes.ts';
+import type { Env } from '../base/env.ts';
 import { exactNumberText, parseJsonExact } from '../base/json.ts';
+import { jsonText } from '../base/json-text.ts';
 import { DOCUMENT_MEMBERS_MAX, ENTRY_BYTES_MAX } from '../base/limits.ts';
+import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { badRequest, notFound, Refusal } from '../base/refusal.ts';
 import type { Json, Response } from '../logical/request.ts';
 
+const STEP_MEMBERS = 1024;
+
 export type Page = { readonly after: string | undefined; readonly limit: number | undefined };
 
-/** Stores `document`. Refusal 413 when it is larger than one entry may be, or has more members than are read at once. */
-export function putDocument(view: Tx, key: string, document: Json | null): void {
-  const { members, letters } = measured(document);
+/** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than are read at once. */
+export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
+  return inTurns(encoded(document), paceOf(env));
+}
+
+function* encoded(document: Json | null): Steps<Bytes> {
+  const { members, letters } = yield* measured(document);
   if (members > DOCUMENT_MEMBERS_MAX) throw new Refusal(413, 'JSON body has too many members');
-  // Writing down megabytes, only to see that they are too many, would hold up others.
+  // Writing down megabytes, only to see that they are too many, would be wasted.
   if (letters > ENTRY_BYTES_MAX) throw tooLarge(letters);
-  const bytes = utf8(JSON.stringify(document));
+  const bytes = utf8(yield* jsonText(document));
   if (bytes.length > ENTRY_BYTES_MAX) throw tooLarge(bytes.length);
-  view.put(key, bytes);
+  return bytes;
 }
 
 function tooLarge(bytes: number): Refusal {
@@ -24,18 +33,20 @@ function tooLarge(bytes: number): Refusal {
 }
 
 /** How many members `document` has, counted up to the limit, and the letters of their texts and numbers. */
-function measured(document: Json | null): { readonly members: number; readonly letters: number } {
+function* measured(document: Json | null): Steps<{ readonly members: number; readonly letters: number }> {
   let members = 0;
   let letters = 0;
   const waiting: unknown[] = [document];
-  while (waiting.length > 0 && members <= DOCUMENT_MEMBERS_MAX) {
+  for (let seen = 1; waiting.length > 0 && members <= DOCUMENT_MEMBERS_MAX; seen++) {
+    if (seen % STEP_MEMBERS === 0) yield;
     const value = waiting.pop();
     const text = typeof value === 'string' ? value : exactNumberText(value);
     letters += text?.length ?? 0;
     if (typeof value !== 'object' || value === null || text !== undefined) continue;
-    const inside = Object.values(value);
-    members += inside.length;
-    for (const member of inside) waiting.push(member);
+    for (const name of Object.keys(value)) {
+      waiting.push((value as Json)[name]);
+      if (++members % STEP_MEMBERS === 0) yield;
+    }
   }
   return { members, letters };
 }

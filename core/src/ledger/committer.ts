@@ -15,8 +15,8 @@ import { encodeRecord, opBytesMax } from './record.ts';
 import { keyClassOf } from './rows.ts';
 import type { Transaction } from './transaction.ts';
 
-/** Entries of a large record that are placed before others may have a turn: some 5 ms. */
-const STEP_OPS = 128;
+/** Entries of a large record that are placed before others may have a turn: some 3 ms. */
+const STEP_OPS = 64;
 
 type Waiting = {
   readonly transaction: Transaction;

@@ -1,6 +1,14 @@
 /** Reads the text of an ACL policy, HCL or JSON, by the rules of Vault's policy documentation. */
 import { HclError, type HclObject, type HclValue } from '../base/hcl/ast.ts';
-import { blocks, hclErrorText, member, members, onlyKeys, plain, repeatedKey } from '../base/hcl/blocks.ts';
+import {
+  eachBlock,
+  hclErrorText,
+  member,
+  members,
+  onlyKeys,
+  plain,
+  repeatedKey,
+} from '../base/hcl/blocks.ts';
 import { hclTree } from '../base/hcl/parse.ts';
 import { atOnce, type Steps } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
@@ -72,11 +80,11 @@ export function* readPolicy(source: string): Steps<ParsedPolicy> {
     const root = yield* hclTree(source);
     checkKeys(root, TOP_KEYS);
     const rules: PathRule[] = [];
-    for (const { labels, body } of blocks(root, 'path', 1)) {
+    for (const { labels, body } of eachBlock(root, 'path', 1)) {
       rules.push(pathRule(labels[0] ?? '', body));
       if (rules.length % STEP_RULES === 0) yield;
     }
-    const twice = repeatedKey(root);
+    const twice = yield* repeatedKey(root);
     const warnings =
       twice === undefined
         ? []

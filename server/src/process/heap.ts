@@ -2,6 +2,7 @@
  * The sizes of V8's heap, as `bin/holdfast` passes them. The build compiles under the same flags, or V8 would refuse its code.
  *
  * On a large machine V8 lets the young generation grow to 128 MB, and the old one to four times what is alive. These flags
- * make that 32 MB, and one and a half times. They set no limit to what is alive.
+ * make that 16 MB, and one and a half times. A young generation that survives whole is then copied in some 10 ms.
+ * They set no limit to what is alive.
  */
-export const HEAP_FLAGS: readonly string[] = ['--max-semi-space-size=16', '--heap-growing-percent=50'];
+export const HEAP_FLAGS: readonly string[] = ['--max-semi-space-size=8', '--heap-growing-percent=50'];

@@ -34,6 +34,15 @@ export function systemEntropy(): Entropy {
 /** Longest delay of the platform's timers, ms (a signed 32-bit number). */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
+/**
+ * A sleep of no length, in the middle of work that has to end. A timer would idle for a millisecond. The first immediate may
+ * come before the event loop looks at its sockets; the second comes after.
+ */
+async function turn(signal: Signal | undefined): Promise<void> {
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+  if (signal?.aborted) throw signal.reason;
+}
+
 /** Sleeps that do not keep the process alive: what must finish is awaited by whoever shuts the server down. */
 export function systemTimers(): Timers {
   const nap = (ms: number, signal: Signal | undefined): Promise<void> =>
@@ -50,12 +59,12 @@ export function systemTimers(): Timers {
         signal?.removeEventListener('abort', abort);
         resolve();
       }, ms);
-      // A sleep of no length is a turn in the middle of work that has to end.
-      if (ms > 0) timer.unref();
+      timer.unref();
       signal?.addEventListener('abort', abort, { once: true });
     });
   return {
     async sleep(ms, signal) {
+      if (ms <= 0) return turn(signal);
       let left = ms;
       for (; left > DELAY_MS_MAX; left -= DELAY_MS_MAX) await nap(DELAY_MS_MAX, signal);
       await nap(left, signal);

@@ -8,6 +8,7 @@
  * Values are ciphertext and hashes, which do not compress; checks of what is read are the ledger's (hashes)
  * and the barrier's (authenticated encryption).
  */
+
 import { assert } from '@holdfast/core/base/assert';
 import { briefUtf8 } from '@holdfast/core/base/brief';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
@@ -30,6 +31,7 @@ import {
 import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
+import { write } from './level-write.ts';
 import { diskBytes, passingProblem, Room, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
@@ -276,15 +278,6 @@ function readNow(database: Database, key: Key): Bytes | undefined {
 
 function unreadable(error: unknown): Fault {
   return new Fault(`reading the storage failed: ${textOf(error)}`, error);
-}
-
-async function write(database: Database, writes: readonly Write[]): Promise<void> {
-  await database.batch(
-    writes.map(({ key, value }) =>
-      value === undefined ? { type: 'del', key } : { type: 'put', key, value },
-    ),
-    { sync: true },
-  );
 }
 
 async function rangeOf(database: Database, range: Range): Promise<readonly Entry[]> {

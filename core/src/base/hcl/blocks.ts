@@ -1,4 +1,5 @@
 /** Reads trees by the shape a document is known to have, whichever of the ways to write it was used. */
+import type { Steps } from '../pace.ts';
 import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue } from './ast.ts';
 
 export type Block = {
@@ -13,41 +14,36 @@ export type Block = {
  * under that name.
  */
 export function blocks(object: HclObject, name: string, labelCount: number): readonly Block[] {
-  const found: Block[] = [];
-  for (const item of object.items) {
-    const [key, ...labels] = item.keys;
-    if (key?.text === name) {
-      collect(
-        found,
-        item.value,
-        labels.map((label) => label.text),
-        labelCount,
-        key.position,
-        name,
-      );
-    }
-  }
-  return found;
+  return [...eachBlock(object, name, labelCount)];
 }
 
-function collect(
-  found: Block[],
+/** The same one by one, for documents with thousands. */
+export function* eachBlock(object: HclObject, name: string, labelCount: number): Generator<Block> {
+  for (const { keys, value } of object.items) {
+    const key = keys[0];
+    if (key?.text !== name) continue;
+    const labels = keys.slice(1).map((label) => label.text);
+    yield* blocksIn(value, labels, labelCount, key.position, name);
+  }
+}
+
+function* blocksIn(
   value: HclValue,
   labels: readonly string[],
   labelCount: number,
   position: HclPosition,
   name: string,
-): void {
+): Generator<Block> {
   if (value.kind === 'list') {
-    for (const item of value.items) collect(found, item, labels, labelCount, item.position, name);
+    for (const item of value.items) yield* blocksIn(item, labels, labelCount, item.position, name);
   } else if (value.kind !== 'object' || labels.length > labelCount) {
     throw new HclError(`"${name}" must be a block with ${labelCount} labels`, position);
   } else if (labels.length === labelCount) {
-    found.push({ labels, body: value, position });
+    yield { labels, body: value, position };
   } else {
     for (const item of value.items) {
       const more = item.keys.map((key) => key.text);
-      collect(found, item.value, [...labels, ...more], labelCount, item.keys[0]?.position ?? position, name);
+      yield* blocksIn(item.value, [...labels, ...more], labelCount, item.keys[0]?.position ?? position, name);
     }
   }
 }
@@ -72,25 +68,20 @@ export function member(object: HclObject, name: string): HclItem | undefined {
   return members(object, name).at(-1);
 }
 
-/** The first key that an object assigns for the second time, in `value` or below it. Blocks may repeat. */
-export function repeatedKey(value: HclValue): HclItem['keys'][number] | undefined {
-  if (value.kind === 'list') return firstOf(value.items, repeatedKey);
-  if (value.kind !== 'object') return undefined;
-  const assigned = new Set<string>();
-  return firstOf(value.items, (item) => {
-    const key = item.keys[0];
-    if (item.assigned && key !== undefined) {
-      if (assigned.has(key.text)) return key;
-      assigned.add(key.text);
-    }
-    return repeatedKey(item.value);
-  });
-}
+const STEP_ITEMS = 256;
 
-function firstOf<T, R>(items: readonly T[], find: (item: T) => R | undefined): R | undefined {
-  for (const item of items) {
-    const found = find(item);
-    if (found !== undefined) return found;
+/** The first key that an object assigns for the second time, in `value` or below it. Blocks may repeat. */
+export function* repeatedKey(value: HclValue): Steps<HclItem['keys'][number] | undefined> {
+  if (value.kind !== 'list' && value.kind !== 'object') return undefined;
+  const assigned = new Set<string>();
+  let seen = 0;
+  for (const item of value.items) {
+    const key = 'keys' in item && item.assigned ? item.keys[0] : undefined;
+    if (key !== undefined && assigned.has(key.text)) return key;
+    if (key !== undefined) assigned.add(key.text);
+    const below = yield* repeatedKey('keys' in item ? item.value : item);
+    if (below !== undefined) return below;
+    if (++seen % STEP_ITEMS === 0) yield;
   }
   return undefined;
 }

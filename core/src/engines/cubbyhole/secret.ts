@@ -9,7 +9,7 @@ import { badRequest, notFound, permissionDenied } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { cubbyholePrefix } from '../../tokens/keys.ts';
-import { getDocument, listPrefix, listResponse, pageOf, putDocument, refuseFolder } from '../document.ts';
+import { encodeDocument, getDocument, listPrefix, listResponse, pageOf, refuseFolder } from '../document.ts';
 
 type Call = Context<typeof cubbyholeSecret>;
 
@@ -35,7 +35,7 @@ async function write(call: Call): Promise<Response> {
   if (Object.keys(call.request.body).length === 0) throw badRequest('missing data fields');
   if (call.fields.path === '') throw badRequest('missing path');
   refuseFolder(call.fields.path);
-  putDocument(space, call.fields.path, call.request.body);
+  space.put(call.fields.path, await encodeDocument(call.env, call.request.body));
   return NO_CONTENT;
 }
 

@@ -4,7 +4,7 @@ import { badRequest, notFound } from '../../base/refusal.ts';
 import { parseDuration } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
-import { getDocument, listPrefix, listResponse, pageOf, putDocument, refuseFolder } from '../document.ts';
+import { encodeDocument, getDocument, listPrefix, listResponse, pageOf, refuseFolder } from '../document.ts';
 
 /** Storage prefix of version 1 documents within the mount's view. */
 export const V1_PREFIX = 'v1/';
@@ -24,11 +24,11 @@ function hintedTtlMs(document: Json): number | undefined {
   return hint === undefined ? undefined : parseDuration(hint);
 }
 
-async function write({ view, fields, request }: Call): Promise<Response> {
+async function write({ env, view, fields, request }: Call): Promise<Response> {
   if (fields.path === '') throw badRequest('missing path');
   refuseFolder(fields.path);
   if (Object.keys(request.body).length === 0) throw badRequest('missing data fields');
-  putDocument(view, V1_PREFIX + fields.path, request.body);
+  view.put(V1_PREFIX + fields.path, await encodeDocument(env, request.body));
   return NO_CONTENT;
 }
 

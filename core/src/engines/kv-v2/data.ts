@@ -1,9 +1,10 @@
 /** <mount>/data/<path>: reading, writing, patching and soft deletion of versions. */
+
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
-import { refuseFolder } from '../document.ts';
+import { encodeDocument, refuseFolder } from '../document.ts';
 import { checkAndSet } from './check-and-set.ts';
 import {
   type History,
@@ -43,10 +44,15 @@ async function read(call: Call): Promise<Response> {
 }
 
 /** Stores `document` as the new current version and answers with its metadata. */
-function append(call: Call, history: History, settings: Settings, document: Json | null): Response {
+async function append(
+  call: Call,
+  history: History,
+  settings: Settings,
+  document: Json | null,
+): Promise<Response> {
   const { path } = call.fields;
   const { history: next, pruned } = withNewVersion(history, settings, call.env.clock.now());
-  storeVersion(call, path, next.currentVersion, document);
+  storeVersion(call, path, next.currentVersion, await encodeDocument(call.env, document));
   dropVersions(call, path, pruned);
   storeHistory(call, path, next);
   const version = next.versions[next.currentVersion];

@@ -9,10 +9,11 @@
 import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
+import type { Bytes } from '../../base/bytes.ts';
 import type { Json } from '../../logical/request.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import { compareKeys } from '../../storage/key-order.ts';
-import { getDocument, listPrefix, putDocument } from '../document.ts';
+import { getDocument, listPrefix } from '../document.ts';
 import { V1_PREFIX } from '../kv-v1/secret.ts';
 import { type History, upgradedHistory } from './history.ts';
 
@@ -67,9 +68,9 @@ export async function loadVersion(
   return old;
 }
 
-/** Stores the document of a version. Refusal 413 when it is too large. */
-export function storeVersion({ view }: Place, path: string, number: number, document: Json | null): void {
-  putDocument(view, versionKey(path, number), document);
+/** Stores the document of a version, as `encodeDocument` gave it. */
+export function storeVersion({ view }: Place, path: string, number: number, document: Bytes): void {
+  view.put(versionKey(path, number), document);
 }
 
 /** Deletes the documents of versions, not their metadata. */

@@ -5,7 +5,7 @@
 
 import type { Env, Signal } from '../../base/env.ts';
 import { exactNumberText } from '../../base/json.ts';
-import { paceOf } from '../../base/pace.ts';
+import { mapInTurns, paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { Response } from '../../logical/request.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
@@ -27,22 +27,37 @@ export function single(texts: Item['texts'], keyVersion = 0): readonly Item[] {
   return [{ texts, keyVersion, reference: '' }];
 }
 
+type Needed = { readonly name: string; readonly missing: string };
+
 /** The items of `batch_input`, of which every one needs `required`. Fails in Vault's words for one of another shape. */
 export function batchItems(
+  env: Env,
   input: unknown,
   names: readonly string[],
-  required?: { readonly name: string; readonly missing: string },
-): readonly Item[] {
+  required?: Needed,
+): Promise<readonly Item[]> {
+  return readItems(env, input, names, (member) => member, required);
+}
+
+/** `understood` gives what a member of an item counts as. */
+async function readItems(
+  env: Env,
+  input: unknown,
+  names: readonly string[],
+  understood: (member: unknown, name: string) => unknown,
+  required?: Needed,
+): Promise<readonly Item[]> {
   if (!Array.isArray(input)) throw unreadable(`source data must be an array or slice, got ${goType(input)}`);
   if (input.length === 0) throw userError('missing batch input to process');
   const mistakes: string[] = [];
-  const items = input.map((value: unknown, i): Item => {
+  const known = [...names, 'reference'];
+  const items = await mapInTurns(input, paceOf(env), (value: unknown, i): Item => {
     if (goType(value) !== 'map[string]interface {}')
       throw unreadable(`[${i}] expected a map, got '${goType(value)}'`);
     const members = value as Readonly<Record<string, unknown>>;
     const texts: Record<string, string> = {};
-    for (const name of [...names, 'reference']) {
-      const member = members[name];
+    for (const name of known) {
+      const member = understood(members[name], name);
       if (typeof member === 'string') texts[name] = member;
       else if (member === null && name === 'plaintext') {
         // It would come back from decryption as an empty text.
@@ -54,7 +69,7 @@ export function batchItems(
     if (required !== undefined && !(required.name in members)) {
       mistakes.push(`'[${i}].${required.name}' ${required.missing}`);
     }
-    const keyVersion = members['key_version'] ?? 0;
+    const keyVersion = understood(members['key_version'], 'key_version') ?? 0;
     if (!Number.isSafeInteger(keyVersion)) {
       mistakes.push(
         `'[${i}].key_version' expected type 'int', got unconvertible type '${goType(keyVersion)}'`,
@@ -73,13 +88,10 @@ export function batchItems(
  * The items of sign, verify and hmac, which Vault reads as maps of texts. A number counts as its digits, and the
  * `key_version` of an item has no effect.
  */
-export function textItems(input: unknown, names: readonly string[]): readonly Item[] {
-  const known = [...names, 'reference'];
-  const asTexts = (item: Readonly<Record<string, unknown>>) =>
-    goType(item) === 'map[string]interface {}'
-      ? Object.fromEntries(known.map((name) => [name, digitsOf(item[name]) ?? item[name]]))
-      : item;
-  return batchItems(Array.isArray(input) ? input.map(asTexts) : input, names);
+export function textItems(env: Env, input: unknown, names: readonly string[]): Promise<readonly Item[]> {
+  return readItems(env, input, names, (member, name) =>
+    name === 'key_version' ? 0 : (digitsOf(member) ?? member),
+  );
 }
 
 function digitsOf(value: unknown): string | undefined {
@@ -143,11 +155,13 @@ export async function attemptAll<T>(
 
 /** `work` over all items in steps, results in order. Ends early when nobody waits for them any more. */
 export async function inSteps<T>(
+  env: Env,
   items: readonly Item[],
   signal: Signal | undefined,
   work: (step: readonly Item[], from: number) => Promise<readonly T[]>,
 ): Promise<readonly T[]> {
   const done: T[] = [];
+  const pace = paceOf(env);
   while (done.length < items.length) {
     if (signal?.aborted) throw new Refusal(503, 'the work was given up');
     let end = done.length;
@@ -157,6 +171,7 @@ export async function inSteps<T>(
       end += 1;
     }
     done.push(...(await work(items.slice(done.length, end), done.length)));
+    await pace();
   }
   return done;
 }
@@ -180,19 +195,20 @@ export type Strictness =
   | { readonly partialFailureCode: number | undefined };
 
 /** The answer for one item, or for a batch. `without` is what an item that failed has besides its error. */
-export function answerItems(
+export async function answerItems(
+  env: Env,
   isBatch: boolean,
   items: readonly Item[],
   results: readonly (Readonly<Record<string, unknown>> | ItemFailure)[],
   strictness: Strictness,
   without: Readonly<Record<string, unknown>> = {},
-): Response {
+): Promise<Response> {
   if (!isBatch) {
     const [result] = results;
     if (result instanceof ItemFailure) throw result;
     return { data: { ...result } };
   }
-  const batch_results = results.map((result, i) => ({
+  const batch_results = await mapInTurns(results, paceOf(env), (result, i) => ({
     ...(result instanceof ItemFailure ? { ...without, error: result.text } : result),
     reference: items[i]?.reference ?? '',
   }));

@@ -15,12 +15,15 @@ const NAMES = ['ciphertext', 'context', 'nonce', 'associated_data'];
 
 export const decryptRoute = route(transitDecrypt, { update: working(decrypt) });
 
-async function decrypt({ view, fields }: Context<typeof transitDecrypt>): Promise<Work> {
+async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
   const { ciphertext = '', context, nonce, associated_data } = fields;
   if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
   const items = isBatch
-    ? batchItems(fields.batch_input, NAMES, { name: 'ciphertext', missing: 'missing ciphertext to decrypt' })
+    ? await batchItems(env, fields.batch_input, NAMES, {
+        name: 'ciphertext',
+        missing: 'missing ciphertext to decrypt',
+      })
     : single({ ciphertext, context, nonce, associated_data });
   requireSameContext(items);
   const key = await requireKey(view, fields.name, 'encryption key not found');
@@ -29,12 +32,12 @@ async function decrypt({ view, fields }: Context<typeof transitDecrypt>): Promis
   return {
     isLong: decryptsSlowly(key, items),
     async answer(env, signal) {
-      const results = await inSteps(items, signal, async (step, from) =>
+      const results = await inSteps(env, items, signal, async (step, from) =>
         (await decryptItems(env, ring, step, from)).map((one) =>
           one instanceof ItemFailure ? one : { plaintext: toBase64(one) },
         ),
       );
-      return answerItems(isBatch, items, results, strictness, { plaintext: '' });
+      return answerItems(env, isBatch, items, results, strictness, { plaintext: '' });
     },
   };
 }

@@ -1,6 +1,7 @@
 /** <mount>/encrypt/{name}: an unknown key is made on the way when the policy allows "create" here. */
 import { transitEncrypt } from '@holdfast/api/endpoints/transit';
 import type { Tx } from '../../barrier/store.ts';
+import { mapInTurns, paceOf } from '../../base/pace.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
@@ -50,19 +51,23 @@ function isLong({ with: key, items }: Question): boolean {
   return ('type' in key && KEY_TYPES[key.type].cipher === undefined) || isLarge(items);
 }
 
-async function read({ view, fields, request }: Call): Promise<Question> {
+async function read(call: Call): Promise<Question> {
+  const { env, view, fields, request } = call;
   const isBatch = fields.batch_input !== undefined;
   const { context, nonce, associated_data } = fields;
   // Go's clients send null for a nil slice of bytes, and Vault encrypts it as the empty text.
   const plaintext = request.body['plaintext'] === null ? '' : fields.plaintext;
   if (!isBatch && plaintext === undefined) throw userError('missing plaintext to encrypt');
   const items = isBatch
-    ? batchItems(fields.batch_input, NAMES, { name: 'plaintext', missing: 'missing plaintext to encrypt' })
+    ? await batchItems(env, fields.batch_input, NAMES, {
+        name: 'plaintext',
+        missing: 'missing plaintext to encrypt',
+      })
     : single({ plaintext, context, nonce, associated_data }, fields.key_version);
   requireSameContext(items);
   const key = await usableKey(view, fields.name);
   return {
-    with: key === undefined ? await newKey(view, fields, items) : await encryptionRing(view, key, items),
+    with: key === undefined ? await newKey(call, items) : await encryptionRing(view, key, items),
     items,
     isBatch,
     partialFailureCode: fields.partial_failure_response_code,
@@ -74,8 +79,8 @@ async function encrypt(question: Question, maker: Maker): Promise<Finding> {
   const { with: key, items, isBatch, partialFailureCode } = question;
   const made = 'type' in key ? await makeKey(maker, key) : undefined;
   const ring = 'type' in key ? ringOf(made as Made) : key;
-  const results = await inSteps(items, signal, (step, from) => encryptItems(env, ring, step, from));
-  return { made, response: answerItems(isBatch, items, results, { partialFailureCode }) };
+  const results = await inSteps(env, items, signal, (step, from) => encryptItems(env, ring, step, from));
+  return { made, response: await answerItems(env, isBatch, items, results, { partialFailureCode }) };
 }
 
 function makerOf({ env, mount }: Call): Maker {
@@ -99,7 +104,7 @@ async function finish(call: Call, { made, response }: Finding): Promise<Response
 /** Contexts stand in all items or in none: they decide whether a key that is made derives others. */
 export function requireSameContext(items: readonly Item[]): void {
   const hasContext = ({ texts }: Item): boolean => (texts['context'] ?? '') !== '';
-  if (new Set(items.map(hasContext)).size > 1) {
+  if (items.some(hasContext) && !items.every(hasContext)) {
     throw userError('context should be set either in all the request blocks or in none');
   }
 }
@@ -111,7 +116,7 @@ export async function encryptionRing(view: Tx, key: Key, items: readonly Item[])
   return { key, versions: await getVersions(view, key.name, there) };
 }
 
-async function newKey(view: Tx, fields: Call['fields'], items: readonly Item[]): Promise<NewKey> {
+async function newKey({ env, view, fields }: Call, items: readonly Item[]): Promise<NewKey> {
   const { name, type, convergent_encryption: convergent } = fields;
   const derived = (items[0]?.texts['context'] ?? '') !== '';
   if (convergent && !derived) {
@@ -121,7 +126,8 @@ async function newKey(view: Tx, fields: Call['fields'], items: readonly Item[]):
   if (!isKeyType(type) || !KEY_TYPES[type].encrypts) throw userError(`unknown key type ${type}`);
   if (await upsertDisabled(view)) throw userError('encryption key not found');
   // Input that cannot be read leaves no key behind.
-  const mistakes = items.map(({ texts }) => attempt(() => base64Bytes(texts['plaintext'] ?? '')));
+  const read = ({ texts }: Item) => attempt(() => base64Bytes(texts['plaintext'] ?? ''));
+  const mistakes = await mapInTurns(items, paceOf(env), read);
   const [first] = mistakes;
   if (first instanceof ItemFailure && mistakes.every((one) => one instanceof ItemFailure)) throw first;
   return { name, type, derived, convergent };

@@ -14,7 +14,7 @@ import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitHmac> | Context<typeof transitHmacAlgorithm>;
 
-async function hmac({ view, fields }: Call): Promise<Work> {
+async function hmac({ env, view, fields }: Call): Promise<Work> {
   const key = await requireKey(view, fields.name, 'encryption key not found');
   const number = hmacVersion(key, fields.key_version);
   const secret = secretOf(usable(key, await getVersions(view, key.name, [number]), number));
@@ -24,18 +24,20 @@ async function hmac({ view, fields }: Call): Promise<Work> {
   );
   const isBatch = fields.batch_input !== undefined;
   if (!isBatch && fields.input === undefined) throw userError('missing input for HMAC');
-  const items = isBatch ? textItems(fields.batch_input, ['input']) : single({ input: fields.input });
+  const items = isBatch
+    ? await textItems(env, fields.batch_input, ['input'])
+    : single({ input: fields.input });
   return {
     isLong: isLarge(items),
     async answer(env, signal) {
-      const results = await inSteps(items, signal, async (step) => {
+      const results = await inSteps(env, items, signal, async (step) => {
         const inputs = step.map((item) => attempt(() => inputOf(item, 'missing input for HMAC')));
         const macs = await macsOf(env, hash, inputs, () => secret);
         return macs.map((mac) =>
           mac instanceof ItemFailure ? mac : { hmac: `${PREFIX}${number}:${toBase64(mac)}` },
         );
       });
-      return answerItems(isBatch, items, results, 'lenient');
+      return answerItems(env, isBatch, items, results, 'lenient');
     },
   };
 }
@@ -105,7 +107,7 @@ export async function verifyHmacs(
   return {
     isLong: isLarge(items),
     async answer(env, signal) {
-      const results = await inSteps(items, signal, async (step) => {
+      const results = await inSteps(env, items, signal, async (step) => {
         const proofs = step.map((item) => attempt(() => proofOf(key, versions, item)));
         const inputs = proofs.map((proof) => (proof instanceof ItemFailure ? proof : proof.input));
         const macs = await macsOf(env, hash, inputs, (i) => (proofs[i] as Proof).secret);
@@ -116,7 +118,7 @@ export async function verifyHmacs(
           return isBatch && !valid ? {} : { valid };
         });
       });
-      return answerItems(isBatch, items, results, 'lenient');
+      return answerItems(env, isBatch, items, results, 'lenient');
     },
   };
 }

@@ -11,12 +11,12 @@ import { type Work, working } from './working.ts';
 
 export const rewrapRoute = route(transitRewrap, { update: working(rewrap) });
 
-async function rewrap({ view, fields }: Context<typeof transitRewrap>): Promise<Work> {
+async function rewrap({ env, view, fields }: Context<typeof transitRewrap>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
   const { ciphertext = '', context, nonce } = fields;
   if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
   const items = isBatch
-    ? batchItems(fields.batch_input, ['ciphertext', 'context', 'nonce'])
+    ? await batchItems(env, fields.batch_input, ['ciphertext', 'context', 'nonce'])
     : single({ ciphertext, context, nonce }, fields.key_version);
   requireSameContext(items);
   const key = await requireKey(view, fields.name, 'encryption key not found');
@@ -25,11 +25,11 @@ async function rewrap({ view, fields }: Context<typeof transitRewrap>): Promise<
   return {
     isLong: decryptsSlowly(key, items),
     async answer(env, signal) {
-      const results = await inSteps(items, signal, async (step, from) => {
+      const results = await inSteps(env, items, signal, async (step, from) => {
         const messages = await decryptItems(env, before, step, from);
         return encryptMessages(env, after, step, messages, from);
       });
-      return answerItems(isBatch, items, results, 'lenient');
+      return answerItems(env, isBatch, items, results, 'lenient');
     },
   };
 }

@@ -8,18 +8,20 @@ import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitSign> | Context<typeof transitSignAlgorithm>;
 
-async function sign({ view, fields }: Call): Promise<Work> {
+async function sign({ env, view, fields }: Call): Promise<Work> {
   const options = signatureOptions(fields);
   const key = await requireKey(view, fields.name, 'signing key not found');
   checkOptions(key, options, 'signing');
   const isBatch = fields.batch_input !== undefined;
   const { input = '', context, key_version: asked } = fields;
-  const items = isBatch ? textItems(fields.batch_input, ['input', 'context']) : single({ input, context });
+  const items = isBatch
+    ? await textItems(env, fields.batch_input, ['input', 'context'])
+    : single({ input, context });
   const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
   return {
     isLong: true,
     async answer(env, signal) {
-      const results = await inSteps(items, signal, (step) =>
+      const results = await inSteps(env, items, signal, (step) =>
         attemptAll(env, step, async (item) => {
           const { publicKey, ...signed } = await signItem(env, ring, item, options, asked);
           if (publicKey === undefined) return signed;
@@ -27,7 +29,7 @@ async function sign({ view, fields }: Call): Promise<Work> {
           return isBatch ? { ...signed, publickey: publicKey } : { ...signed, public_key: publicKey };
         }),
       );
-      return answerItems(isBatch, items, results, 'lenient', { key_version: 0 });
+      return answerItems(env, isBatch, items, results, 'lenient', { key_version: 0 });
     },
   };
 }

@@ -11,11 +11,11 @@ import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitVerify> | Context<typeof transitVerifyAlgorithm>;
 
-async function verify({ view, fields }: Call): Promise<Work> {
+async function verify({ env, view, fields }: Call): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
   const { input = '', context, signature, hmac } = fields;
   const items = isBatch
-    ? textItems(fields.batch_input, ['input', 'context', 'signature', 'hmac'])
+    ? await textItems(env, fields.batch_input, ['input', 'context', 'signature', 'hmac'])
     : single({ input, context, signature, hmac });
   if (proofOf(items, isBatch) === 'hmac') {
     return verifyHmacs(view, fields.name, items, isBatch, hashName(fields));
@@ -27,10 +27,10 @@ async function verify({ view, fields }: Call): Promise<Work> {
   return {
     isLong: isLarge(items),
     async answer(env, signal) {
-      const results = await inSteps(items, signal, (step) =>
+      const results = await inSteps(env, items, signal, (step) =>
         attemptAll(env, step, async (item) => ({ valid: await verifyItem(env, ring, item, options) })),
       );
-      return answerItems(isBatch, items, results, 'lenient', { valid: false });
+      return answerItems(env, isBatch, items, results, 'lenient', { valid: false });
     },
   };
 }
