@@ -6,6 +6,7 @@ import { join, relative } from 'node:path';
 import { after, test } from 'node:test';
 import { ROOT } from './layers.ts';
 import { runTests } from './run-tests.ts';
+import { processesOf } from './shared-processes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-tries-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -34,6 +35,19 @@ test('a file that fails once passes, and is named', async () => {
 
 test('a file that fails twice fails the run', async () => {
   assert.deepEqual(await run([file('wrong', 'throw new Error()')]), { passed: false, unsteady: [] });
+});
+
+test('a rejection that nobody handles fails the run', async () => {
+  const stray = file('stray', 'Promise.reject(new Error()); return new Promise(setImmediate);');
+  assert.equal((await run([stray], false)).passed, false);
+});
+
+test('a file that shares its process is run, and its failure counts', async () => {
+  const files = [file('first', ''), file('last', 'throw new Error()')];
+  const processes = processesOf(files, () => true, folder);
+  assert.equal(processes.length, 1);
+  assert.equal((await run(processes, false)).passed, false);
+  assert.equal((await run(processesOf(files.slice(0, 1), () => true, folder))).passed, true);
 });
 
 test('a file that may not be run again fails the run at once', async () => {

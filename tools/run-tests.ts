@@ -57,7 +57,7 @@ async function runOnce(
       process.execPath,
       [
         '--test',
-        `--import=${new URL('compile-cache.ts', import.meta.url).href}`,
+        `--import=${new URL('before-tests.ts', import.meta.url).href}`,
         '--test-reporter=spec',
         '--test-reporter-destination=stdout',
         `--test-reporter=${REPORTER}`,

@@ -1,0 +1,17 @@
+/** Loaded before each test file: takes two costs out of every test. */
+import hooks from 'node:async_hooks';
+import { enableCompileCache } from 'node:module';
+import { join, resolve } from 'node:path';
+
+const root = join(import.meta.dirname, '..');
+
+// Otherwise every file strips and compiles the same sources anew, for a second and more.
+// The fuzzer is guided by coverage, which V8 counts less exactly in cached code.
+if (!resolve(process.argv[1] ?? '').startsWith(join(root, 'fuzz'))) {
+  enableCompileCache(join(root, 'node_modules', '.cache', 'holdfast'));
+}
+
+// The runner follows every promise to its test, which takes two thirds of a test that runs a vault. A rejection that nobody
+// handles still fails its file; `node --test FILE` also names the test.
+const { createHook } = hooks;
+hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false } as typeof callbacks);
