@@ -120,7 +120,7 @@ export function startWriters(t: Cleanup, { sites }: Nodes, many: number, folder:
   const silent = new Set<Site>();
   let over = false;
   // After a failure they would keep the process alive.
-  t.after(() => {
+  t.after(async () => {
     over = true;
   });
   let written = 0;

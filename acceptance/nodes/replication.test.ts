@@ -101,6 +101,8 @@ test('three nodes follow three: standbys take every order, and open with the key
     const health = await site.call('GET', 'sys/health');
     assert.deepEqual([health.status, health.json.performance_standby], [status, follows]);
     assert.equal((await site.must('GET', 'sys/leader')).performance_standby, follows);
+    for (const query of ['perfstandbyok=true', 'performancestandbycode=200'])
+      assert.equal((await site.call('GET', `sys/health?${query}`)).status, follows ? 200 : status);
   }
 
   await leader.node.stop('SIGTERM');

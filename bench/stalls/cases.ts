@@ -111,6 +111,7 @@ function bodyCases(): readonly Case[] {
     sent('body of 30 MB of escaped letters', () => members(60, (n) => `"k${n}":"${'\\n'.repeat(MIB / 4)}"`)),
     sent('body of 14000 short members', () => members(14_000, (n) => `"key-${n}":"value ${n}"`)),
     sent('body of 14000 exact numbers', () => members(14_000, (n) => `"key-${n}":1${'0'.repeat(30)}.${n}`)),
+    { name: 'body of 14000 exact numbers is read back', run: (client) => client.call('GET', 'plain/large') },
     sent('body of 30 MB of exact numbers', () => members(14_000, (n) => `"k${n}":1${'0'.repeat(2200)}`)),
     sent('body of 30 MB of members', () => members(1_500_000, (n) => `"k${n}":"value"`)),
     sent('body of 30 MB of blanks', () => `{${' '.repeat(30 * MIB)}"a":1}`),

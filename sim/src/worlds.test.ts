@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MUTANTS } from './mutants/all.ts';
-import { killBetween, knownKills } from './mutants/kill.ts';
+import { KILL_SEEDS_MAX, killBetween, knownKills } from './mutants/kill.ts';
 import { hashesUnderOtherNode, OTHER_NODE } from './other-node.ts';
 import { PROFILES, scenarioOf } from './profiles.ts';
 import type { Result } from './run.ts';
@@ -16,11 +16,6 @@ import type { Scenario } from './world/scenario.ts';
 const WORLDS = 2000;
 /** Of each profile with a story of its own; all others are swarm worlds. */
 const WORLDS_PER_PROFILE = 12;
-/**
- * A change of core that has nothing to do with a mutant may still give other worlds: then it must be noticed in
- * one of so many, and `npm run sim -- --mutants` writes down in which.
- */
-const WORLDS_PER_MUTANT = 40;
 /** Swarm worlds whose traces are compared. */
 const COMPARED = 40;
 
@@ -66,7 +61,8 @@ test(`every one of ${MUTANTS.length} mutants of core is noticed`, async (t) => {
     const known = await killBetween(mutant, seed, seed);
     if (known !== undefined) return true;
     t.diagnostic(`${mutant.name} is not noticed in world ${seed} any more`);
-    return (await killBetween(mutant, 1, WORLDS_PER_MUTANT)) !== undefined;
+    // Any change of core may give other worlds. `npm run sim -- --mutants` writes down the new one.
+    return (await killBetween(mutant, 1, KILL_SEEDS_MAX)) !== undefined;
   });
   const alive = MUTANTS.filter((_, i) => dead[i] !== true).map(({ name }) => name);
   assert.deepEqual(alive, []);

@@ -8,7 +8,7 @@ export const sysHealth = declare({
   backend: 'sys',
   path: 'health',
   synopsis: 'Tells load balancers what this node is, by HTTP status.',
-  description: `200 active · 429 standby · 472 node of a DR secondary · 473 performance standby · 501 not
+  description: `200 active · 429 standby · 472 node of a DR secondary · 501 not
 initialised · 503 sealed or fenced. Each can be replaced by a query parameter. The body says more, such as the
 replication mode and the last log index.`,
   fields: {
@@ -20,7 +20,7 @@ replication mode and the last log index.`,
     activecode: { ...HEALTH_CODE, description: 'Status of an active node.' },
     standbycode: { ...HEALTH_CODE, description: 'Status of a standby.' },
     drsecondarycode: { ...HEALTH_CODE, description: 'Status of a node of a DR secondary.' },
-    performancestandbycode: { ...HEALTH_CODE, description: 'Status of a performance standby.' },
+    performancestandbycode: { ...HEALTH_CODE, description: 'Status of a standby of a DR primary.' },
     sealedcode: { ...HEALTH_CODE, description: 'Status of a sealed node.' },
     uninitcode: { ...HEALTH_CODE, description: 'Status of a node that is not initialised.' },
     fencedcode: {

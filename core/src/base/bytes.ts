@@ -17,9 +17,11 @@ declare const Buffer: {
     length?: number,
   ): Uint8Array & {
     toString(encoding: Encoding, from?: number, to?: number): string;
-    write(text: string, encoding: Encoding): number;
+    write(text: string, encoding: 'latin1'): number;
   };
 };
+
+declare function atob(base64: string): string;
 
 export type Bytes = Uint8Array;
 
@@ -139,17 +141,28 @@ export function fromBase64(given: string): Bytes | undefined {
   const body = given.replace(/={1,2}$/, '');
   if (body.length !== given.length && given.length % 4 !== 0) return undefined;
   if (LAST_DIGITS[body.length % 4]?.includes(body.slice(-1)) === false) return undefined;
-  return fromBase64Digits(body, body.length);
+  if (body.includes('\n') || body.includes('\r')) return undefined;
+  return fromBase64Digits(body.replaceAll('-', '+').replaceAll('_', '/'));
 }
 
 /** The digits whose spare bits are zero, by the length of the last group. */
 const LAST_DIGITS: Readonly<Record<number, string>> = { 2: 'AQgw', 3: 'AEIMQUYcgkosw048' };
 
-/** Bytes of `body`, if it has as many digits of either alphabet as its caller counted. Other ASCII letters are skipped. */
-export function fromBase64Digits(body: string, digits: number): Bytes | undefined {
-  if (digits % 4 === 1 || /[\u0080-\uffff]/.test(body)) return undefined;
-  const bytes = new Uint8Array(Math.floor((digits * 3) / 4));
-  return Buffer.from(bytes.buffer).write(body, 'base64') === bytes.length ? bytes : undefined;
+/** Letters that `atob` forgives, besides line ends. */
+const FORGIVEN: readonly string[] = [' ', '\t', '\f', '='];
+
+/** Bytes of digits of the standard alphabet, with line ends anywhere. Undefined for another letter, or a lone last digit. */
+export function fromBase64Digits(body: string): Bytes | undefined {
+  if (FORGIVEN.some((letter) => body.includes(letter))) return undefined;
+  let letters: string;
+  try {
+    letters = atob(body);
+  } catch {
+    return undefined;
+  }
+  const bytes = new Uint8Array(letters.length);
+  Buffer.from(bytes.buffer).write(letters, 'latin1');
+  return bytes;
 }
 
 /** XOR of two byte strings of equal length. Throws RangeError otherwise. */

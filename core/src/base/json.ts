@@ -108,7 +108,12 @@ function notText({ message }: NotText): Refusal {
 
 /** Like JSON.parse for text this program stored itself, but keeping numbers exactly and without prototypes. */
 export function parseJsonExact(source: string): unknown {
-  return atOnce(new Reader([source], UNBOUNDED).document());
+  return atOnce(readJsonExact(source));
+}
+
+/** The same in steps. */
+export function readJsonExact(source: string): Steps<unknown> {
+  return new Reader([source], UNBOUNDED).document();
 }
 
 const UNBOUNDED: JsonLimits = {

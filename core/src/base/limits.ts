@@ -42,7 +42,7 @@ export const JSON_FREE_FORM_MEMBERS_MAX = 250_000;
 export const JSON_FREE_FORM_MEMBERS_OF_ONE_MAX = 25_000;
 /** Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms. */
 export const JSON_FREE_FORM_STRING_MAX: number = 4 * 1024 * 1024;
-/** Most members and elements of a stored document: it is read at once, which takes some 10 ms. */
+/** Most members and elements of a stored document: V8 lists the names of an object at once, in some 5 ms. */
 export const DOCUMENT_MEMBERS_MAX = 15_000;
 /** Longest TTL or period, ms: the largest whole seconds of Go's time.Duration (about 292 years). */
 export const DURATION_MS_MAX = 9_223_372_036_000;

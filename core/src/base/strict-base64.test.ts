@@ -24,6 +24,8 @@ test('what is none is refused where Go’s decoder stops', () => {
     ['!!', 0],
     ['YWFh!', 4],
     ['YQ', 0],
+    ['YWFhY', 4],
+    ['YW\fFh', 2],
     ['YWFhYQ', 4],
     ['YQ=', 3],
     ['YQ=x', 2],

@@ -14,12 +14,10 @@ export function strictBase64(given: string): Bytes | number {
   const begin = text.length - text.trimStart().length;
   const padding = text.indexOf('=');
   const end = padding < 0 ? text.length : padding;
-  const body = text.slice(begin, end);
-  const digits = body.length - count('\n', body) - count('\r', body);
-  const bytes = body.includes('-') || body.includes('_') ? undefined : fromBase64Digits(body, digits);
+  const bytes = fromBase64Digits(text.slice(begin, end));
+  if (bytes !== undefined) return faultAtEnd(text, end, Math.ceil((bytes.length * 4) / 3) % 4) ?? bytes;
   // The search takes ten times as long as the decoding, so only a wrong text pays for it.
-  const illegal = bytes === undefined ? next(NO_DIGIT, text, begin) : end;
-  return illegal < end ? illegal : (faultAtEnd(text, end, digits % 4) ?? bytes ?? end);
+  return Math.min(next(NO_DIGIT, text, begin), text.length - 1);
 }
 
 /** Where the text behind its digits goes wrong, if anywhere. The last group has `digits` of four. */
@@ -39,12 +37,6 @@ function faultAtEnd(text: string, end: number, digits: number): number | undefin
 function next(letter: RegExp, text: string, from: number): number {
   letter.lastIndex = from;
   return letter.exec(text)?.index ?? text.length;
-}
-
-function count(letter: string, text: string): number {
-  let found = 0;
-  for (let at = text.indexOf(letter); at >= 0; at = text.indexOf(letter, at + 1)) found += 1;
-  return found;
 }
 
 /** What Go says of such a place. */

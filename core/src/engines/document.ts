@@ -2,18 +2,19 @@
 import type { Tx } from '../barrier/store.ts';
 import { type Bytes, text, utf8 } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
-import { exactNumberText, parseJsonExact } from '../base/json.ts';
+import { exactNumberText, readJsonExact } from '../base/json.ts';
 import { jsonText } from '../base/json-text.ts';
 import { DOCUMENT_MEMBERS_MAX, ENTRY_BYTES_MAX } from '../base/limits.ts';
 import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { badRequest, notFound, Refusal } from '../base/refusal.ts';
 import type { Json, Response } from '../logical/request.ts';
 
-const STEP_MEMBERS = 1024;
+/** Members of a document that are handled in one step. */
+export const STEP_MEMBERS = 1024;
 
 export type Page = { readonly after: string | undefined; readonly limit: number | undefined };
 
-/** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than are read at once. */
+/** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than it may. */
 export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
   return inTurns(encoded(document), paceOf(env));
 }
@@ -56,15 +57,15 @@ function isObject(value: unknown): value is Json {
 }
 
 /** The document in `bytes` with its numbers as they were written; null where a client stored no more than that. */
-export function readDocument(bytes: Bytes): Json | null {
-  const value = parseJsonExact(text(bytes));
+export function* readDocument(bytes: Bytes): Steps<Json | null> {
+  const value = yield* readJsonExact(text(bytes));
   return isObject(value) || value === null ? value : {};
 }
 
 /** The document at `key`, or undefined. */
-export async function getDocument(view: Tx, key: string): Promise<Json | null | undefined> {
+export async function getDocument(env: Env, view: Tx, key: string): Promise<Json | null | undefined> {
   const bytes = await view.get(key);
-  return bytes === undefined ? undefined : readDocument(bytes);
+  return bytes === undefined ? undefined : inTurns(readDocument(bytes), paceOf(env));
 }
 
 /** `path` as the prefix of a listing: empty for the root, else with a trailing slash. */

@@ -1,8 +1,10 @@
 /** Entities: who is behind tokens, whichever way they logged in. */
+
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
+import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest, permissionDenied } from '../base/refusal.ts';
 import { policyNames } from '../policy/names.ts';
 import type { TemplateIdentity } from '../policy/template.ts';
@@ -131,8 +133,8 @@ export async function saveEntity(tx: Tx, entity: Entity, before: Entity | undefi
 }
 
 /** Removes the entity with its aliases and memberships. */
-export async function deleteEntity(tx: Tx, entity: Entity): Promise<void> {
-  await leaveGroups(tx, entity.id);
+export async function deleteEntity(tx: Tx, entity: Entity, pace: Pace = UNPACED): Promise<void> {
+  await leaveGroups(tx, entity.id, pace);
   for (const alias of entity.aliases) dropAlias(tx, alias, new Set());
   for (const id of entity.mergedEntityIds ?? []) tx.delete(mergedKey(id));
   tx.delete(entityNameKey(entity.name));

@@ -117,6 +117,7 @@ export async function saveGroup(
   before: Group | undefined,
   pace: Pace = UNPACED,
 ): Promise<void> {
+  await pace();
   const policies = policyNames(group.policies);
   if (policies.includes('root')) throw badRequest('policies cannot contain root');
   const entities = [...new Set(group.memberEntityIds)];
@@ -142,12 +143,12 @@ export async function saveGroup(
 }
 
 /** Removes the group from its members, from the groups it is in, and itself. */
-export async function deleteGroup(tx: Tx, group: Group): Promise<void> {
+export async function deleteGroup(tx: Tx, group: Group, pace: Pace = UNPACED): Promise<void> {
   await forgetMembers(tx, group.id, group.memberEntityIds);
   for (const id of group.memberGroupIds) tx.delete(groupParentKey(id, group.id));
   for (const parent of await groupsOf(tx, await parentIds(tx, group.id))) {
     const memberGroupIds = parent.memberGroupIds.filter((id) => id !== group.id);
-    await saveGroup(tx, { ...parent, memberGroupIds }, parent);
+    await saveGroup(tx, { ...parent, memberGroupIds }, parent, pace);
   }
   for (const key of aliasKeys(group.alias)) tx.delete(key);
   tx.delete(groupNameKey(group.name));
@@ -173,26 +174,26 @@ export async function groupsOfEntity(
 }
 
 /** Takes a deleted entity out of its groups. */
-export async function leaveGroups(tx: Tx, entityId: string): Promise<void> {
+export async function leaveGroups(tx: Tx, entityId: string, pace: Pace): Promise<void> {
   for (const group of await groupsOf(tx, await tx.list(entityGroupKey(entityId)))) {
     if (group.type === 'external') {
       leaveExternalGroup(tx, entityId, group.id);
       continue;
     }
     const memberEntityIds = group.memberEntityIds.filter((id) => id !== entityId);
-    await saveGroup(tx, { ...group, memberEntityIds }, group);
+    await saveGroup(tx, { ...group, memberEntityIds }, group, pace);
   }
 }
 
 /** Puts the entity `to` into every group that `from` is in itself, in its place. */
-export async function inheritMemberships(tx: Tx, from: string, to: string): Promise<void> {
+export async function inheritMemberships(tx: Tx, from: string, to: string, pace: Pace): Promise<void> {
   for (const group of await groupsOf(tx, await tx.list(entityGroupKey(from)))) {
     if (group.type === 'external') {
       leaveExternalGroup(tx, from, group.id);
       joinExternalGroup(tx, to, group.id);
     } else {
       const memberEntityIds = group.memberEntityIds.map((id) => (id === from ? to : id));
-      await saveGroup(tx, { ...group, memberEntityIds }, group);
+      await saveGroup(tx, { ...group, memberEntityIds }, group, pace);
     }
   }
 }

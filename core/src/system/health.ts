@@ -91,8 +91,11 @@ function healthJson(core: Core, { initialized, sealed, standby, performanceStand
 const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   check(fields);
   const standing = standingOf(core);
-  const { status, fields: names } = CODES[passesFor(core, standing, fields)];
-  const given = names.map((name) => fields[name]).find((code) => code !== undefined);
+  const state = passesFor(core, standing, fields);
+  const { status, fields: names } = CODES[state];
+  const first =
+    state === 'standby' && standing.performanceStandby ? fields.performancestandbycode : undefined;
+  const given = [first, ...names.map((name) => fields[name])].find((code) => code !== undefined);
   return { status: given === undefined ? status : Number(given), bare: healthJson(core, standing) };
 };
 

@@ -25,7 +25,7 @@ function own({ tx, caller }: Call): Tx {
 async function read(call: Call): Promise<Response> {
   const space = own(call);
   if (call.fields.path === '') throw badRequest('missing path');
-  const document = await getDocument(space, call.fields.path);
+  const document = await getDocument(call.env, space, call.fields.path);
   if (document === undefined) throw notFound();
   return { data: document };
 }

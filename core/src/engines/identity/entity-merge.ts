@@ -1,7 +1,9 @@
 /** identity/entity/merge. */
+
 import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
 import type { Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { type Alias, deleteEntity, type Entity, getEntity, saveEntity } from '../../identity/entity.ts';
 import { inheritMemberships } from '../../identity/group.ts';
@@ -45,8 +47,9 @@ async function merge(
   let aliases = to.aliases;
   for (const from of others) aliases = mergedAliases(aliases, from, kept);
   const ended = others.flatMap((from) => [...(from.mergedEntityIds ?? []), from.id]);
+  const pace = paceOf(env);
   for (const from of others) {
-    await inheritMemberships(tx, from.id, to.id);
+    await inheritMemberships(tx, from.id, to.id, pace);
     await deleteEntity(tx, from);
   }
   const mergedEntityIds = [...(to.mergedEntityIds ?? []), ...ended];

@@ -56,13 +56,13 @@ export const entityNamesRoute = route(identityEntityNames, {
 export const entityIdRoute = route(identityEntityId, {
   read: async ({ tx, fields }) => show(tx, await getEntity(tx, fields.id)),
   update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
-  delete: async ({ tx, fields }) => remove(tx, await getEntity(tx, fields.id)),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await getEntity(tx, fields.id)),
 });
 
 export const entityNameRoute = route(identityEntityName, {
   read: async ({ tx, fields }) => show(tx, await entityByName(tx, fields.name)),
   update: async ({ tx, env, fields }) => save(tx, env, await entityByName(tx, fields.name), fields),
-  delete: async ({ tx, fields }) => remove(tx, await entityByName(tx, fields.name)),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await entityByName(tx, fields.name)),
 });
 
 const DELETED_AT_ONCE_MAX = 100;
@@ -80,7 +80,7 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
       for (let at = 0; at < ids.length && !signal.aborted; at += DELETED_AT_ONCE_MAX) {
         await writeAll(async (tx) => {
           for (const id of ids.slice(at, at + DELETED_AT_ONCE_MAX)) {
-            await remove(tx, await getEntity(tx, id));
+            await remove(env, tx, await getEntity(tx, id));
             await pace();
           }
         });
@@ -122,7 +122,7 @@ async function show(tx: Tx, entity: Entity | undefined): Promise<Response> {
   return entity === undefined ? {} : { data: await shownEntity(tx, entity) };
 }
 
-async function remove(tx: Tx, entity: Entity | undefined): Promise<Response> {
-  if (entity !== undefined) await deleteEntity(tx, entity);
+async function remove(env: Env, tx: Tx, entity: Entity | undefined): Promise<Response> {
+  if (entity !== undefined) await deleteEntity(tx, entity, paceOf(env));
   return NO_CONTENT;
 }

@@ -44,13 +44,13 @@ export const groupNamesRoute = route(identityGroupNames, {
 export const groupIdRoute = route(identityGroupId, {
   read: async ({ tx, fields }) => show(tx, await getGroup(tx, fields.id)),
   update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
-  delete: async ({ tx, fields }) => remove(tx, await getGroup(tx, fields.id)),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id)),
 });
 
 export const groupNameRoute = route(identityGroupName, {
   read: async ({ tx, fields }) => show(tx, await groupByName(tx, fields.name)),
   update: async ({ tx, env, fields }) => save(tx, env, await groupByName(tx, fields.name), fields),
-  delete: async ({ tx, fields }) => remove(tx, await groupByName(tx, fields.name)),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name)),
 });
 
 type Given = {
@@ -103,7 +103,7 @@ async function show(tx: Tx, group: Group | undefined): Promise<Response> {
   return group === undefined ? {} : { data: await shownGroup(tx, group) };
 }
 
-async function remove(tx: Tx, group: Group | undefined): Promise<Response> {
-  if (group !== undefined) await deleteGroup(tx, group);
+async function remove(env: Env, tx: Tx, group: Group | undefined): Promise<Response> {
+  if (group !== undefined) await deleteGroup(tx, group, paceOf(env));
   return NO_CONTENT;
 }

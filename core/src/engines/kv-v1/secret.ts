@@ -11,8 +11,8 @@ export const V1_PREFIX = 'v1/';
 
 type Call = Context<typeof kvV1Secret>;
 
-async function read({ view, fields, defaultLeaseTtlMs }: Call): Promise<Response> {
-  const document = await getDocument(view, V1_PREFIX + fields.path);
+async function read({ env, view, fields, defaultLeaseTtlMs }: Call): Promise<Response> {
+  const document = await getDocument(env, view, V1_PREFIX + fields.path);
   if (document === undefined || document === null) throw notFound();
   const ttlMs = hintedTtlMs(document) ?? defaultLeaseTtlMs;
   return { data: document, leaseDurationSeconds: Math.trunc(ttlMs / 1000) };

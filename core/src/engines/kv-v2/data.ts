@@ -1,6 +1,7 @@
 /** <mount>/data/<path>: reading, writing, patching and soft deletion of versions. */
 
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
+import { inTurns, paceOf } from '../../base/pace.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
@@ -92,7 +93,7 @@ async function patch(call: Call): Promise<Response> {
   }
   const document = await loadVersion(call, fields.path, number);
   await loadHistoryToChange(call, fields.path);
-  return append(call, history, settings, mergePatch(document ?? {}, fields.data));
+  return append(call, history, settings, await inTurns(mergePatch(document ?? {}, fields.data), paceOf(env)));
 }
 
 async function remove(call: Call): Promise<Response> {

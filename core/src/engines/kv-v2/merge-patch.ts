@@ -1,6 +1,9 @@
 /** JSON merge patch (RFC 7396). */
+
 import { exactNumberText } from '../../base/json.ts';
+import type { Steps } from '../../base/pace.ts';
 import type { Json } from '../../logical/request.ts';
+import { STEP_MEMBERS } from '../document.ts';
 
 function isObject(value: unknown): value is Json {
   return (
@@ -12,14 +15,21 @@ function isObject(value: unknown): value is Json {
 }
 
 /** `target` changed by `patch`: null removes a member, objects merge, everything else replaces. */
-export function mergePatch(target: Json, patch: Json): Json {
-  const merged: Record<string, unknown> = Object.assign(Object.create(null), target);
-  for (const [name, change] of Object.entries(patch)) {
+export function* mergePatch(target: Json, patch: Json): Steps<Json> {
+  const merged: Record<string, unknown> = Object.create(null);
+  let seen = 0;
+  for (const name of Object.keys(target)) {
+    merged[name] = target[name];
+    if (++seen % STEP_MEMBERS === 0) yield;
+  }
+  for (const name of Object.keys(patch)) {
+    if (++seen % STEP_MEMBERS === 0) yield;
+    const change = patch[name];
     if (change === null) {
       delete merged[name];
     } else if (isObject(change)) {
       const inner = merged[name];
-      merged[name] = mergePatch(isObject(inner) ? inner : {}, change);
+      merged[name] = yield* mergePatch(isObject(inner) ? inner : {}, change);
     } else {
       merged[name] = change;
     }
@@ -28,11 +38,14 @@ export function mergePatch(target: Json, patch: Json): Json {
 }
 
 /** The structure of `document` down to `depth` levels (0: all), every value and deeper member replaced by null. */
-export function withoutValues(document: Json, depth: number): Json {
+export function* withoutValues(document: Json, depth: number): Steps<Json> {
   const shown: Record<string, unknown> = Object.create(null);
-  for (const [name, value] of Object.entries(document)) {
+  let seen = 0;
+  for (const name of Object.keys(document)) {
+    if (++seen % STEP_MEMBERS === 0) yield;
+    const value = document[name];
     const opens = isObject(value) && Object.keys(value).length > 0 && depth !== 1;
-    shown[name] = opens ? withoutValues(value, depth === 0 ? 0 : depth - 1) : null;
+    shown[name] = opens ? yield* withoutValues(value, depth === 0 ? 0 : depth - 1) : null;
   }
   return shown;
 }

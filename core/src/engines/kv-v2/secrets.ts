@@ -10,6 +10,7 @@ import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
 import type { Json } from '../../logical/request.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import { compareKeys } from '../../storage/key-order.ts';
@@ -54,15 +55,15 @@ export function storeHistory({ view }: Place, path: string, history: History): v
 
 /** The document of a version that is neither deleted nor destroyed. */
 export async function loadVersion(
-  { view, mount }: Place,
+  { env, view, mount }: Place & { readonly env: Env },
   path: string,
   number: number,
 ): Promise<Json | null> {
-  const document = await getDocument(view, versionKey(path, number));
+  const document = await getDocument(env, view, versionKey(path, number));
   if (document !== undefined) return document;
   const old =
     number === 1 && mount.versionedSince !== undefined
-      ? await getDocument(view, V1_PREFIX + path)
+      ? await getDocument(env, view, V1_PREFIX + path)
       : undefined;
   assert(old !== undefined, 'could not find version data');
   return old;

@@ -1,5 +1,7 @@
 /** <mount>/subkeys/<path>: the structure of a version without its values. */
+
 import { kvV2Subkeys } from '@holdfast/api/endpoints/kv-v2';
+import { inTurns, paceOf } from '../../base/pace.ts';
 import { notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Response } from '../../logical/request.ts';
@@ -21,7 +23,8 @@ async function read(call: Context<typeof kvV2Subkeys>): Promise<Response> {
     return { status: 404, data: { subkeys: null, metadata } };
   }
   const document = await loadVersion(call, fields.path, number);
-  return { data: { subkeys: withoutValues(document ?? {}, Math.max(0, fields.depth ?? 0)), metadata } };
+  const subkeys = await inTurns(withoutValues(document ?? {}, Math.max(0, fields.depth ?? 0)), paceOf(env));
+  return { data: { subkeys, metadata } };
 }
 
 export const kvV2SubkeysRoute = route(kvV2Subkeys, { read });

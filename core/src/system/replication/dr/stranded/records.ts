@@ -1,9 +1,10 @@
 import { sysReplicationDrStrandedRecords } from '@holdfast/api/endpoints/sys-replication';
+import { inTurns, paceOf } from '../../../../base/pace.ts';
 import { badRequest, notFound } from '../../../../base/refusal.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import { readDocument } from '../../../../engines/document.ts';
 import { type Core, systemRoute } from '../../../../kernel/core.ts';
-import type { Response } from '../../../../logical/request.ts';
+import type { Json, Response } from '../../../../logical/request.ts';
 import { setId } from '../stranded.ts';
 import { NO_PLACE, storedPlaces } from './stored-places.ts';
 
@@ -23,20 +24,20 @@ export async function exportSet(core: Core, id: string, from: number, limit: num
     (key) => placeOf(key) !== undefined,
   );
   if (records === undefined) throw notFound();
-  return {
-    data: {
-      id: whole,
-      records: records.map(({ index, time, key, action, value }) => ({
-        index: index ?? null,
-        time: time === undefined ? null : rfc3339(time),
-        key,
-        action,
-        ...(placeOf(key) ?? NO_PLACE),
-        value: value === undefined ? null : readDocument(value),
-      })),
-      next_index: next ?? null,
-    },
-  };
+  const pace = paceOf(core.env);
+  const shown: Json[] = [];
+  for (const { index, time, key, action, value } of records) {
+    shown.push({
+      index: index ?? null,
+      time: time === undefined ? null : rfc3339(time),
+      key,
+      action,
+      ...(placeOf(key) ?? NO_PLACE),
+      value: value === undefined ? null : await inTurns(readDocument(value), pace),
+    });
+    await pace();
+  }
+  return { data: { id: whole, records: shown, next_index: next ?? null } };
 }
 
 export const replicationDrStrandedRecordsRoute = systemRoute(sysReplicationDrStrandedRecords, {
