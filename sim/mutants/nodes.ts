@@ -11,6 +11,14 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     profile: 'nodes-dr',
   },
   {
+    name: 'an-unanswered-commit-is-sent-on',
+    file: 'kernel/pipeline.ts',
+    find: 'pass.commits = true;',
+    replace: '',
+    breaks: 'a node that lost its lease during a commit says that the request did nothing, and it runs again',
+    profile: 'commit-unanswered',
+  },
+  {
     name: 'the-fence-is-not-looked-at',
     file: 'server/src/storage/postgresql/engine.ts',
     find: 'if (row?.[0] !== 1) await this.#confirm(turn, next, unsure);',

@@ -805,6 +805,22 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       await troubleNodes(world, random, NODE_TROUBLES, random.between(10_000, 25_000));
     },
   },
+  'commit-unanswered': {
+    about:
+      'a distant database ends between a commit and its answer, and stays away for longer than the lease',
+    scenario: { ...NODES, clients: 0, thinkMs: 20 },
+    async story(world, random) {
+      for (let i = 0; i < 3; i++) void runRegister(world, i);
+      for (const { database } of world.several) {
+        database.latencyMs = 20;
+        for (let round = 0; round < 5; round++) {
+          await world.scheduler.sleep(random.between(2000, 4000));
+          await database.restart(random.between(1500, 2500));
+        }
+        database.calm();
+      }
+    },
+  },
   'database-failover': {
     about: 'the database below three nodes restarts, is read-only, and fails over without the last commits',
     scenario: NODES,

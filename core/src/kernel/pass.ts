@@ -45,6 +45,8 @@ export type Pass = {
   made: boolean;
   /** What it did may count, whatever comes now. */
   done: boolean;
+  /** Its transaction has writes, and has gone to the storage with them. */
+  commits: boolean;
   response: Response | undefined;
   auth: AuthBlock | undefined;
   leaseId: string;
@@ -76,6 +78,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     intent: undefined,
     made: false,
     done: false,
+    commits: false,
     response: undefined,
     auth: undefined,
     leaseId: '',

@@ -5,7 +5,7 @@ import type { Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
 import { jsonBytes } from '../base/json-text.ts';
 import { inTurns, paceOf } from '../base/pace.ts';
-import { Refusal } from '../base/refusal.ts';
+import { Fault, Refusal } from '../base/refusal.ts';
 import { revokeMade } from '../leases/revoke.ts';
 import type { Route } from '../logical/context.ts';
 import { ReachFirst } from '../logical/reach.ts';
@@ -167,8 +167,8 @@ async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
     await reachOutside(pass, row.ahead, stepAside);
     await runInside(pass, row.inside);
   }
-  // A read that reached nobody has done nothing.
-  pass.done ||= !isRead(pass.request) || row.after.includes('handle');
+  // A read that reached nobody and stored nothing has done nothing.
+  pass.done ||= pass.commits || !isRead(pass.request) || row.after.includes('handle');
   await runSteps(pass, row.after);
 }
 
@@ -179,7 +179,10 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
     await confirmMount(pass, tx);
     await runSteps(pass, steps);
   };
-  await pass.core.store.transact(work, () => pass.requestLine);
+  await pass.core.store.transact(work, () => {
+    pass.commits = true;
+    return pass.requestLine;
+  });
   pass.tx = undefined;
 }
 
@@ -295,10 +298,11 @@ function tooLate(request: Request, failure: unknown): unknown {
 
 /**
  * A node that lost its place read out of the past: what it refuses and takes for damaged counts as little as what it
- * answers. Whom a newer writer shut out wrote nothing.
+ * answers. A commit that a newer writer shut out wrote nothing. One that failed in another way may be stored.
  */
-async function judged({ core, done, request }: Pass, failure: unknown): Promise<unknown> {
+async function judged({ core, done, commits, request }: Pass, failure: unknown): Promise<unknown> {
   if (core.place === undefined) return failure;
+  if (commits && !done && failure instanceof Fault) return tooLate(request, new NotActive());
   const lost = failure instanceof FencedError ? new NotActive() : failure;
   const told = await core.place.held()?.then(
     () => lost,

@@ -116,6 +116,9 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
  */
 class Register {
   readonly #values = new Map<number, string>();
+  readonly #versions = new Map<string, number>();
+  /** Values of writes whose clients were told that nothing happened. */
+  readonly #refused = new Set<string>();
   readonly #world: World;
   readonly #answered: { readonly at: number; readonly version: number }[] = [];
 
@@ -128,6 +131,10 @@ class Register {
     const read = body['data'] as
       | { data?: { value?: string }; version?: number; metadata?: { version: number } }
       | undefined;
+    if (call.value !== undefined && (status === 400 || status === 503)) {
+      this.#refused.add(call.value);
+      return this.#versions.has(call.value) ? `${call.value} was refused, and yet written` : undefined;
+    }
     if (status !== 200 && (status !== 404 || call.value !== undefined)) return undefined;
     const version = read?.metadata?.version ?? read?.version ?? 0;
     const value = call.value ?? read?.data?.value ?? '';
@@ -142,6 +149,9 @@ class Register {
       return `version ${version} was answered after version ${newest}`;
     }
     if (known !== undefined && known !== value) return `version ${version} is ${known}, and ${value}`;
+    if (this.#refused.has(value)) return `${value} was refused, and yet written`;
+    if ((this.#versions.get(value) ?? version) !== version) return `${value} was written twice`;
+    this.#versions.set(value, version);
     if (version > 0) this.#values.set(version, value);
     const last = this.#answered.at(-1)?.version ?? 0;
     this.#answered.push({ at: now, version: Math.max(last, version) });

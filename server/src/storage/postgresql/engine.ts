@@ -238,7 +238,8 @@ export class PostgresqlEngine implements StorageEngine {
     if (isSame(found, next)) return;
     if (isSame(found, turn))
       throw new DatabaseProblem('refused', 'the row of the writer was held by another session');
-    if (found.commits < turn.commits) throw fenced(wentBack(turn, found));
+    // A standby may have seen an unanswered commit before the database lost it, and then writes it again.
+    if (found.commits < turn.commits) throw new (unsure ? Fault : FencedError)(wentBack(turn, found));
     if (unsure) throw new Fault('another writer took over the storage; the last writes may have been stored');
     throw fenced('another writer has taken over the storage');
   }
