@@ -6,6 +6,7 @@ import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
 import { floors } from './measurements/floors.ts';
 import { lag } from './measurements/lag.ts';
+import { launch } from './measurements/launch.ts';
 import { ledger } from './measurements/ledger.ts';
 import { memory } from './measurements/memory.ts';
 import { mounts } from './measurements/mounts.ts';
@@ -33,7 +34,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
   },
   scale: { tokens, policies, secondaries },
   context: { floors, syncs, etcd },
-  parts: { postgresql, ledger, 'first-paint': firstPaint },
+  parts: { launch, postgresql, ledger, 'first-paint': firstPaint },
 };
 
 export const MEASUREMENTS: ReadonlyMap<string, Measurement> = new Map(

@@ -3,6 +3,7 @@ import type pg from 'pg';
 import { needPostgresql } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
+import { WARM_REQUESTS } from '../rig/contest.ts';
 import { lagOf, type Stream, streamOf } from '../rig/lag.ts';
 import { databaseWithRows, poolOf, standbyOf, UPSERT } from '../rig/postgresql.ts';
 import { enablePrimary, expectEqual, secondaryOf } from '../rig/replication.ts';
@@ -30,8 +31,8 @@ export const lag = measurement({
       };
     };
     run.say('warming up');
-    await primary.client.many(rate * seconds, ours.write);
-    await turn();
+    await primary.client.many(Math.min(WARM_REQUESTS, 8 * rate * seconds), ours.write);
+    for (let round = 0; round < rounds; round++) await turn();
     if (theirs !== undefined) await lagOf(theirs, rate, 1);
     const peer = theirs && { name: 'PostgreSQL', turn: () => lagOf(theirs, rate, seconds) };
     const tell = await inTurns(run, rounds, turn, peer);

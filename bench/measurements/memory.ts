@@ -6,7 +6,7 @@ import { load, reads, writes } from '../rig/load.ts';
 import { inTurns } from '../rig/turns.ts';
 import { atRest, type Memory, memoryOf, watchMemory } from '../rig/usage.ts';
 
-const REST_MS_MAX = 30_000;
+const REST_MS_MAX = 300_000;
 /** The target holds up to this size. */
 const TARGET_SECRETS = 1_000_000;
 

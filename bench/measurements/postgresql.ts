@@ -1,6 +1,7 @@
 /** Writes with PostgreSQL as the storage. The database syncs each commit and shares the core of the load. */
 import { needPostgresql } from '../../tools/need.ts';
 import { measurement } from '../measurement.ts';
+import { atLeast } from '../results/figure.ts';
 import { contest } from '../rig/contest.ts';
 import { load, writes } from '../rig/load.ts';
 import { startDatabase } from '../rig/postgresql.ts';
@@ -25,6 +26,6 @@ export const postgresql = measurement({
     const peer = peerOf(run);
     if (peer === undefined) return;
     const other = { ...peer, turn: await writing({ peer, storage: await inDatabase() }) };
-    await contest(run, { name: 'KV write, by product', rounds, ours, other });
+    await contest(run, { name: 'KV write, by product', rounds, ours, other, target: atLeast(1.5, 'ratio') });
   },
 });

@@ -15,13 +15,13 @@ export type Contest = {
 };
 
 /** V8 compiles what is hot on the server's own core, over many thousand requests. */
-const WARM_REQUESTS = 15_000;
+export const WARM_REQUESTS = 15_000;
 
 /** The first turns of each side do not count. */
 export async function contest(run: Run, { name, rounds, ours, other, target }: Contest): Promise<void> {
   run.say(`${name}: warming up`);
-  await warm(ours, rounds + 1);
-  if (other !== undefined) await warm(other.turn, other.native ? 1 : rounds + 1);
+  await warm(ours, 3 * rounds);
+  if (other !== undefined) await warm(other.turn, other.native ? 1 : 3 * rounds);
   const tell = await inTurns(run, rounds, ours, other);
   tell('perSecond', name, '/s', target);
   tell('cpuUs', `${name}: CPU`, 'µs');
