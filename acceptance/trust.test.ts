@@ -1,5 +1,7 @@
 /** The cluster port speaks only with clusters of the set. */
+
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { runCli } from '../tools/cluster/cli.ts';
@@ -127,6 +129,9 @@ test('authorities that the machine trusts need no ca_file, and no VAULT_CACERT',
   assert.match((await enable(stranger, 'stranger')).text, /the certificate of the primary is not trusted/);
   assert.equal((await enable(b, 'b')).status, 200);
   await inSync(a, b);
+  // A file in the folder counts under any name, as for Vault; OpenSSL by itself finds only hashed names.
+  const c = await startSite(t, 'c', { launch: { env: { SSL_CERT_DIR: dirname(a.node.tls.caFile) } } });
+  assert.equal((await enable(c, 'c')).status, 200);
   const env = { VAULT_ADDR: a.node.address, HOME: a.node.folder };
   assert.match((await runCli(['status'], { env })).stderr, /certificate/);
   assert.match((await runCli(['status'], { env: { ...env, ...trusting } })).stdout, /Sealed +false/);

@@ -28,11 +28,13 @@ function part(name) {
 /** Flags of `bin/holdfast` under which V8 refuses the compiled code of Node's own modules, each with its default. */
 const DEFAULTS = new Map([
   ['--disallow-code-generation-from-strings', '--no-disallow-code-generation-from-strings'],
+  ['--initial-old-space-size=64', '--initial-old-space-size=0'],
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
 ]);
 
 const given = process.execArgv.filter((flag) => DEFAULTS.has(flag));
-const required = new Set(['node:fs', 'node:path']);
+/** Node.js brings these along. */
+const required = new Set(['node:fs', 'node:path', 'node:url']);
 
 /**
  * `require` of what the program does not contain. Node's own modules load under V8's defaults, in half the time. `eval` stays
@@ -92,8 +94,12 @@ function isUnchanged([path, bytes, changed]) {
 async function start() {
   const args = process.argv.slice(2);
   const built = isCurrent(args[0]);
-  // An upgrade replaces the files below a running server, which goes on with its own until it is restarted.
-  if (built && args[0] === 'server') for (const name of OF_SERVERS) read.set(`./${name}`, part(name));
+  if (built && args[0] === 'server') {
+    // An upgrade replaces the files below a running server, which goes on with its own until it is restarted.
+    for (const name of OF_SERVERS) read.set(`./${name}`, part(name));
+    // The first listener would load it the slow way.
+    outside('node:cluster');
+  }
   const { main } = built ? load('./main.js') : await sources();
   process.exitCode = await main(args);
 }

@@ -54,7 +54,10 @@ function openBrowser(address: string): Promise<void> {
 function nodeStdin(): Source {
   const piped = pipedLines();
   return {
-    isTerminal: process.stdin.isTTY === true,
+    // Node.js opens the stream at the first look, and most commands need none.
+    get isTerminal() {
+      return process.stdin.isTTY === true;
+    },
     readAll: async () => {
       const chunks: Buffer[] = [];
       for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));

@@ -1,5 +1,4 @@
 /** `holdfast server`: from arguments and files to a running server, and to its end by a signal. */
-import { createSecureContext } from 'node:tls';
 import { SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import {
   ArgumentError,
@@ -88,8 +87,6 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   const read = (): ServerConfig => readConfig(args, certificates, environment, 'reload');
   const config = readConfig(args, certificates, environment, 'start');
   const facts = release(environment);
-  // The first use reads every authority that the machine trusts: now, for later all requests would wait.
-  createSecureContext();
   const ending = waitForEnd();
   const supervisor = await openSupervisor(environment, process.pid);
   const server = await startServer({

@@ -16,7 +16,7 @@ export function auditHmac(crypto: Crypto, salt: string): (value: string) => stri
 /** From so many letters on a text is hashed faster beside the main thread, and does not hold it up. */
 const LONG_TEXT_MIN: number = 64 * 1024;
 /** Values that are hashed in one step: a millisecond or two. A text counts for one more with each 512 letters. */
-const STEP_VALUES = 500;
+const STEP_VALUES = 200;
 const LETTERS_PER_VALUE = 512;
 
 type Members = Readonly<Record<string, unknown>>;
@@ -55,7 +55,7 @@ function* longTextsIn(documents: readonly unknown[]): Steps<ReadonlySet<string>>
     if (typeof value === 'string') {
       if (value.length >= LONG_TEXT_MIN) texts.add(value);
     } else if (Array.isArray(value)) {
-      for (const item of value) waiting.push(item);
+      for (const item of value) if (waiting.push(item) % STEP_VALUES === 0) yield;
     } else if (typeof value === 'object' && value !== null) {
       for (const name of Object.keys(value)) {
         if (waiting.push((value as Members)[name]) % STEP_VALUES === 0) yield;

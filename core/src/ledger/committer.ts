@@ -17,6 +17,8 @@ import type { Transaction } from './transaction.ts';
 
 /** Entries of a large record that are placed before others may have a turn: some 3 ms. */
 const STEP_OPS = 64;
+/** Hashing this much is a step of its own. */
+const STEP_BYTES = 128 * 1024;
 
 type Waiting = {
   readonly transaction: Transaction;
@@ -142,7 +144,7 @@ export class Committer {
     const ops: Op[] = [];
     for (const [key, value] of writes) {
       ops.push({ key, value, was: draft.write(key, value) });
-      if (ops.length % STEP_OPS !== 0) continue;
+      if (ops.length % STEP_OPS !== 0 && (value?.length ?? 0) < STEP_BYTES) continue;
       draft.digest();
       yield;
     }
@@ -156,9 +158,10 @@ export class Committer {
       ops,
     };
     const bytes = encodeRecord(record);
-    if (ops.length > STEP_OPS) yield;
+    const isLarge = ops.length > STEP_OPS || bytes.length > STEP_BYTES;
+    if (isLarge) yield;
     draft.append(record, bytes);
-    if (ops.length > STEP_OPS) yield;
+    if (isLarge) yield;
   }
 
   /** A ledger's first record opens its first epoch, unless the caller does so. */

@@ -12,6 +12,7 @@ import type { Log } from '@holdfast/core/base/env';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/deps';
 import { checkedLookup, hostOf } from '../outside/addresses.ts';
+import { trustingMachine } from '../outside/authorities.ts';
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
@@ -94,6 +95,10 @@ async function put(
   ca: readonly string[] | undefined,
 ): Promise<{ readonly status: number; readonly body: string }> {
   const hostname = hostOf(url);
+  const client = call.clientCertPem === '' ? {} : { cert: call.clientCertPem, key: call.clientKeyPem };
+  const trust =
+    url.protocol === 'https:' &&
+    (ca === undefined ? { secureContext: await trustingMachine(client) } : { ...client, ca: [...ca] });
   return new Promise((resolve, reject) => {
     const options = {
       method: 'PUT',
@@ -108,8 +113,7 @@ async function put(
     const tls = {
       // Said here too: an environment variable (NODE_TLS_REJECT_UNAUTHORIZED) must not decide it.
       rejectUnauthorized: true,
-      ...(ca !== undefined && { ca: [...ca] }),
-      ...(call.clientCertPem !== '' && { cert: call.clientCertPem, key: call.clientKeyPem }),
+      ...trust,
     };
     const receive = (response: IncomingMessage) => collect(response).then(resolve, reject);
     const sent =

@@ -10,6 +10,7 @@ import {
 } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { checkedLookup, hostOf } from './addresses.ts';
+import { trustingMachine } from './authorities.ts';
 import { readPodFiles } from './pod-files.ts';
 
 const REDIRECTS_MAX = 10;
@@ -50,9 +51,11 @@ function parseUrl(text: string): URL {
   return url;
 }
 
-function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<HttpReply> {
+async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<HttpReply> {
   const host = hostOf(url);
   const body = question.bytes ?? question.body;
+  const { caPem: ca } = question;
+  const trust = url.protocol === 'https:' && (ca ? { ca } : { secureContext: await trustingMachine() });
   return new Promise((resolve, reject) => {
     const options = {
       method: question.method,
@@ -76,7 +79,7 @@ function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<HttpRepl
               agent: tlsAgent,
               // Said here too: an environment variable (NODE_TLS_REJECT_UNAUTHORIZED) must not decide it.
               rejectUnauthorized: true,
-              ...(question.caPem !== undefined && { ca: question.caPem }),
+              ...trust,
             },
             receive,
           )

@@ -24,16 +24,19 @@ export function listed<E extends Endpoint>(
     reach: async (_question, { env, readAll }) => {
       const pace = paceOf(env);
       const names = await readAll((tx) => tx.list(prefix));
-      const rows: Row[] = [];
+      const keys: string[] = [];
+      let infos: Record<string, Json> | undefined;
       for (let at = 0; at < names.length; at += PAGE_ENTRIES) {
         const page = names.slice(at, at + PAGE_ENTRIES);
-        rows.push(...(await readAll((tx) => rowsOfPage(tx, page, rowsOf))));
+        for (const { key, info } of await readAll((tx) => rowsOfPage(tx, page, rowsOf))) {
+          keys.push(key);
+          if (info === undefined) continue;
+          infos ??= Object.create(null) as Record<string, Json>;
+          infos[key] = info;
+        }
         await pace();
       }
-      const info: Record<string, Json> = Object.create(null);
-      for (const row of rows) if (row.info !== undefined) info[row.key] = row.info;
-      const keys = rows.map(({ key }) => key);
-      return Object.keys(info).length === 0 ? { keys } : { keys, key_info: info };
+      return infos === undefined ? { keys } : { keys, key_info: infos };
     },
     handle: async (_call, data) => ({ data }),
   });

@@ -10,6 +10,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
+import { trustingMachine } from '../../outside/authorities.ts';
 import { Hosts, mostTelling, type Reached } from './hosts.ts';
 import { passwordFromFile } from './password-file.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
@@ -146,7 +147,8 @@ export class Connection {
 
   /** Logs in at a server that is no replica. */
   async #enter(way: Way, signal: AbortSignal): Promise<Pick<Session, 'client' | 'readOnly'>> {
-    const client = this.#clientFor(way);
+    const client = this.#clientFor(way, way.tls && (await tlsOptions(this.#address.tls)));
+    signal.throwIfAborted();
     const database = placeText(way);
     const giveUp = () => client.connection.stream.destroy();
     signal.addEventListener('abort', giveUp);
@@ -178,14 +180,14 @@ export class Connection {
     }
   }
 
-  #clientFor(way: Way): pg.Client {
+  #clientFor(way: Way, ssl: ConnectionOptions | false): pg.Client {
     const { user, database, applicationName, options, connectMsMax, tls } = this.#address;
     const { host, port } = way;
     const client = new pg.Client({
       ...{ host, port, user, database, application_name: applicationName ?? 'holdfast' },
       ...(options !== undefined && { options }),
       password: () => this.#password(way),
-      ssl: way.tls ? tlsOptions(tls) : false,
+      ssl,
       ...(way.tls && tls.direct && { sslnegotiation: 'direct' as const }),
       connectionTimeoutMillis: connectMsMax,
       keepAlive: true,
@@ -237,10 +239,10 @@ function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): reado
 }
 
 /** Read for each connection, so that renewed files are used. The modes mean what they mean to PostgreSQL's programs. */
-function tlsOptions(tls: DatabaseAddress['tls']): ConnectionOptions {
+async function tlsOptions(tls: DatabaseAddress['tls']): Promise<ConnectionOptions> {
   const own = tls.rootCertificate !== undefined && tls.rootCertificate !== 'system';
   const checksChain = tls.mode.startsWith('verify') || (tls.mode === 'require' && own);
-  return {
+  const options = {
     rejectUnauthorized: checksChain,
     ...(tls.mode !== 'verify-full' && { checkServerIdentity: () => undefined }),
     ...(own && { ca: readTlsFile('sslrootcert', tls.rootCertificate) }),
@@ -248,6 +250,7 @@ function tlsOptions(tls: DatabaseAddress['tls']): ConnectionOptions {
     ...(tls.key !== undefined && { key: readTlsFile('sslkey', tls.key) }),
     ...(tls.keyPassword !== undefined && { passphrase: tls.keyPassword }),
   };
+  return checksChain && !own ? { ...options, secureContext: await trustingMachine(options) } : options;
 }
 
 function readTlsFile(setting: string, path = ''): string {
