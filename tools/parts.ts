@@ -13,9 +13,11 @@ export type Part = {
   readonly pure?: true;
   /**
    * A part that runs by itself, for it keeps both cores busy, and how many of its files at once. A browser mostly waits
-   * for its clusters, and a power cut for its engine; simulation and chaos spread their own work.
+   * for its clusters, and a power cut for its engine; chaos spreads its own work.
    */
   readonly alone?: number;
+  /** It only computes. So it runs beside the other parts at the lowest priority, in the time that they spend waiting. */
+  readonly behind?: true;
 };
 
 export const PARTS: Readonly<Record<string, Part>> = {
@@ -32,7 +34,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
   hosts: { kind: 'proof', places: ['acceptance/hosts'], realTime: true, alone: 1 },
   nodes: { kind: 'proof', places: ['acceptance/nodes', 'chaos/nodes.test.ts'], realTime: true, alone: 1 },
   packages: { kind: 'proof', places: ['packaging'], realTime: true, alone: 1 },
-  worlds: { kind: 'proof', places: ['sim/src/worlds.test.ts'], alone: 1 },
+  worlds: { kind: 'proof', places: ['sim/src/worlds.test.ts'], behind: true },
+  chaos: { kind: 'proof', places: ['chaos'], realTime: true, alone: 1 },
   crash: { kind: 'proof', places: ['crash'], alone: 2 },
   databases: {
     kind: 'proof',
@@ -40,7 +43,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
     realTime: true,
   },
   browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 2 },
-  chaos: { kind: 'proof', places: ['chaos'], realTime: true, alone: 1 },
 };
 
 const PLACES = Object.entries(PARTS)
@@ -50,6 +52,10 @@ const PLACES = Object.entries(PARTS)
 /** The part that runs `file`, a path below the root. */
 export function partOf(file: string): string | undefined {
   return PLACES.find(({ place }) => file === place || file.startsWith(`${place}/`))?.name;
+}
+
+export function runsBehind(file: string): boolean {
+  return PARTS[partOf(file) ?? '']?.behind === true;
 }
 
 function testsBelow(place: string): readonly string[] {

@@ -4,11 +4,11 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, setPriority, tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ROOT } from './layers.ts';
-import { PARTS, partOf } from './parts.ts';
+import { PARTS, partOf, runsBehind } from './parts.ts';
 import { processesOf } from './shared-processes.ts';
 
 /** More files than this do not fail by chance. */
@@ -67,6 +67,9 @@ async function runOnce(
       ],
       { cwd: ROOT, stdio, env },
     );
+    // The runner hands this on to the processes that it starts.
+    if (child.pid !== undefined && files.every(runsBehind))
+      setPriority(child.pid, constants.priority.PRIORITY_LOW);
     const status = await new Promise<number | null>((resolve, reject) => {
       child.once('error', reject);
       child.once('exit', resolve);

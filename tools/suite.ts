@@ -1,6 +1,6 @@
 /** Runs the tests that a command line asks for, part after part. */
 import { ROOT } from './layers.ts';
-import { asked, PARTS, partOf } from './parts.ts';
+import { asked, PARTS, partOf, runsBehind } from './parts.ts';
 import { run } from './run.ts';
 import { runTests } from './run-tests.ts';
 
@@ -27,13 +27,17 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     if (!done.passed) failed.push(what);
     unsteady.push(...done.unsteady);
   };
-  const together = work.files.filter((file) => PARTS[partOf(file) ?? '']?.alone === undefined);
+  const behind = runFiles('tests that run behind the others', work.files.filter(runsBehind), 1);
+  const together = work.files.filter(
+    (file) => PARTS[partOf(file) ?? '']?.alone === undefined && !runsBehind(file),
+  );
   await runFiles('tests', together, 2);
   for (const [name, { alone }] of Object.entries(PARTS)) {
     if (alone === undefined) continue;
     const files = work.files.filter((file) => partOf(file) === name);
     await runFiles(`tests that run alone: ${name}`, files, alone);
   }
+  await behind;
   for (const file of unsteady) {
     console.error(`UNSTEADY: ${file} failed once and passed when it was run again. Look for its ✖ above.`);
   }
