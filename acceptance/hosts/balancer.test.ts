@@ -24,7 +24,7 @@ function configuration(port: number, asked: number, sites: readonly Site[]): str
   );
   const names = sites.map(
     ({ node: { name } }) =>
-      `  http-request return status 200 content-type text/plain string ${name} if { srv_is_up(cluster/${name}) }`,
+      `  http-request return status 200 content-type text/plain string ${name} if { srv_is_up(cluster/${name}) } { nbsrv(cluster) eq 1 }`,
   );
   return `defaults
   mode tcp
@@ -127,6 +127,8 @@ async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Pro
     await lost.node.stop('SIGKILL');
     await promote(heir, undefined, { primary_cluster_addr: address });
     assert.equal((await put(heir, `round/${round}`, 'v')).status, 200);
+    // Without addresses of their own, the two have no way to each other before the balancer's next check.
+    if (clusterAddr === 'balancer') await leadsTo(heir);
     const statuses = await returnUnderLoad(lost);
     assert.deepEqual([...statuses.keys()], [503], `${lost.node.name} acknowledges nothing`);
     await leadsTo(heir);
