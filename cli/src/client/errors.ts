@@ -1,6 +1,6 @@
 /** An error answer of the server in the words of Vault's client, and failures of the network in Go's. */
 import { RequestError } from '../failure.ts';
-import { isMap, parseTree, textsOf } from '../output/tree.ts';
+import { isMap, parseTree, type Tree, textsOf } from '../output/tree.ts';
 
 /** The server answered with a status that is no success. */
 export class ApiError extends RequestError {
@@ -33,10 +33,20 @@ export class TransportError extends RequestError {
 function decoded(body: string): readonly string[] | undefined {
   try {
     const tree = parseTree(body);
-    return isMap(tree) ? textsOf(tree.get('errors')) : undefined;
+    return isMap(tree) ? [...textsOf(tree.get('errors')), ...failedItems(tree.get('data'))] : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** Transit refuses a batch without `errors`: the reasons stand in its items. */
+function failedItems(data: Tree | undefined): readonly string[] {
+  const items = isMap(data) ? data.get('batch_results') : undefined;
+  if (!Array.isArray(items)) return [];
+  return items.flatMap((item: Tree, at) => {
+    const error = isMap(item) ? item.get('error') : undefined;
+    return typeof error === 'string' ? [`batch_input[${at}]: ${error}`] : [];
+  });
 }
 
 /** Go's text for a failure that Node names by code, and whether trying again makes sense. */
