@@ -115,6 +115,8 @@ async function status(runtime: Runtime): Promise<Readonly<Record<string, unknown
         promotion: await getJson<Promotion>(tx, PROMOTION_KEY),
       }));
   const check = swapping ? undefined : await lastCheck(runtime);
+  // The old mode beside the new role would show a replaced primary as one that serves.
+  if (runtime.row().mode !== row.mode) return status(runtime);
   const known = stored.secondaries.map((secondary) => secondary.id);
   const facts: StatusFacts = {
     role: runtime.role(),

@@ -185,3 +185,15 @@ test('the lag of data that is being fetched for the first time is not known', as
   assertHas(await member(b, 'if_promoted'), { possible: 'no', missing_records: null });
   await world.close();
 });
+
+test('a status that a demotion overtakes shows mode and role of one moment', async (t) => {
+  const { a } = await replaced();
+  const demoted = Promise.withResolvers<void>();
+  const read = a.barrier.read.bind(a.barrier);
+  const slowRead: typeof read = (work) => demoted.promise.then(() => read(work));
+  t.mock.method(a.barrier, 'read', slowRead, { times: 1 });
+  const overtaken = a.status();
+  await a.command((replication) => replication.demote());
+  demoted.resolve();
+  assertHas(await overtaken, { mode: 'secondary', role: (await a.status())['role'] });
+});
