@@ -192,16 +192,20 @@ describe('forms', () => {
 });
 
 describe('threads', () => {
-  test('eight RSA-3072 keys are made while the main thread goes on, and a signature passes them', async () => {
+  test('eight RSA-4096 keys are made while the main thread goes on, and a signature passes them', async () => {
     const keys = threadKeys();
-    const { privateKey, publicKey } = await pair(keys, 'ecdsa-p256');
+    // Two at once start both threads: a lucky key could be quicker than the start of the second.
+    const [{ privateKey, publicKey }] = await Promise.all([
+      pair(keys, 'ecdsa-p256'),
+      keys.generate('ed25519', ASKER),
+    ]);
     const events: string[] = [];
     let ticks = 0;
     const timer = setInterval(() => {
       ticks += 1;
     }, 1);
     const made = Array.from({ length: 8 }, async () => {
-      const key = keys.read(await keys.generate('rsa-3072', ASKER));
+      const key = keys.read(await keys.generate('rsa-4096', ASKER));
       events.push('key');
       return key;
     });
@@ -211,7 +215,7 @@ describe('threads', () => {
     const found = await Promise.all(made);
     clearInterval(timer);
     assert.equal(await keys.verify(publicKey, scheme, MESSAGE, signature), true);
-    assert.deepEqual(new Set(found.map((key) => key?.bits)), new Set([3072]));
+    assert.deepEqual(new Set(found.map((key) => key?.bits)), new Set([4096]));
     assert.equal(new Set(found.map((key) => Buffer.from(key?.publicKey ?? []).toString('hex'))).size, 8);
     assert.equal(events[0], 'signature');
     assert.ok(ticks > 8);
@@ -231,7 +235,7 @@ describe('threads', () => {
     const keys = threadKeys();
     const stop = new AbortController();
     const greedy = { turn: 'greedy', signal: stop.signal };
-    const many = Promise.allSettled(Array.from({ length: 30 }, () => keys.generate('rsa-3072', greedy)));
+    const many = Promise.allSettled(Array.from({ length: 30 }, () => keys.generate('rsa-4096', greedy)));
     assert.ok(keys.read(await keys.generate('rsa-2048', { turn: 'modest' })));
     stop.abort();
     const statuses = (await many).map((result) =>
@@ -253,7 +257,7 @@ describe('threads', () => {
     const stop = new AbortController();
     const greedy = Promise.allSettled(
       Array.from({ length: 60 }, (_, n) =>
-        keys.generate('rsa-3072', { turn: `greedy ${n % 4}`, signal: stop.signal }),
+        keys.generate('rsa-4096', { turn: `greedy ${n % 4}`, signal: stop.signal }),
       ),
     );
     assert.ok(keys.read(await keys.generate('rsa-2048', { turn: 'modest' })));
