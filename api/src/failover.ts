@@ -1,0 +1,132 @@
+/** The answers of the verdict and of failover, switchover, failback and follow. Times are RFC 3339; null is unknown. */
+
+export const VERBS = ['failover', 'switchover', 'failback', 'follow'] as const;
+export type Verb = (typeof VERBS)[number];
+
+export const CHECK_NAMES = [
+  'link',
+  'epoch',
+  'lag',
+  'equality',
+  'seal',
+  'keys',
+  'clock',
+  'version',
+  'disk',
+  'certificate',
+  'audit',
+  'cluster-port',
+  'storage',
+  'drill',
+] as const;
+export type CheckName = (typeof CHECK_NAMES)[number];
+export type CheckState = 'go' | 'warn' | 'stop';
+
+export type Check = {
+  readonly name: CheckName;
+  /** The device, listener or secondary that was checked; '' where a cluster has one of a kind. */
+  readonly subject: string;
+  readonly state: CheckState;
+  readonly reason: string;
+  /** What to do about it; '' for `go`. */
+  readonly remedy: string;
+};
+
+export type Verdict = {
+  readonly cluster_name: string;
+  /** The worst state of the checks. */
+  readonly state: CheckState;
+  /** Null on a cluster that serves. */
+  readonly can_take_over: boolean | null;
+  readonly summary: string;
+  readonly complete_until: string | null;
+  readonly records_behind: number | null;
+  /** When the host was tried last. The checks of the link are always current. */
+  readonly checked_at: string | null;
+  readonly checks: readonly Check[];
+};
+
+export type Cluster = {
+  readonly cluster_name: string;
+  readonly cluster_id: string;
+  readonly api_address: string;
+};
+
+export type Step = {
+  readonly name: string;
+  readonly text: string;
+  readonly state: 'pending' | 'running' | 'done' | 'failed';
+  readonly ms: number | null;
+};
+
+export type Plan = {
+  readonly verb: Verb;
+  /** `done`: the cluster is where the verb would bring it. */
+  readonly possible: 'yes' | 'force' | 'no' | 'done';
+  readonly summary: string;
+  readonly cluster: Cluster;
+  /** The primary that this cluster replaces or follows. */
+  readonly other: Cluster | null;
+  /** Why it is not `yes`. With `force`, these are what force skips. */
+  readonly obstacles: readonly string[];
+  readonly loss: string;
+  /** `primary_token` stands for that field or an activation `token`. */
+  readonly needs: readonly ('dr_operation_token' | 'primary_token')[];
+  /** Id of the unfinished run that the verb continues. */
+  readonly resumes: number | null;
+  readonly steps: readonly Step[];
+  readonly verdict: Verdict;
+};
+
+export type Missing = {
+  /** Whether `records` is the whole loss. Otherwise it is a lower bound, until the old primary follows. */
+  readonly exact: boolean;
+  readonly records: number | null;
+  /** The first and the last missing index of the old primary's log. */
+  readonly from_index: number | null;
+  readonly to_index: number | null;
+  readonly complete_until: string | null;
+  /** Ids of the stranded sets on this cluster that hold the records. */
+  readonly stranded_sets: readonly string[];
+  readonly summary: string;
+};
+
+export type Report = {
+  readonly id: number;
+  readonly verb: Verb;
+  /** The same request continues a run that is `waiting` or `interrupted`. Another act ends it as `abandoned`. */
+  readonly state: 'running' | 'waiting' | 'interrupted' | 'abandoned' | 'done';
+  readonly summary: string;
+  readonly error: string | null;
+  readonly started: string;
+  readonly finished: string | null;
+  readonly ordered_by: string;
+  readonly cluster: Cluster;
+  readonly other: Cluster | null;
+  readonly epoch: number | null;
+  readonly attempts: number;
+  /** For how long no cluster took writes, at most. */
+  readonly gap_ms: number | null;
+  readonly skipped: readonly string[];
+  readonly missing: Missing | null;
+  readonly steps: readonly Step[];
+  readonly next: readonly string[];
+  /** All of it as plain text, to copy. */
+  readonly text: string;
+};
+
+export type Sighting = Cluster & {
+  readonly this_cluster: boolean;
+  readonly state: 'serving' | 'standby' | 'replaced' | 'sealed' | 'unreachable' | 'left';
+  readonly epoch: number | null;
+  /** Of a standby: when it last heard its primary, at which address, and its last index. */
+  readonly last_contact: string | null;
+  readonly contact_address: string;
+  readonly last_index: number | null;
+};
+
+export type WhoServes = {
+  readonly serving: Cluster | null;
+  readonly summary: string;
+  readonly clusters: readonly Sighting[];
+};
