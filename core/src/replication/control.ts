@@ -6,11 +6,13 @@ import type { Caller } from '../logical/context.ts';
 import type { Response } from '../logical/request.ts';
 import type { Entry } from '../storage/engine.ts';
 import type { RestoreOptions } from './commands/restore.ts';
+import type { ClusterHistory } from './history/history.ts';
 import type { StrandedChange, StrandedRecord, StrandedSet } from './sync/stranded.ts';
 
 export type DrMode = 'disabled' | 'primary' | 'secondary' | 'bootstrapping';
 
 export interface ReplicationControl {
+  readonly history: ClusterHistory;
   drMode(): DrMode;
   /** Learnt of a higher or forked epoch of its own set and stopped acknowledging (R8). */
   fenced(): boolean;

@@ -36,6 +36,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const runtime = createRuntime(deps);
   const { barrier, env } = deps;
   return {
+    history: runtime.history,
     observe: () => runtime.observe(),
     async start(options) {
       await runtime.start(options);

@@ -2,6 +2,7 @@
  * The running role of this cluster: the role row in memory, and the side that serves it. Commands change both;
  * one command runs at a time, whatever operators send (C14).
  */
+
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import { assert } from '../base/assert.ts';
 import { toHex } from '../base/bytes.ts';
@@ -17,6 +18,8 @@ import type { ReplicationDeps } from './deps.ts';
 import { dialAddress } from './enroll/address.ts';
 import { type KnownSecondary, listSecondaries } from './enroll/known-secondaries.ts';
 import { fencedRefusal, fencedText, fenceOf } from './fence.ts';
+import { type ClusterHistory, createHistory } from './history/history.ts';
+import { observationOf } from './history/observation.ts';
 import { isPast, type Threat } from './lineage.ts';
 import type { Role } from './role.ts';
 import {
@@ -52,6 +55,7 @@ export interface Runtime {
   readonly deps: ReplicationDeps;
   readonly log: Log;
   readonly reindex: Reindex;
+  readonly history: ClusterHistory;
   readonly readiness: Readiness;
   /** Ends when the node is sealed. */
   readonly scope: Scope;
@@ -94,6 +98,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
   const { env, barrier, config } = deps;
   const log = env.log.named('replication');
   const reindex = createReindex(env);
+  const history = createHistory(env, barrier, () => observationOf(runtime));
   const instanceId = toHex(env.entropy.bytes(16));
   let scope = createScope();
   let row: RoleRow = DISABLED;
@@ -278,6 +283,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     // The node is being sealed: what it is in by then begins with the next unseal.
     if (scope.signal.aborted) return;
     side = createScope(scope.signal);
+    history.look();
     switch (row.mode) {
       case 'disabled':
         barrier.ledger.resume();
@@ -463,6 +469,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     for (;;) {
       await env.timers.sleep(HEARTBEAT_MS, signal);
       lookUp();
+      history.look();
     }
   };
 
@@ -489,6 +496,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
         saved = env.clock.monotonic();
         await saveContact();
       }
+      await history.save();
     }
   };
 
@@ -496,6 +504,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     deps,
     log,
     reindex,
+    history,
     readiness,
     get scope() {
       return scope;
@@ -549,6 +558,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
       view.contact = loaded.contact;
       view.fresh = freshFrom(loaded.contact);
       await countStranded();
+      history.start();
       const keep = () =>
         scope.run(keepHouse, (error) => {
           log.write('error', 'could not save the progress of replication or trim its log; trying again', {
@@ -581,6 +591,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
       await exclusive(async () => {
         await stopRole();
         await ended;
+        await history.stop();
         row = DISABLED;
       });
     },

@@ -1,5 +1,8 @@
 /** Every endpoint below sys/replication/. */
+
 import type { Route } from '../../logical/context.ts';
+import { replicationDrEventsRoute } from './dr/events.ts';
+import { replicationDrLagRoute } from './dr/lag.ts';
 import { replicationDrPrimaryDemoteRoute } from './dr/primary/demote.ts';
 import { replicationDrPrimaryDisableRoute } from './dr/primary/disable.ts';
 import { replicationDrPrimaryEnableRoute } from './dr/primary/enable.ts';
@@ -32,6 +35,8 @@ import { replicationReindexRoute } from './reindex.ts';
 import { replicationStatusRoute } from './status.ts';
 
 export const replicationRoutes: readonly Route[] = [
+  replicationDrEventsRoute,
+  replicationDrLagRoute,
   replicationDrPrimaryDemoteRoute,
   replicationDrPrimaryDisableRoute,
   replicationDrPrimaryEnableRoute,

@@ -1,0 +1,32 @@
+import { sysReplicationDrLag } from '@holdfast/api/endpoints/sys-replication-history';
+import { badRequest } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type SystemHandler, systemRoute } from '../../../kernel/core.ts';
+import { HOUR_MS, LAG_HOURS_MAX, MINUTE_MS } from '../../../replication/history/lag.ts';
+import { checkListener } from '../status.ts';
+
+const STEPS_MAX = 120;
+const STEPS_MS = [1, 2, 3, 5, 10, 15, 30].map((minutes) => minutes * MINUTE_MS);
+
+const read: SystemHandler<typeof sysReplicationDrLag> = async (context) => {
+  checkListener(context);
+  const { window: windowMs = HOUR_MS } = context.fields;
+  if (windowMs < MINUTE_MS || windowMs > LAG_HOURS_MAX * HOUR_MS) {
+    throw badRequest(`window must be between 1m and ${LAG_HOURS_MAX}h`);
+  }
+  const stepMs = STEPS_MS.find((step) => windowMs / step <= STEPS_MAX) ?? HOUR_MS;
+  const to = context.env.clock.now();
+  const points = await context.core.replication.history.lag(to - windowMs, to, stepMs);
+  const standbys = [...Map.groupBy(points, ({ standby }) => standby)].map(([name, own]) => ({
+    name,
+    points: own.map(({ time, seconds, records, connected }) => ({
+      time: rfc3339(time),
+      lag_seconds: seconds,
+      lag_records: records,
+      connected,
+    })),
+  }));
+  return { data: { from: rfc3339(to - windowMs), to: rfc3339(to), step_seconds: stepMs / 1000, standbys } };
+};
+
+export const replicationDrLagRoute = systemRoute(sysReplicationDrLag, { read });
