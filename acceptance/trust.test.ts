@@ -1,7 +1,12 @@
 /** The cluster port speaks only with clusters of the set. */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { type AddressInfo, createConnection } from 'node:net';
 import { dirname } from 'node:path';
+import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { runCli } from '../tools/cluster/cli.ts';
@@ -135,4 +140,26 @@ test('authorities that the machine trusts need no ca_file, and no VAULT_CACERT',
   const env = { VAULT_ADDR: a.node.address, HOME: a.node.folder };
   assert.match((await runCli(['status'], { env })).stderr, /certificate/);
   assert.match((await runCli(['status'], { env: { ...env, ...trusting } })).stdout, /Sealed +false/);
+});
+
+test('the authorities of the machine vouch for a proxy, also when VAULT_CACERT is set', async (t) => {
+  const { node } = await startSite(t, 'a');
+  const proxy = createServer({ cert: readFileSync(node.tls.certFile), key: readFileSync(node.tls.keyFile) });
+  const tunnels: unknown[] = [];
+  proxy.on('connect', ({ url }, socket) => {
+    tunnels.push(url);
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    pipeline(socket, createConnection(Number(new URL(node.address).port), '127.0.0.1'), socket, () => {});
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const env = {
+    HOME: node.folder,
+    SSL_CERT_DIR: dirname(node.tls.caFile),
+    VAULT_ADDR: node.address,
+    VAULT_CACERT: node.tls.caFile,
+    VAULT_PROXY_ADDR: `https://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+  };
+  assert.match((await runCli(['status'], { env })).stdout, /Sealed +false/);
+  assert.equal(tunnels[0], new URL(node.address).host);
 });

@@ -1,7 +1,7 @@
 'use strict';
 // Entry of the program for Node.js; `bin/holdfast` starts it with the right flags. Runs what `npm run build` made, or the
 // sources where they changed since.
-const { existsSync, readFileSync, statSync } = require('node:fs');
+const { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } = require('node:fs');
 const { join } = require('node:path');
 const { Script } = require('node:vm');
 
@@ -13,16 +13,18 @@ const COMPILED = join(PROGRAM, `${process.version}-${process.platform}-${process
 
 const loaded = new Map();
 
-/** Parts that were read and are not loaded yet. */
-const read = new Map();
+/** Parts that were opened and are not loaded yet. */
+const opened = new Map();
 
-function part(name) {
+function open(name) {
   const compiled = join(COMPILED, name);
-  return {
-    // The build writes ASCII only, which V8 keeps as it is.
-    text: readFileSync(join(PROGRAM, name), 'latin1'),
-    cachedData: existsSync(compiled) ? readFileSync(compiled) : undefined,
-  };
+  return { text: openSync(join(PROGRAM, name)), code: existsSync(compiled) ? openSync(compiled) : undefined };
+}
+
+function readAndClose(descriptor, encoding) {
+  const content = readFileSync(descriptor, encoding);
+  closeSync(descriptor);
+  return content;
 }
 
 /** Flags of `bin/holdfast` under which V8 refuses the compiled code of Node's own modules, each with its default. */
@@ -30,6 +32,7 @@ const DEFAULTS = new Map([
   ['--disallow-code-generation-from-strings', '--no-disallow-code-generation-from-strings'],
   ['--initial-old-space-size=64', '--initial-old-space-size=0'],
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
+  ['--no-regexp-peephole-optimization', '--regexp-peephole-optimization'],
 ]);
 
 const given = process.execArgv.filter((flag) => DEFAULTS.has(flag));
@@ -61,10 +64,12 @@ function load(name) {
   const known = loaded.get(name);
   if (known !== undefined) return known.exports;
   const filename = join(PROGRAM, name);
-  const { text, cachedData } = read.get(name) ?? part(name);
-  read.delete(name);
-  const script = new Script(text, { filename, cachedData });
-  const module = { exports: {} };
+  const { text, code } = opened.get(name) ?? open(name);
+  opened.delete(name);
+  const cachedData = code === undefined ? undefined : readAndClose(code);
+  // The build writes ASCII only, which V8 keeps as it is.
+  const script = new Script(readAndClose(text, 'latin1'), { filename, cachedData });
+  const module = { exports: {}, script };
   loaded.set(name, module);
   script.runInThisContext()(module.exports, load, module, filename, PROGRAM);
   return module.exports;
@@ -96,7 +101,7 @@ async function start() {
   const built = isCurrent(args[0]);
   if (built && args[0] === 'server') {
     // An upgrade replaces the files below a running server, which goes on with its own until it is restarted.
-    for (const name of OF_SERVERS) read.set(`./${name}`, part(name));
+    for (const name of readdirSync(PROGRAM)) if (name.endsWith('.js')) opened.set(`./${name}`, open(name));
     // The first listener would load it the slow way.
     outside('node:cluster');
   }
@@ -113,4 +118,4 @@ function sources() {
 
 if (require.main === module) start();
 
-module.exports = { PROGRAM, COMPILED };
+module.exports = { PROGRAM, COMPILED, DEFAULTS, load, loaded };

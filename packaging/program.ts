@@ -4,9 +4,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative } from 'node:path';
 import { HARDENING_FLAGS } from '@holdfast/server/process/hardening';
-import { HEAP_FLAGS } from '@holdfast/server/process/heap';
+import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
 import { rolldown } from 'rolldown';
 import { ROOT } from '../tools/layers.ts';
 import { licences } from './dependencies.ts';
@@ -69,9 +70,12 @@ export async function buildProgram(origin: Origin): Promise<void> {
     writeFileSync(join(folder, part.fileName), asFunction(part.code));
   }
   writeFileSync(join(folder, 'LICENCES.txt'), licences());
-  const flags = [...HARDENING_FLAGS, ...HEAP_FLAGS, '--hash-seed=1', '--random-seed=1'];
+  const flags = [...HARDENING_FLAGS, ...V8_FLAGS, '--hash-seed=1', '--random-seed=1'];
   execFileSync(process.execPath, [...flags, join(ROOT, 'packaging', 'compile-main.ts')], {
-    stdio: 'inherit',
+    // The variables of the builder's shell must not reach the server that the build starts.
+    env: { TMPDIR: tmpdir() },
+    stdio: 'pipe',
+    encoding: 'utf8',
   });
   readableByAll(folder);
   const parts = output.map((part) => [

@@ -1,7 +1,7 @@
 /** A server under measurement, Holdfast or a peer with Vault's API: the same TLS, storage stanza and audit device for all. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { HEAP_FLAGS } from '@holdfast/server/process/heap';
+import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
 import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { must, needOpenBao } from '../../tools/need.ts';
@@ -65,7 +65,7 @@ export class Server implements AsyncDisposable {
           'taskset',
           '-c',
           cores,
-          ...(flags.length > 0 ? [process.execPath, ...HEAP_FLAGS, ...flags] : []),
+          ...(flags.length > 0 ? [process.execPath, ...V8_FLAGS, ...flags] : []),
         ],
         program: peer?.program ?? join(ROOT, 'bin', flags.length > 0 ? 'holdfast.cjs' : 'holdfast'),
         env,

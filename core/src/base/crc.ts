@@ -3,14 +3,22 @@ import type { Bytes } from './bytes.ts';
 
 /** The sum for a reflected `polynomial`, begun and ended with all bits flipped. */
 export function crcOf(polynomial: number): (bytes: Bytes) => number {
-  // Row n holds the sum of each byte with n zero bytes behind it.
+  let table: Int32Array | undefined;
+  return (bytes) => {
+    table ??= tableOf(polynomial);
+    return sumOf(table, bytes);
+  };
+}
+
+/** Row n holds the sum of each byte with n zero bytes behind it. */
+function tableOf(polynomial: number): Int32Array {
   const table = new Int32Array(8 * 256);
   for (let at = 0; at < table.length; at++) {
     let sum = at < 256 ? at : (table[at - 256] as number);
     for (let bit = 0; bit < 8; bit++) sum = sum & 1 ? (sum >>> 1) ^ polynomial : sum >>> 1;
     table[at] = sum;
   }
-  return (bytes) => sumOf(table, bytes);
+  return table;
 }
 
 function sumOf(table: Int32Array, bytes: Bytes): number {
