@@ -32,6 +32,7 @@ export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly
   { folders: ['ledger'], what: 'the log, the sync index, apply, repair' },
   { folders: ['storage'], what: 'ordered bytes, one durable commit' },
   { folders: ['node'], what: 'which node of a cluster may write, and until when' },
+  { folders: ['x509'], what: 'certificates, requests and revocation lists' },
   { folders: ['base'], what: 'bytes, time, ids, limits, refusals' },
 ];
 

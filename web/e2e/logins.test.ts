@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { CLIENT, signer, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/auth/kubernetes/testing/api-server';
-import { certify } from '@holdfast/core/auth/x509/testing/authority';
+import { certify } from '@holdfast/core/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser, Route } from 'playwright-core';
 import { serveOutside } from '../../acceptance/outside.ts';

@@ -34,6 +34,16 @@ function parseRange(
   return number <= parsed.bits ? { ...parsed, length: number } : undefined;
 }
 
+/** The 4 or 16 bytes of an address; undefined when it is none. */
+export function addressBytes(text: string): Uint8Array | undefined {
+  const parsed = text.includes('%') ? undefined : parseAddress(text);
+  if (parsed === undefined) return undefined;
+  const { value, bits } = parsed;
+  return Uint8Array.from({ length: bits / 8 }, (_, at) =>
+    Number((value >> BigInt(bits - 8 * at - 8)) & 0xffn),
+  );
+}
+
 /** Whether `cidr` is a range (`10.0.0.0/8`, `::1`). */
 export function isCidr(cidr: string): boolean {
   return parseRange(cidr) !== undefined;

@@ -3,18 +3,25 @@ import { type Bytes, concat } from './bytes.ts';
 
 export const INTEGER = 0x02;
 export const BIT_STRING = 0x03;
+export const OCTET_STRING = 0x04;
 export const SEQUENCE = 0x30;
+export const SET = 0x31;
 /** `[0]`, constructed. */
 export const CONTEXT_0 = 0xa0;
 
 /** An element of type `tag` around `parts`. */
 export function element(tag: number, ...parts: readonly Bytes[]): Bytes {
-  const content = concat(...parts);
-  const { length } = content;
-  if (length < 0x80) return concat(Uint8Array.of(tag, length), content);
+  let length = 0;
+  for (const part of parts) length += part.length;
+  return concat(elementHead(tag, length), ...parts);
+}
+
+/** The bytes before a content of that length. */
+export function elementHead(tag: number, length: number): Bytes {
+  if (length < 0x80) return Uint8Array.of(tag, length);
   const digits: number[] = [];
   for (let rest = length; rest > 0; rest = Math.floor(rest / 256)) digits.unshift(rest % 256);
-  return concat(Uint8Array.of(tag, 0x80 | digits.length, ...digits), content);
+  return Uint8Array.of(tag, 0x80 | digits.length, ...digits);
 }
 
 export type Read = {

@@ -8,9 +8,16 @@ import type { Bytes } from './bytes.ts';
 import type { Asker, DigestAlgorithm } from './crypto.ts';
 
 /** Keys that can be made. */
-export type KeyType = 'rsa-2048' | 'rsa-3072' | 'rsa-4096' | Exclude<KeyKind, 'rsa'>;
+export type KeyType = 'rsa-2048' | 'rsa-3072' | 'rsa-4096' | 'rsa-8192' | Exclude<KeyKind, 'rsa'>;
 
-export type KeyKind = 'rsa' | 'ecdsa-p256' | 'ecdsa-p384' | 'ecdsa-p521' | 'ed25519' | 'x25519';
+export type KeyKind =
+  | 'rsa'
+  | 'ecdsa-p224'
+  | 'ecdsa-p256'
+  | 'ecdsa-p384'
+  | 'ecdsa-p521'
+  | 'ed25519'
+  | 'x25519';
 
 /** A key that was read. */
 export type Key = {
@@ -22,6 +29,10 @@ export type Key = {
   /** PKCS#8 DER; undefined for a public key. Secret. */
   readonly privateKey: Bytes | undefined;
 };
+
+export type KeyPair = { readonly publicKey: Bytes; readonly privateKey: Bytes };
+
+export type Sign = (scheme: SignatureScheme, message: Bytes) => Promise<Bytes>;
 
 export type CertificateFacts = {
   /** Undefined for a key of a kind that nobody here uses. */
@@ -78,6 +89,8 @@ export type OaepOptions = { readonly hash: HashAlgorithm; readonly label?: Bytes
 export interface Keys {
   /** A new private key, PKCS#8 DER. */
   generate(type: KeyType, asker: Asker): Promise<Bytes>;
+  /** The same with its public half, once in a request. P-256 and Ed25519 wait for no thread. */
+  generatePair(type: KeyType, asker: Asker): Promise<KeyPair>;
 
   /**
    * Reads DER, or PEM text of any form, also a certificate's; line ends and spaces do not matter. Undefined when it is no
@@ -94,6 +107,8 @@ export interface Keys {
 
   /** Refusal 400 when message or salt are too long for the key, or the message is no hash but should be one. */
   sign(privateKey: Bytes, scheme: SignatureScheme, message: Bytes): Promise<Bytes>;
+  /** `sign` for a key that signs once in each of many requests: keep the function, and the key is read only once. */
+  signing(privateKey: Bytes): Sign;
   /** False also for a key of another kind and for a malformed signature. */
   verify(publicKey: Bytes, scheme: SignatureScheme, message: Bytes, signature: Bytes): Promise<boolean>;
 

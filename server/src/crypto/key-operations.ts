@@ -25,6 +25,7 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
   const { RSA_PSS_SALTLEN_AUTO, RSA_PSS_SALTLEN_DIGEST, RSA_PSS_SALTLEN_MAX_SIGN } = crypto.constants;
 
   const CURVES: { readonly [type: string]: string } = {
+    'ecdsa-p224': 'P-224',
     'ecdsa-p256': 'P-256',
     'ecdsa-p384': 'P-384',
     'ecdsa-p521': 'P-521',

@@ -2,11 +2,12 @@
 import * as crypto from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Asker } from '@holdfast/core/base/crypto';
-import type { CertificateFacts, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
+import type { CertificateFacts, Jwk, Key, KeyKind, KeyPair, Keys } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
 import { onThread } from './key-threads.ts';
+import { quickPair, quickSigning } from './quick-keys.ts';
 import { plain } from './symmetric.ts';
 
 type Run = <Name extends keyof KeyOperations>(
@@ -40,6 +41,14 @@ function keysBy(run: Run): Keys {
     toJwk,
     generate: async (type, asker) => plain(await run('generate', [type], asker)),
     sign: async (...input) => fitted(await run('sign', input)),
+    // A key that was just made has both halves.
+    generatePair: async (type, asker) =>
+      quickPair(type) ?? (read(await run('generate', [type], asker)) as KeyPair),
+    signing: (privateKey) => {
+      const quick = quickSigning(privateKey);
+      return async (scheme, message) =>
+        fitted(quick(scheme, message) ?? (await run('sign', [privateKey, scheme, message])));
+    },
     verify: (...input) => run('verify', input),
     encrypt: async (...input) => fitted(await run('encrypt', input)),
     decrypt: async (...input) => {
@@ -58,6 +67,7 @@ function fitted(found: Uint8Array | undefined): Bytes {
 const MODULUS_BITS_MAX = 16_384;
 
 const CURVES: { readonly [name: string]: readonly [kind: KeyKind, bits: number] } = {
+  secp224r1: ['ecdsa-p224', 224],
   prime256v1: ['ecdsa-p256', 256],
   secp384r1: ['ecdsa-p384', 384],
   secp521r1: ['ecdsa-p521', 521],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { certify } from '@holdfast/core/auth/x509/testing/authority';
+import { certify } from '@holdfast/core/x509/testing/authority';
 import { clientAddress } from './forwarded-for.ts';
 import { exchange, listenerConfig, openEdge } from './testing/edge.ts';
 

@@ -7,7 +7,6 @@ import { element } from '../../base/der.ts';
 import type { HttpQuestion, HttpReply, Outside } from '../../base/outside.ts';
 import { createScope } from '../../replication/scope.ts';
 import { type Asked, systemNode } from '../../system/testing/system-node.ts';
-import { tokenRoutes } from '../token/routes.ts';
 import {
   certify,
   chainPem,
@@ -16,7 +15,8 @@ import {
   OCSP_SIGNING,
   responder,
   revocationList,
-} from '../x509/testing/authority.ts';
+} from '../../x509/testing/authority.ts';
+import { tokenRoutes } from '../token/routes.ts';
 import { fetchNewerLists } from './newer-lists.ts';
 import { certRoutes } from './routes.ts';
 

@@ -8,15 +8,15 @@ import { type Bytes, concat, fromBase64, text } from '../../base/bytes.ts';
 import { SEQUENCE } from '../../base/der.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
-import { type Asking, answerOf } from '../jose/answer.ts';
 import {
   eachSerial,
   groupOf,
   type RevocationList,
   readRevocationList,
   type Serials,
-} from '../x509/revocation-list.ts';
-import { wholeNumber } from '../x509/values.ts';
+} from '../../x509/revocation-list.ts';
+import { wholeNumber } from '../../x509/values.ts';
+import { type Asking, answerOf } from '../jose/answer.ts';
 
 export type Origin = {
   /** Undefined for a list that came as text. */

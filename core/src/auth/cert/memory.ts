@@ -1,7 +1,7 @@
 /** What this node remembers for a mount between logins: nothing is lost with it but time. */
 import type { Env } from '../../base/env.ts';
-import type { Certificate } from '../x509/certificate.ts';
-import type { Verdict } from '../x509/ocsp.ts';
+import type { Certificate } from '../../x509/certificate.ts';
+import type { Verdict } from '../../x509/ocsp.ts';
 import type { Config } from './config.ts';
 import { certificatesIn } from './role.ts';
 

@@ -8,9 +8,9 @@ import { toBase64, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { World } from '../../logical/reach.ts';
+import type { Certificate } from '../../x509/certificate.ts';
+import { ocspRequest, readVerdict, type Verdict } from '../../x509/ocsp.ts';
 import { answerOf, reasonOf } from '../jose/answer.ts';
-import type { Certificate } from '../x509/certificate.ts';
-import { ocspRequest, readVerdict, type Verdict } from '../x509/ocsp.ts';
 import { type Memory, OTHERS_MAX, remember } from './memory.ts';
 import { blocksIn, type OcspRules } from './role.ts';
 

@@ -7,8 +7,8 @@ import { type Context, route } from '../../logical/context.ts';
 import { listNames } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import type { RevocationList } from '../../x509/revocation-list.ts';
 import { roleName } from '../role-name.ts';
-import type { RevocationList } from '../x509/revocation-list.ts';
 import { deleteList, fetchedList, getOrigin, LISTS, listIn, putList, serialsOf } from './lists.ts';
 
 type Call = Context<typeof certRevocationList>;

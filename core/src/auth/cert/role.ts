@@ -2,10 +2,10 @@
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { type Bytes, fromBase64, text } from '../../base/bytes.ts';
+import { type Certificate, readCertificate } from '../../x509/certificate.ts';
 import { pemBlocks } from '../jose/pem.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
 import type { TokenParameters } from '../token-parameters.ts';
-import { type Certificate, readCertificate } from '../x509/certificate.ts';
 
 /** Lists of which one has to fit; null where nobody said anything, as clients read it back. */
 export type AllowedNames = {

@@ -4,10 +4,10 @@ import { badRequest } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { listNames } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { allowsClients } from '../../x509/chain.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import { NO_PARAMETERS, seconds, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
-import { allowsClients } from '../x509/chain.ts';
 import { certificatesIn, getRole, putRole, ROLES, type Role } from './role.ts';
 
 type Call = Context<typeof certCertificate>;

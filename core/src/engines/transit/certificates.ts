@@ -6,10 +6,10 @@ import type { Env } from '../../base/env.ts';
 import type { Key as KeyPair, SignatureScheme } from '../../base/keys.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Response } from '../../logical/request.ts';
+import { pem, pemBlocks } from '../../x509/pem.ts';
 import { internalError, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, putVersion, requireKey } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
-import { pem, pemBlocks } from './pem.ts';
 import { type Work, working } from './working.ts';
 
 export const keyCsrRoute = route(transitKeyCsr, { update: working(requestCertificate) });

@@ -5,6 +5,7 @@ import type { Env } from '../../base/env.ts';
 import type { PemForm } from '../../base/keys.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Response } from '../../logical/request.ts';
+import { certificateChain } from '../../x509/pem.ts';
 import { internalError, userError } from './failure.ts';
 import {
   getVersions,
@@ -17,7 +18,6 @@ import {
 } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { ed25519Point } from './make-version.ts';
-import { certificateChain } from './pem.ts';
 
 type Call = Context<typeof transitExport> | Context<typeof transitExportVersion>;
 

@@ -4,10 +4,10 @@ import type { Env } from '../../base/env.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Context } from '../../logical/context.ts';
 import type { Json, Response } from '../../logical/request.ts';
+import { certificateChain, pem } from '../../x509/pem.ts';
 import { type Event, type Key, type KeyVersion, shownVersions, usableVersions } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { ed25519Point } from './make-version.ts';
-import { certificateChain, pem } from './pem.ts';
 import { derivedPoint } from './signature.ts';
 
 /** The answer with `key`. `context` asks for the public keys that a derived key has in it. */

@@ -9,12 +9,12 @@ import { exactNumber, exactNumberText } from '../../base/json.ts';
 import type { Jwk, Key as KeyPair } from '../../base/keys.ts';
 import type { Steps } from '../../base/pace.ts';
 import { rfc3339, ZERO_TIME } from '../../base/time.ts';
+import { pem } from '../../x509/pem.ts';
 import { blankKey } from './create.ts';
 import { internalError } from './failure.ts';
 import { converting, type Event, type Key, type KeyVersion, VERSIONS_MAX, type Versions } from './key.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
 import { ed25519Point, ed25519PrivateKey, ed25519PublicKey, privateHalf } from './make-version.ts';
-import { pem } from './pem.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

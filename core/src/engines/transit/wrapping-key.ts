@@ -10,9 +10,9 @@ import type { Env } from '../../base/env.ts';
 import type { HashAlgorithm } from '../../base/keys.ts';
 import { route } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
+import { pem } from '../../x509/pem.ts';
 import { internalError, userError } from './failure.ts';
 import { type Maker, privateHalf } from './make-version.ts';
-import { pem } from './pem.ts';
 
 /** Base64 of PKCS#8 and SubjectPublicKeyInfo. */
 export type WrappingKey = { readonly privateKey: string; readonly publicKey: string };

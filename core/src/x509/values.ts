@@ -1,10 +1,20 @@
 /** Values that stand in certificates, revocation lists and answers of OCSP (X.680, X.690): texts, times, object ids. */
-import { type Bytes, text, toHex } from '../../base/bytes.ts';
-import { type Element, elementsIn, readElement, SEQUENCE } from '../../base/der.ts';
+import { type Bytes, text, toHex } from '../base/bytes.ts';
+import { type Element, elementsIn, readElement, SEQUENCE } from '../base/der.ts';
 
 /** What is no certificate, or none that anybody here could judge. Readers of whole documents turn it into undefined. */
 export class Malformed extends Error {
   override readonly name = 'Malformed';
+}
+
+/** The result of `read`; undefined when it throws Malformed. */
+export function wellFormed<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (failure) {
+    if (failure instanceof Malformed) return undefined;
+    throw failure;
+  }
 }
 
 /** The elements in a constructed one. Throws Malformed. */
@@ -26,27 +36,30 @@ export function context(number: number): number {
   return 0xa0 | number;
 }
 
-const OBJECT_ID = 0x06;
+export const OBJECT_ID = 0x06;
+export const OBJECT_ID_LENGTH_MAX = 256;
 
 /** `2.5.29.17`. Throws Malformed. */
 export function objectId(element: Element | undefined): string {
-  if (element?.tag !== OBJECT_ID) throw new Malformed('no object id');
-  const arcs: number[] = [];
-  let arc = 0;
+  if (element?.tag !== OBJECT_ID || element.content.length > OBJECT_ID_LENGTH_MAX)
+    throw new Malformed('no object id');
+  // An arc may be a whole UUID (X.667).
+  const arcs: bigint[] = [];
+  let arc = 0n;
   for (const byte of element.content) {
-    arc = arc * 128 + (byte & 0x7f);
+    arc = arc * 128n + BigInt(byte & 0x7f);
     if (byte >= 0x80) continue;
     arcs.push(arc);
-    arc = 0;
+    arc = 0n;
   }
-  const [first = 0, ...others] = arcs;
+  const [first = 0n, ...others] = arcs;
   // The first two arcs share a number (X.690, 8.19.4).
-  const top = Math.min(Math.floor(first / 40), 2);
-  return [top, first - 40 * top, ...others].join('.');
+  const top = first < 80n ? first / 40n : 2n;
+  return [top, first - 40n * top, ...others].join('.');
 }
 
-const UTC_TIME = 0x17;
-const GENERALIZED_TIME = 0x18;
+export const UTC_TIME = 0x17;
+export const GENERALIZED_TIME = 0x18;
 
 /** Whether a time stands here. */
 export function isTime(element: Element | undefined): element is Element {
@@ -71,7 +84,7 @@ export function time(element: Element | undefined): number {
   return Date.UTC(full, month - 1, day, hours, minutes, seconds);
 }
 
-const UTF8_STRING = 0x0c;
+export const UTF8_STRING = 0x0c;
 const BMP_STRING = 0x1e;
 /** NumericString, PrintableString, T61String, IA5String, VisibleString: a byte a character. */
 const PLAIN_STRINGS: ReadonlySet<number> = new Set([0x12, 0x13, 0x14, 0x16, 0x1a]);

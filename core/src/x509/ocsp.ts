@@ -4,9 +4,9 @@
  * An answer counts when the issuer of the certificate signed it, or somebody to whom the issuer gave a certificate for just
  * that; when it is about this very certificate; and in its time.
  */
-import { type Bytes, toHex } from '../../base/bytes.ts';
-import { element, INTEGER, SEQUENCE } from '../../base/der.ts';
-import type { Env } from '../../base/env.ts';
+import { type Bytes, toHex } from '../base/bytes.ts';
+import { element, INTEGER, SEQUENCE } from '../base/der.ts';
+import type { Env } from '../base/env.ts';
 import { type Certificate, readCertificate, type Signed } from './certificate.ts';
 import { isSignedBy } from './signature.ts';
 import { bits, context, isTime, Malformed, objectId, partsOf, sequenceOf, time } from './values.ts';

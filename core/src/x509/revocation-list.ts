@@ -4,9 +4,9 @@
  * Authorities publish lists of several hundred thousand certificates. Their serial numbers are sorted into groups, so that
  * nobody has to read them all to find one.
  */
-import type { Bytes } from '../../base/bytes.ts';
-import { type Element, INTEGER, SEQUENCE } from '../../base/der.ts';
-import type { Pace } from '../../base/pace.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { type Element, INTEGER, SEQUENCE } from '../base/der.ts';
+import type { Pace } from '../base/pace.ts';
 import { isTime, Malformed, sequenceOf, time } from './values.ts';
 
 /** Serial numbers by group, each an INTEGER in DER, one after the other. No group is empty. */

@@ -1,5 +1,5 @@
 /** Name constraints of an authority (RFC 5280, 4.2.1.10): for which names it may sign. */
-import type { Bytes } from '../../base/bytes.ts';
+import type { Bytes } from '../base/bytes.ts';
 import type { Certificate, Constraints } from './certificate.ts';
 import type { Names } from './names.ts';
 

@@ -3,9 +3,9 @@
  * nothing of the code under test.
  */
 import { webcrypto } from 'node:crypto';
-import { type Bytes, toBase64, utf8 } from '../../../base/bytes.ts';
-import { BIT_STRING, element, elementsIn, INTEGER, SEQUENCE } from '../../../base/der.ts';
-import type { HttpQuestion, HttpReply } from '../../../base/outside.ts';
+import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
+import { BIT_STRING, element, elementsIn, INTEGER, SEQUENCE } from '../../base/der.ts';
+import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
 
 await import('reflect-metadata');
 const x509 = await import('@peculiar/x509');

@@ -1,6 +1,6 @@
 /** X.509 certificates (RFC 5280) with what logins ask of them. Reading one says nothing about whether it is to be trusted. */
-import type { Bytes } from '../../base/bytes.ts';
-import { type Element, INTEGER, SEQUENCE } from '../../base/der.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { type Element, INTEGER, OCTET_STRING, SEQUENCE } from '../base/der.ts';
 import { KNOWN_NAMES, type Names, NO_NAMES, namesOf, type Subject, subjectOf } from './names.ts';
 import {
   bits,
@@ -12,6 +12,7 @@ import {
   sequenceOf,
   stringOf,
   time,
+  wellFormed,
   wholeNumber,
 } from './values.ts';
 
@@ -47,6 +48,7 @@ export type Certificate = Signed & {
   readonly pathLengthMax: number | undefined;
   /** Whether the key may sign certificates, as far as the key usage says. */
   readonly signsCertificates: boolean;
+  readonly signsLists: boolean;
   /** Object ids; undefined allows everything. */
   readonly extendedKeyUsages: readonly string[] | undefined;
   readonly constraints: Constraints | undefined;
@@ -57,13 +59,13 @@ export type Certificate = Signed & {
   readonly isBeyondUs: boolean;
 };
 
-const SUBJECT_KEY_ID = '2.5.29.14';
-const KEY_USAGE = '2.5.29.15';
-const ALTERNATIVE_NAMES = '2.5.29.17';
-const BASIC_CONSTRAINTS = '2.5.29.19';
+export const SUBJECT_KEY_ID = '2.5.29.14';
+export const KEY_USAGE = '2.5.29.15';
+export const ALTERNATIVE_NAMES = '2.5.29.17';
+export const BASIC_CONSTRAINTS = '2.5.29.19';
 const NAME_CONSTRAINTS = '2.5.29.30';
 const POLICIES = '2.5.29.32';
-const AUTHORITY_KEY_ID = '2.5.29.35';
+export const AUTHORITY_KEY_ID = '2.5.29.35';
 const EXTENDED_KEY_USAGE = '2.5.29.37';
 const AUTHORITY_ACCESS = '1.3.6.1.5.5.7.1.1';
 const OCSP = '1.3.6.1.5.5.7.48.1';
@@ -80,16 +82,10 @@ const UNDERSTOOD: ReadonlySet<string> = new Set([
 ]);
 
 const BOOLEAN = 0x01;
-const OCTET_STRING = 0x04;
 
 /** The certificate in `der`; undefined when it is none. */
 export function readCertificate(der: Bytes): Certificate | undefined {
-  try {
-    return certificateOf(der);
-  } catch (failure) {
-    if (failure instanceof Malformed) return undefined;
-    throw failure;
-  }
+  return wellFormed(() => certificateOf(der));
 }
 
 function certificateOf(der: Bytes): Certificate {
@@ -122,7 +118,8 @@ function certificateOf(der: Bytes): Certificate {
   };
 }
 
-function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, Extension> {
+/** Throws Malformed. */
+export function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, Extension> {
   const found = new Map<string, Extension>();
   if (wrapped === undefined) return found;
   for (const { whole } of sequenceOf(wrapped.content)) {
@@ -151,6 +148,7 @@ function factsOf(extensions: ReadonlyMap<string, Extension>) {
     pathLengthMax: isAuthority && length ? Number(wholeNumber(length.content)) : undefined,
     // Bit 5, counted from the left (RFC 5280, 4.2.1.3).
     signsCertificates: usage === undefined || ((bits(partsOf(usage)[0])[0] ?? 0) & 0x04) !== 0,
+    signsLists: usage === undefined || ((bits(partsOf(usage)[0])[0] ?? 0) & 0x02) !== 0,
     extendedKeyUsages: partsIn(EXTENDED_KEY_USAGE)?.map(objectId),
     alternativeNames: names === undefined ? NO_NAMES : namesOf(names),
     constraints: constraints && { permitted: subtrees(constraints, 0), excluded: subtrees(constraints, 1) },

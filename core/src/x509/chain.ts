@@ -4,8 +4,8 @@
  * Every certificate in a chain is in its time, and every one above the leaf is an authority that may sign certificates, has
  * room below it, allows the names below it, and allows clients. Trusted ones are no exception.
  */
-import { toHex } from '../../base/bytes.ts';
-import type { Env } from '../../base/env.ts';
+import { toHex } from '../base/bytes.ts';
+import type { Env } from '../base/env.ts';
 import type { Certificate } from './certificate.ts';
 import { forbiddenName } from './constraints.ts';
 import { isSignedBy } from './signature.ts';

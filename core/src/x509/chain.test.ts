@@ -1,9 +1,9 @@
 /** Which certificates lead to a trusted authority, with certificates that another library made. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../base/bytes.ts';
-import { element, SEQUENCE } from '../../base/der.ts';
-import { testEnv } from '../../base/testing/env.ts';
+import { utf8 } from '../base/bytes.ts';
+import { element, SEQUENCE } from '../base/der.ts';
+import { testEnv } from '../base/testing/env.ts';
 import { type Certificate, extensionText, readCertificate } from './certificate.ts';
 import { chainsFrom } from './chain.ts';
 import { CLIENT, certify, type Holder, SERVER } from './testing/authority.ts';

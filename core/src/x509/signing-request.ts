@@ -1,0 +1,51 @@
+/** Certificate signing requests (RFC 2986). Reading one does not check its signature. */
+
+import { type Bytes, EMPTY } from '../base/bytes.ts';
+import { element, INTEGER, SET } from '../base/der.ts';
+import { ALTERNATIVE_NAMES, type Certificate, extensionsOf, type Signed } from './certificate.ts';
+import { namesOf, type OtherName, otherNamesOf, subjectOf } from './names.ts';
+import { type Holder, holderExtensions, type Signature, signedParts } from './sign.ts';
+import { bits, context, objectId, partsOf, sequenceOf, wellFormed } from './values.ts';
+import { sequence, writeExtensions, writeInteger, writeObjectId } from './write-values.ts';
+
+export type SigningRequest = Signed &
+  Pick<Certificate, 'subject' | 'subjectNames' | 'publicKey' | 'extensions' | 'alternativeNames'> & {
+    readonly otherNames: readonly OtherName[];
+  };
+
+const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
+
+/** Undefined when `der` is none. */
+export function readSigningRequest(der: Bytes): SigningRequest | undefined {
+  return wellFormed(() => {
+    const [body, algorithm, signature] = sequenceOf(der);
+    const [version, subject, publicKey, attributes] = sequenceOf(body?.whole);
+    if (!body || !algorithm || version?.tag !== INTEGER || !subject || !publicKey) return undefined;
+    const asked = partsOf(attributes?.content ?? EMPTY)
+      .map(({ whole }) => sequenceOf(whole))
+      .find(([id]) => objectId(id) === EXTENSION_REQUEST);
+    const extensions = extensionsOf(asked?.[1]);
+    const names = sequenceOf(extensions.get(ALTERNATIVE_NAMES)?.value ?? sequence());
+    return {
+      message: body.whole,
+      algorithm: algorithm.whole,
+      signature: bits(signature),
+      subject: subject.whole,
+      subjectNames: subjectOf(subject.whole),
+      publicKey: publicKey.whole,
+      extensions,
+      alternativeNames: namesOf(names),
+      otherNames: otherNamesOf(names),
+    };
+  });
+}
+
+export async function writeSigningRequest(signature: Signature, holder: Holder): Promise<Bytes> {
+  const extensions = await holderExtensions(holder);
+  const asked =
+    extensions.length === 0
+      ? EMPTY
+      : sequence(writeObjectId(EXTENSION_REQUEST), element(SET, writeExtensions(extensions)));
+  const body = sequence(writeInteger(0n), holder.subject, holder.publicKey, element(context(0), asked));
+  return sequence(...(await signedParts(signature, body)));
+}
