@@ -118,7 +118,14 @@ export const sysGenerateOperationTokenUpdate = declare({
   path: 'replication/dr/secondary/generate-operation-token/update',
   synopsis: 'Takes one key share towards a DR operation token.',
   description: HOW_IT_GOES,
-  fields: UPDATE_FIELDS,
+  fields: {
+    ...UPDATE_FIELDS,
+    deliver: {
+      type: 'bool',
+      description:
+        'If this is the last share, show the encoded token in last_attempt, where the person who started the attempt fetches it. Set it only for a nonce that this person gave you.',
+    },
+  },
   operations: { update: { summary: 'Hand in a key share.', states: ALWAYS, ...OPEN } },
 });
 

@@ -22,6 +22,8 @@ export type EndedAttempt = {
   readonly outcome: 'completed' | 'cancelled';
   /** Why the node itself ended it, for key holders to read; absent when people did. */
   readonly reason?: string;
+  /** Only when the last key holder asked to deliver it. The starter's one-time password or PGP key still hides it. */
+  readonly encoded_token?: string;
 };
 
 /** How the node itself ends an attempt: what it was for may be impossible in the next role. */
@@ -46,7 +48,7 @@ export interface TokenCeremony {
     remoteAddress: string,
   ): Promise<CeremonyStatus>;
   /** Hands in one share. A wrong set of shares never ends the attempt. */
-  update(share: Bytes, nonce: string, remoteAddress: string): Promise<CeremonyStatus>;
+  update(share: Bytes, nonce: string, remoteAddress: string, deliver?: boolean): Promise<CeremonyStatus>;
   /**
    * Ends the attempt. Without a caller it is the node itself, which changes its role or is sealed. Refusal 429 when callers
    * cancelled too many without naming them, 400 when another one is named than is there.

@@ -626,3 +626,14 @@ describe('shares that somebody who can write to the storage made for himself', (
     assert.equal(await all.seal.rootKeyFromShares([FORGED.slice()]), undefined);
   });
 });
+
+test('the last key holder can leave the encoded token for the starter, until the role changes', async () => {
+  const all = await node();
+  const ceremony = all.ceremonies.drOperationToken;
+  const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+  await hand(ceremony, nonce, [all.share(0), all.share(1)]);
+  const { encoded_token } = await ceremony.update(all.share(2), nonce, HOLDER, true);
+  assert.deepEqual((await ceremony.status()).last_attempt, { nonce, outcome: 'completed', encoded_token });
+  ceremony.cancel();
+  assert.deepEqual((await ceremony.status()).last_attempt, { nonce, outcome: 'completed' });
+});

@@ -110,10 +110,17 @@ function ceremony(deps: CeremonyDeps, slot: Slot, strategy: Strategy): TokenCere
   return {
     status: () => status(deps, slot, ''),
     start: (options, address) => slot.alone.run(() => start(deps, slot, strategy, options, address)),
-    update: (share, nonce, address) =>
-      slot.alone.run(() => update(deps, slot, strategy, share, nonce, address)),
+    update: (share, nonce, address, deliver = false) =>
+      slot.alone.run(async () => {
+        const answer = await update(deps, slot, strategy, share, nonce, address);
+        if (deliver && answer.complete)
+          slot.ended = { nonce, outcome: 'completed', encoded_token: answer.encoded_token };
+        return answer;
+      }),
     cancel(caller) {
       if (caller !== undefined) checkCancel(deps, slot, caller);
+      else if (slot.ended?.encoded_token !== undefined)
+        slot.ended = { nonce: slot.ended.nonce, outcome: 'completed' };
       end(slot, caller === undefined ? ENDED_BY_NODE : { outcome: 'cancelled' });
       slot.collection.clear();
     },

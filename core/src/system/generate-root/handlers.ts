@@ -49,7 +49,8 @@ export function updateHandler(group: OpenableGroup, find: FindCeremony): UpdateH
     const { key, nonce } = context.fields;
     const share = decodeShare(shareText(key));
     try {
-      return { bare: await ceremony.update(share, nonce, context.request.remoteAddress) };
+      const deliver = 'deliver' in context.fields && context.fields.deliver === true;
+      return { bare: await ceremony.update(share, nonce, context.request.remoteAddress, deliver) };
     } finally {
       wipe(share);
     }
