@@ -1,4 +1,5 @@
 /** Every endpoint below sys/. A family adds its routes here, in the order of the alphabet. */
+
 import type { Route } from '../logical/context.ts';
 import { auditPathRoute, auditRoute } from './audit.ts';
 import { auditHashRoute } from './audit-hash.ts';
@@ -64,6 +65,7 @@ import { rotateKeyringRoute, rotateRoute } from './rotate.ts';
 import { sealRoute } from './seal.ts';
 import { sealStatusRoute } from './seal-status.ts';
 import { sealwrapRewrapRoute } from './sealwrap/rewrap.ts';
+import { searchRoute } from './search.ts';
 import { stepDownRoute } from './step-down.ts';
 import { storageRaftRoutes } from './storage/raft/routes.ts';
 import { toolsHashAlgorithmRoute, toolsHashRoute } from './tools/hash.ts';
@@ -107,6 +109,7 @@ export const systemRoutes: readonly Route[] = [
   internalUiMountsRoute,
   internalUiNamespacesRoute,
   internalUiResultantAclRoute,
+  searchRoute,
   keyStatusRoute,
   leaderRoute,
   ...leaseRoutes,

@@ -21,7 +21,7 @@ import { type History, upgradedHistory } from './history.ts';
 /** A mount's storage and what is known of its past. */
 export type Place = { readonly view: Tx; readonly mount: MountEntry };
 
-const METADATA = 'metadata/';
+export const METADATA = 'metadata/';
 
 function versionKey(path: string, number: number): string {
   return `versions/${path}/${number}`;

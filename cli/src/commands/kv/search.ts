@@ -1,0 +1,50 @@
+/** `kv search WORD...`: secrets by name, across folders and mounts. */
+import { command } from '../../command.ts';
+import { Failure, orFail } from '../../failure.ts';
+import { flags } from '../../flags/flag.ts';
+import { printTree } from '../../output/print.ts';
+import { isList, mapOf, textOf } from '../../output/tree.ts';
+
+export const kvSearch = command({
+  name: 'kv search',
+  synopsis: 'Finds secrets by name across folders',
+  help: `
+Usage: {program} kv search [options] WORD...
+
+  Prints the path of every secret that has all the words in its path, in any
+  letter case. It looks in all key-value engines, as far as the token may list
+  their folders, and reads no values. The exit code is 2 when nothing fits.
+
+      $ {program} kv search stripe prod
+      $ {program} kv search -mount=secret -path=team/payments stripe
+`,
+  flags: flags({
+    mount: { kind: 'string', usage: 'Search only this engine.' },
+    path: {
+      kind: 'string',
+      usage: 'Search only below this folder. Without -mount it begins with the mount.',
+    },
+  }),
+  output: ['format'],
+  async run({ args, flags: { mount, path }, terminal, connect }) {
+    if (args.length === 0) throw new Failure(1, 'Not enough arguments (expected at least 1, got 0)');
+    const client = await connect();
+    const query = { query: args.join(' '), path: `${mount}/${path}`, limit: '1000' };
+    const found: string[] = [];
+    let after = '';
+    do {
+      const data = mapOf(
+        (await orFail('Error searching', client.read('sys/search', { ...query, after })))?.data,
+      );
+      const matches = data.get('matches');
+      if (!isList(matches)) throw new Failure(2, 'Error searching: this server has no sys/search');
+      const paths = matches.map(mapOf).map((match) => textOf(match.get('mount')) + textOf(match.get('path')));
+      if (terminal.format === 'table' && paths.length > 0) terminal.output(paths.join('\n'));
+      found.push(...paths);
+      after = textOf(data.get('next'));
+    } while (after !== '');
+    if (terminal.format !== 'table') printTree(terminal, found);
+    else if (found.length === 0) terminal.error('No secret that this token may list has such a name.');
+    return found.length === 0 ? 2 : 0;
+  },
+});

@@ -1,0 +1,108 @@
+/** `operator dr events`, `lag` and `topology`: what a cluster has seen of its set. None needs a token. */
+import { exactly } from '../../../arguments.ts';
+import type { Client, Query } from '../../../client/client.ts';
+import { command, type ExitCode } from '../../../command.ts';
+import { Failure, orFail } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { goValue } from '../../../output/go-format.ts';
+import { printSecret } from '../../../output/print.ts';
+import { table } from '../../../output/table.ts';
+import { isList, mapOf, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
+import type { Terminal } from '../../../terminal.ts';
+
+export const drEvents = command({
+  name: 'operator dr events',
+  synopsis: 'Lists the events of replication in order',
+  help: `
+Usage: {program} operator dr events [options]
+
+  Lists what this cluster has noticed, oldest first: changes of its role, peers
+  that fell silent or came back, failovers, backups and drills. Needs no token.
+
+      $ {program} operator dr events -limit=20
+`,
+  flags: flags({ limit: { kind: 'int', default: 100, usage: 'How many of the newest events.' } }),
+  output: ['format'],
+  run: (call) =>
+    show(
+      call,
+      'events',
+      { limit: String(call.flags.limit) },
+      {
+        header: ['Time', 'Level', 'Event'],
+        rows: (data) =>
+          mapsOf(data.get('events')).map((event) => [
+            timeOf(event, 'time'),
+            ...cells(event, 'level', 'text'),
+          ]),
+        empty: 'This cluster has recorded no events.',
+      },
+    ),
+});
+
+export const drLag = command({
+  name: 'operator dr lag',
+  synopsis: 'Shows the lag of the last hours',
+  help: `
+Usage: {program} operator dr lag [options]
+
+  Shows the worst lag of each minute, or of longer steps in a long window. A
+  primary shows each secondary, a secondary itself. Needs no token.
+
+      $ {program} operator dr lag -window=6h
+`,
+  flags: flags({ window: { kind: 'duration', default: 3_600_000, usage: 'How far back, from 1m to 48h.' } }),
+  output: ['format'],
+  run: (call) =>
+    show(
+      call,
+      'lag',
+      { window: `${call.flags.window}ms` },
+      {
+        header: ['Standby', 'Time', 'Seconds', 'Records', 'Connected'],
+        rows: (data) =>
+          mapsOf(data.get('standbys')).flatMap((standby) =>
+            mapsOf(standby.get('points')).map((point) => [
+              textOf(standby.get('name')),
+              timeOf(point, 'time'),
+              ...cells(point, 'lag_seconds', 'lag_records', 'connected'),
+            ]),
+          ),
+        empty: 'This cluster had no link to measure in that time.',
+      },
+    ),
+});
+
+type Listing = {
+  readonly header: readonly string[];
+  readonly rows: (data: TreeMap) => readonly (readonly string[])[];
+  readonly empty: string;
+};
+
+async function show(
+  call: { readonly args: readonly string[]; readonly terminal: Terminal; connect(): Promise<Client> },
+  name: string,
+  query: Query,
+  listing: Listing,
+): Promise<ExitCode> {
+  exactly(0, call.args);
+  const path = `sys/replication/dr/${name}`;
+  const secret = await orFail(`Error reading ${path}`, (await call.connect()).read(path, query));
+  if (secret?.data === undefined) throw new Failure(2, `No value found at ${path}`);
+  if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);
+  const rows = listing.rows(secret.data);
+  call.terminal.output(rows.length === 0 ? listing.empty : table([listing.header, ...rows]));
+  return 0;
+}
+
+function mapsOf(list: Tree | undefined): readonly TreeMap[] {
+  return isList(list) ? list.map(mapOf) : [];
+}
+
+function cells(row: TreeMap, ...names: readonly string[]): readonly string[] {
+  return names.map((name) => goValue(row.get(name) ?? ''));
+}
+
+function timeOf(row: TreeMap, name: string): string {
+  return textOf(row.get(name)).replace(/\.\d+Z$/, 'Z');
+}
