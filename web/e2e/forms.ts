@@ -74,6 +74,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'secrets/folder.tsx': { screens: ['secrets-folder'], valid: { Path: 'other' }, sendsNothing: true },
   'secrets/metadata.tsx': { screens: ['secret-metadata'] },
   'secrets/mount.tsx': { screens: ['secrets-mount'] },
+  'secrets/search.tsx': { screens: ['secrets-search'], sendsNothing: true },
   'secrets/settings-card.tsx': { screens: ['secrets-mount', 'auth-settings'] },
   'secrets/secret-form.tsx': {
     screens: ['secret-create-folder'],

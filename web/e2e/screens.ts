@@ -239,6 +239,13 @@ const FRANKFURT: readonly Screen[] = [
     },
   },
   { name: 'secrets', route: '/secrets', at: 'frankfurt' },
+  {
+    name: 'secrets-search',
+    route: '/secrets/search',
+    at: 'frankfurt',
+    path: '/secrets/search?q=pay',
+    act: (visitor) => visitor.see(/secrets? found/),
+  },
   { name: 'secrets-enable', route: '/secrets/enable', at: 'frankfurt' },
   { name: 'secrets-mount', route: '/secrets/mount/:mount', at: 'frankfurt', path: '/secrets/mount/secret' },
   {

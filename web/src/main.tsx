@@ -10,6 +10,7 @@ import { watchCluster } from './cluster/watch.ts';
 import { followHistory } from './leaving/history.ts';
 import { fetchPages } from './routes.tsx';
 import { resumeSession } from './session/login.ts';
+import { joinTabs, watchTabs } from './session/sharing.ts';
 import { applyTheme } from './session/theme.ts';
 
 applyTheme();
@@ -23,6 +24,8 @@ createRoot(place).render(
     <App />
   </StrictMode>,
 );
+watchTabs();
 // Nothing is asked of the cluster before it is known whether somebody is logged in: the login would show for a moment.
 await resumeSession();
+await joinTabs();
 watchCluster();

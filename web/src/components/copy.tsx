@@ -1,4 +1,5 @@
 /** Copying, and values that are shown only for a moment. */
+
 import { useEffect, useState } from 'react';
 import { useGuard } from '../leaving/use-guard.ts';
 import { copiedStore, isCopied, noteCopied } from '../session/secrets.ts';
@@ -7,6 +8,7 @@ import { useStore } from '../session/use-store.ts';
 import { browserBoard } from './browser-board.ts';
 import { Button, type ButtonKind } from './button.tsx';
 import { copyTo } from './clipboard.ts';
+import { Segments } from './segments.tsx';
 
 export function CopyButton({
   text,
@@ -141,20 +143,7 @@ export function CommandBox({
     <section className="command" aria-label={label}>
       <div className="command-head">
         <span className="secret-label">{label}</span>
-        {isOurs && (
-          <span className="segments">
-            {(['holdfast', 'vault'] as const).map((name) => (
-              <button
-                key={name}
-                type="button"
-                aria-pressed={program === name}
-                onClick={() => programStore.set(name)}
-              >
-                {name}
-              </button>
-            ))}
-          </span>
-        )}
+        {isOurs && <Segments value={program} options={['holdfast', 'vault']} onChange={programStore.set} />}
       </div>
       <pre>
         <code>{worded(shown)}</code>

@@ -1,9 +1,13 @@
 /** What every page is made of, so that pages look alike. */
+
 import { type ReactNode, useEffect, useId, useLayoutEffect, useRef } from 'react';
 import { Link, useLocation } from 'wouter';
+import { aclStore } from '../api/acl-store.ts';
 import { deniedText } from '../api/denied.ts';
+import { type Area, reaches } from '../api/reach.ts';
 import { errorLines } from '../api/server-error.ts';
 import { currentToken } from '../session/session.ts';
+import { useStore } from '../session/use-store.ts';
 import { showTitle } from './title.ts';
 import type { Tone } from './tone.ts';
 
@@ -51,7 +55,12 @@ export function PageHeader({
   );
 }
 
-export type Tab = { readonly to: string; readonly label: string };
+export type Tab = {
+  readonly to: string;
+  readonly label: string;
+  /** Only for tokens that reach one of these; for all when absent. */
+  readonly needs?: readonly Area[];
+};
 
 function isOpen(tab: Tab, tabs: readonly Tab[], path: string): boolean {
   const isAbove = (place: string): boolean => place.startsWith(`${tab.to}/`);
@@ -67,6 +76,9 @@ export function useOpenTab(tabs: readonly Tab[]): string | undefined {
 /** Tabs are links: each is a route of its own. */
 export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: readonly Tab[] }) {
   const [path] = useLocation();
+  const acl = useStore(aclStore);
+  const isShown = (tab: Tab): boolean =>
+    acl === undefined || isOpen(tab, tabs, path) || (tab.needs?.some((area) => reaches(acl, area)) ?? true);
   const nav = useRef<HTMLElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: on narrow screens the tabs scroll, and `path` moves the mark
   useEffect(() => {
@@ -74,7 +86,7 @@ export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: r
   }, [path]);
   return (
     <nav aria-label={label} className="tabs" ref={nav}>
-      {tabs.map((tab) => (
+      {tabs.filter(isShown).map((tab) => (
         <Link key={tab.to} href={tab.to} aria-current={isOpen(tab, tabs, path) ? 'page' : undefined}>
           {tab.label}
         </Link>

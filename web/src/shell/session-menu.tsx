@@ -1,16 +1,20 @@
 /** Who is logged in and for how long; renew; log out. */
+
 import { Popover } from '@base-ui/react/popover';
 import { useEffect, useState } from 'react';
 import { Button } from '../components/button.tsx';
+import { CheckboxField } from '../components/field.tsx';
 import { ErrorNotice, Rows } from '../components/page.tsx';
 import { durationText } from '../components/time.ts';
 import { useNow } from '../components/use-now.ts';
 import { logOut, renewSession, revokeSession } from '../session/login.ts';
 import { forgetSession } from '../session/session.ts';
-import { useSession } from '../session/use-store.ts';
+import { sharedStore, shareSession, stopSharing } from '../session/sharing.ts';
+import { useSession, useStore } from '../session/use-store.ts';
 
 export default function SessionMenu() {
   const { session } = useSession();
+  const isShared = useStore(sharedStore);
   const now = useNow();
   const [error, setError] = useState<unknown>();
   const [busy, setBusy] = useState(false);
@@ -48,6 +52,11 @@ export default function SessionMenu() {
                 { term: 'Policies', value: session.policies.join(', ') },
                 { term: 'Time left', value: leftText },
               ]}
+            />
+            <CheckboxField
+              label="Share this login with the other tabs of this browser"
+              checked={isShared}
+              onChange={(share) => (share ? shareSession() : stopSharing())}
             />
             <ErrorNotice error={error} />
             <div className="form-actions">

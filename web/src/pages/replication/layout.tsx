@@ -7,9 +7,17 @@ import { Empty, Notice, PageHeader, type Tab, Tabs, Tag, useOpenTab } from '../.
 
 const TABS: readonly Tab[] = [
   { to: '/replication/dr', label: 'Details' },
-  { to: '/replication/dr/manage', label: 'Manage' },
-  { to: '/replication/dr/secondaries', label: 'Secondaries' },
-  { to: '/replication/dr/stranded', label: 'Stranded writes' },
+  { to: '/replication/dr/manage', label: 'Manage', needs: [{ path: 'sys/replication/', change: true }] },
+  {
+    to: '/replication/dr/secondaries',
+    label: 'Secondaries',
+    needs: [{ path: 'sys/replication/dr/primary/' }],
+  },
+  {
+    to: '/replication/dr/stranded',
+    label: 'Stranded writes',
+    needs: [{ path: 'sys/replication/dr/stranded' }],
+  },
 ];
 
 /** `children` gets the status, once replication is enabled; `alone`: also on a cluster that is in no set (any more). */

@@ -46,7 +46,14 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
       </Card>
       <Card
         title={countedText(dr.knownSecondaries.length, 'Known secondary', 'Known secondaries')}
-        actions={<ButtonLink to="/replication/dr/secondaries/add">Add secondary</ButtonLink>}
+        actions={
+          <ButtonLink
+            to="/replication/dr/secondaries/add"
+            needs={{ path: 'sys/replication/dr/primary/secondary-token' }}
+          >
+            Add secondary
+          </ButtonLink>
+        }
       >
         <SecondariesTable dr={dr} />
         {dr.secondaries.map(({ id }) => (

@@ -28,6 +28,9 @@ export default function Folder() {
         tags={mount !== undefined && folder === '' && <Tag tone="info">{typeWords(mount)}</Tag>}
         actions={
           <>
+            <ButtonLink to={`/secrets/search?${new URLSearchParams({ below: path + folder })}`}>
+              Search below
+            </ButtonLink>
             {folder === '' && <ButtonLink to={mountPlace(path)}>Settings</ButtonLink>}
             {mount !== undefined && (
               <ButtonLink

@@ -19,11 +19,12 @@ export function SecretLayout({
 }) {
   const { mount: mountPath, path } = usePlace();
   const { mount, error } = useMount(mountPath);
+  const needs = [{ path: `${mountPath}metadata/${path}` }];
   const tabs = [
     { to: secretPlace(mountPath, path), label: 'Secret' },
-    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions' },
-    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare' },
-    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata' },
+    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions', needs },
+    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare', needs },
+    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata', needs },
   ];
   const part = useOpenTab(tabs);
   return (

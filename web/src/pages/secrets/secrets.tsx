@@ -19,9 +19,12 @@ export default function Secrets() {
       <PageHeader
         title="Secrets"
         actions={
-          <ButtonLink to="/secrets/enable" kind="primary" needs={{ path: 'sys/mounts/', change: true }}>
-            Enable an engine
-          </ButtonLink>
+          <>
+            <ButtonLink to="/secrets/search">Find a secret</ButtonLink>
+            <ButtonLink to="/secrets/enable" kind="primary" needs={{ path: 'sys/mounts/', change: true }}>
+              Enable an engine
+            </ButtonLink>
+          </>
         }
       >
         Secrets engines keep secrets below a path. These are the ones your token reaches.

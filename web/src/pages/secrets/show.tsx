@@ -1,4 +1,5 @@
 /** One secret: its keys and values, masked. */
+
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { type ReactNode, useState } from 'react';
@@ -14,6 +15,8 @@ import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { createSecretPlace, folderPlace, secretPlace } from '../../places.ts';
+import type { SecretAddress } from './calls.ts';
+import { CopyAsCall } from './copy-as-call.tsx';
 import { jsonText, shownText } from './document.ts';
 import { versionState } from './history.ts';
 import { type Mount, writingArea } from './mounts.ts';
@@ -87,7 +90,12 @@ function Shown({
       )}
       {secret.missing && <Missing mount={mount} path={path} secret={secret} number={number} />}
       {secret.document !== undefined && (
-        <Document document={secret.document} key={number}>
+        <Document
+          document={secret.document}
+          secret={{ origin: location.origin, mount, path }}
+          version={version}
+          key={number}
+        >
           {number !== undefined && mount.version === 2 && <Tag tone="info">Version {number}</Tag>}
           {secret.created !== undefined && (
             <span className="muted">
@@ -175,8 +183,12 @@ function Missing({
 
 function Document({
   document,
+  secret,
+  version,
   children,
 }: {
+  readonly secret: SecretAddress;
+  readonly version: number;
   readonly document: Readonly<Record<string, unknown>>;
   readonly children?: ReactNode;
 }) {
@@ -206,6 +218,12 @@ function Document({
           {shown ? 'Hide all values' : 'Show all values'}
         </Button>
         <CopyButton text={jsonText(document)} label="Copy as JSON" copied="Copied!" secret />
+        <CopyAsCall
+          secret={secret}
+          version={version}
+          json={jsonText(document)}
+          masked={jsonText(masked(document))}
+        />
       </div>
       {json ? (
         <pre className="json-text">{shown ? jsonText(document) : jsonText(masked(document))}</pre>

@@ -14,6 +14,7 @@ import { keepLogin, type LastLogin, lastLogin } from '../../session/last-login.t
 import { loginAt, loginWithToken } from '../../session/login.ts';
 import { logInAtIssuer, oidcRedirectUri } from '../../session/oidc.ts';
 import type { Ended } from '../../session/session.ts';
+import { shareSession } from '../../session/sharing.ts';
 import { useSession, useStore } from '../../session/use-store.ts';
 import { useDeclared } from '../../use-declared.ts';
 import { type Credentials, missingCredential, sentCredentials } from './credentials.ts';
@@ -110,6 +111,7 @@ function LoginForm({
       .replace(/^auth\//, '')
       .replace(/\/+$/, '')}/`;
   const [keep, setKeep] = useState(false);
+  const [share, setShare] = useState(false);
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const [issuer, setIssuer] = useState<string>();
@@ -130,6 +132,7 @@ function LoginForm({
     setError(undefined);
     try {
       await logIn();
+      if (share) shareSession();
       keepLogin({ type, mount });
     } catch (failure) {
       if (!(failure instanceof DOMException && failure.name === 'AbortError')) setError(failure);
@@ -178,8 +181,14 @@ function LoginForm({
       <CheckboxField
         label="Stay logged in when this tab is reloaded"
         help="Keeps the token in this tab's session storage. Otherwise it is in memory only."
-        checked={keep}
+        checked={keep || share}
         onChange={setKeep}
+      />
+      <CheckboxField
+        label="Share this login with the other tabs of this browser"
+        help="New tabs need no login while one tab is open. Logging out in one logs out all."
+        checked={share}
+        onChange={setShare}
       />
       {issuer !== undefined && (
         <Notice live title="Log in in the other window.">

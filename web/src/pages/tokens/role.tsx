@@ -1,4 +1,5 @@
 /** One token role: read, change, delete. */
+
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
@@ -8,6 +9,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { shellWord } from '../../components/shell-word.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSettled } from '../../leaving/use-settled.ts';
@@ -99,9 +101,4 @@ function Change({
       </Card>
     </>
   );
-}
-
-/** As one word of a POSIX shell, whatever is in it. */
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -4,9 +4,9 @@ import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.ts
 
 const TABS: readonly Tab[] = [
   { to: '/tokens', label: 'All tokens' },
-  { to: '/tokens/create', label: 'Create' },
+  { to: '/tokens/create', label: 'Create', needs: [{ path: 'auth/token/create', change: true }] },
   { to: '/tokens/lookup', label: 'Look up' },
-  { to: '/tokens/roles', label: 'Roles' },
+  { to: '/tokens/roles', label: 'Roles', needs: [{ path: 'auth/token/roles' }] },
 ];
 
 export function TokenTabs({ children }: { readonly children: ReactNode }) {

@@ -1,0 +1,53 @@
+import { useState } from 'react';
+import { Button } from '../../components/button.tsx';
+import { CommandBox } from '../../components/copy.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { Segments } from '../../components/segments.tsx';
+import { readCalls, type SecretAddress, writeCalls } from './calls.ts';
+
+export function CopyAsCall({
+  secret,
+  version,
+  json,
+  masked,
+}: {
+  readonly secret: SecretAddress;
+  readonly version: number;
+  readonly json: string;
+  readonly masked: string;
+}) {
+  const [open, setOpen] = useState(false);
+  const [way, setWay] = useState<'Read' | 'Write'>('Read');
+  const callsWith = (values: string) =>
+    way === 'Read' ? readCalls(secret, version) : writeCalls(secret, values);
+  const whole = callsWith(json);
+  const shown = callsWith(masked);
+  return (
+    <>
+      <Button aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        Copy as CLI or API call
+      </Button>
+      <Dialog open={open} onClose={() => setOpen(false)} title="This secret from a terminal">
+        <p className="with-action">
+          <Segments value={way} options={['Read', 'Write']} onChange={setWay} />
+          <span className="help">
+            {way === 'Read'
+              ? 'Both calls take the token from VAULT_TOKEN.'
+              : 'The copy holds the real values.'}
+          </span>
+        </p>
+        <CommandBox label="Command line" command={whole.cli} shown={shown.cli} />
+        <CommandBox
+          label="HTTP API"
+          command={whole.api}
+          shown={shown.api}
+          copyLabel="Copy API call"
+          copied="API call copied!"
+        />
+        <div className="dialog-actions">
+          <Button onClick={() => setOpen(false)}>Close</Button>
+        </div>
+      </Dialog>
+    </>
+  );
+}

@@ -1,0 +1,89 @@
+/** Secrets by name, across folders and engines. */
+import { type FormEvent, useEffect, useState } from 'react';
+import { Link, useSearchParams } from 'wouter';
+import { Button } from '../../components/button.tsx';
+import { TextField } from '../../components/field.tsx';
+import { Card, Empty, ErrorNotice, PageHeader, Table } from '../../components/page.tsx';
+import { countedText } from '../../components/time.ts';
+import { folderPlace, secretPlace } from '../../places.ts';
+import { leafOf, parentOf } from './path.ts';
+import { type Match, type Searching, useSearch } from './use-search.ts';
+
+export default function Search() {
+  const [search, setSearch] = useSearchParams();
+  const query = search.get('q') ?? '';
+  const below = search.get('below') ?? '';
+  const [typed, setTyped] = useState(query);
+  useEffect(() => setTyped(query), [query]);
+  const found = useSearch(query.trim(), below);
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    setSearch({ q: typed, ...(below !== '' && { below }) }, { replace: true });
+  };
+  return (
+    <>
+      <PageHeader title="Find a secret" crumbs={[{ to: '/secrets', label: 'Secrets' }]}>
+        The search looks at names in every folder that your token may list. It reads no values.
+      </PageHeader>
+      <Card title={below === '' ? 'In all key-value engines' : `Below ${below}`}>
+        <form className="stack" onSubmit={submit}>
+          <TextField
+            label="Name"
+            value={typed}
+            onChange={setTyped}
+            autoFocus
+            help="Every word has to occur in the path, in any letter case."
+          />
+          <div className="form-actions">
+            <Button type="submit" kind="primary">
+              Search
+            </Button>
+            {below !== '' && <Button onClick={() => setSearch({ q: typed })}>Search everywhere</Button>}
+            <span role="status" className="muted">
+              {progressText(found)}
+            </span>
+          </div>
+        </form>
+      </Card>
+      <ErrorNotice error={found.error} title="The search failed" />
+      {found.matches.length > 0 && <Matches matches={found.matches} />}
+      {found.state === 'done' && found.matches.length === 0 && (
+        <Empty title="No secret has such a name">
+          Try fewer words. The search leaves out folders that your token may not list.
+        </Empty>
+      )}
+    </>
+  );
+}
+
+function progressText({ state, matches }: Searching): string {
+  const count = countedText(matches.length, 'secret');
+  return {
+    idle: '',
+    searching: `Searching, ${count} so far`,
+    done: `${count} found`,
+    full: `The first ${count}. Add a word to narrow the search.`,
+  }[state];
+}
+
+function Matches({ matches }: { readonly matches: readonly Match[] }) {
+  return (
+    <Table label="Secrets found" columns={['Secret', 'Folder']}>
+      {matches.map(({ mount, path }) => (
+        <tr key={mount + path}>
+          <td>
+            <Link href={secretPlace(mount, path)} className="wide-name">
+              <strong>{leafOf(path)}</strong>
+            </Link>
+          </td>
+          <td>
+            <Link href={folderPlace(mount, parentOf(path))} className="wide-name">
+              {mount}
+              {parentOf(path)}
+            </Link>
+          </td>
+        </tr>
+      ))}
+    </Table>
+  );
+}

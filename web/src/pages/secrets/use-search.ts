@@ -1,0 +1,45 @@
+/** Asks for the parts of a search one after the other, and shows each as it comes. */
+import { sysSearch } from '@holdfast/api/endpoints/sys-search';
+import { useEffect, useState } from 'react';
+import { call } from '../../api/call.ts';
+import { list, object, text } from '../../cluster/members.ts';
+
+export type Match = { readonly mount: string; readonly path: string };
+
+export type Searching = {
+  readonly matches: readonly Match[];
+  /** `full`: the page has as many as it shows, and there may be more. */
+  readonly state: 'idle' | 'searching' | 'done' | 'full';
+  readonly error?: unknown;
+};
+
+const MATCHES_MAX = 500;
+
+export function useSearch(query: string, path: string): Searching {
+  const [found, setFound] = useState<Searching>({ matches: [], state: 'idle' });
+  useEffect(() => {
+    setFound({ matches: [], state: query === '' ? 'idle' : 'searching' });
+    if (query === '') return;
+    const abort = new AbortController();
+    const { signal } = abort;
+    const ask = async (before: readonly Match[], after: string): Promise<void> => {
+      const { data } = await call(
+        sysSearch,
+        'read',
+        { query, path, after, limit: MATCHES_MAX - before.length },
+        { signal },
+      );
+      const more = list(data['matches'])
+        .map(object)
+        .map((row) => ({ mount: text(row?.['mount']), path: text(row?.['path']) }));
+      const matches = [...before, ...more];
+      const next = text(data['next']);
+      const state = next === '' ? 'done' : matches.length < MATCHES_MAX ? 'searching' : 'full';
+      setFound({ matches, state });
+      if (state === 'searching') await ask(matches, next);
+    };
+    ask([], '').catch((error: unknown) => signal.aborted || setFound({ matches: [], state: 'idle', error }));
+    return () => abort.abort();
+  }, [query, path]);
+  return found;
+}

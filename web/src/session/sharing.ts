@@ -1,0 +1,98 @@
+/**
+ * One session for all tabs of a browser, when the user asks for it. The token passes from tab to tab over a channel of this
+ * origin, so it ends with the last tab. Local storage holds only a random mark of the shared session: a logout removes it, and
+ * a tab that slept through that finds its mark gone.
+ */
+import { beginSession, forgetSession, type Session, sessionStore, updateSession } from './session.ts';
+import { createStore, type Store } from './store.ts';
+
+const MARK = 'holdfast-shared';
+/** A new tab waits so long before it shows the login. A later answer still logs it in. */
+const ANSWER_MS_MAX = 500;
+
+type Message = 'ask' | { readonly mark: string; readonly session: Session };
+
+export const sharedStore: Store<boolean> = createStore(false);
+
+let channel: BroadcastChannel | undefined;
+/** Of the session that this tab left: an offer that was still on its way must not bring it back. */
+let leftMark: string | null = null;
+
+/** Once, before a kept token is taken up again. */
+export function watchTabs(): void {
+  channel = new BroadcastChannel(MARK);
+  channel.addEventListener('message', ({ data }: MessageEvent<Message>) =>
+    data === 'ask' ? offer() : take(data),
+  );
+  window.addEventListener('storage', leaveIfEnded);
+  sessionStore.subscribe(followSession);
+  setMark(sessionStorage.getItem(MARK));
+  leaveIfEnded();
+}
+
+/** Resolves when another tab has given its session, or none does. */
+export async function joinTabs(): Promise<void> {
+  if (sessionStore.get().session !== undefined) return;
+  // The mark of a session that did not outlive the reload must not share the next login.
+  sessionStorage.removeItem(MARK);
+  sharedStore.set(false);
+  if (localStorage.getItem(MARK) === null) return;
+  await new Promise((answered) => {
+    setTimeout(answered, ANSWER_MS_MAX);
+    channel?.addEventListener('message', answered, { once: true });
+    channel?.postMessage('ask');
+  });
+}
+
+export function shareSession(): void {
+  const { session } = sessionStore.get();
+  if (session === undefined) return;
+  const mark = crypto.getRandomValues(new Uint32Array(2)).join('-');
+  localStorage.setItem(MARK, mark);
+  setMark(mark);
+  beginSession(session, true);
+}
+
+/** The other tabs log out. */
+export function stopSharing(): void {
+  setMark(null);
+  localStorage.removeItem(MARK);
+}
+
+function setMark(mark: string | null): void {
+  leftMark = mark === null ? (sessionStorage.getItem(MARK) ?? leftMark) : null;
+  if (mark === null) sessionStorage.removeItem(MARK);
+  else sessionStorage.setItem(MARK, mark);
+  sharedStore.set(mark !== null);
+}
+
+function followSession(): void {
+  const { session, ended } = sessionStore.get();
+  if (session !== undefined) offer();
+  else if (ended === 'logout' && sharedStore.get()) stopSharing();
+  else setMark(null);
+}
+
+function offer(): void {
+  const { session } = sessionStore.get();
+  const mark = sessionStorage.getItem(MARK);
+  if (session !== undefined && mark !== null && mark === localStorage.getItem(MARK))
+    channel?.postMessage({ mark, session });
+}
+
+/** A tab with a login of its own keeps it. */
+function take({ mark, session }: Exclude<Message, 'ask'>): void {
+  const own = sessionStore.get().session;
+  if (own === undefined && mark !== leftMark) {
+    setMark(mark);
+    beginSession(session, true);
+  } else if (own?.token === session.token && (session.expires ?? 0) > (own.expires ?? 0)) {
+    updateSession({ expires: session.expires });
+  }
+}
+
+function leaveIfEnded(): void {
+  if (!sharedStore.get() || sessionStorage.getItem(MARK) === localStorage.getItem(MARK)) return;
+  setMark(null);
+  forgetSession('logout');
+}
