@@ -51,6 +51,8 @@ export type Field = {
   readonly uuid?: true;
   /** For public keys and certificates: what holds a private key is refused before anybody stores it. */
   readonly public?: true;
+  /** Of a list whose entries hold commas and lines, such as statements: a text is one entry. */
+  readonly whole?: true;
   /** Never shown by UI or logs, hidden at prompts. */
   readonly sensitive?: true;
   readonly deprecated?: true;

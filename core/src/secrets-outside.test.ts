@@ -120,8 +120,7 @@ test('a server that is away is asked again, its leases say so, and an operator c
     given.map(({ id }) => id),
     [lease],
   );
-  assert.equal((await call('update', 'sys/leases/revoke-force/accounts')).status, 202);
-  await env.clock.advance(2000);
+  assert.equal((await call('update', 'sys/leases/revoke-force/accounts')).status, 204);
   assert.deepEqual([await leases(), server.accounts.size], [[], 1]);
 });
 

@@ -249,6 +249,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
       audit,
       outside: deps.outside,
       tokens: tokenDeps(core),
+      epochs: core.epochs,
       backends: core.backends,
     });
   }
@@ -433,6 +434,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     audit,
     loggers: deps.loggers ?? NO_LOGGERS,
     backends,
+    epochs: () => ledger.epochs(),
     reach: (storage, work) => (scope === undefined ? Promise.reject(roleLeft()) : scope.reach(storage, work)),
     inFlight: createInFlight(env.clock),
     routes,

@@ -1,5 +1,6 @@
 /** What stands beyond this cluster: issuers of tokens, reviewers of tokens, and the like. */
 import type { Bytes } from './bytes.ts';
+import type { Databases } from './databases.ts';
 import type { Signal } from './env.ts';
 
 export type HttpQuestion = {
@@ -32,6 +33,8 @@ export type PodFiles = {
 };
 
 export interface Outside {
+  /** Absent where this vault may touch no database, as in a copy for a drill. */
+  readonly databases?: Databases;
   podFiles(): Promise<PodFiles>;
   /**
    * Asks a server. Redirects of a GET are followed. Throws Error with a reason that may be shown, without headers and

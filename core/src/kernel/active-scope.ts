@@ -15,12 +15,14 @@ import type { SecretLease } from '../leases/lease.ts';
 import { needsStorage } from '../leases/list.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage } from '../leases/usage.ts';
+import type { Epoch } from '../ledger/ledger.ts';
 import type { Backend } from '../logical/backend.ts';
+import type { Reach } from '../logical/reach.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
 import { createScope } from '../replication/scope.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../seal/rotation.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
-import { createReach, type Reach } from './reach.ts';
+import { createReach } from './reach.ts';
 
 export type ActiveDeps = {
   readonly env: Env;
@@ -29,6 +31,7 @@ export type ActiveDeps = {
   readonly audit: AuditBroker;
   readonly outside: Outside;
   readonly tokens: TokenDeps;
+  readonly epochs: () => readonly Epoch[];
   readonly backends: readonly Backend[];
 };
 
@@ -83,6 +86,11 @@ export async function revokeSecret(
   await reach(lease.storage, (world) => secrets.revoke(lease.internal, world));
 }
 
+async function promisedUntil(backends: readonly Backend[], reach: Reach, lease: SecretLease) {
+  const ask = backends.find(({ name }) => name === lease.mountType)?.secrets?.promisedUntil;
+  return ask && reach(lease.storage, (world) => ask(lease.internal, lease.expireTime, world));
+}
+
 /** Opens the audit devices, then starts the jobs of an active node. Throws when a device cannot be opened. */
 export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
   const { env, store, barrier, audit, outside, tokens, backends } = deps;
@@ -93,11 +101,12 @@ export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
       (signal) => repeat(env, what, signal, () => step(signal)),
       (failure) => env.log.write('error', `${what} stopped after an error`, { reason: String(failure) }),
     );
-  const reach = createReach({ env, store, outside, role: scope.signal });
+  const reach = createReach({ env, store, outside, role: scope.signal, epochs: deps.epochs });
   const revoker = createSecretRevoker({
     env,
     store,
     revokeSecret: (lease) => revokeSecret(backends, reach, lease),
+    promisedUntil: (lease) => promisedUntil(backends, reach, lease),
     run: (task) =>
       scope.run(
         (signal) => task(() => signal.aborted),
@@ -109,7 +118,7 @@ export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
   job('lease expiry', async () => ((await expire()) > 0 ? 0 : EXPIRY_INTERVAL_MS));
   job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   for (const { what, step } of backends.flatMap(({ jobs }) => jobs ?? [])) {
-    job(what, (signal) => step(store, env, signal, outside));
+    job(what, (signal) => step(store, env, signal, outside, reach));
   }
   const counting = (what: string, gauge: typeof gaugeUsage) => {
     let settled = false;

@@ -9,15 +9,16 @@ import type { LockoutConfig } from '../auth/lockout/settings.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, LogLevel } from '../base/env.ts';
+import type { Epoch } from '../ledger/ledger.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Context, Route } from '../logical/context.ts';
+import type { Reach } from '../logical/reach.ts';
 import type { Response } from '../logical/request.ts';
 import type { Place } from '../node/place.ts';
 import type { ReplicationControl } from '../replication/control.ts';
 import type { Ceremonies } from '../seal/ceremonies.ts';
 import type { SealControl } from '../seal/control.ts';
 import type { InFlight } from './in-flight.ts';
-import type { Reach } from './reach.ts';
 
 export type CoreConfig = {
   /** `api_addr`, '' when none. */
@@ -79,6 +80,7 @@ export interface Core {
   readonly lockout: Lockout;
   /** Runs what reaches beyond this cluster. */
   readonly reach: Reach;
+  readonly epochs: () => readonly Epoch[];
   readonly inFlight: InFlight;
   /** Every route, for OpenAPI and path-help. */
   readonly routes: readonly Route[];

@@ -116,7 +116,8 @@ const CONVERT: { readonly [type in FieldType]: (value: unknown) => unknown } = {
 };
 
 function convert(name: string, field: Field, value: unknown): unknown {
-  const converted = CONVERT[field.type](value);
+  const isOneEntry = field.whole && typeof value === 'string' && value !== '';
+  const converted = CONVERT[field.type](isOneEntry ? [value] : value);
   if (converted === WRONG) {
     const got = Array.isArray(value) ? 'list' : value === null ? 'null' : typeof value;
     throw badRequest(

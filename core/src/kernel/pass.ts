@@ -196,6 +196,7 @@ export function contextOf(pass: Pass): SystemContext<Endpoint> {
     defaultLeaseTtlMs,
     maxLeaseTtlMs,
     apiAddress: core.config.apiAddress,
+    epochs: core.epochs,
     node: `${core.identity()?.clusterId ?? ''}/${core.config.raftNodeId ?? ''}`,
     backends: core.backends,
     core,

@@ -6,9 +6,9 @@ import { EMPTY } from '../base/bytes.ts';
 import { jsonBytes } from '../base/json-text.ts';
 import { inTurns, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
-import { revokeMade } from '../leases/revoke.ts';
+import { dropLease, revokeMade } from '../leases/revoke.ts';
 import type { Route } from '../logical/context.ts';
-import { ReachFirst } from '../logical/reach.ts';
+import { NothingMade, ReachFirst } from '../logical/reach.ts';
 import type { Request } from '../logical/request.ts';
 import { type MountEntry, mountPrefix, mountRequestPath } from '../mounts/mount.ts';
 import { backendOf, findMount } from '../mounts/table.ts';
@@ -267,6 +267,8 @@ async function settleRefused(pass: Pass, refusal: Refusal): Promise<Refusal> {
   // A secret that was made and nobody gets is taken back now. While nobody knows whether it is made, its lease waits.
   if (intent !== undefined && pass.made) {
     await core.store.transact((tx) => revokeMade(tx, tokenDeps(core), intent.id)).catch(() => undefined);
+  } else if (intent !== undefined && refusal instanceof NothingMade) {
+    await core.store.transact((tx) => dropLease(tx, intent.id)).catch(() => undefined);
   }
   // A node that was sealed while the request reached outside has no audit devices any more.
   if (pass.state !== 'active' || core.nodeState() !== 'active' || target.declaration.unaudited)

@@ -4,7 +4,8 @@ import { viewOf } from '../barrier/view.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Refusal } from '../base/refusal.ts';
-import type { World } from '../logical/reach.ts';
+import type { Epoch } from '../ledger/ledger.ts';
+import type { Reach, World } from '../logical/reach.ts';
 import { createScope, orAborted } from '../replication/scope.ts';
 
 /** Clients of Vault wait 60 s for an answer, and try again after a 5xx. */
@@ -18,15 +19,10 @@ export type ReachDeps = {
   readonly outside: Outside;
   /** Aborted when this node leaves its role. */
   readonly role: Signal;
+  readonly epochs?: () => readonly Epoch[];
 };
 
-/**
- * Rejects with what `work` throws, with Refusal 504 after REACH_MS_MAX, and with Refusal 503 when this node leaves its
- * role, whether `work` heeds its signal or not. `storage` is the prefix of the mount's own data.
- */
-export type Reach = <T>(storage: string, work: (world: World) => Promise<T>) => Promise<T>;
-
-export function createReach({ env, store, outside, role }: ReachDeps): Reach {
+export function createReach({ env, store, outside, role, epochs = () => [] }: ReachDeps): Reach {
   return async (storage, work) => {
     const scope = createScope(role);
     const { signal } = scope;
@@ -44,7 +40,10 @@ export function createReach({ env, store, outside, role }: ReachDeps): Reach {
     );
     try {
       return await Promise.race([
-        orAborted(work({ env, outside, signal, turn: storage, read, readAll, write, writeAll }), signal),
+        orAborted(
+          work({ env, outside, signal, turn: storage, epochs, read, readAll, write, writeAll }),
+          signal,
+        ),
         deadline,
       ]);
     } catch (failure) {

@@ -53,12 +53,12 @@ function leaseWorld() {
   };
 }
 
-test('a lease that was given up is not renewed, is due no more, and is listed with its mount and its error', async () => {
+test('a lease that was given up is not renewed, waits for its next attempt, and is listed with its mount and its error', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const lease = await world.register({ token: entry });
   const other = await world.register({ token: entry });
-  await world.replace(lease, { irrevocable: true, revokeError: 'away' });
+  await world.replace(lease, { irrevocable: true, revokeError: 'away', retryTime: lease.expireTime + 1 });
   const due = await world.store.read((tx) => dueLeases(tx, lease.expireTime, 10));
   assert.deepEqual(
     due.map(({ id }) => id),

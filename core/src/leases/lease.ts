@@ -40,7 +40,9 @@ export type SecretLease = {
   /** When the next attempt is due, ms since 1970. */
   readonly retryTime?: number;
   readonly revokeError?: string;
-  /** Given up after too many attempts: only an operator's revoke-force ends it. */
+  /** Ended on request, before its time. */
+  readonly revoked?: true;
+  /** Refused so often that operators see it in their list. It is still tried, every ten minutes. */
   readonly irrevocable?: true;
   /** Gone after the next attempt, whatever comes of it. */
   readonly forced?: true;
@@ -108,7 +110,7 @@ export function putSecretLease(tx: Tx, lease: SecretLease, old?: SecretLease): v
   if (old !== undefined) deleteIndexRows(tx, old);
   putJson(tx, leaseKey(lease.id), lease);
   if (lease.tokenId !== '') tx.put(leaseOfTokenKey(lease.tokenId, lease.id), EMPTY);
-  if (!lease.irrevocable) tx.put(dueKey(lease), EMPTY);
+  tx.put(dueKey(lease), EMPTY);
 }
 
 export function deleteSecretLease(tx: Tx, lease: SecretLease): void {

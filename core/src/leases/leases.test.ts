@@ -263,7 +263,7 @@ test('a clock that goes back gives a renewal no more than the maximum after the 
   assert.ok((renewed.expireTime ?? Number.POSITIVE_INFINITY) <= entry.creationTime + LIMITS.maxTtlMs);
 });
 
-test('a secret that cannot be revoked is tried six times with growing pauses, then given up', async () => {
+test('a secret that cannot be revoked is tried six times with growing pauses, then listed and tried on', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const lease = await world.register({ token: entry, ttlMs: 1000 });
@@ -283,11 +283,13 @@ test('a secret that cannot be revoked is tried six times with growing pauses, th
   assert.deepEqual(waits, [10_000, 20_000, 40_000, 80_000, 160_000]);
   const given = await world.store.read((tx) => irrevocableLeases(tx, 10));
   assert.deepEqual(given, [{ id: lease.id, mountPath: 'database/', error: 'the database is away' }]);
-  world.state.broken = false;
   world.env.clock.setNow(world.env.clock.now() + 90 * HOUR_MS);
   await world.expireAll();
-  assert.deepEqual(world.revoked, [], 'what was given up is left to an operator');
-  world.state.broken = true;
+  assert.partialDeepStrictEqual(await world.lease(lease.id), {
+    attempts: 7,
+    irrevocable: true,
+    retryTime: world.env.clock.now() + 600_000,
+  });
   assert.deepEqual(
     await world.store.transact((tx) =>
       revokePrefix(tx, world.deps, 'database/', { force: true, leasesMax: 50 }),

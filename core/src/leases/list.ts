@@ -38,6 +38,18 @@ export async function irrevocableLeases(
   return found;
 }
 
+/** The secrets that are made, among the first `limit` leases below a prefix or with this very id. */
+export async function secretsBelow(tx: Tx, prefix: string, limit: number): Promise<readonly SecretLease[]> {
+  const folder = LEASE_PREFIX + (prefix.endsWith('/') ? prefix : `${prefix}/`);
+  if (folder.startsWith(OF_LOGINS)) return [];
+  const found: SecretLease[] = [];
+  for (const key of [folder.slice(0, -1), ...(await tx.scan(folder, limit))]) {
+    const lease = await getJson<SecretLease>(tx, key);
+    if (lease?.kind === 'secret' && !lease.unconfirmed) found.push(lease);
+  }
+  return found;
+}
+
 /** Most leases that are looked at for what a removed mount still has to revoke. */
 const LEASES_LOOKED_AT_MAX = 1000;
 
@@ -45,7 +57,7 @@ const LEASES_LOOKED_AT_MAX = 1000;
 export async function needsStorage(tx: Tx, storage: string, path: string): Promise<boolean> {
   for (const key of await tx.scan(LEASE_PREFIX + path, LEASES_LOOKED_AT_MAX)) {
     const lease = await getJson<SecretLease>(tx, key);
-    if (lease?.kind === 'secret' && lease.storage === storage && !lease.irrevocable) return true;
+    if (lease?.kind === 'secret' && lease.storage === storage) return true;
   }
   return false;
 }

@@ -55,14 +55,14 @@ export async function renewToken(
   return { entry: renewed, warnings };
 }
 
-export type SecretRenewal = { readonly incrementMs: number; readonly limits: TtlLimits };
+export type SecretRenewal = Pick<TokenRenewal, 'incrementMs' | 'limits' | 'ttlMs' | 'maxTtlMs'>;
 
 /** The lease as a renewal leaves it, not stored yet. Refusal 400 with Vault's reason when it may not be renewed. */
 export async function renewedLease(
   tx: Tx,
   deps: TokenDeps,
   id: string,
-  { incrementMs, limits }: SecretRenewal,
+  { incrementMs, limits, ttlMs, maxTtlMs }: SecretRenewal,
 ): Promise<{
   readonly lease: SecretLease;
   readonly before: SecretLease;
@@ -81,8 +81,8 @@ export async function renewedLease(
     limits,
     {
       incrementMs,
-      backendTtlMs: lastTtl(lease.ttlMs, lease.lastRenewal, lease.expireTime),
-      backendMaxTtlMs: lease.maxTtlMs,
+      backendTtlMs: ttlMs ?? lastTtl(lease.ttlMs, lease.lastRenewal, lease.expireTime),
+      backendMaxTtlMs: maxTtlMs ?? lease.maxTtlMs,
       explicitMaxTtlMs: 0,
       periodMs: 0,
       startTime: lease.issueTime,

@@ -5,7 +5,7 @@ import { REVOCATION_OF_MANY_ROWS_MAX } from '../base/limits.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseKey, leaseOfTokenKey } from '../tokens/keys.ts';
 import { revokeTree } from '../tokens/revoke.ts';
-import { type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
 
 /** `ended` when it is over, `due` when its engine is asked next, undefined when there is none. */
 export type Revoked = 'ended' | 'due' | undefined;
@@ -36,6 +36,12 @@ export async function revokeMade(tx: Tx, deps: TokenDeps, id: string): Promise<v
   hasten(tx, deps, made, false, row);
 }
 
+/** Removes the lease of a secret that is gone, or was never made. */
+export async function dropLease(tx: Tx, id: string): Promise<void> {
+  const row = await getJson<LeaseRow>(tx, leaseKey(id));
+  if (row?.kind === 'secret') deleteSecretLease(tx, row);
+}
+
 function hasten(
   tx: Tx,
   deps: TokenDeps,
@@ -46,7 +52,7 @@ function hasten(
   const now = deps.env.clock.now();
   const { irrevocable: _given, retryTime: _wait, ...rest } = row;
   const due = { ...rest, expireTime: Math.min(row.expireTime, now), tokenId: '', attempts: 0 };
-  putSecretLease(tx, { ...due, ...(force && { forced: true as const }) }, before);
+  putSecretLease(tx, { ...due, revoked: true, ...(force && { forced: true as const }) }, before);
   return 'due';
 }
 

@@ -1,7 +1,7 @@
 /**
- * Asks engines to take back in the world what leases were given for. Some at a time, and only so many of one mount:
- * a database that hangs delays neither tokens nor other databases, however many of them hang. Failures are tried again with growing pauses, and
- * given up after six attempts, for an operator to see.
+ * Asks engines to take back in the world what leases were given for. Some at a time, and only so many of one role: a
+ * database that hangs delays neither tokens nor other databases, however many of them hang. Failures are tried again with
+ * growing pauses. After six attempts a lease is listed for operators, and the attempts go on.
  */
 import { getJson } from '../barrier/json-entry.ts';
 import type { Store, Tx } from '../barrier/store.ts';
@@ -13,11 +13,16 @@ import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } fr
 
 /** First wait after a failed revocation, doubled each time (Vault: 10 s, six attempts). */
 const RETRY_FIRST_MS = 10_000;
+const RETRY_MS_MAX = 600_000;
 /** Until a secret that was never confirmed is revoked for the second time. */
 const SECOND_LOOK_MS = 600_000;
-/** Most revocations under way, and most of them of one mount. One that has none under way may begin one in any case. */
+/** Most revocations under way, and most of them of one role. One that has none under way may begin one in any case. */
 const RUNNING_MAX = 64;
-const RUNNING_OF_MOUNT_MAX = 8;
+const RUNNING_OF_ROLE_MAX = 8;
+/** More than a database drops between two looks of the expiry job. */
+const WAITING_OF_ROLE_MAX = 1024;
+
+export const REMOVED_BY_FORCE = 'the engine could not revoke a secret; its lease was removed by force';
 
 /** Takes back what the lease was given for, also when it is gone already. Throws when it could not. */
 export type RevokeSecret = (lease: SecretLease) => Promise<void>;
@@ -31,43 +36,64 @@ export type RevokerDeps = {
   readonly env: Env;
   readonly store: Store;
   readonly revokeSecret: RevokeSecret;
+  /** The end that a former primary gave the secret, where its engine knows of one. */
+  readonly promisedUntil?: (lease: SecretLease) => Promise<number | undefined>;
   /** Runs a task for as long as this node has its role; it is told when that is over. */
   readonly run: (task: (ended: () => boolean) => Promise<void>) => void;
 };
 
+type Line = { running: number; readonly waiting: DueLease[] };
+
 export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
-  /** By lease: the path of its mount, or the first segment of its own path until the lease was read. */
-  const running = new Map<string, string>();
+  /** By the path that made the secrets. */
+  const lines = new Map<string, Line>();
+  const taken = new Set<string>();
+  let running = 0;
+
+  /** Goes on with the next lease at once: the expiry job looks only once a second. */
+  async function workOff(path: string, line: Line, ended: () => boolean): Promise<void> {
+    running += 1;
+    line.running += 1;
+    try {
+      for (let due = line.waiting.shift(); due !== undefined && !ended(); due = line.waiting.shift()) {
+        const { id } = due;
+        await revoke(deps, due, ended).finally(() => taken.delete(id));
+      }
+    } finally {
+      running -= 1;
+      line.running -= 1;
+      if (line.running === 0) {
+        for (const { id } of line.waiting) taken.delete(id);
+        lines.delete(path);
+      }
+    }
+  }
 
   return {
-    begin({ id, ...due }) {
-      if (running.has(id)) return false;
-      const besides = [...running.values()].filter((path) => id.startsWith(path)).length;
-      if (besides >= RUNNING_OF_MOUNT_MAX || (besides > 0 && running.size >= RUNNING_MAX)) return false;
-      running.set(id, id.slice(0, id.indexOf('/') + 1));
-      deps.run(async (ended) => {
-        try {
-          await revoke(deps, { id, ...due }, ended, (mountPath) => running.set(id, mountPath));
-        } finally {
-          running.delete(id);
-        }
-      });
+    begin(due) {
+      const path = due.id.slice(0, due.id.lastIndexOf('/'));
+      const line = lines.get(path) ?? { running: 0, waiting: [] };
+      if (taken.has(due.id) || line.waiting.length >= WAITING_OF_ROLE_MAX) return false;
+      lines.set(path, line);
+      taken.add(due.id);
+      line.waiting.push(due);
+      if (line.running === 0 || (line.running < RUNNING_OF_ROLE_MAX && running < RUNNING_MAX)) {
+        deps.run((ended) => workOff(path, line, ended));
+      }
       return true;
     },
   };
 }
 
-async function revoke(
-  deps: RevokerDeps,
-  due: DueLease,
-  ended: () => boolean,
-  isOf: (mountPath: string) => void,
-): Promise<void> {
+async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): Promise<void> {
   const { store } = deps;
   const lease = await store.read((tx) => dueSecret(tx, due));
   if (lease === undefined) return store.transact((tx) => dropStale(tx, due));
-  isOf(lease.mountPath);
   try {
+    const until = lease.revoked || lease.cancelled ? undefined : await deps.promisedUntil?.(lease);
+    if (until !== undefined && until > deps.env.clock.now()) {
+      return await store.transact((tx) => keepUntil(tx, due, until));
+    }
     await deps.revokeSecret(lease);
   } catch (failure) {
     // The next active node begins anew; this one had no full attempt.
@@ -88,7 +114,18 @@ async function revoke(
  */
 function lookAgain(tx: Tx, { env }: RevokerDeps, lease: SecretLease): void {
   const { unconfirmed: _over, cancelled: _known, ...rest } = lease;
-  putSecretLease(tx, { ...rest, tokenId: '', retryTime: env.clock.now() + SECOND_LOOK_MS }, lease);
+  putSecretLease(
+    tx,
+    { ...rest, tokenId: '', revoked: true, retryTime: env.clock.now() + SECOND_LOOK_MS },
+    lease,
+  );
+}
+
+async function keepUntil(tx: Tx, due: DueLease, expireTime: number): Promise<void> {
+  const lease = await dueSecret(tx, due);
+  if (lease === undefined || lease.revoked || lease.cancelled) return;
+  const { unconfirmed, attempts, retryTime, revokeError, irrevocable, ...kept } = lease;
+  putSecretLease(tx, { ...kept, expireTime }, lease);
 }
 
 /** The lease, unless it has another end by now. */
@@ -117,7 +154,7 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
       {
         ...lease,
         attempts,
-        retryTime: env.clock.now() + RETRY_FIRST_MS * 2 ** (attempts - 1),
+        retryTime: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** (attempts - 1), RETRY_MS_MAX),
         revokeError: failure instanceof Error ? failure.message : 'unknown error',
         ...(gaveUp && { irrevocable: true as const }),
       },
@@ -125,11 +162,7 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
     );
   }
   tx.afterCommit(() => {
-    const said = lease.forced
-      ? 'the engine could not revoke a secret; its lease was removed by force'
-      : gaveUp
-        ? 'lease is irrevocable'
-        : 'failed to revoke lease';
+    const said = lease.forced ? REMOVED_BY_FORCE : gaveUp ? 'lease is irrevocable' : 'failed to revoke lease';
     env.log.named('expiration').write('error', said, { lease_id: lease.id, attempts });
   });
 }

@@ -6,7 +6,7 @@ import type { Plugin } from '../mounts/catalog.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Context, Route } from './context.ts';
-import type { World } from './reach.ts';
+import type { Reach, World } from './reach.ts';
 import type { Json } from './request.ts';
 
 /** Times that count from a renewal on; 0 where the user or role says nothing, absent: as the token was made. */
@@ -32,7 +32,7 @@ export type BackendJob = {
   /** Names it in the log. */
   readonly what: string;
   /** One bounded step; says how long to wait before the next, ms. */
-  readonly step: (store: Store, env: Env, signal: Signal, outside: Outside) => Promise<number>;
+  readonly step: (store: Store, env: Env, signal: Signal, outside: Outside, reach: Reach) => Promise<number>;
 };
 
 export type Backend = Plugin & {
@@ -65,6 +65,20 @@ export type Backend = Plugin & {
     readonly revoke: (internal: Json, world: World) => Promise<void>;
     /** Tells the world that a secret will live until `expireTime`, ms since 1970. Throws when it may not. */
     readonly renew?: (internal: Json, expireTime: number, world: World) => Promise<void>;
+    /** The times of a renewal, as the role has them now. Absent: as long as the last time. */
+    readonly times?: (
+      internal: Json,
+      view: Tx,
+    ) => Promise<{ readonly ttlMs: number; readonly maxTtlMs: number }>;
+    /**
+     * Asked when a lease runs out: the end that a former primary promised in a record that was lost, ms since 1970. The lease
+     * then lasts that long.
+     */
+    readonly promisedUntil?: (
+      internal: Json,
+      expireTime: number,
+      world: World,
+    ) => Promise<number | undefined>;
   };
   /** Engines of secrets that people typed: the place of a key below the mount's storage, undefined for others. */
   readonly placeOf?: (mount: MountEntry, key: string) => StoredPlace | undefined;

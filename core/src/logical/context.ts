@@ -3,6 +3,7 @@ import type { Endpoint, Fields, OperationName } from '@holdfast/api';
 import type { BarrierCipher } from '../barrier/cipher.ts';
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
+import type { Epoch } from '../ledger/ledger.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { Acl } from '../policy/acl.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -42,6 +43,8 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly apiAddress: string;
   /** Names this node among all that may ever serve this data, those of other clusters included. */
   readonly node: string;
+  /** Oldest first. The last records of each but the current one may be lost, while their effects outside remain. */
+  readonly epochs: () => readonly Epoch[];
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
 };

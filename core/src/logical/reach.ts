@@ -14,6 +14,8 @@ import type { Endpoint } from '@holdfast/api';
 import type { Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
+import { Refusal } from '../base/refusal.ts';
+import type { Epoch } from '../ledger/ledger.ts';
 import type { Context } from './context.ts';
 import type { Json, Response } from './request.ts';
 
@@ -24,6 +26,8 @@ export type World = {
   readonly signal: Signal;
   /** Whose long work this is, for the queues that it waits in: the storage of the mount. */
   readonly turn: string;
+  /** As in the context of a handler. */
+  readonly epochs: () => readonly Epoch[];
   /** Reads the storage of the mount as it is now. */
   readonly read: <T>(work: (view: Tx) => Promise<T>) => Promise<T>;
   /** The same for all storage, as handlers have it in `tx`. Engines that people mount use `read`. */
@@ -32,6 +36,12 @@ export type World = {
   readonly write: <T>(work: (view: Tx) => Promise<T>) => Promise<T>;
   readonly writeAll: <T>(work: (tx: Tx) => Promise<T>) => Promise<T>;
 };
+
+/**
+ * Rejects with what `work` throws, with Refusal 504 at the deadline, and with Refusal 503 when this node leaves its
+ * role, whether `work` heeds its signal or not. `storage` is the prefix of the mount's own data.
+ */
+export type Reach = <T>(storage: string, work: (world: World) => Promise<T>) => Promise<T>;
 
 export type Reaching<E extends Endpoint, Question, Finding> = {
   readonly ask: (context: Context<E>) => Promise<Question>;
@@ -45,6 +55,9 @@ export type Reaching<E extends Endpoint, Question, Finding> = {
   /** The answer where nothing takes long, or undefined to go the long way. No finding is undefined then. */
   readonly atOnce?: (context: Context<E>) => Promise<Response | undefined>;
 };
+
+/** A refusal of `reach` that is sure of having left nothing in the world: the lease that was stored ahead goes. */
+export class NothingMade extends Refusal {}
 
 /** Ends the transaction of a handler that has to reach first: nothing of it is stored. */
 export class ReachFirst extends Error {

@@ -1,5 +1,7 @@
 /** Password policies: how generated passwords look, in the HCL form of Vault's documentation. */
 
+import { getJson } from '../barrier/json-entry.ts';
+import type { Tx } from '../barrier/store.ts';
 import type { Entropy } from '../base/env.ts';
 import { HclError, type HclObject } from '../base/hcl/ast.ts';
 import { type Block, blocks, hclErrorText, member, onlyKeys } from '../base/hcl/blocks.ts';
@@ -10,12 +12,21 @@ import {
   PASSWORD_LENGTH_MIN,
   PASSWORD_RULES_MAX,
 } from '../base/limits.ts';
-import { badRequest } from '../base/refusal.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
 
 export type PasswordPolicy = {
   readonly length: number;
   readonly rules: readonly { readonly charset: readonly string[]; readonly minChars: number }[];
 };
+
+export const PASSWORD_POLICIES = 'shared/core/policy/password/';
+
+/** Text of a password policy; 404 when there is none. */
+export async function passwordPolicyText(tx: Tx, name: string): Promise<string> {
+  const stored = await getJson<{ readonly policy: string }>(tx, PASSWORD_POLICIES + name);
+  if (stored === undefined) throw new Refusal(404, 'policy does not exist');
+  return stored.policy;
+}
 
 /** Refusal 400 `invalid password policy: …` for anything wrong, impossible rules included. */
 export function parsePasswordPolicy(source: string): PasswordPolicy {

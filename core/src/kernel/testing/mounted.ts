@@ -141,6 +141,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
         maxLeaseTtlMs: mount.config.maxLeaseTtlMs || SYSTEM_TTL_MS,
         apiAddress: 'http://127.0.0.1:8200',
         node: 'a',
+        epochs: () => [],
         backends: BACKENDS,
         core,
       };
@@ -155,6 +156,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
       outside: nobodyOutside,
       signal: createScope().signal,
       turn: mountPrefix(mount),
+      epochs: () => [],
       readAll: store.read,
       writeAll: store.transact,
       read: (work) => store.read((tx) => work(viewOf(tx, mountPrefix(mount)))),

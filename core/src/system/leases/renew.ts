@@ -1,5 +1,6 @@
 /** sys/leases/renew, and its old path sys/renew. */
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
+import { viewOf } from '../../barrier/view.ts';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -30,7 +31,9 @@ async function renewalOf(call: Call): Promise<SecretRenewal> {
   const lease = await getLease(tx, tokenDeps(core), idOf(call));
   const mount = (await findMount(tx, lease?.path ?? ''))?.mount ?? call.mount;
   const ttls = effectiveTtls(core, mount);
+  const times = core.backends.find(({ name }) => name === mount.type)?.secrets?.times;
   return {
+    ...(lease?.kind === 'secret' && (await times?.(lease.internal, viewOf(tx, lease.storage)))),
     incrementMs: Math.min(Math.max(0, fields.increment), DURATION_MS_MAX),
     limits: { defaultTtlMs: ttls.defaultLeaseTtlMs, maxTtlMs: ttls.maxLeaseTtlMs },
   };

@@ -3,9 +3,7 @@ import { sysLeasesRevokeForce, sysRevokeForce } from '@holdfast/api/endpoints/sy
 import { systemRoute } from '../../kernel/core.ts';
 import { revokeBelow } from './revoke-prefix.ts';
 
-export const leasesRevokeForceRoute = systemRoute(sysLeasesRevokeForce, {
-  update: (c) => revokeBelow(c, c.fields.prefix, { force: true, sync: true }),
-});
-export const revokeForceRoute = systemRoute(sysRevokeForce, {
-  update: (c) => revokeBelow(c, c.fields.prefix, { force: true, sync: true }),
-});
+const update = revokeBelow({ force: true });
+
+export const leasesRevokeForceRoute = systemRoute(sysLeasesRevokeForce, { update });
+export const revokeForceRoute = systemRoute(sysRevokeForce, { update });

@@ -1,25 +1,71 @@
 /** sys/leases/revoke-prefix and its old path. */
 import { sysLeasesRevokePrefix, sysRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { badRequest } from '../../base/refusal.ts';
+import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
+import { secretsBelow } from '../../leases/list.ts';
+import { dropLease } from '../../leases/revoke.ts';
 import { revokePrefix } from '../../leases/revoke-prefix.ts';
+import { REMOVED_BY_FORCE } from '../../leases/secret-revoker.ts';
+import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { createScope, orAborted } from '../../replication/scope.ts';
+import { revocationRefusal } from './revoke.ts';
 
-/** 204 when all are revoked, 202 when the expiry job goes on with them. */
-export async function revokeBelow(
-  context: SystemContext,
-  prefix: string,
-  options: { readonly force: boolean; readonly sync: boolean },
-): Promise<Response> {
+/** A caller waits for so many secrets, and so long. The expiry job takes the rest. */
+const AWAITED_SECRETS_MAX = 256;
+const AWAITED_MS_MAX = 15_000;
+
+type Call = SystemContext & { readonly fields: { readonly prefix: string; readonly sync?: boolean } };
+
+async function ask({ core, tx, fields: { prefix, sync = true } }: Call, force: boolean) {
   if (prefix === '') throw badRequest('prefix must be specified');
-  const { more } = await revokePrefix(context.tx, tokenDeps(context.core), prefix, { force: options.force });
-  return more || !options.sync ? { status: 202 } : NO_CONTENT;
+  return { core, prefix, force, secrets: sync ? await secretsBelow(tx, prefix, AWAITED_SECRETS_MAX) : [] };
 }
 
-export const leasesRevokePrefixRoute = systemRoute(sysLeasesRevokePrefix, {
-  update: (c) => revokeBelow(c, c.fields.prefix, { force: false, sync: c.fields.sync }),
-});
-export const revokePrefixRoute = systemRoute(sysRevokePrefix, {
-  update: (c) => revokeBelow(c, c.fields.prefix, { force: false, sync: c.fields.sync }),
-});
+async function reach(
+  { core, prefix, force, secrets }: Awaited<ReturnType<typeof ask>>,
+  world: World,
+): Promise<true> {
+  const patience = createScope(world.signal);
+  void world.env.timers.sleep(AWAITED_MS_MAX, world.signal).then(patience.end, patience.end);
+  for (const secret of secrets) {
+    try {
+      await orAborted(revokeSecret(core.backends, core.reach, secret), patience.signal);
+    } catch (failure) {
+      if (patience.signal.aborted) break;
+      if (!force) {
+        await world.writeAll((tx) => revokePrefix(tx, tokenDeps(core), prefix, { force }));
+        throw revocationRefusal(failure);
+      }
+      world.env.log.named('expiration').write('error', REMOVED_BY_FORCE, { lease_id: secret.id });
+    }
+    await world.writeAll((tx) => dropLease(tx, secret.id));
+  }
+  return true;
+}
+
+/** 204 when all are revoked, 202 when the expiry job goes on with them. */
+async function handle({ tx, core, fields }: Call, force: boolean): Promise<Response> {
+  const { more } = await revokePrefix(tx, tokenDeps(core), fields.prefix, { force });
+  return more || fields.sync === false ? { status: 202 } : NO_CONTENT;
+}
+
+export function revokeBelow({ force }: { readonly force: boolean }) {
+  // The kernel passes a SystemContext to every sys route.
+  return reaching({
+    async atOnce(context) {
+      const { secrets } = await ask(context as Call, force);
+      return secrets.length > 0 ? undefined : handle(context as Call, force);
+    },
+    ask: (context) => ask(context as Call, force),
+    reach,
+    handle: (context) => handle(context as Call, force),
+  });
+}
+
+const update = revokeBelow({ force: false });
+
+export const leasesRevokePrefixRoute = systemRoute(sysLeasesRevokePrefix, { update });
+export const revokePrefixRoute = systemRoute(sysRevokePrefix, { update });

@@ -5,13 +5,13 @@ import {
   sysRevoke,
   sysRevokeId,
 } from '@holdfast/api/endpoints/sys-leases';
-import { badRequest } from '../../base/refusal.ts';
+import { badRequest, type Refusal } from '../../base/refusal.ts';
 import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
-import { deleteSecretLease, getLease, type SecretLease } from '../../leases/lease.ts';
-import { revokeLease } from '../../leases/revoke.ts';
-import { reaching } from '../../logical/reach.ts';
+import { getLease, type SecretLease } from '../../leases/lease.ts';
+import { dropLease, revokeLease } from '../../leases/revoke.ts';
+import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 
 type RevokeFields = {
@@ -31,19 +31,29 @@ function idOf({ fields }: Call): string {
 /** The secret that the caller waits for, and what revokes it. */
 async function ask(call: Call) {
   const lease = await getLease(call.tx, tokenDeps(call.core), idOf(call));
-  return { core: call.core, secret: call.fields.sync && lease?.kind === 'secret' ? lease : undefined };
+  const waits = call.fields.sync && lease?.kind === 'secret' && !lease.unconfirmed;
+  return { core: call.core, secret: waits ? lease : undefined };
 }
 
-async function reach({ core, secret }: Awaited<ReturnType<typeof ask>>): Promise<SecretLease | undefined> {
+async function reach(
+  { core, secret }: Awaited<ReturnType<typeof ask>>,
+  world: World,
+): Promise<SecretLease | undefined> {
   if (secret === undefined) return undefined;
   try {
     await revokeSecret(core.backends, core.reach, secret);
   } catch (failure) {
-    throw badRequest(
-      `failed to revoke lease: ${failure instanceof Error ? failure.message : 'unknown error'}`,
-    );
+    // The expiry job goes on trying.
+    await world.writeAll((tx) => revokeLease(tx, tokenDeps(core), secret.id));
+    throw revocationRefusal(failure);
   }
   return secret;
+}
+
+export function revocationRefusal(failure: unknown): Refusal {
+  return badRequest(
+    `failed to revoke lease: ${failure instanceof Error ? failure.message : 'unknown error'}`,
+  );
 }
 
 /** 204 when it is done, 202 when the expiry job does it next. A lease that is not there is revoked already. */
@@ -51,8 +61,7 @@ async function handle(call: Call, revoked: SecretLease | undefined): Promise<Res
   const { tx, core, fields } = call;
   const id = idOf(call);
   if (revoked !== undefined) {
-    const lease = await getLease(tx, tokenDeps(core), id);
-    if (lease?.kind === 'secret') deleteSecretLease(tx, lease);
+    await dropLease(tx, id);
     return NO_CONTENT;
   }
   await revokeLease(tx, tokenDeps(core), id);

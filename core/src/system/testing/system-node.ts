@@ -142,6 +142,7 @@ export async function systemNode(
     env,
     config: { ...CONFIG, ...config },
     backends,
+    epochs: () => [],
     reach: createReach({ env, store: barrier, outside, role: createScope().signal }),
     inFlight: createInFlight(env.clock),
     lockout: createLockout(env),

@@ -1,8 +1,11 @@
 /** sys/policies/password/{name}/generate. */
 import { sysPoliciesPasswordGenerate } from '@holdfast/api/endpoints/sys-policies';
 import { systemRoute } from '../../../kernel/core.ts';
-import { generatePassword, parsePasswordPolicy } from '../../../policy/password-policy.ts';
-import { passwordPolicyText } from '../password.ts';
+import {
+  generatePassword,
+  parsePasswordPolicy,
+  passwordPolicyText,
+} from '../../../policy/password-policy.ts';
 
 export const policiesPasswordGenerateRoute = systemRoute(sysPoliciesPasswordGenerate, {
   read: async ({ tx, fields, env }) => {
