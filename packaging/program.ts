@@ -29,6 +29,7 @@ const PARTS = [
     test: /\/(?:core|api)\/src\/|\/server\/src\/(?!storage\/postgresql\/)|\/node_modules\/(?:@node-rs|classic-level|abstract-level|module-error|level-|buffer|base64-js|ieee754|is-buffer|maybe-combine)/,
   },
   { name: 'postgresql', test: /\/storage\/postgresql\/|\/node_modules\/(?:pg|postgres-|split2|xtend)/ },
+  { name: 'qr-code', test: /\/node_modules\/uqr\// },
   { name: 'certificates', test: /\/node_modules\// },
 ];
 

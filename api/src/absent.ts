@@ -52,7 +52,6 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   { name: 'plugin reload-status', code: 2, instead: BUILT_IN },
   { name: 'plugin runtime', code: 2, instead: BUILT_IN },
   { name: 'proxy', code: 1, instead: 'run the proxy of Vault, it works with this server' },
-  { name: 'ssh', code: 1, instead: 'sign keys with ssh-keygen, and keep the authority in a kv mount' },
   { name: 'transform', code: 2, instead: OTHER_SERVER },
 ];
 
@@ -77,8 +76,6 @@ export const ABSENT_ENGINES: readonly Absent[] = [
   { name: 'database', instead: 'make the users with a job, and keep their passwords in a kv mount' },
   ...['gcpkms', 'keymgmt', 'kmip', 'transform'].map((name) => ({ name, instead: OTHER_SERVER })),
   { name: 'pki', instead: CERTIFICATES },
-  { name: 'ssh', instead: 'sign keys with ssh-keygen, and keep the authority in a kv mount' },
-  { name: 'totp', instead: 'keep the key in a kv mount, and make the codes with a tool such as oathtool' },
 ];
 
 /** Types of `auth enable`. */

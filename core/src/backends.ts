@@ -8,6 +8,8 @@ import { userpassBackend } from './auth/userpass/backend.ts';
 import { cubbyholeBackend } from './engines/cubbyhole/backend.ts';
 import { identityBackend } from './engines/identity/backend.ts';
 import { kvBackend } from './engines/kv/backend.ts';
+import { sshBackend } from './engines/ssh/backend.ts';
+import { totpBackend } from './engines/totp/backend.ts';
 import { transitBackend } from './engines/transit/backend.ts';
 import type { Backend } from './logical/backend.ts';
 
@@ -23,5 +25,7 @@ export const BACKENDS: readonly Backend[] = [
   cubbyholeBackend,
   identityBackend,
   kvBackend,
+  sshBackend,
+  totpBackend,
   transitBackend,
 ];

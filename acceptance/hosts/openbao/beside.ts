@@ -116,7 +116,9 @@ function alike(name: string, value: unknown): unknown {
     return name === 'identity_policies' ? items.sort() : items;
   }
   if (typeof value === 'object' && value !== null) {
-    const members = Object.entries(value).filter(([member]) => !OTHERS.has(member));
+    const isOther = (member: string) =>
+      OTHERS.has(member) || (member === 'issuer_id' && 'signed_key' in value);
+    const members = Object.entries(value).filter(([member]) => !isOther(member));
     return Object.fromEntries(members.sort().map(([member, inner]) => [plain(member), alike(member, inner)]));
   }
   if (typeof value === 'number' && value > 1.7e9) return 'time';
@@ -132,6 +134,8 @@ function alike(name: string, value: unknown): unknown {
   if (label !== undefined) return label + (text.endsWith('\n') ? ' and a line end' : '');
   if (/^[A-Za-z0-9+/]{43}=$/.test(text)) return '32 bytes';
   if (/^eyJ[\w-]+\.[\w-]+\.[\w-]+$/.test(text)) return 'JWT';
+  if (name === 'serial_number' && /^[0-9a-f]{8,16}$/.test(text)) return 'serial of SSH';
+  if (text.startsWith('iVBORw0KGgo')) return `PNG ${text.slice(21, 32)}`;
   if (/^[nxy]$/.test(name)) return 'part of a key';
   if (/^(?:hvb|b)\.[\w-]{80,}$/.test(text)) return 'batch token';
   return plain(text);
@@ -142,6 +146,7 @@ function plain(text: string): string {
   return text
     .replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'uuid')
     .replace(/\b(auth_[a-z]+)_[0-9a-f]{8}\b/g, '$1')
+    .replace(/ AAAA\S+|(?<=&secret=)[A-Z2-7]+|(?<=^ssh\/creds\/.+\/)\w+$/, (random) => `(${random.length})`)
     .replace(/^(entity|group)_[0-9a-f]{8}(?:\.root)?$/, '$1')
     .replace(/^https?:\/\/127\.0\.0\.1:\d+/, 'address');
 }

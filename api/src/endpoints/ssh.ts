@@ -1,0 +1,379 @@
+/** Certificates and one-time passwords for SSH. The paths of several issuers are OpenBao's. */
+import { declare } from '../endpoint.ts';
+import { LIST_PAGE } from './paging.ts';
+
+const ROLE = { role: { type: 'string', in: 'path', description: 'Name of the role.' } } as const;
+const ISSUER = {
+  issuer_ref: { type: 'string', in: 'path', description: 'Name or id of the issuer, or "default".' },
+} as const;
+const IP = { ip: { type: 'string', pasted: true, description: 'IP address of the host.' } } as const;
+
+const NEW_KEY = {
+  key_type: {
+    type: 'string',
+    default: 'rsa',
+    choices: ['rsa', 'ec', 'ed25519'],
+    description: 'Algorithm of the new key. The names of OpenSSH work too, such as ssh-ed25519.',
+  },
+  key_bits: {
+    type: 'int',
+    description: 'RSA: 2048, 3072 or 4096 (when empty). EC: 256 (when empty), 384 or 521.',
+  },
+} as const;
+
+const AUTHORITY = {
+  generate_signing_key: {
+    type: 'bool',
+    description: 'Whether the server makes the key. It does when no key is given.',
+  },
+  ...NEW_KEY,
+  private_key: {
+    type: 'string',
+    sensitive: true,
+    description: 'Private key of an existing authority, without a passphrase: OpenSSH or PEM.',
+  },
+  public_key: {
+    type: 'string',
+    public: true,
+    description: 'Public key of that authority, as in its .pub file.',
+  },
+} as const;
+
+const CERTIFICATE = {
+  valid_principals: {
+    type: 'list',
+    description: 'Names of users or hosts. The default user of the role when empty.',
+  },
+  cert_type: {
+    type: 'string',
+    default: 'user',
+    choices: ['user', 'host'],
+    description: 'Whether a user or a host shows the certificate.',
+  },
+  ttl: { type: 'duration', description: 'How long the certificate is valid. As the role says when empty.' },
+  key_id: {
+    type: 'string',
+    description: 'Name of the certificate in the log of sshd, if the role lets callers choose it.',
+  },
+  critical_options: { type: 'map', description: 'Critical options in place of the defaults of the role.' },
+  extensions: { type: 'map', description: 'Extensions in place of the defaults of the role.' },
+} as const;
+
+export const sshRoles = declare({
+  backend: 'ssh',
+  path: 'roles',
+  synopsis: 'Lists the roles.',
+  description: 'Names the roles of this mount, each with its key type.',
+  fields: { ...LIST_PAGE },
+  operations: { list: { summary: 'List the roles.', access: 'token' } },
+});
+
+export const sshRole = declare({
+  backend: 'ssh',
+  path: 'roles/{role}',
+  synopsis: 'Creates, shows, replaces and deletes a role.',
+  description:
+    'A role bounds the certificates or the one-time passwords that callers get. A write replaces the whole role.',
+  fields: {
+    ...ROLE,
+    key_type: {
+      type: 'string',
+      choices: ['ca', 'otp'],
+      description: 'Whether the role gives certificates (ca) or one-time passwords (otp).',
+    },
+    default_user: { type: 'string', description: 'The user when a request names none.' },
+    allowed_users: {
+      type: 'string',
+      description: 'Users that a request may name, with commas between them. "*" allows all.',
+    },
+    cidr_list: {
+      type: 'string',
+      description: 'Ranges of hosts for one-time passwords, with commas between them.',
+    },
+    exclude_cidr_list: { type: 'string', description: 'Parts of those ranges that get no passwords.' },
+    port: { type: 'int', description: 'The port of sshd, which clients get with a password. 22 when empty.' },
+    allow_user_certificates: {
+      type: 'bool',
+      default: false,
+      description: 'Whether the role signs keys of users.',
+    },
+    allow_host_certificates: {
+      type: 'bool',
+      default: false,
+      description: 'Whether the role signs keys of hosts.',
+    },
+    ttl: { type: 'duration', description: 'How long certificates are valid. As the mount says when empty.' },
+    max_ttl: {
+      type: 'duration',
+      description: 'The longest time that a request may ask for. As the mount says when empty.',
+    },
+    not_before_duration: {
+      type: 'duration',
+      default: '30s',
+      description: 'How long before now a certificate begins, for hosts whose clocks are behind.',
+    },
+    allowed_domains: {
+      type: 'string',
+      description: 'Domains of hosts, with commas between them. "*" allows all.',
+    },
+    allow_bare_domains: {
+      type: 'bool',
+      default: false,
+      description: 'Whether a host may have the name of an allowed domain itself.',
+    },
+    allow_subdomains: {
+      type: 'bool',
+      default: false,
+      description: 'Whether a host may have a name below an allowed domain.',
+    },
+    allow_empty_principals: {
+      type: 'bool',
+      default: false,
+      description: 'Whether a certificate may name no principal. Some servers take it for every user.',
+    },
+    default_extensions: {
+      type: 'map',
+      description: 'Extensions when a request has none. A terminal needs {"permit-pty": ""}.',
+    },
+    allowed_extensions: {
+      type: 'string',
+      description: 'Extensions that a request may have, with commas between them. "*" allows all.',
+    },
+    default_critical_options: {
+      type: 'map',
+      description: 'Critical options when a request has none, such as {"force-command": "backup"}.',
+    },
+    allowed_critical_options: {
+      type: 'string',
+      description: 'Critical options that a request may have, with commas between them. Empty allows all.',
+    },
+    default_user_template: {
+      type: 'bool',
+      default: false,
+      description: 'Whether the default user holds templates, such as {{identity.entity.name}}.',
+    },
+    allowed_users_template: {
+      type: 'bool',
+      default: false,
+      description: 'Whether the allowed users hold templates.',
+    },
+    allowed_domains_template: {
+      type: 'bool',
+      default: false,
+      description: 'Whether the allowed domains hold templates.',
+    },
+    default_extensions_template: {
+      type: 'bool',
+      default: false,
+      description: 'Whether the values of the default extensions hold templates.',
+    },
+    allow_commas_in_identity_templates: {
+      type: 'bool',
+      default: true,
+      description: 'Whether one template may stand for several names with commas between them.',
+    },
+    allow_user_key_ids: {
+      type: 'bool',
+      default: false,
+      description: 'Whether a request may choose the key id.',
+    },
+    key_id_format: {
+      type: 'string',
+      description: 'The key id, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}.',
+    },
+    allowed_user_key_lengths: {
+      type: 'map',
+      description:
+        'Types and sizes of keys that are signed, such as {"rsa": [3072, 4096], "ed25519": 0}. Empty allows all.',
+    },
+    algorithm_signer: {
+      type: 'string',
+      choices: ['default', 'rsa-sha2-256', 'rsa-sha2-512', 'ssh-rsa'],
+      description: 'How an RSA authority signs. The default is rsa-sha2-256.',
+    },
+    issuer_ref: {
+      type: 'string',
+      name: true,
+      description: 'Name or id of the issuer that signs. The default issuer when empty.',
+    },
+    key: {
+      type: 'any',
+      deprecated: true,
+      sensitive: true,
+      description: 'Without effect: a setting of the former key type "dynamic".',
+    },
+    admin_user: { type: 'any', deprecated: true, description: 'Without effect, like key.' },
+    key_bits: { type: 'any', deprecated: true, description: 'Without effect, like key.' },
+    install_script: { type: 'any', deprecated: true, description: 'Without effect, like key.' },
+    key_option_specs: { type: 'any', deprecated: true, description: 'Without effect, like key.' },
+  },
+  operations: {
+    read: { summary: 'Show a role.', access: 'token' },
+    update: { summary: 'Create or replace a role.', access: 'token', status: 204 },
+    delete: { summary: 'Delete a role.', access: 'token', status: 204 },
+  },
+});
+
+export const sshZeroAddress = declare({
+  backend: 'ssh',
+  path: 'config/zeroaddress',
+  synopsis: 'Roles that give passwords for every address.',
+  description: 'The ranges of these roles have no effect.',
+  fields: { roles: { type: 'list', description: 'Roles that give one-time passwords for every address.' } },
+  operations: {
+    read: { summary: 'Show these roles.', access: 'token' },
+    update: { summary: 'Set these roles.', access: 'token', status: 204 },
+    delete: { summary: 'Bind every role to its ranges.', access: 'token', status: 204 },
+  },
+});
+
+export const sshCreds = declare({
+  backend: 'ssh',
+  path: 'creds/{role}',
+  synopsis: 'Makes a one-time password.',
+  description: 'The password logs one user in at one host. It ends with its first use, or with its lease.',
+  fields: {
+    ...ROLE,
+    ...IP,
+    username: {
+      type: 'string',
+      name: true,
+      description: 'The user at the host. The default user of the role when empty.',
+    },
+  },
+  operations: { update: { summary: 'Make a one-time password.', access: 'token' } },
+});
+
+export const sshLookup = declare({
+  backend: 'ssh',
+  path: 'lookup',
+  synopsis: 'Finds the roles of a host.',
+  description: 'Names the roles whose ranges hold an address, and those for every address.',
+  fields: { ...IP },
+  operations: { update: { summary: 'Find the roles of a host.', access: 'token' } },
+});
+
+export const sshVerify = declare({
+  backend: 'ssh',
+  path: 'verify',
+  synopsis: 'Spends a one-time password.',
+  description: 'Tells the helper on a host the user, the address and the role of a password, once.',
+  fields: {
+    otp: { type: 'string', pasted: true, uuid: true, sensitive: true, description: 'The password.' },
+  },
+  operations: { update: { summary: 'Spend a one-time password.', access: 'unauthenticated' } },
+});
+
+export const sshConfigCa = declare({
+  backend: 'ssh',
+  path: 'config/ca',
+  synopsis: 'The key that signs certificates.',
+  description: 'Makes or takes the key of the default issuer. Its private half stays in the server.',
+  fields: { ...AUTHORITY },
+  operations: {
+    read: { summary: 'Show the public key.', access: 'token' },
+    update: { summary: 'Make or submit the key.', access: 'token' },
+    delete: { summary: 'Delete the keys of all issuers.', access: 'token', status: 204 },
+  },
+});
+
+export const sshPublicKey = declare({
+  backend: 'ssh',
+  path: 'public_key',
+  synopsis: 'The public key of the default issuer.',
+  description: 'Answers with one line of text, for TrustedUserCAKeys and known_hosts.',
+  fields: {},
+  operations: { read: { summary: 'Fetch the public key.', access: 'unauthenticated' } },
+});
+
+export const sshSign = declare({
+  backend: 'ssh',
+  path: 'sign/{role}',
+  synopsis: 'Signs a public key.',
+  description: 'Makes a certificate within the bounds of the role. The server keeps no copy.',
+  fields: {
+    ...ROLE,
+    public_key: { type: 'string', public: true, description: 'The key, as in its .pub file.' },
+    ...CERTIFICATE,
+  },
+  operations: { update: { summary: 'Sign a public key.', access: 'token' } },
+});
+
+export const sshIssue = declare({
+  backend: 'ssh',
+  path: 'issue/{role}',
+  synopsis: 'Makes a key with its certificate.',
+  description: 'Answers with a new private key and its certificate. The server keeps neither.',
+  fields: { ...ROLE, ...NEW_KEY, ...CERTIFICATE },
+  operations: { update: { summary: 'Make a key with its certificate.', access: 'token' } },
+});
+
+export const sshIssuers = declare({
+  backend: 'ssh',
+  path: 'issuers',
+  synopsis: 'Lists the issuers.',
+  description: 'Gives the ids of the issuers, each with its name and public key.',
+  fields: { ...LIST_PAGE },
+  operations: { list: { summary: 'List the issuers.', access: 'token' } },
+});
+
+export const sshIssuersImport = declare({
+  backend: 'ssh',
+  path: 'issuers/import',
+  synopsis: 'Adds an issuer.',
+  description:
+    'Makes or takes one more key, so that hosts can trust it before it signs. The first issuer becomes the default.',
+  fields: {
+    issuer_name: { type: 'string', name: true, description: 'A name by which roles choose the issuer.' },
+    set_default: { type: 'bool', default: false, description: 'Whether it becomes the default issuer.' },
+    ...AUTHORITY,
+  },
+  operations: { update: { summary: 'Add an issuer.', access: 'token' } },
+});
+
+export const sshIssuersImportNamed = declare({
+  ...sshIssuersImport,
+  path: 'issuers/import/{issuer_name}',
+  fields: { ...sshIssuersImport.fields, issuer_name: { ...sshIssuersImport.fields.issuer_name, in: 'path' } },
+});
+
+export const sshIssuer = declare({
+  backend: 'ssh',
+  path: 'issuer/{issuer_ref}',
+  synopsis: 'Shows, renames and deletes an issuer.',
+  description: 'An issuer is a key that signs certificates.',
+  fields: { ...ISSUER, issuer_name: sshIssuersImport.fields.issuer_name },
+  operations: {
+    read: { summary: 'Show an issuer.', access: 'token' },
+    update: { summary: 'Rename an issuer.', access: 'token' },
+    delete: { summary: 'Delete an issuer.', access: 'token', status: 204 },
+  },
+});
+
+export const sshIssuerPublicKey = declare({
+  ...sshPublicKey,
+  path: 'issuer/{issuer_ref}/public_key',
+  synopsis: 'The public key of an issuer.',
+  fields: { ...ISSUER },
+});
+
+export const sshConfigIssuers = declare({
+  backend: 'ssh',
+  path: 'config/issuers',
+  synopsis: 'The default issuer.',
+  description: 'The default issuer signs for every role that names no other.',
+  fields: { default: { type: 'string', name: true, description: 'Name or id of the issuer.' } },
+  operations: {
+    read: { summary: 'Show the default issuer.', access: 'token' },
+    update: { summary: 'Choose the default issuer.', access: 'token' },
+  },
+});
+
+export const sshTidyDynamicKeys = declare({
+  backend: 'ssh',
+  path: 'tidy/dynamic-keys',
+  synopsis: 'Answers scripts that clear away dynamic keys.',
+  description: 'Vault stored such keys before its version 1.13. A mount of this server has none.',
+  fields: {},
+  operations: { delete: { summary: 'Report that no dynamic keys are stored.', access: 'token' } },
+});

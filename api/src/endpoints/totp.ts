@@ -1,0 +1,77 @@
+/** Codes that change with the time (RFC 6238). */
+import { declare } from '../endpoint.ts';
+import { LIST_PAGE } from './paging.ts';
+
+const NAME = { name: { type: 'string', in: 'path', description: 'Name of the key.' } } as const;
+
+export const totpKeys = declare({
+  backend: 'totp',
+  path: 'keys',
+  synopsis: 'Lists the keys.',
+  description: 'Names the keys of this mount.',
+  fields: { ...LIST_PAGE },
+  operations: { list: { summary: 'List the keys.', access: 'token' } },
+});
+
+export const totpKey = declare({
+  backend: 'totp',
+  path: 'keys/{name}',
+  synopsis: 'Creates, shows and deletes a key.',
+  description: `As a generator the server takes the key of another service, and gives its codes. As a provider it makes a key
+for an authenticator app, and validates the codes of that app. A write replaces the key.`,
+  fields: {
+    ...NAME,
+    generate: { type: 'bool', default: false, description: 'Whether the server makes the key.' },
+    url: {
+      type: 'string',
+      pasted: true,
+      sensitive: true,
+      description: 'The otpauth:// address that the QR code of another service holds.',
+    },
+    key: {
+      type: 'string',
+      pasted: true,
+      sensitive: true,
+      description: 'The key of another service in base32, in place of its address.',
+    },
+    issuer: { type: 'string', description: 'The service that asks for the codes.' },
+    account_name: { type: 'string', description: 'The account at that service.' },
+    period: { type: 'duration', default: '30s', description: 'How long one code lasts.' },
+    algorithm: {
+      type: 'string',
+      default: 'SHA1',
+      choices: ['SHA1', 'SHA256', 'SHA512'],
+      description: 'The hash of the HMAC.',
+    },
+    digits: { type: 'int', default: 6, description: 'Length of a code: 6 or 8.' },
+    skew: {
+      type: 'int',
+      default: 1,
+      description: 'Periods before and after now whose codes are valid too: 0 or 1.',
+    },
+    key_size: { type: 'int', default: 20, description: 'Bytes of a generated key.' },
+    exported: {
+      type: 'bool',
+      default: true,
+      description: 'Whether the answer shows a generated key, as an address and a QR code.',
+    },
+    qr_size: { type: 'int', default: 200, description: 'Width of the QR code in pixels. 0 leaves it out.' },
+  },
+  operations: {
+    read: { summary: 'Show the settings of a key.', access: 'token' },
+    update: { summary: 'Create or replace a key.', access: 'token' },
+    delete: { summary: 'Delete a key.', access: 'token', status: 204 },
+  },
+});
+
+export const totpCode = declare({
+  backend: 'totp',
+  path: 'code/{name}',
+  synopsis: 'Gives and validates codes.',
+  description: 'A read gives the present code. A write validates a code, and spends it.',
+  fields: { ...NAME, code: { type: 'string', sensitive: true, description: 'The code that the app shows.' } },
+  operations: {
+    read: { summary: 'Give the present code.', access: 'token' },
+    update: { summary: 'Validate a code.', access: 'token' },
+  },
+});

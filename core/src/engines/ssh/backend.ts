@@ -1,0 +1,30 @@
+/** Logins by SSH: certificates that hosts check by themselves, and one-time passwords that they ask about. */
+import { sshTidyDynamicKeys } from '@holdfast/api/endpoints/ssh';
+import type { Backend } from '../../logical/backend.ts';
+import { route } from '../../logical/context.ts';
+import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
+import { authorityRoutes } from './authority.ts';
+import { issuerRoutes } from './issuers.ts';
+import { credsRoute, lookupRoute, revokePassword, verifyRoute } from './otp.ts';
+import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
+import { issueRoute, signRoute } from './sign.ts';
+
+export const sshBackend: Backend = {
+  name: 'ssh',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  routes: [
+    rolesRoute,
+    roleRoute,
+    zeroAddressRoute,
+    credsRoute,
+    lookupRoute,
+    verifyRoute,
+    signRoute,
+    issueRoute,
+    ...authorityRoutes,
+    ...issuerRoutes,
+    route(sshTidyDynamicKeys, { delete: async () => ({ data: { message: 'Removed 0 of 0 host keys.' } }) }),
+  ],
+  secrets: { revoke: revokePassword },
+};

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Endpoint, Fields } from '@holdfast/api';
+import { sshRole, sshSign } from '@holdfast/api/endpoints/ssh';
+import { validateFields } from '../../kernel/fields.ts';
+import type { Json } from '../../logical/request.ts';
+import { roleOf } from './role.ts';
+import { termsOf } from './terms.ts';
+
+function fieldsOf<E extends Endpoint>(endpoint: E, body: Json): Fields<E> {
+  return validateFields(endpoint, 'update', { role: 'r' }, body, {}).fields as Fields<E>;
+}
+
+function terms(settings: Json, asked: Json, logins = 'a,b') {
+  const role = roleOf(fieldsOf(sshRole, { key_type: 'ca', allow_user_certificates: true, ...settings }));
+  assert.ok(role.key_type === 'ca');
+  const identity = { entity: { id: '1', name: 'alice', metadata: { logins }, aliases: [] }, groups: [] };
+  return termsOf({
+    role,
+    fields: fieldsOf(sshSign, asked),
+    displayName: '',
+    identity,
+    now: 100_000,
+    defaultLeaseTtlMs: 60_000,
+    maxLeaseTtlMs: 90_000,
+  });
+}
+
+const NAME = '{{identity.entity.name}}';
+const BY_ENTITY = {
+  allowed_users: `${NAME},{{identity.entity.metadata.logins}}`,
+  allowed_users_template: true,
+};
+
+test('templates give the default user, the allowed users and the extensions', () => {
+  const role = {
+    ...BY_ENTITY,
+    default_user: NAME,
+    default_user_template: true,
+    default_extensions: { login: NAME },
+    default_extensions_template: true,
+  };
+  assert.deepEqual(terms(role, {}), {
+    type: 'user',
+    principals: ['alice'],
+    validAfter: 70,
+    validBefore: 160,
+    criticalOptions: {},
+    extensions: { login: 'alice' },
+  });
+  assert.deepEqual(terms(role, { valid_principals: 'b, a,b' }).principals, ['a', 'b']);
+});
+
+test('a value of an entity never widens a role', () => {
+  const root = { valid_principals: 'root' };
+  assert.throws(
+    () => terms({ ...BY_ENTITY, allowed_users: '{{identity.entity.metadata.logins}}' }, root, '*'),
+    /not a valid value/,
+  );
+  assert.throws(
+    () => terms({ ...BY_ENTITY, allow_commas_in_identity_templates: false }, root, 'a,root'),
+    /holds a comma/,
+  );
+  assert.throws(() => terms(BY_ENTITY, root, ''), /could not be rendered/);
+});
+
+test('a certificate without principals needs the consent of its role', () => {
+  for (const valid_principals of ['', ' , '])
+    assert.throws(() => terms({ allowed_users: 'a' }, { valid_principals }), /empty valid principals/);
+  assert.deepEqual(terms({ allow_empty_principals: true }, {}).principals, []);
+});
+
+test('a subdomain ends in a dot and its domain', () => {
+  const role = { allow_host_certificates: true, allowed_domains: 'example.com', allow_subdomains: true };
+  const host = (name: string) => terms(role, { cert_type: 'host', valid_principals: name }).principals;
+  assert.deepEqual(host('a.example.com'), ['a.example.com']);
+  for (const name of ['example.com', 'myexample.com', 'a\0.example.com'])
+    assert.throws(() => host(name), { status: 400 });
+});

@@ -1,0 +1,176 @@
+/** What a role lets a certificate say. Every function refuses with 400 what goes beyond the role. */
+import type { Fields } from '@holdfast/api';
+import type { sshSign } from '@holdfast/api/endpoints/ssh';
+import { badRequest } from '../../base/refusal.ts';
+import { parseTemplate, renderTemplate, type TemplateIdentity } from '../../policy/template.ts';
+import { namesOf } from './new-key.ts';
+import type { Options, Terms } from './openssh/certificate.ts';
+import type { KeyShape } from './openssh/public-key.ts';
+import { type CaRole, itemsOf, optionsOf, secondsOf } from './role.ts';
+
+export type Application = {
+  readonly role: CaRole;
+  readonly fields: Omit<Fields<typeof sshSign>, 'public_key'>;
+  /** Of the caller's token. */
+  readonly displayName: string;
+  readonly identity: TemplateIdentity | undefined;
+  readonly now: number;
+  readonly defaultLeaseTtlMs: number;
+  readonly maxLeaseTtlMs: number;
+};
+
+/** OpenSSH reads no certificate with more. */
+const PRINCIPALS_MAX = 256;
+/** A packet of OpenSSH holds no more. */
+const ASKED_LETTERS_MAX = 256 * 1024;
+
+/** All but the key id, which may tell of a key that is still to be made. */
+export function termsOf(application: Application): Omit<Terms, 'keyId'> {
+  const { role, fields } = application;
+  if (fields.key_id && !role.allow_user_key_ids) throw badRequest('setting key_id is not allowed by role');
+  const type = fields.cert_type.trim().toLowerCase();
+  if (type !== 'user' && type !== 'host') throw badRequest("cert_type must be either 'user' or 'host'");
+  if (!role[`allow_${type}_certificates`]) throw badRequest(`cert_type '${type}' is not allowed by role`);
+  const options = optionsOf('critical_options', fields.critical_options);
+  const extensions = optionsOf('extensions', fields.extensions);
+  checkTexts(
+    [
+      fields.key_id ?? '',
+      fields.valid_principals ?? [],
+      Object.entries(options),
+      Object.entries(extensions),
+    ].flat(2),
+  );
+  const now = Math.floor(application.now / 1000);
+  return {
+    type,
+    principals: principalsOf(application, type),
+    validAfter: Math.max(0, now - role.not_before_duration),
+    validBefore: now + ttlOf(application),
+    criticalOptions: criticalOptionsOf(role, options),
+    extensions: extensionsOf(application, extensions),
+  };
+}
+
+export function keyIdOf({ role, fields, displayName }: Application, keyHash: string): string {
+  const values = new Map([
+    ['token_display_name', displayName],
+    ['role_name', fields.role],
+    ['public_key_hash', keyHash],
+  ]);
+  const format = role.key_id_format || `vault-${displayName && '{{token_display_name}}-'}{{public_key_hash}}`;
+  return fields.key_id || format.replace(/\{\{(\w+)\}\}/g, (whole, name) => values.get(name) ?? whole);
+}
+
+export function warningsOf(
+  { role, fields }: Application,
+  { extensions }: Pick<Terms, 'extensions'>,
+): readonly string[] {
+  if (Object.keys(fields.extensions ?? {}).length > 0) return [];
+  return beyond(role.default_extensions, Object.keys(extensions)).map(
+    (name) => `The certificate lacks the extension "${name}": its template needs a token with an entity.`,
+  );
+}
+
+export function checkKey({ allowed_user_key_lengths: allowed }: CaRole, key: KeyShape): void {
+  if (Object.keys(allowed).length === 0) return;
+  const failed = 'public_key failed to meet the key requirements';
+  const names = namesOf(key).filter((name) => Object.hasOwn(allowed, name));
+  if (names.length === 0) throw badRequest(`${failed}: key of type ${key.family} is not allowed`);
+  const saysSize = (name: string) => /nistp|ed25519/.test(name);
+  if (!names.some((name) => allowed[name]?.some((bits) => bits === key.bits || saysSize(name)))) {
+    throw badRequest(`${failed}: key is of an invalid size: ${key.bits}`);
+  }
+}
+
+function checkTexts(texts: readonly string[]): void {
+  if (texts.reduce((sum, text) => sum + text.length, 0) > ASKED_LETTERS_MAX) {
+    throw badRequest(
+      `key id, principals, options and extensions have more than ${ASKED_LETTERS_MAX} characters`,
+    );
+  }
+  // A reader in C would see the name end there.
+  if (texts.some((text) => text.includes('\0')))
+    throw badRequest('a certificate cannot hold the character NUL');
+}
+
+function principalsOf(application: Application, type: Terms['type']): readonly string[] {
+  const { role, identity } = application;
+  const list = type === 'user' ? 'allowed_users' : 'allowed_domains';
+  const principals = [...new Set(itemsOf(askedPrincipals(application, type)))].sort();
+  if (principals.length > PRINCIPALS_MAX)
+    throw badRequest(`a certificate has at most ${PRINCIPALS_MAX} principals`);
+  // Only the role's own star allows all: one that a template gives is a name like any other.
+  if (role[list] === '*') return principals;
+  if (principals.length === 0) {
+    if (role.allow_empty_principals) return principals;
+    throw badRequest('empty valid principals not allowed by role');
+  }
+  const names = role[`${list}_template`]
+    ? rendered(role[list], identity, role.allow_commas_in_identity_templates)
+    : role[list];
+  const allowed = new Set(itemsOf(names));
+  if (allowed.size === 0) throw badRequest('role is not configured to allow any principals');
+  const wrong = principals.find(
+    (name) => !(type === 'user' ? allowed.has(name) : isAllowedHost(role, allowed, name)),
+  );
+  if (wrong !== undefined) throw badRequest(`${wrong} is not a valid value for valid_principals`);
+  return principals;
+}
+
+function askedPrincipals({ role, fields, identity }: Application, type: Terms['type']): string {
+  const given = fields.valid_principals?.join();
+  // Clients send an empty text for a parameter that their user left out.
+  if (given || type === 'host' || (given === '' && role.allow_empty_principals)) return given ?? '';
+  return role.default_user_template ? rendered(role.default_user, identity) : role.default_user;
+}
+
+function isAllowedHost(role: CaRole, domains: ReadonlySet<string>, name: string): boolean {
+  if (role.allow_bare_domains && domains.has(name)) return true;
+  return role.allow_subdomains && [...domains].some((domain) => name.endsWith(`.${domain}`));
+}
+
+function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Application): number {
+  const asked = secondsOf('ttl', fields.ttl);
+  const max = role.max_ttl || Math.floor(maxLeaseTtlMs / 1000);
+  if (asked > max) throw badRequest(`ttl is larger than maximum allowed ${max}`);
+  return Math.min(max, asked || role.ttl || Math.floor(defaultLeaseTtlMs / 1000));
+}
+
+function criticalOptionsOf(role: CaRole, asked: Options): Options {
+  if (Object.keys(asked).length === 0) return role.default_critical_options;
+  const wrong =
+    role.allowed_critical_options === '' ? [] : beyond(asked, itemsOf(role.allowed_critical_options));
+  if (wrong.length > 0) throw badRequest(`critical options not on allowed list: [${wrong.join(' ')}]`);
+  return asked;
+}
+
+function extensionsOf({ role, identity }: Application, asked: Options): Options {
+  if (Object.keys(asked).length > 0) {
+    const wrong = role.allowed_extensions === '*' ? [] : beyond(asked, itemsOf(role.allowed_extensions));
+    if (wrong.length > 0) throw badRequest(`extensions [${wrong.join(' ')}] are not on allowed list`);
+    return asked;
+  }
+  if (!role.default_extensions_template) return role.default_extensions;
+  const known = Object.entries(role.default_extensions).filter(
+    ([, value]) => identity || !value.includes('{{'),
+  );
+  return Object.fromEntries(known.map(([name, value]) => [name, rendered(value, identity)]));
+}
+
+function beyond(options: Options, allowed: readonly string[]): readonly string[] {
+  return Object.keys(options).filter((name) => !allowed.includes(name));
+}
+
+/** For a token without an entity the text stays as it is, so that the plain names of a list still count. */
+function rendered(text: string, identity: TemplateIdentity | undefined, allowsCommas = true): string {
+  if (identity === undefined || !text.includes('{{')) return text;
+  const failed = `template '${text}' could not be rendered`;
+  const template = parseTemplate(text);
+  if (template === undefined) throw badRequest(`${failed} -> its braces do not balance`);
+  const filled = renderTemplate(template, identity)?.path;
+  if (filled === undefined) throw badRequest(`${failed} -> the entity lacks one of its values`);
+  if (!allowsCommas && filled.split(',').length > text.split(',').length)
+    throw badRequest(`${failed} -> a value of the entity holds a comma`);
+  return filled;
+}

@@ -1,0 +1,12 @@
+/** Codes that change with the time: the server stands in for an authenticator app, or for the service that asks. */
+import type { Backend } from '../../logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
+import { codeRoute } from './code.ts';
+import { keyRoute, keysRoute } from './keys.ts';
+
+export const totpBackend: Backend = {
+  name: 'totp',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  routes: [keysRoute, keyRoute, codeRoute],
+};

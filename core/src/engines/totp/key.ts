@@ -1,0 +1,28 @@
+/**
+ * A key as it is stored:
+ *   key/<name>    Key
+ *   spent/<name>  the latest periods whose codes were validated; stored, so that a promoted cluster refuses them too
+ */
+import { getFrozenJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import { accountName } from '../account-name.ts';
+
+export const KEYS = 'key/';
+export const SPENT = 'spent/';
+
+export const HASHES = { SHA1: 'sha1', SHA256: 'sha2-256', SHA512: 'sha2-512' } as const;
+
+export type Key = {
+  /** base64. Secret. */
+  readonly secret: string;
+  readonly issuer: string;
+  readonly accountName: string;
+  readonly periodSeconds: number;
+  readonly algorithm: keyof typeof HASHES;
+  readonly digits: number;
+  readonly skew: number;
+};
+
+export function getKey(view: Tx, name: string): Promise<Key | undefined> {
+  return getFrozenJson<Key>(view, KEYS + accountName(name));
+}
