@@ -20,6 +20,8 @@ const PACKAGES: Readonly<Record<string, string>> = {
   sh: 'dash',
   curl: 'curl',
   go: 'golang-go',
+  ssh: 'openssh-client',
+  ZXingReader: 'zxing-cpp-tools',
   haproxy: 'haproxy',
   pip3: 'python3-pip',
   taskset: 'util-linux',
@@ -58,6 +60,24 @@ export function needDescriptors(count: number): void {
     spawnSync('prlimit', [`--pid=${process.pid}`, `--nofile=${count}:${count}`]);
   }
   if (bound() < count) throw new Needs(`needs ${count} open files: ulimit -n ${count}`);
+}
+
+/** The files of Debian packages in a folder of their own: their installation would set up a service of the machine. */
+export function needUnpacked(...packages: readonly string[]): {
+  readonly root: string;
+  readonly libraries: string;
+} {
+  const root = join(tmpdir(), `holdfast-unpacked-${packages.join('-')}`);
+  if (!existsSync(root)) {
+    const beside = mkdtempSync(`${root}-`);
+    const download = () => spawnSync('apt-get', ['download', ...packages], { cwd: beside }).status === 0;
+    if (!download() && !(spawnSync('apt-get', ['update']).status === 0 && download())) {
+      throw new Needs(`needs packages of Debian: apt-get download ${packages.join(' ')}`);
+    }
+    for (const file of globSync(join(beside, '*.deb'))) must('dpkg-deb', ['--extract', file, beside]);
+    renameSync(beside, root);
+  }
+  return { root, libraries: globSync(join(root, 'usr/lib/*-linux-gnu')).join(':') };
 }
 
 const LIBFAKETIME = [

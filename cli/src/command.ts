@@ -50,6 +50,8 @@ export type Command = {
   readonly hidden: boolean;
   /** Arguments are handed over as they are: the command has its own flags (server). */
   readonly passthrough: boolean;
+  /** The arguments behind the flags are those of another program, with its own options (ssh). */
+  readonly wraps: boolean;
   run(call: Call<Flags>): Promise<ExitCode>;
 };
 
@@ -63,6 +65,7 @@ type Declaration<F extends Flags> = {
   readonly raw?: true;
   readonly hidden?: true;
   readonly passthrough?: true;
+  readonly wraps?: true;
   run(call: Call<F>): Promise<ExitCode>;
 };
 
@@ -79,6 +82,7 @@ export function command<const F extends Flags = Record<never, never>>(declared: 
     group: false,
     hidden: declared.hidden ?? false,
     passthrough: declared.passthrough ?? false,
+    wraps: declared.wraps ?? false,
     // The parser gives every declared flag a value of its kind; the erased type cannot say so.
     run: (call) => declared.run(call as Call<F>),
   };

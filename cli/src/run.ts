@@ -183,7 +183,7 @@ function callOf(
   const parsed = found.passthrough
     ? { values: {}, given: new Set<string>(), rest: args }
     : parseFlags(declared, args, host.env);
-  if (!found.passthrough) warnOfLateFlags(screen, parsed.rest);
+  if (!found.passthrough && !found.wraps) warnOfLateFlags(screen, parsed.rest);
   if (screen.format === 'raw' && !found.raw) {
     throw new FlagError('This command does not support the -format=raw option.');
   }

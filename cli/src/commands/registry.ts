@@ -94,6 +94,8 @@ const loaders: Readonly<Record<string, Loader>> = {
   'secrets move': () => import('./secrets/move.ts').then((m) => m.secretsMove),
   'secrets tune': () => import('./secrets/tune.ts').then((m) => m.secretsTune),
   server: () => import('./server.ts').then((m) => m.server),
+  ssh: () => import('./ssh.ts').then((m) => m.ssh),
+  'ssh-helper': () => import('./ssh-helper.ts').then((m) => m.sshHelper),
   status: () => import('./status.ts').then((m) => m.status),
   token: () => import('./token.ts').then((m) => m.token),
   'token capabilities': () => import('./token/capabilities.ts').then((m) => m.tokenCapabilities),

@@ -1,0 +1,118 @@
+/** `ssh-helper`: runs on a host below pam_exec, and ends with 0 only for a one-time password of this user and this host. */
+import { BlockList, isIPv6 } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { type Call, command } from '../command.ts';
+import { Failure, orFail } from '../failure.ts';
+import { flags } from '../flags/flag.ts';
+import { mapOf, type TreeMap, textOf } from '../output/tree.ts';
+
+const helperFlags = flags({
+  'mount-point': { kind: 'string', default: 'ssh/', usage: 'Path of the SSH secrets engine.' },
+  'allowed-roles': {
+    kind: 'string',
+    default: '*',
+    usage: 'Roles whose passwords this host takes, with commas between them.',
+  },
+  'allowed-cidr-list': {
+    kind: 'string',
+    usage: 'Ranges that count as this host besides its own addresses, as behind NAT.',
+  },
+  'verify-only': { kind: 'bool', usage: 'Checks that the engine answers, and reads no password.' },
+  dev: { kind: 'bool', usage: 'Allows a server without TLS.' },
+});
+
+type HelperCall = Call<typeof helperFlags>;
+
+export const sshHelper = command({
+  name: 'ssh-helper',
+  synopsis: 'Check a one-time SSH password for PAM',
+  help: `
+Usage: {program} ssh-helper -address=ADDRESS [options]
+
+  Reads a one-time password from stdin and spends it at the server. Succeeds
+  when the password is for the user in PAM_USER and for an address of this host.
+  The helper needs no token. A line of /etc/pam.d/sshd runs it:
+
+      auth requisite pam_exec.so quiet expose_authtok /usr/bin/{program} \\
+          ssh-helper -address=https://holdfast.example.com:8200
+
+  Check the connection first:
+
+      $ {program} ssh-helper -address=https://... -verify-only
+`,
+  flags: helperFlags,
+  async run(call) {
+    if (call.args.length > 0)
+      throw new Failure(1, `Too many arguments (expected 0, got ${call.args.length})`);
+    // Any user of the host could listen at the default address, and vouch for every password.
+    if (!call.given.has('address')) throw new Failure(1, 'The helper needs -address.');
+    const own = ownAddresses(itemsOf(call.flags['allowed-cidr-list']));
+    call.terminal.output(await (call.flags['verify-only'] ? checkEngine(call) : checkLogin(call, own)));
+    return 0;
+  },
+});
+
+async function checkEngine(call: HelperCall): Promise<string> {
+  if (call.host.env['PAM_USER'] !== undefined)
+    throw new Failure(1, 'Take -verify-only out of the PAM configuration: it checks no password.');
+  const answer = await verify(call, 'verify-echo-request');
+  if (answer.get('message') !== 'verify-echo-response')
+    throw new Failure(2, `${call.flags['mount-point']} is no SSH secrets engine.`);
+  return 'Success! The SSH secrets engine answers.';
+}
+
+async function checkLogin(call: HelperCall, own: BlockList): Promise<string> {
+  const user = call.host.env['PAM_USER'];
+  if (!user) throw new Failure(1, 'PAM_USER is not set: run the helper by pam_exec, or give -verify-only.');
+  const typed = (await call.host.stdin.readAll()).replace(/\0$/, '').trim();
+  // An ordinary password stays on this host.
+  if (!/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(typed))
+    throw new Failure(1, 'The input is no one-time password.');
+  const answer = await verify(call, typed);
+  const ip = textOf(answer.get('ip'));
+  const role = textOf(answer.get('role_name'));
+  if (answer.get('username') !== user) throw new Failure(2, 'The password is for another user.');
+  if (!own.check(ip, familyOf(ip))) throw new Failure(2, `The password is for another host: ${ip}.`);
+  if (!itemsOf(call.flags['allowed-roles']).some((allowed) => allowed === '*' || allowed === role)) {
+    throw new Failure(2, `The password is of the role "${role}", which -allowed-roles lacks.`);
+  }
+  return `${user}@${ip} logs in by the role "${role}".`;
+}
+
+async function verify(call: HelperCall, otp: string): Promise<TreeMap> {
+  // A request that is only printed would end with 0.
+  const client = (await call.connectWithoutToken()).forPreflight().with({ token: '' });
+  if (client.settings.address.url.protocol !== 'https:' && !call.flags.dev)
+    throw new Failure(1, 'The helper needs an address with https, or -dev.');
+  return mapOf(
+    (
+      await orFail(
+        'Error verifying the password',
+        client.write(`${call.flags['mount-point']}/verify`, { otp }),
+      )
+    )?.data,
+  );
+}
+
+function ownAddresses(ranges: readonly string[]): BlockList {
+  const own = new BlockList();
+  for (const { address } of Object.values(networkInterfaces()).flatMap((all) => all ?? []))
+    own.addAddress(address, familyOf(address));
+  for (const range of ranges) {
+    const [address = '', bits = ''] = range.split('/');
+    try {
+      own.addSubnet(address, Number.parseInt(bits, 10), familyOf(address));
+    } catch {
+      throw new Failure(1, `-allowed-cidr-list: "${range}" is no range such as 10.0.0.0/24`);
+    }
+  }
+  return own;
+}
+
+function familyOf(address: string): 'ipv4' | 'ipv6' {
+  return isIPv6(address) ? 'ipv6' : 'ipv4';
+}
+
+function itemsOf(list: string): readonly string[] {
+  return list.match(/[^\s,]+/g) ?? [];
+}

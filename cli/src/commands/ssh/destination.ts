@@ -1,0 +1,37 @@
+/** Where the arguments of ssh lead. As in ssh, the first word on each matter counts. */
+import { userInfo } from 'node:os';
+import { Failure } from '../../failure.ts';
+
+export type Destination = { readonly user: string; readonly host: string; readonly port: string | undefined };
+
+/** Switches, then the letter of an option that takes a value, then perhaps that value. */
+const OPTION = /^-[46AaCfGgKkMNnqsTtVvXxYy]*([A-Za-z])?(.*)$/s;
+
+/** Throws Failure 1 when they name no host. */
+export function destinationOf(args: readonly string[]): Destination {
+  const said: (readonly [matter: string, value: string | undefined])[] = [];
+  const first = (wanted: string) => said.find(([matter, value]) => matter === wanted && value)?.[1];
+  const rest = [...args];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const [option, letter, attached] = OPTION.exec(word) ?? [];
+    if (letter !== undefined) said.push(settingOf(letter, attached || (rest.shift() ?? '')));
+    if (option !== undefined && word !== '--') continue;
+    // The remote command begins here.
+    if (first('host') !== undefined) break;
+    if (word !== '--') said.push(...Object.entries(partsOf(word)));
+  }
+  const host = first('hostname') ?? first('host');
+  if (host === undefined) throw new Failure(1, 'The arguments name no host: expected user@host');
+  return { host, user: first('user') ?? userInfo().username, port: first('port') };
+}
+
+function settingOf(letter: string, value: string): readonly [string, string | undefined] {
+  if (letter !== 'o') return [{ l: 'user', p: 'port' }[letter] ?? letter, value];
+  const [name = '', setting] = value.trim().split(/[\s=]+/);
+  return [name.toLowerCase(), setting];
+}
+
+function partsOf(word: string): Readonly<Record<string, string | undefined>> {
+  const url = /^ssh:\/\/(?:(?<user>.*)@)?\[?(?<host>.+?)\]?(?::(?<port>\d+))?$/;
+  return (url.exec(word) ?? /^(?:(?<user>.*)@)?(?<host>.*)$/s.exec(word))?.groups ?? {};
+}

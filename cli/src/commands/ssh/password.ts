@@ -1,0 +1,68 @@
+/** `ssh -mode=otp`. */
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import type { Client } from '../../client/client.ts';
+import type { ExitCode } from '../../command.ts';
+import { Failure, orFail, RequestError } from '../../failure.ts';
+import { numberOf, textOf, textsOf } from '../../output/tree.ts';
+import { printWritten } from '../write.ts';
+import type { Destination } from './destination.ts';
+import type { SshCall } from './flags.ts';
+import { runSession, sshWords } from './session.ts';
+
+export async function loginByPassword(call: SshCall, { user, host, port }: Destination): Promise<ExitCode> {
+  const { role, 'mount-point': mount } = call.flags;
+  const ip = await addressOf(host);
+  const client = await call.connect();
+  const path = `${mount}/creds/${role || (await onlyRole(client, mount, ip))}`;
+  const making = orFail('failed to generate credential', client.write(path, { username: user, ip }));
+  if (call.flags['no-exec']) return printWritten(call, path, making);
+  const secret = await making;
+  if (secret?.data === undefined) throw new Failure(2, 'the answer holds no password');
+  const words = sshWords(call, port === undefined ? ['-p', String(numberOf(secret.data.get('port')))] : []);
+  try {
+    return await withPassword(call, words, textOf(secret.data.get('key')));
+  } finally {
+    await client.write('sys/leases/revoke', { lease_id: secret.leaseId }).catch((error: unknown) => {
+      if (!(error instanceof RequestError)) throw error;
+      call.terminal.warn(
+        `The lease ${secret.leaseId} could not be revoked. An unused password lasts until it ends.`,
+      );
+    });
+  }
+}
+
+function withPassword(
+  { host: { env }, terminal }: SshCall,
+  words: readonly string[],
+  password: string,
+): Promise<ExitCode> {
+  if (env['PATH']?.split(delimiter).some((folder) => existsSync(join(folder, 'sshpass')))) {
+    return runSession(['sshpass', '-e', ...words], { ...env, SSHPASS: password });
+  }
+  terminal.warn(
+    'Enter this password when ssh asks for it. With "sshpass" installed, that happens by itself.',
+  );
+  terminal.output(`OTP for the session is: ${password}`);
+  return runSession(words, env);
+}
+
+async function addressOf(host: string): Promise<string> {
+  try {
+    return (await process.getBuiltinModule('node:dns').promises.lookup(host, { order: 'ipv4first' })).address;
+  } catch {
+    throw new Failure(1, `Error resolving the ssh hostname: "${host}" has no address`);
+  }
+}
+
+async function onlyRole(client: Client, mount: string, ip: string): Promise<string> {
+  const found = await orFail(
+    `failed to find a role for ${ip}`,
+    client.forPreflight().write(`${mount}/lookup`, { ip }),
+  );
+  const [role, ...others] = textsOf(found?.data?.get('roles'));
+  if (role === undefined) throw new Failure(1, `No role gives passwords for ${ip}.`);
+  if (others.length > 0)
+    throw new Failure(1, `Several roles cover ${ip}. Choose one with -role: ${[role, ...others].join(', ')}`);
+  return role;
+}
