@@ -35,7 +35,6 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
     code: 1,
     instead: 'start the server, it names every mistake in its configuration; "status" tells the rest',
   },
-  { name: 'operator import', code: 2, instead: 'write each secret with "kv put -mount=... NAME @file.json"' },
   {
     name: 'operator raft join',
     code: 2,

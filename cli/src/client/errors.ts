@@ -9,7 +9,7 @@ export class ApiError extends RequestError {
   readonly body: string;
 
   constructor(method: string, url: string, status: number, body: string) {
-    const errors = decoded(body);
+    const errors = decodedErrors(body);
     const texts = errors?.map((text) => `* ${text}`).join('\n') ?? body;
     const kind = errors === undefined ? 'Raw Message' : 'Errors';
     super(`Error making API request.\n\nURL: ${method} ${url}\nCode: ${status}. ${kind}:\n\n${texts}`);
@@ -30,7 +30,7 @@ export class TransportError extends RequestError {
 }
 
 /** The `errors` of an error body; undefined when the body is not JSON. */
-function decoded(body: string): readonly string[] | undefined {
+export function decodedErrors(body: string): readonly string[] | undefined {
   try {
     const tree = parseTree(body);
     return isMap(tree) ? [...textsOf(tree.get('errors')), ...failedItems(tree.get('data'))] : undefined;

@@ -37,6 +37,8 @@ export type TransportSettings = {
   /** For the whole exchange with its retries, in milliseconds. */
   readonly timeoutMs: number;
   readonly proxyEnv: NodeJS.ProcessEnv | undefined;
+  /** Connections stay open for further exchanges with the same settings. */
+  readonly keepsAlive?: true;
   /** Waits between two tries. */
   readonly pause: (milliseconds: number) => Promise<void>;
 };
@@ -92,7 +94,7 @@ async function send<T>(
   const host = request.socketPath ?? url.hostname;
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const open = sender(url.protocol === 'https:', settings);
+  const open = keptSender(url.protocol === 'https:', settings);
   const sent = open(
     {
       method: request.method,
@@ -120,19 +122,29 @@ type SendHttp = (
   answered: (response: IncomingMessage) => void,
 ) => import('node:http').ClientRequest;
 
+const senders = { secure: new WeakMap<TransportSettings, Send>(), plain: new WeakMap<TransportSettings, Send>() };
+
+function keptSender(secure: boolean, settings: TransportSettings): Send {
+  const kept = secure ? senders.secure : senders.plain;
+  const found = kept.get(settings) ?? sender(secure, settings);
+  if (settings.keepsAlive) kept.set(settings, found);
+  return found;
+}
+
 /**
  * Loads only the module that is needed, and not by `import`: to list what node:http exports, that would load all
  * of it, WebSockets included, which takes longer than the rest of a command.
  */
 function sender(secure: boolean, settings: TransportSettings): Send {
   const proxy = settings.proxyEnv === undefined ? {} : { proxyEnv: settings.proxyEnv };
+  const keepAlive = settings.keepsAlive ?? false;
   if (!secure) {
     const http = process.getBuiltinModule('node:http');
-    const agent = new http.Agent(proxy);
+    const agent = new http.Agent({ ...proxy, keepAlive });
     return (options, answered) => http.request({ ...options, agent }, answered);
   }
   const https = process.getBuiltinModule('node:https');
-  const agent = new https.Agent({ ...proxy, ...settings.tls.options(), minVersion: 'TLSv1.2' });
+  const agent = new https.Agent({ ...proxy, keepAlive, ...settings.tls.options(), minVersion: 'TLSv1.2' });
   return (options, answered) => https.request({ ...options, agent }, answered);
 }
 

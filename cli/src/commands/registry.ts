@@ -50,6 +50,7 @@ const loaders: Readonly<Record<string, Loader>> = {
     import('./operator/dr/stranded/export.ts').then((m) => m.drStrandedExport),
   'operator dr token': () => import('./operator/dr/token.ts').then((m) => m.drToken),
   'operator generate-root': () => import('./operator/generate-root.ts').then((m) => m.generateRoot),
+  'operator import': () => import('./operator/import.ts').then((m) => m.operatorImport),
   'operator init': () => import('./operator/init.ts').then((m) => m.operatorInit),
   'operator key-status': () => import('./operator/key-status.ts').then((m) => m.keyStatus),
   'operator members': () => import('./operator/members.ts').then((m) => m.members),

@@ -228,12 +228,12 @@ export async function joinExternalGroups(
   return [...known];
 }
 
-function joinExternalGroup(tx: Tx, entityId: string, groupId: string): void {
+export function joinExternalGroup(tx: Tx, entityId: string, groupId: string): void {
   putJson(tx, entityGroupKey(entityId, groupId), true);
   putJson(tx, groupMemberKey(groupId, entityId), true);
 }
 
-function leaveExternalGroup(tx: Tx, entityId: string, groupId: string): void {
+export function leaveExternalGroup(tx: Tx, entityId: string, groupId: string): void {
   tx.delete(entityGroupKey(entityId, groupId));
   tx.delete(groupMemberKey(groupId, entityId));
 }

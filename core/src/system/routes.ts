@@ -22,6 +22,7 @@ import { haStatusRoute } from './ha-status.ts';
 import { healthRoute } from './health.ts';
 import { hostInfoRoute } from './host-info.ts';
 import { inFlightReqRoute } from './in-flight-req.ts';
+import { importRoutes } from './import/routes.ts';
 import { initRoute } from './init.ts';
 import { internalSpecsOpenapiRoute } from './internal/specs/openapi.ts';
 import { internalUiFeatureFlagsRoute } from './internal/ui/feature-flags.ts';
@@ -102,6 +103,7 @@ export const systemRoutes: readonly Route[] = [
   healthRoute,
   hostInfoRoute,
   inFlightReqRoute,
+  ...importRoutes,
   initRoute,
   internalSpecsOpenapiRoute,
   internalUiFeatureFlagsRoute,

@@ -117,7 +117,7 @@ export function readBody(
 const STEP_BYTES: number = 1024 * 1024;
 
 /** Paths whose bodies are declared member by member; all others may hold what is the client's own. */
-const DECLARED = /^(?:sys|auth|identity)\//;
+const DECLARED = /^(?:sys(?!\/import\/)|auth|identity)\//;
 const DOCUMENTS: ReadonlySet<string> = new Set(['sys/wrapping/wrap']);
 
 function limitsFor(path: string): JsonLimits {

@@ -200,7 +200,11 @@ function unreadable(why: string): Error {
   return internalError(`the backup cannot be read: ${why}`);
 }
 
+/** `operator import` gives the name of the type in place of its number. */
 function typeOf(policy: Json): KeyType {
+  const name = text(policy, 'type');
+  if (Object.hasOwn(TYPE_NUMBERS, name)) return name as KeyType;
+  if (name !== '') throw unreadable(`this server has no keys of its type (${name.slice(0, 32)})`);
   const number = whole(policy, 'type');
   if (HMAC_NUMBERS.includes(number) && whole(policy, 'key_size') > 0) return 'hmac';
   const found = Object.entries(TYPE_NUMBERS).find(([type, known]) => known === number && type !== 'hmac');
@@ -268,6 +272,8 @@ function ed25519Pair(env: Env, secret: Bytes | undefined, point: string): KeyPai
 }
 
 function pairOf(env: Env, type: KeyType, entry: Json): KeyPair | undefined {
+  // `operator import` gives an exported key as it got it, in PEM.
+  if (text(entry, 'key').startsWith('-----')) return env.crypto.keys.read(text(entry, 'key'));
   const curve = CURVES[type];
   if (curve !== undefined) {
     const [crv, bytes] = curve;

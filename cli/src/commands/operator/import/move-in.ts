@@ -1,0 +1,74 @@
+/** One run, from the checks to the report. */
+import type { Client } from '../../../client/client.ts';
+import type { BaseCall, ExitCode } from '../../../command.ts';
+import { Failure, orFail, RequestError } from '../../../failure.ts';
+import { mapOf, textOf } from '../../../output/tree.ts';
+import { BEGUN, Journal } from './journal.ts';
+import { bringMounts } from './mounts.ts';
+import { identity } from './parts/identity.ts';
+import { policies, reportTheRest, serverSettings } from './parts/system.ts';
+import { type Refused, reconcile, settle } from './reconcile.ts';
+import { Report } from './report.ts';
+import { isSkipped, type Options, type Place, type Run, type Sections } from './section.ts';
+import { Server } from './server.ts';
+
+export async function moveIn(call: BaseCall, from: Client, to: Client, options: Options): Promise<ExitCode> {
+  const source = new Server(from, 'the old server');
+  const target = new Server(to, 'this server');
+  const origin = await orFail('Error reading the old server', originOf(source));
+  const report = new Report(call, options);
+  const run: Run = { ...options, source, target, report, origin };
+  await orFail('Error checking the servers', check(run));
+  try {
+    await bringAll(run);
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    report.fail('everything else', `the run stopped, and the next one goes on from here: ${error.message.replace(/\s+/g, ' ')}`);
+  }
+  return report.print();
+}
+
+async function bringAll(run: Run): Promise<void> {
+  const builtIn = (mount: string): Place => ({ ...run, mount, uuid: mount, raw: undefined });
+  await bring(builtIn('sys/'), policies);
+  const mounts = await bringMounts(builtIn('sys/'));
+  // Before the auth methods can log anybody in: a first login would make a second entity.
+  await bring(builtIn('identity/'), identity);
+  for (const { place, sections } of mounts) await bring(place, sections);
+  // Last, because quotas and audit devices would slow the run.
+  await bring(builtIn('sys/'), serverSettings);
+  await reportTheRest(run);
+}
+
+async function bring(place: Place, sections: Sections): Promise<void> {
+  if (isSkipped(place, place.mount)) return;
+  const refused: (readonly Refused[])[] = [];
+  await place.report.attempt(place.mount, async () => {
+    for await (const section of sections(place)) refused.push(await reconcile(place, section));
+  });
+  await settle(refused.flat());
+}
+
+/** The UUID of the mount `sys/` belongs to one namespace of one set of data, at whatever address it is served. */
+async function originOf(server: Server): Promise<string> {
+  const status = await server.read('sys/seal-status');
+  if (status?.get('sealed') === true) throw new RequestError('the server is sealed');
+  const uuid = textOf(mapOf((await server.read('sys/mounts'))?.get('sys/')).get('uuid'));
+  if (uuid === '') throw new RequestError('the address answers without a table of mounts');
+  return uuid;
+}
+
+async function check({ source, target, origin, readsRaw, isDry }: Run): Promise<void> {
+  if ((await originOf(target)) === origin) throw new Failure(1, '-source-address and -address name the same cluster.');
+  if ((await target.read('sys/import/journal/none')) === undefined) {
+    throw new Failure(2, 'The server at -address lacks sys/import. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.');
+  }
+  if (readsRaw && (await source.list('sys/raw/core')).length === 0) {
+    throw new Failure(2, 'The old server keeps sys/raw closed. Start it with raw_storage_endpoint = true, or leave out -source-raw.');
+  }
+  const journal = await new Journal(target, [origin]).load();
+  if (journal.entries.has('raw') && !readsRaw) {
+    throw new Failure(1, 'An earlier run had -source-raw. Give it again: without it this run would replace configurations and lose their passwords.');
+  }
+  if (readsRaw && !isDry && !journal.entries.has('raw')) await journal.record([['raw', BEGUN]]);
+}

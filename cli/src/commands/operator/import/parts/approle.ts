@@ -1,0 +1,66 @@
+/** AppRole: roles with their role ids, and from sys/raw the hashes of their secret ids. */
+import { createHmac } from 'node:crypto';
+import { approleRole } from '@holdfast/api/endpoints/approle';
+import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';
+import { numberOf, type TreeMap, textOf } from '../../../../output/tree.ts';
+import { only, plus, without } from '../members.ts';
+import { inParallel } from '../parallel.ts';
+import type { RawStorage } from '../raw-storage.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { bodyOf, listed, named } from '../settings.ts';
+
+const NS_PER_S = 1e9;
+
+export async function* approle(place: Place): AsyncIterable<Section> {
+  const roles = named(place, approleRole);
+  yield { ...roles, load: (name) => roleOf(place, name) };
+  if (place.raw === undefined) return;
+  for (const role of await roles.names()) yield secretIds(place, place.raw, role);
+}
+
+async function roleOf(place: Place, name: string): Promise<Item | undefined> {
+  const { source, target, report } = place;
+  const path = `${place.mount}role/${name}`;
+  const role = await listed(place, `role/${name}`);
+  if (role === undefined) return undefined;
+  if (place.raw === undefined && (await source.list(`${path}/secret-id`)).length > 0) {
+    report.leave(`${path}/secret-id`, 'secret ids are hidden; make new ones, register known ones at custom-secret-id, or give -source-raw');
+  }
+  const content = plus(role, { role_id: (await source.read(`${path}/role-id`))?.get('role_id') });
+  const body = bodyOf(place, approleRole, path, content);
+  return { content, write: (present) => target.write(path, present ? without(body, ['local_secret_ids']) : body) };
+}
+
+/** Named by their accessors. */
+function secretIds({ target, mount }: Place, raw: RawStorage, role: string): Section {
+  const folder = `role/${role}/secret-id-accessor/`;
+  const found = new Map<string, TreeMap>();
+  return {
+    folder,
+    async names() {
+      for (const entry of await storedSecretIds(raw, role)) found.set(textOf(entry.get('secret_id_accessor')), entry);
+      return [...found.keys()];
+    },
+    async load(accessor) {
+      const content = found.get(accessor);
+      return content && { content, write: () => target.write('sys/import/secret-id', plus(content, { mount, role })) };
+    },
+    present: (accessor) => target.lookup(`${mount}${folder}lookup`, { secret_id_accessor: accessor }),
+    remove: (accessor) => target.write(`${mount}${folder}destroy`, { secret_id_accessor: accessor }),
+  };
+}
+
+async function storedSecretIds(raw: RawStorage, name: string): Promise<readonly TreeMap[]> {
+  const role = await raw.json(`role/${name}`);
+  const key = textOf(role.get('hmac_key'));
+  const folder = `${textOf(role.get('secret_id_prefix')) || 'secret_id/'}${createHmac('sha256', key).update(name).digest('hex')}/`;
+  return inParallel(await raw.list(folder), async (hmac) => {
+    const entry = await raw.json(folder + hmac);
+    return plus(only(entry, Object.keys(sysImportSecretId.fields)), {
+      hmac,
+      hmac_key: key,
+      secret_id_ttl: Math.round(numberOf(entry.get('secret_id_ttl')) / NS_PER_S),
+      token_bound_cidrs: entry.get('token_cidr_list'),
+    });
+  });
+}

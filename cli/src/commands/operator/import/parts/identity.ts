@@ -1,0 +1,38 @@
+/** Entities, groups and the settings of identity tokens. */
+import type { Endpoint } from '@holdfast/api';
+import { oidcConfig, oidcKey, oidcRole } from '@holdfast/api/endpoints/identity-oidc';
+import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
+import { only } from '../members.ts';
+import type { Place, Section } from '../section.ts';
+import { listed, named, single } from '../settings.ts';
+
+export function* identity(place: Place): Iterable<Section> {
+  yield members(place, 'entity/id/', sysImportEntity);
+  yield members(place, 'group/id/', sysImportGroup);
+  yield single(place, oidcConfig);
+  yield { ...named(place, oidcKey), isBuiltIn: (name) => name === 'default' };
+  yield named(place, oidcRole, (role, name) => {
+    place.report.leave(`identity/oidc/role/${name}`, 'a new key pair signs its identity tokens; services must fetch the keys from this server');
+    return role;
+  });
+}
+
+function members(place: Place, folder: string, endpoint: Endpoint): Section {
+  const { source, target, mount } = place;
+  return {
+    folder,
+    names: () => source.list(mount + folder),
+    async load(id) {
+      const shown = await listed(place, folder + id);
+      if (shown === undefined) return undefined;
+      const content = only(shown, Object.keys(endpoint.fields));
+      const write = async (): Promise<unknown> => (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();
+      return { content, write };
+    },
+    // Memberships change with other items of the same run; each change by an operator sets this time.
+    async present(id) {
+      const shown = await target.read(mount + folder + id);
+      return shown && only(shown, ['last_update_time']);
+    },
+  };
+}

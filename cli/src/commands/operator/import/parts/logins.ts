@@ -1,0 +1,72 @@
+/** The auth methods but AppRole. */
+import { randomBytes } from 'node:crypto';
+import { tokenRole } from '@holdfast/api/endpoints/auth-token';
+import { certConfig, certCrl, certRole } from '@holdfast/api/endpoints/cert';
+import { jwtConfig, jwtRole } from '@holdfast/api/endpoints/jwt';
+import { kubernetesConfig, kubernetesRole } from '@holdfast/api/endpoints/kubernetes';
+import { userpassUser } from '@holdfast/api/endpoints/userpass';
+import { mapOf, textOf } from '../../../../output/tree.ts';
+import { only, plus } from '../members.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { bodyOf, listed, named, single } from '../settings.ts';
+
+export function* token(place: Place): Iterable<Section> {
+  // A read leaves these out while they are empty, and a write without them keeps what was.
+  yield named(place, tokenRole, (role) => new Map([['token_bound_cidrs', []], ['token_num_uses', 0], ...role]));
+}
+
+export function* userpass(place: Place): Iterable<Section> {
+  yield { ...named(place, userpassUser), load: (name) => userOf(place, name) };
+}
+
+export function* jwt(place: Place): Iterable<Section> {
+  const { raw, report, mount } = place;
+  yield single(place, jwtConfig, async (config) => {
+    if (!config.get('oidc_client_id')) return config;
+    if (raw !== undefined) return new Map([...config, ...only(await raw.json('config'), ['oidc_client_secret', 'provider_config'])]);
+    report.leave(`${mount}config`, 'oidc_client_secret is hidden; write the configuration again with it, or give -source-raw');
+    return plus(config, { oidc_client_secret: 'left-at-the-old-server' });
+  });
+  yield named(place, jwtRole);
+}
+
+export function* kubernetes(place: Place): Iterable<Section> {
+  const { raw, report, mount } = place;
+  yield single(place, kubernetesConfig, async (config) => {
+    if (config.get('token_reviewer_jwt_set') === false) return config;
+    if (raw === undefined) report.leave(`${mount}config`, 'token_reviewer_jwt is hidden; write the configuration again with it, or give -source-raw');
+    return plus(config, { token_reviewer_jwt: (await raw?.json('config'))?.get('token_reviewer_jwt') });
+  });
+  yield named(place, kubernetesRole, (role) => plus(role, { audience: role.get('audience') ?? '' }));
+}
+
+export function* cert(place: Place): Iterable<Section> {
+  // A size of 0 was never chosen, and no write takes it.
+  yield single(place, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0)));
+  yield named(place, certCrl, (list, name) => {
+    const url = mapOf(list.get('cdp')).get('url');
+    if (url) return new Map([['url', url]]);
+    return place.report.leave(`${place.mount}crls/${name}`, 'the old server keeps no copy of this revocation list; its certificates can log in until you write it here');
+  });
+  yield named(place, certRole);
+}
+
+async function userOf(place: Place, name: string): Promise<Item | undefined> {
+  const path = `${place.mount}users/${name}`;
+  const user = await listed(place, `users/${name}`);
+  if (user === undefined) return undefined;
+  const stored = await place.raw?.json(`user/${name}`);
+  const hash = Buffer.from(textOf(stored?.get('PasswordHash')), 'base64').toString() || undefined;
+  if (hash === undefined) place.report.leave(path, 'the password is hidden, so the user needs a new one; -source-raw brings it');
+  const body = bodyOf(place, userpassUser, path, user);
+  return {
+    content: [user, hash ?? ''],
+    write: (present) => place.target.write(path, plus(body, { password_hash: hash ?? (present ? undefined : hashOfNoPassword()) })),
+  };
+}
+
+/** Random salt and digest in the form of bcrypt. Each ends in ".", so that its spare bits are zero. */
+function hashOfNoPassword(): string {
+  const digits = randomBytes(26).toString('hex');
+  return `$2a$10$${digits.slice(0, 21)}.${digits.slice(22)}.`;
+}

@@ -1,0 +1,92 @@
+/** Transit keys. Each arrives as a backup: from sys/raw, from the old server's own backup, or made of its exports. */
+import { transitCacheConfig, transitConfigKeys, transitKey } from '@holdfast/api/endpoints/transit-keys';
+import { compactJson } from '../../../../output/json.ts';
+import { isMap, mapOf, numberOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
+import { plus, without } from '../members.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { listed, named, single } from '../settings.ts';
+
+/** A backup notes its time in the key. */
+const EVENTS = ['backup_info', 'restore_info'];
+/** The scheme of every convergent key since Vault 0.10.2. */
+const CONVERGENT_VERSION = 3;
+
+export function* transit(place: Place): Iterable<Section> {
+  const { target, mount } = place;
+  const keys = named(place, transitKey);
+  yield single(place, transitConfigKeys);
+  yield single(place, transitCacheConfig);
+  yield {
+    ...keys,
+    // The folder holds the old server's key for wrapping.
+    names: async () => (await keys.names()).filter((name) => !name.endsWith('/')),
+    load: (name) => keyOf(place, name),
+    async present(name) {
+      const key = await target.read(`${mount}keys/${name}`);
+      return key && without(key, EVENTS);
+    },
+    async remove(name) {
+      await target.write(`${mount}keys/${name}/config`, { deletion_allowed: true });
+      await target.delete(`${mount}keys/${name}`);
+    },
+  };
+}
+
+async function keyOf(place: Place, name: string): Promise<Item | undefined> {
+  const { target, report, mount, raw } = place;
+  const path = `${mount}keys/${name}`;
+  const key = await listed(place, `keys/${name}`);
+  if (key === undefined) return undefined;
+  if (raw === undefined && key.get('soft_deleted')) return report.leave(path, 'the key is soft-deleted; restore it there, or give -source-raw');
+  if (raw === undefined && !key.get('exportable')) return report.leave(path, 'the key is not exportable; set exportable=true at its /config there, or give -source-raw');
+  const hasRetired = numberOf(key.get('min_decryption_version')) > Math.max(1, numberOf(key.get('min_available_version')));
+  const isPartial = hasRetired && raw === undefined && !key.get('allow_plaintext_backup');
+  if (isPartial) report.leave(path, 'versions below min_decryption_version are hidden; set allow_plaintext_backup=true there, or give -source-raw');
+  return {
+    content: [without(key, EVENTS), isPartial],
+    async write() {
+      const shown = plus(key, { min_available_version: isPartial ? key.get('min_decryption_version') : undefined });
+      await target.write(`${mount}restore/${name}`, { backup: await backupOf(place, name, shown), force: true });
+      if (key.get('soft_deleted')) await target.delete(`${path}/soft-delete`);
+    },
+  };
+}
+
+async function backupOf(place: Place, name: string, key: TreeMap): Promise<string> {
+  const { source, mount, raw } = place;
+  const encoded = (backup: Tree): string => Buffer.from(compactJson(backup)).toString('base64');
+  // By its name: Vault and OpenBao give some numbers to different types.
+  if (raw) return encoded({ policy: plus(await raw.json(`policy/${name}`), { type: key.get('type') }), archived_keys: await raw.json(`archive/${name}`) });
+  if (key.get('allow_plaintext_backup')) return textOf((await source.read(`${mount}backup/${name}`))?.get('backup'));
+  const policy = plus(key, {
+    keys: await exportedVersions(place, name, key),
+    kdf: key.get('kdf') === 'hkdf_sha256' ? 1 : 0,
+    convergent_version: key.get('convergent_encryption_version') ?? -1,
+    auto_rotate_period: numberOf(key.get('auto_rotate_period')) * 1e9,
+    Imported: key.get('imported_key'),
+    AllowImportedKeyRotation: key.get('imported_key_allow_rotation'),
+  });
+  return encoded({ policy });
+}
+
+async function exportedVersions({ source, mount }: Place, name: string, key: TreeMap): Promise<TreeMap> {
+  const exported = async (part: string) => mapOf((await source.read(`${mount}export/${part}-key/${name}`))?.get('keys'));
+  const hmacKeys = await exported('hmac');
+  const secrets = key.get('type') === 'hmac' ? hmacKeys : await exported(key.get('supports_signing') ? 'signing' : 'encryption');
+  return new Map(
+    [...secrets].map(([number, secret]) => {
+      const shown = mapOf(key.get('keys')).get(number);
+      const version = {
+        key: secret,
+        hmac_key: hmacKeys.get(number),
+        convergent_version: key.get('convergent_encryption') ? CONVERGENT_VERSION : 0,
+        ...(isMap(shown) ? { time: shown.get('creation_time'), certificate_chain: chainOf(shown) } : { creation_time: shown ?? Math.floor(Date.now() / 1000) }),
+      };
+      return [number, version];
+    }),
+  );
+}
+
+function chainOf(version: TreeMap): readonly string[] | undefined {
+  return textOf(version.get('certificate_chain')).replace(/\s/g, '').match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? undefined;
+}

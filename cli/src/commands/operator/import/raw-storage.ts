@@ -1,0 +1,34 @@
+/** The storage of one mount of the old server, by its sys/raw. It has what the usual paths keep to themselves. */
+import { parseAnswer } from '../../../client/secret.ts';
+import { mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
+import { ItemFailure, type Server } from './server.ts';
+
+export class RawStorage {
+  readonly #source: Server;
+  readonly #path: string;
+
+  constructor(source: Server, prefix: string) {
+    this.#source = source;
+    this.#path = `sys/raw/${prefix}`;
+  }
+
+  list(folder: string): Promise<readonly string[]> {
+    return this.#source.list(this.#path + folder);
+  }
+
+  /** Throws ItemFailure when the entry is missing: the caller has seen its item by the usual paths. */
+  async bytes(key: string): Promise<Buffer> {
+    const entry = await this.#source.read(this.#path + key, { encoding: 'base64' });
+    if (entry === undefined) throw new ItemFailure('sys/raw of the old server lacks its entry');
+    return Buffer.from(textOf(entry.get('value')), 'base64');
+  }
+
+  async json(key: string): Promise<TreeMap> {
+    const text = (await this.bytes(key)).toString();
+    try {
+      return mapOf(parseAnswer(text));
+    } catch {
+      throw new ItemFailure('its entry in sys/raw of the old server is no JSON');
+    }
+  }
+}

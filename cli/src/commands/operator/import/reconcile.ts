@@ -1,0 +1,115 @@
+/**
+ * Brings a section up to date. The journal says on which server an item changed since the last run:
+ *
+ *   old server     this server    outcome
+ *   the same       anything       stays; -overwrite puts it back
+ *   changed, gone  the same       written, deleted
+ *   changed, gone  changed        conflict: stays, unless -overwrite
+ */
+import type { TreeMap } from '../../../output/tree.ts';
+import { BEGUN, type Entry, fingerprint, Journal } from './journal.ts';
+import { inParallel } from './parallel.ts';
+import type { Change } from './report.ts';
+import { type Item, isSkipped, type Place, type Section } from './section.ts';
+import { ItemFailure } from './server.ts';
+
+/** Items whose entries go into the journal together. */
+const BATCH_MAX = 128;
+
+type Work = { readonly place: Place; readonly section: Section; readonly journal: Journal };
+
+/** Without an item it is a deletion. */
+type Step = { readonly name: string; readonly change: Change; readonly item: Item | undefined; readonly present: TreeMap | undefined };
+
+/** A step that this server refused. It may work once another item has come, or has given up its name. */
+export type Refused = Step & { readonly work: Work; readonly reason: string };
+
+export async function reconcile(place: Place, section: Section): Promise<readonly Refused[]> {
+  const path = place.mount + section.folder;
+  if (isSkipped(place, path)) return [];
+  const names = await place.report.attempt(path, section.names);
+  if (names === undefined) return [];
+  const journal = new Journal(place.target, [place.origin, place.uuid ?? '', section.folder, section.kind ?? '']);
+  const work = { place, section, journal: await journal.load() };
+  const there = new Set(names);
+  const gone = [...journal.entries.keys()].filter((name) => !there.has(name));
+  const refused: Refused[] = [];
+  for (const all of [gone, names]) {
+    for (let at = 0; at < all.length; at += BATCH_MAX) {
+      place.report.progress(`${path}: ${at} of ${all.length}`);
+      const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isSkipped(place, path + name));
+      const steps = await inParallel(batch, (name) => place.report.attempt(path + name, () => plan(work, name, there.has(name))));
+      refused.push(...(await carryOut(work, steps.filter((step) => step !== undefined))));
+    }
+  }
+  return refused;
+}
+
+/** Tries refused steps again for as long as one of them works, and reports the rest. */
+export async function settle(refused: readonly Refused[]): Promise<void> {
+  const still: Refused[] = [];
+  for (const step of refused) still.push(...(await carryOut(step.work, [step])));
+  if (still.length < refused.length) return settle(still);
+  for (const { work, name, reason } of still) work.place.report.fail(pathOf(work, name), reason);
+}
+
+async function plan(work: Work, name: string, isThere: boolean): Promise<Step | undefined> {
+  const { place, section, journal } = work;
+  const item = isThere ? await section.load(name) : undefined;
+  if (isThere && item === undefined) return undefined;
+  const known = journal.entries.get(name);
+  const source = fingerprint(item?.content);
+  const path = pathOf(work, name);
+  if (known?.source === source && !place.overwrites) return void place.report.count(place.mount, path, 'unchanged');
+  const present = await presentOf(work, name);
+  const target = fingerprint(present);
+  if (known?.source === source && known.target === target) return void place.report.count(place.mount, path, 'unchanged');
+  const isUntouched = known ? [target, BEGUN.target].includes(known.target) : present === undefined || section.isBuiltIn?.(name);
+  if (!isUntouched && source !== target && !place.overwrites) {
+    throw new ItemFailure(`${known ? 'both servers changed it' : 'this server has its own'}; -overwrite lets the old server win`);
+  }
+  return { name, item, present, change: item === undefined ? 'deleted' : known ? 'updated' : 'created' };
+}
+
+async function carryOut(work: Work, steps: readonly Step[]): Promise<readonly Refused[]> {
+  const { place, journal } = work;
+  const count = ({ name, change }: Step): void => place.report.count(place.mount, pathOf(work, name), change);
+  const refused: Refused[] = [];
+  if (place.isDry) {
+    steps.forEach(count);
+    return refused;
+  }
+  await journal.record(steps.map(({ name }) => [name, BEGUN]));
+  const entries = await inParallel(steps, async (step): Promise<readonly [string, Entry | undefined]> => {
+    try {
+      const entry = await apply(work, step);
+      count(step);
+      return [step.name, entry];
+    } catch (error) {
+      if (!(error instanceof ItemFailure)) throw error;
+      refused.push({ ...step, work, reason: error.message });
+      // A part of it may be written. The next run tries again, unless somebody mends the item here meanwhile.
+      return [step.name, { ...BEGUN, target: fingerprint(await presentOf(work, step.name)) }];
+    }
+  });
+  await journal.record(entries);
+  return refused;
+}
+
+async function apply(work: Work, { name, item, present }: Step): Promise<Entry | undefined> {
+  if (item !== undefined) {
+    await item.write(present);
+    return { source: fingerprint(item.content), target: fingerprint(await presentOf(work, name)) };
+  }
+  if (present !== undefined) await (work.section.remove?.(name) ?? work.place.target.delete(pathOf(work, name)));
+  return undefined;
+}
+
+async function presentOf(work: Work, name: string): Promise<TreeMap | undefined> {
+  if (work.place.uuid === undefined) return undefined;
+  return work.section.present?.(name) ?? work.place.target.read(pathOf(work, name));
+}
+
+function pathOf({ place, section }: Work, name: string): string {
+  return place.mount + section.folder + name;
+}

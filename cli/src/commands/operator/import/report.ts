@@ -1,0 +1,101 @@
+/** What a run did, what stays behind and what failed. It holds paths and reasons, never a value. */
+import type { BaseCall, ExitCode } from '../../../command.ts';
+import { printTree } from '../../../output/print.ts';
+import { table } from '../../../output/table.ts';
+import { sortedEntries } from '../../../output/tree.ts';
+import type { Options } from './section.ts';
+import { ItemFailure } from './server.ts';
+
+const CHANGES = ['created', 'updated', 'deleted', 'unchanged'] as const;
+export type Change = (typeof CHANGES)[number];
+
+type Remark = { readonly path: string; readonly reason: string };
+
+/** Paths below one reason, without -verbose. */
+const SHOWN_MAX = 10;
+const PROGRESS_MS = { terminal: 100, log: 5000 } as const;
+const CLEAR_LINE = '\r\x1b[K';
+
+export class Report {
+  readonly #call: BaseCall;
+  readonly #options: Options;
+  readonly #counts = new Map<string, Record<Change, number>>();
+  readonly #changes: { readonly path: string; readonly change: Change }[] = [];
+  readonly #left: Remark[] = [];
+  readonly #failed: Remark[] = [];
+  #toldAt = performance.now();
+
+  constructor(call: BaseCall, options: Options) {
+    this.#call = call;
+    this.#options = options;
+  }
+
+  count(mount: string, path: string, change: Change): void {
+    const counts = this.#counts.get(mount) ?? { created: 0, updated: 0, deleted: 0, unchanged: 0 };
+    counts[change] += 1;
+    this.#counts.set(mount, counts);
+    if (change !== 'unchanged') this.#changes.push({ path, change });
+  }
+
+  /** Something cannot come along, and another run would not change that. */
+  leave(path: string, reason: string): undefined {
+    this.#left.push({ path, reason });
+  }
+
+  fail(path: string, reason: string): undefined {
+    this.#failed.push({ path, reason });
+  }
+
+  /** Undefined when the work failed in a way that concerns `path` alone. */
+  async attempt<T>(path: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof ItemFailure)) throw error;
+      return this.fail(path, error.message);
+    }
+  }
+
+  progress(text: string): void {
+    const { stderr } = this.#call.host;
+    if (performance.now() - this.#toldAt < PROGRESS_MS[stderr.isTerminal ? 'terminal' : 'log']) return;
+    this.#toldAt = performance.now();
+    stderr.write(stderr.isTerminal ? CLEAR_LINE + printable(text).slice(-78) : `${printable(text)}\n`);
+  }
+
+  print(): ExitCode {
+    const { host, terminal } = this.#call;
+    if (host.stderr.isTerminal) host.stderr.write(CLEAR_LINE);
+    for (const rows of [this.#changes, this.#left, this.#failed]) rows.sort((a, b) => (a.path < b.path ? -1 : 1));
+    if (terminal.format === 'table') terminal.output(this.#text());
+    else printTree(terminal, { dry_run: this.#options.isDry, counts: this.#counts, changes: this.#changes, left_behind: this.#left, failed: this.#failed });
+    return this.#failed.length === 0 ? 0 : 2;
+  }
+
+  #text(): string {
+    const { isDry, isVerbose } = this.#options;
+    const rows = sortedEntries(this.#counts).map(([mount, counts]) => [printable(mount), ...CHANGES.map((change) => String(counts[change]))]);
+    const sums = `Changes: ${this.#changes.length}. Left behind: ${this.#left.length}. Failed: ${this.#failed.length}.`;
+    return [
+      isVerbose ? this.#changes.map(({ change, path }) => `${change} ${printable(path)}`).join('\n') : '',
+      table([['Path', 'Created', 'Updated', 'Deleted', 'Unchanged'], ...rows]),
+      ...this.#paragraphs('Left behind:', this.#left),
+      ...this.#paragraphs('Failed:', this.#failed),
+      `${isDry ? 'Dry run: nothing was written.' : this.#failed.length > 0 ? 'The import is incomplete.' : 'Success!'} ${sums}`,
+    ].filter((part) => part !== '').join('\n\n');
+  }
+
+  #paragraphs(title: string, remarks: readonly Remark[]): readonly string[] {
+    const paragraphs = [...Map.groupBy(remarks, ({ reason }) => reason)].map(([reason, all]) => {
+      const paths = (this.#options.isVerbose ? all : all.slice(0, SHOWN_MAX)).map(({ path }) => printable(path));
+      if (paths.length < all.length) paths.push(`and ${all.length - paths.length} more, which -verbose names`);
+      return `${paths.map((path) => `  ${path}\n`).join('')}      ${printable(reason)}`;
+    });
+    return paragraphs.length === 0 ? [] : [`${title}\n${paragraphs.join('\n')}`];
+  }
+}
+
+/** Users of the old server chose these names, and a terminal obeys control characters. */
+function printable(text: string): string {
+  return text.replace(/\p{Cc}/gu, '?');
+}

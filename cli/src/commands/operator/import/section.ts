@@ -1,0 +1,63 @@
+/** What an import is made of. Each engine describes its sections; `reconcile` decides what happens to their items. */
+import type { Tree, TreeMap } from '../../../output/tree.ts';
+import type { RawStorage } from './raw-storage.ts';
+import type { Report } from './report.ts';
+import type { Server } from './server.ts';
+
+export type Options = {
+  readonly isDry: boolean;
+  readonly overwrites: boolean;
+  readonly readsRaw: boolean;
+  readonly isVerbose: boolean;
+  /** Beginnings of paths. */
+  readonly skipped: readonly string[];
+};
+
+export type Run = Options & {
+  readonly source: Server;
+  readonly target: Server;
+  readonly report: Report;
+  /** Names the old cluster and its namespace: a run deletes only what came from there. */
+  readonly origin: string;
+};
+
+/** A mount that is being copied. */
+export type Place = Run & {
+  /** On both servers, with a slash at its end. */
+  readonly mount: string;
+  /** Of the mount on this server, to which its journal belongs. Undefined where a dry run has not made it. */
+  readonly uuid: string | undefined;
+  /** The storage of the old mount; undefined without -source-raw. */
+  readonly raw: RawStorage | undefined;
+};
+
+/** One thing of the old server. */
+export type Item = {
+  /** Changes whenever the thing does. */
+  readonly content: Tree;
+  /** Gets what this server shows now. May run again. */
+  readonly write: (present: TreeMap | undefined) => Promise<unknown>;
+};
+
+/** Things of one kind. An item has the path `<mount><folder><name>`. */
+export type Section = {
+  readonly folder: string;
+  /** Tells sections of one folder apart. */
+  readonly kind?: string;
+  readonly names: () => Promise<readonly string[]>;
+  /** Undefined when nothing of it can come along. */
+  readonly load: (name: string) => Promise<Item | undefined>;
+  /** What this server shows of an item, without what changes by itself. A read of its path when absent. */
+  readonly present?: (name: string) => Promise<TreeMap | undefined>;
+  /** A delete of its path when absent. */
+  readonly remove?: (name: string) => Promise<unknown>;
+  /** A new server has such an item from the beginning, so the first import replaces it. */
+  readonly isBuiltIn?: (name: string) => boolean;
+};
+
+/** The sections of a mount, each after those that it refers to. */
+export type Sections = (place: Place) => Iterable<Section> | AsyncIterable<Section>;
+
+export function isSkipped({ skipped }: Options, path: string): boolean {
+  return skipped.some((given) => `${path}/`.startsWith(`${given.trim().replace(/^\/+|\/+$/g, '')}/`));
+}

@@ -1,0 +1,46 @@
+/** sys/import/secret-id. Vault hashes a secret id as this server does, so the hash and its key are enough for a login. */
+import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';
+import { getRole, putRole } from '../../auth/approle/role.ts';
+import { addSecretId, findByAccessor, listAccessors, removeSecretId, type SecretId, secretIdsOf } from '../../auth/approle/secret-id.ts';
+import { toBase64, utf8 } from '../../base/bytes.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { NO_CONTENT } from '../../logical/request.ts';
+import { idOf, placeAt, timeOf } from './given.ts';
+
+export const secretIdRoute = systemRoute(sysImportSecretId, {
+  async update({ tx, env, fields }) {
+    const place = await placeAt(tx, fields.mount, 'approle');
+    const role = await getRole(place.view, fields.role);
+    if (role === undefined) throw badRequest(`role "${fields.role}" does not exist`);
+    const ids = secretIdsOf(place, role);
+    const key = toBase64(utf8(fields.hmac_key));
+    if (key !== role.key) {
+      if ((await listAccessors(ids, role, { limit: 1 })).length > 0) {
+        throw badRequest('the role has secret ids that this server made; destroy them to import the old ones');
+      }
+      await putRole(place.view, env, { ...role, key }, role);
+    }
+    const secretId = secretIdOf(fields);
+    const before = await findByAccessor(ids, env, role, secretId.accessor);
+    if (before !== undefined) removeSecretId(ids, role, before);
+    if (await addSecretId(ids, env, role, { hash: idOf(fields.hmac), secretId })) return NO_CONTENT;
+    throw badRequest('the role has this secret id under another accessor');
+  },
+});
+
+function secretIdOf(given: SystemContext<typeof sysImportSecretId>['fields']): SecretId {
+  if (given.secret_id_num_uses < 0) throw badRequest('secret_id_num_uses cannot be negative');
+  const expirationTime = timeOf(given.expiration_time);
+  return {
+    accessor: idOf(given.secret_id_accessor),
+    numUses: given.secret_id_num_uses,
+    ttlMs: given.secret_id_ttl,
+    creationTime: timeOf(given.creation_time) ?? 0,
+    lastUpdatedTime: timeOf(given.last_updated_time) ?? 0,
+    ...(expirationTime !== undefined && { expirationTime }),
+    metadata: given.metadata ?? {},
+    cidrList: given.cidr_list ?? [],
+    tokenBoundCidrs: given.token_bound_cidrs ?? [],
+  };
+}
