@@ -22,13 +22,14 @@ const PACKAGES = [/^@node-rs\/bcrypt-/, /^classic-level\/binding/, /^koffi$/, /^
 /** Parts of the program that are loaded on their own, most of them only when they are needed. The first match counts. */
 const PARTS = [
   { name: 'release', test: /\/src\/release\.ts/ },
-  { name: 'commands', test: /\/cli\/src\/(?!index\.ts)/ },
+  { name: 'commands', test: /\/cli\/src\/(?!index\.ts|commands\/operator\/import\/)/ },
   { name: 'datagrams', test: /\/process\/datagrams\.ts/ },
   {
     name: 'server',
     test: /\/(?:core|api)\/src\/|\/server\/src\/(?!storage\/postgresql\/)|\/node_modules\/(?:@node-rs|classic-level|abstract-level|module-error|level-|buffer|base64-js|ieee754|is-buffer|maybe-combine)/,
   },
   { name: 'postgresql', test: /\/storage\/postgresql\/|\/node_modules\/(?:pg|postgres-|split2|xtend)/ },
+  { name: 'import', test: /\/commands\/operator\/import\// },
   { name: 'qr-code', test: /\/node_modules\/uqr\// },
   { name: 'certificates', test: /\/node_modules\// },
 ];

@@ -87,6 +87,7 @@ async function answerTo(server: Server, line: string, certificates: Certificates
 
 /** Members that OpenBao has and Vault lacks, and the other way round, or that are another at each call. */
 const OTHERS: ReadonlySet<string> = new Set([
+  'allow_wildcards_in_identity_templates',
   'callback_mode',
   'jwks_pairs',
   'oauth2_metadata',

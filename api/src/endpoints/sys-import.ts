@@ -4,8 +4,16 @@
  */
 import { declare } from '../endpoint.ts';
 
-const MOUNT = { mount: { type: 'string', required: true, description: 'Path of the mount, such as secret/ or auth/approle/.' } } as const;
-const ID = { id: { type: 'string', required: true, uuid: true, description: 'The id at the old server.' } } as const;
+const MOUNT = {
+  mount: {
+    type: 'string',
+    required: true,
+    description: 'Path of the mount, such as secret/ or auth/approle/.',
+  },
+} as const;
+const ID = {
+  id: { type: 'string', required: true, uuid: true, description: 'The id at the old server.' },
+} as const;
 const TIME = { type: 'string', description: 'A time in RFC 3339.' } as const;
 
 const MEMBER = {
@@ -18,12 +26,17 @@ const MEMBER = {
 } as const;
 
 export const sysImportJournal = declare({
-  backend: 'sys', path: 'import/journal/{section}',
+  backend: 'sys',
+  path: 'import/journal/{section}',
   synopsis: 'Remembers what an import brought.',
-  description: 'Keeps a short text for each imported item, by which a later run knows what changed on either server.',
+  description:
+    'Keeps a short text for each imported item, by which a later run knows what changed on either server.',
   fields: {
     section: { type: 'string', in: 'path', description: 'Names one kind of items of one mount.' },
-    entries: { type: 'kvpairs', description: 'The texts by the names of the items. An empty text forgets its item.' },
+    entries: {
+      type: 'kvpairs',
+      description: 'The texts by the names of the items. An empty text forgets its item.',
+    },
     after: { type: 'string', in: 'query', description: 'The member "next" of the page before.' },
   },
   operations: {
@@ -33,15 +46,21 @@ export const sysImportJournal = declare({
 });
 
 export const sysImportAccessor = declare({
-  backend: 'sys', path: 'import/accessor',
+  backend: 'sys',
+  path: 'import/accessor',
   synopsis: 'Gives a mount its old accessor.',
-  description: 'Aliases and templates of policies name a mount by its accessor. Those that name the present one lose their mount.',
-  fields: { ...MOUNT, accessor: { type: 'string', required: true, description: 'The accessor at the old server.' } },
+  description:
+    'Aliases and templates of policies name a mount by its accessor. Those that name the present one lose their mount.',
+  fields: {
+    ...MOUNT,
+    accessor: { type: 'string', required: true, description: 'The accessor at the old server.' },
+  },
   operations: { update: { summary: 'Set the accessor.', access: 'sudo', status: 204 } },
 });
 
 export const sysImportSecret = declare({
-  backend: 'sys', path: 'import/secret',
+  backend: 'sys',
+  path: 'import/secret',
   synopsis: 'Stores a KV secret with its old history.',
   description: `Replaces the metadata of a secret. A version keeps its stored data while its time of creation stays, so the data
 may come in several requests. A version without data counts as destroyed.`,
@@ -55,7 +74,8 @@ may come in several requests. A version without data counts as destroyed.`,
 });
 
 export const sysImportEntity = declare({
-  backend: 'sys', path: 'import/entity',
+  backend: 'sys',
+  path: 'import/entity',
   synopsis: 'Stores an entity with its old ids.',
   description: 'Creates or replaces an entity with its aliases.',
   fields: {
@@ -68,12 +88,18 @@ export const sysImportEntity = declare({
 });
 
 export const sysImportGroup = declare({
-  backend: 'sys', path: 'import/group',
+  backend: 'sys',
+  path: 'import/group',
   synopsis: 'Stores a group with its old ids.',
-  description: 'Creates or replaces a group. One request moves 1,000 members; send it again until the answer says "complete".',
+  description:
+    'Creates or replaces a group. One request moves 1,000 members; send it again until the answer says "complete".',
   fields: {
     ...MEMBER,
-    type: { type: 'string', choices: ['internal', 'external'], description: 'Whether operators or logins choose its members.' },
+    type: {
+      type: 'string',
+      choices: ['internal', 'external'],
+      description: 'Whether operators or logins choose its members.',
+    },
     alias: { type: 'map', description: 'The alias of an external group.' },
     member_entity_ids: { type: 'list', description: 'The entities in it.' },
     member_group_ids: { type: 'list', description: 'The groups in it.' },
@@ -82,13 +108,20 @@ export const sysImportGroup = declare({
 });
 
 export const sysImportSecretId = declare({
-  backend: 'sys', path: 'import/secret-id',
+  backend: 'sys',
+  path: 'import/secret-id',
   synopsis: 'Stores a secret id of AppRole by its hash.',
-  description: 'The role takes over the key of the old hashes, unless it has secret ids under a key of its own.',
+  description:
+    'The role takes over the key of the old hashes, unless it has secret ids under a key of its own.',
   fields: {
     ...MOUNT,
     role: { type: 'string', required: true, description: 'Name of the role.' },
-    hmac_key: { type: 'string', required: true, sensitive: true, description: 'The key of the role at the old server.' },
+    hmac_key: {
+      type: 'string',
+      required: true,
+      sensitive: true,
+      description: 'The key of the role at the old server.',
+    },
     hmac: { type: 'string', required: true, description: 'HMAC-SHA-256 of the secret id, in hex.' },
     secret_id_accessor: ID.id,
     secret_id_num_uses: { type: 'int', default: 0, description: 'Logins that are left; 0 sets no limit.' },
@@ -111,9 +144,13 @@ const KEY = {
 } as const;
 
 export const sysImportSshIssuer = declare({
-  backend: 'sys', path: 'import/ssh-issuer',
+  backend: 'sys',
+  path: 'import/ssh-issuer',
   synopsis: 'Stores an SSH issuer with its old id.',
   description: 'Roles may name their issuer by its id.',
-  fields: { ...KEY, public_key: { type: 'string', required: true, public: true, description: 'The public key.' } },
+  fields: {
+    ...KEY,
+    public_key: { type: 'string', required: true, public: true, description: 'The public key.' },
+  },
   operations: { update: { summary: 'Store an issuer.', access: 'sudo', status: 204 } },
 });

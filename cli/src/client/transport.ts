@@ -122,7 +122,10 @@ type SendHttp = (
   answered: (response: IncomingMessage) => void,
 ) => import('node:http').ClientRequest;
 
-const senders = { secure: new WeakMap<TransportSettings, Send>(), plain: new WeakMap<TransportSettings, Send>() };
+const senders = {
+  secure: new WeakMap<TransportSettings, Send>(),
+  plain: new WeakMap<TransportSettings, Send>(),
+};
 
 function keptSender(secure: boolean, settings: TransportSettings): Send {
   const kept = secure ? senders.secure : senders.plain;

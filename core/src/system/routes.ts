@@ -21,8 +21,8 @@ import { generateRootTokenUpdateRoute, generateRootUpdateRoute } from './generat
 import { haStatusRoute } from './ha-status.ts';
 import { healthRoute } from './health.ts';
 import { hostInfoRoute } from './host-info.ts';
-import { inFlightReqRoute } from './in-flight-req.ts';
 import { importRoutes } from './import/routes.ts';
+import { inFlightReqRoute } from './in-flight-req.ts';
 import { initRoute } from './init.ts';
 import { internalSpecsOpenapiRoute } from './internal/specs/openapi.ts';
 import { internalUiFeatureFlagsRoute } from './internal/ui/feature-flags.ts';

@@ -13,17 +13,39 @@ import { readTextFile } from '../../input/text-file.ts';
 
 const importFlags = flags({
   'source-address': { kind: 'string', env: 'SOURCE_ADDR', usage: 'Address of the old server.' },
-  'source-token-file': { kind: 'string', usage: 'File with the token for the old server, in place of VAULT_SOURCE_TOKEN.' },
-  'source-namespace': { kind: 'string', env: 'SOURCE_NAMESPACE', usage: 'Namespace of the old server to copy.' },
-  'source-ca-cert': { kind: 'string', env: 'SOURCE_CACERT', usage: "File with the authority of the old server's certificate." },
+  'source-token-file': {
+    kind: 'string',
+    usage: 'File with the token for the old server, in place of VAULT_SOURCE_TOKEN.',
+  },
+  'source-namespace': {
+    kind: 'string',
+    env: 'SOURCE_NAMESPACE',
+    usage: 'Namespace of the old server to copy.',
+  },
+  'source-ca-cert': {
+    kind: 'string',
+    env: 'SOURCE_CACERT',
+    usage: "File with the authority of the old server's certificate.",
+  },
   'source-client-cert': { kind: 'string', usage: 'File with a client certificate for the old server.' },
   'source-client-key': { kind: 'string', usage: 'File with the key of that certificate.' },
   'source-tls-server-name': { kind: 'string', usage: "Name in the old server's certificate." },
   'source-tls-skip-verify': { kind: 'bool', usage: 'Takes any certificate from the old server.' },
-  'source-raw': { kind: 'bool', usage: 'Also reads sys/raw of the old server, which needs raw_storage_endpoint = true there. That brings passwords, secret ids, deleted versions and all keys of engines.' },
+  'source-raw': {
+    kind: 'bool',
+    usage:
+      'Also reads sys/raw of the old server, which needs raw_storage_endpoint = true there. That brings passwords, secret ids, deleted versions and all keys of engines.',
+  },
   'dry-run': { kind: 'bool', usage: 'Reports what a run would do, and changes nothing.' },
-  overwrite: { kind: 'bool', usage: 'Lets the old server win over what was written to this one, and disables imported mounts that are gone there.' },
-  skip: { kind: 'list', usage: 'Leaves out a mount or a part, such as auth/ldap/ or sys/audit/. May be given several times.' },
+  overwrite: {
+    kind: 'bool',
+    usage:
+      'Lets the old server win over what was written to this one, and disables imported mounts that are gone there.',
+  },
+  skip: {
+    kind: 'list',
+    usage: 'Leaves out a mount or a part, such as auth/ldap/ or sys/audit/. May be given several times.',
+  },
   verbose: { kind: 'bool', usage: 'Names every item that changes or stays behind.' },
 });
 
@@ -53,10 +75,13 @@ Usage: {program} operator import -source-address=ADDRESS [options]
   flags: importFlags,
   output: ['format'],
   async run(call) {
-    if (call.args.length > 0) throw new Failure(1, 'The command takes no arguments. Name the old server with -source-address.');
-    if (call.flags['source-address'] === '') throw new Failure(1, 'Name the old server with -source-address.');
+    if (call.args.length > 0)
+      throw new Failure(1, 'The command takes no arguments. Name the old server with -source-address.');
+    if (call.flags['source-address'] === '')
+      throw new Failure(1, 'Name the old server with -source-address.');
     const target = await call.connect();
-    if (target.settings.generate !== undefined) throw new Failure(1, 'An import is many requests. -dry-run shows what they would do.');
+    if (target.settings.generate !== undefined)
+      throw new Failure(1, 'An import is many requests. -dry-run shows what they would do.');
     const { moveIn } = await import('./import/move-in.ts');
     return moveIn(call, await sourceOf(call, target), target, {
       isDry: call.flags['dry-run'],
@@ -72,9 +97,13 @@ Usage: {program} operator import -source-address=ADDRESS [options]
 async function sourceOf(call: ImportCall, target: Client): Promise<Client> {
   const given = call.flags;
   const tls = tlsFiles({
-    caCert: given['source-ca-cert'], caCertBytes: '', caPath: '',
-    clientCert: given['source-client-cert'], clientKey: given['source-client-key'],
-    serverName: given['source-tls-server-name'], skipVerify: given['source-tls-skip-verify'],
+    caCert: given['source-ca-cert'],
+    caCertBytes: '',
+    caPath: '',
+    clientCert: given['source-client-cert'],
+    clientKey: given['source-client-key'],
+    serverName: given['source-tls-server-name'],
+    skipVerify: given['source-tls-skip-verify'],
   });
   return target.with({
     address: parseAddress(given['source-address'].trim()),
@@ -84,7 +113,11 @@ async function sourceOf(call: ImportCall, target: Client): Promise<Client> {
   });
 }
 
-async function sourceToken({ flags: { 'source-token-file': file }, host, nonInteractive }: ImportCall): Promise<string> {
+async function sourceToken({
+  flags: { 'source-token-file': file },
+  host,
+  nonInteractive,
+}: ImportCall): Promise<string> {
   try {
     if (file !== '') return readTextFile(file);
   } catch (error) {
@@ -93,6 +126,12 @@ async function sourceToken({ flags: { 'source-token-file': file }, host, nonInte
   const instead = 'Set VAULT_SOURCE_TOKEN, or give -source-token-file.';
   const token = variable(host.env, 'SOURCE_TOKEN');
   if (token) return token;
-  if (nonInteractive || !host.stdin.isTerminal) throw new Failure(1, `The old server needs a token. ${instead}`);
-  return askHidden(host, { text: 'Token for the old server (will be hidden): ', to: 'stderr', what: 'the token', instead });
+  if (nonInteractive || !host.stdin.isTerminal)
+    throw new Failure(1, `The old server needs a token. ${instead}`);
+  return askHidden(host, {
+    text: 'Token for the old server (will be hidden): ',
+    to: 'stderr',
+    what: 'the token',
+    instead,
+  });
 }

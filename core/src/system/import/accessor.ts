@@ -17,6 +17,7 @@ async function update({ tx, core, fields }: SystemContext<typeof sysImportAccess
   const accessor = idOf(fields.accessor);
   const owner = await mountByAccessor(tx, accessor);
   if (owner === undefined) await storeMount(tx, { ...mount, accessor }, writingOf(mountDeps(core)));
-  else if (owner.uuid !== mount.uuid) throw badRequest(`${mountRequestPath(owner)} has the accessor ${accessor}`);
+  else if (owner.uuid !== mount.uuid)
+    throw badRequest(`${mountRequestPath(owner)} has the accessor ${accessor}`);
   return NO_CONTENT;
 }

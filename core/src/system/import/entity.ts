@@ -28,13 +28,25 @@ export const entityRoute = systemRoute(sysImportEntity, {
 /** What entities, groups and aliases all have. */
 export function identityOf(given: Named): Pick<Entity, 'id' | 'name' | 'creationTime' | 'lastUpdateTime'> {
   if (!given.name) throw badRequest('missing name');
-  return { id: idOf(given.id), name: given.name, creationTime: timeOf(given.creation_time) ?? 0, lastUpdateTime: timeOf(given.last_update_time) ?? 0 };
+  return {
+    id: idOf(given.id),
+    name: given.name,
+    creationTime: timeOf(given.creation_time) ?? 0,
+    lastUpdateTime: timeOf(given.last_update_time) ?? 0,
+  };
 }
 
 export function aliasOf(shown: unknown): Alias {
   const given = membersOf('an alias', shown, {
-    id: 'string', name: 'string', creation_time: 'string', last_update_time: 'string', mount_accessor: 'string',
-    metadata: 'kvpairs', custom_metadata: 'kvpairs', local: 'bool', merged_from_canonical_ids: 'list',
+    id: 'string',
+    name: 'string',
+    creation_time: 'string',
+    last_update_time: 'string',
+    mount_accessor: 'string',
+    metadata: 'kvpairs',
+    custom_metadata: 'kvpairs',
+    local: 'bool',
+    merged_from_canonical_ids: 'list',
   });
   return {
     ...identityOf(given),
@@ -47,7 +59,8 @@ export function aliasOf(shown: unknown): Alias {
 }
 
 function aliasesOf(shown: unknown): readonly Alias[] {
-  if (!Array.isArray(shown) || shown.length > ALIASES_MAX) throw badRequest(`aliases must be a list of at most ${ALIASES_MAX}`);
+  if (!Array.isArray(shown) || shown.length > ALIASES_MAX)
+    throw badRequest(`aliases must be a list of at most ${ALIASES_MAX}`);
   const aliases = shown.map(aliasOf);
   if (new Set(aliases.map((alias) => alias.mountAccessor)).size < aliases.length) {
     throw badRequest('the entity has two aliases at one auth method; delete one at the old server');

@@ -13,20 +13,32 @@ import { backendOf, findMount } from '../../mounts/table.ts';
 
 type Shape = Readonly<Record<string, FieldType>>;
 type Members<S extends Shape> = Fields<
-  Omit<Endpoint, 'fields'> & { readonly fields: { readonly [name in keyof S]: { readonly type: S[name]; readonly description: string } } }
+  Omit<Endpoint, 'fields'> & {
+    readonly fields: { readonly [name in keyof S]: { readonly type: S[name]; readonly description: string } };
+  }
 >;
 
 /** The mount at `path` with its storage; of any type without `backend`. */
-export async function placeAt(tx: Tx, path: string, backend?: string): Promise<{ readonly tx: Tx; readonly mount: MountEntry; readonly view: Tx }> {
+export async function placeAt(
+  tx: Tx,
+  path: string,
+  backend?: string,
+): Promise<{ readonly tx: Tx; readonly mount: MountEntry; readonly view: Tx }> {
   const found = await findMount(tx, mountPath(path));
   if (found === undefined || found.rest !== '') throw badRequest(`nothing is mounted at ${path}`);
   const { mount } = found;
-  if (backend !== undefined && backendOf(mount) !== backend) throw badRequest(`${path} is no mount of ${backend}`);
+  if (backend !== undefined && backendOf(mount) !== backend)
+    throw badRequest(`${path} is no mount of ${backend}`);
   return { tx, mount, view: viewOf(tx, mountPrefix(mount)) };
 }
 
 export function objectOf(what: string, value: unknown): Json {
-  if (typeof value !== 'object' || value === null || Array.isArray(value) || exactNumberText(value) !== undefined) {
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    Array.isArray(value) ||
+    exactNumberText(value) !== undefined
+  ) {
     throw badRequest(`${what} must be an object`);
   }
   return { ...value };
@@ -34,15 +46,26 @@ export function objectOf(what: string, value: unknown): Json {
 
 /** The members of an object within a body, converted as the fields of a request are. */
 export function membersOf<const S extends Shape>(what: string, value: unknown, shape: S): Members<S> {
-  const fields = Object.fromEntries(Object.entries(shape).map(([name, type]) => [name, { type, description: '' }]));
-  const endpoint: Endpoint = { backend: 'sys', path: what, synopsis: '', description: '', fields, operations: {}, freeForm: true };
+  const fields = Object.fromEntries(
+    Object.entries(shape).map(([name, type]) => [name, { type, description: '' }]),
+  );
+  const endpoint: Endpoint = {
+    backend: 'sys',
+    path: what,
+    synopsis: '',
+    description: '',
+    fields,
+    operations: {},
+    freeForm: true,
+  };
   // They were just converted by this very shape.
   return validateFields(endpoint, 'update', {}, objectOf(what, value), {}).fields as Members<S>;
 }
 
 /** An id or an accessor, which becomes part of storage keys. */
 export function idOf(given = ''): string {
-  if (!/^\w[\w.-]{0,127}$/.test(given)) throw badRequest('an id or an accessor has 1 to 128 letters, digits, "_", "." and "-"');
+  if (!/^\w[\w.-]{0,127}$/.test(given))
+    throw badRequest('an id or an accessor has 1 to 128 letters, digits, "_", "." and "-"');
   return given;
 }
 

@@ -4,7 +4,14 @@ import type { Tx } from '../../barrier/store.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { getEntity } from '../../identity/entity.ts';
-import { type Group, getGroup, joinExternalGroup, leaveExternalGroup, memberEntityIds, saveGroup } from '../../identity/group.ts';
+import {
+  type Group,
+  getGroup,
+  joinExternalGroup,
+  leaveExternalGroup,
+  memberEntityIds,
+  saveGroup,
+} from '../../identity/group.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { aliasOf, identityOf } from './entity.ts';
 
@@ -19,7 +26,9 @@ export const groupRoute = systemRoute(sysImportGroup, {
     if (before !== undefined && before.type !== type) throw badRequest('group type cannot be changed');
     const present = new Set(before && (await memberEntityIds(tx, before)));
     const wanted = new Set(fields.member_entity_ids);
-    const differing = [...new Set([...present, ...wanted])].filter((id) => present.has(id) !== wanted.has(id));
+    const differing = [...new Set([...present, ...wanted])].filter(
+      (id) => present.has(id) !== wanted.has(id),
+    );
     const moved = new Set(differing.slice(0, MOVED_MAX));
     const members = [...new Set([...wanted, ...present])].filter((id) => present.has(id) !== moved.has(id));
     const group: Group = {
@@ -38,7 +47,13 @@ export const groupRoute = systemRoute(sysImportGroup, {
   },
 });
 
-async function moveExternal(tx: Tx, groupId: string, moved: ReadonlySet<string>, present: ReadonlySet<string>, pace: Pace): Promise<void> {
+async function moveExternal(
+  tx: Tx,
+  groupId: string,
+  moved: ReadonlySet<string>,
+  present: ReadonlySet<string>,
+  pace: Pace,
+): Promise<void> {
   for (const id of moved) {
     if (present.has(id)) leaveExternalGroup(tx, id, groupId);
     else if (await getEntity(tx, id)) joinExternalGroup(tx, id, groupId);

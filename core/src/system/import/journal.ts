@@ -33,7 +33,10 @@ export const journalRoute = systemRoute(sysImportJournal, {
   },
   async update({ tx, env, fields }) {
     const entries = Object.entries(fields.entries ?? {});
-    if (entries.length > ENTRIES_MAX || entries.some(([name, text]) => name.length + text.length > ENTRY_LETTERS_MAX)) {
+    if (
+      entries.length > ENTRIES_MAX ||
+      entries.some(([name, text]) => name.length + text.length > ENTRY_LETTERS_MAX)
+    ) {
       throw badRequest(`a request has at most ${ENTRIES_MAX} entries of ${ENTRY_LETTERS_MAX} characters`);
     }
     const pace = paceOf(env);

@@ -7,4 +7,12 @@ import { secretRoute } from './secret.ts';
 import { secretIdRoute } from './secret-id.ts';
 import { sshIssuerRoute } from './ssh-issuer.ts';
 
-export const importRoutes: readonly Route[] = [accessorRoute, entityRoute, groupRoute, journalRoute, secretIdRoute, secretRoute, sshIssuerRoute];
+export const importRoutes: readonly Route[] = [
+  accessorRoute,
+  entityRoute,
+  groupRoute,
+  journalRoute,
+  secretIdRoute,
+  secretRoute,
+  sshIssuerRoute,
+];

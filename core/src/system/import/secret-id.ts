@@ -1,7 +1,14 @@
 /** sys/import/secret-id. Vault hashes a secret id as this server does, so the hash and its key are enough for a login. */
 import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';
 import { getRole, putRole } from '../../auth/approle/role.ts';
-import { addSecretId, findByAccessor, listAccessors, removeSecretId, type SecretId, secretIdsOf } from '../../auth/approle/secret-id.ts';
+import {
+  addSecretId,
+  findByAccessor,
+  listAccessors,
+  removeSecretId,
+  type SecretId,
+  secretIdsOf,
+} from '../../auth/approle/secret-id.ts';
 import { toBase64, utf8 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -17,7 +24,9 @@ export const secretIdRoute = systemRoute(sysImportSecretId, {
     const key = toBase64(utf8(fields.hmac_key));
     if (key !== role.key) {
       if ((await listAccessors(ids, role, { limit: 1 })).length > 0) {
-        throw badRequest('the role has secret ids that this server made; destroy them to import the old ones');
+        throw badRequest(
+          'the role has secret ids that this server made; destroy them to import the old ones',
+        );
       }
       await putRole(place.view, env, { ...role, key }, role);
     }

@@ -5,7 +5,12 @@ import { badRequest } from '../../base/refusal.ts';
 import { encodeDocument } from '../../engines/document.ts';
 import type { History, Version } from '../../engines/kv-v2/history.ts';
 import { checkMaxVersions } from '../../engines/kv-v2/numbers.ts';
-import { dropVersions, loadHistoryToChange, storeHistory, storeVersion } from '../../engines/kv-v2/secrets.ts';
+import {
+  dropVersions,
+  loadHistoryToChange,
+  storeHistory,
+  storeVersion,
+} from '../../engines/kv-v2/secrets.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { parseCustomMetadata } from '../../logical/custom-metadata.ts';
 import { type Json, NO_CONTENT } from '../../logical/request.ts';
@@ -22,13 +27,21 @@ export const secretRoute = systemRoute(sysImportSecret, {
     for (const [number, version] of Object.entries(history.versions)) {
       const document = version.destroyed ? undefined : documents[number];
       if (document !== undefined) {
-        storeVersion(place, path, Number(number), await encodeDocument(env, document === null ? null : objectOf('a document', document)));
+        storeVersion(
+          place,
+          path,
+          Number(number),
+          await encodeDocument(env, document === null ? null : objectOf('a document', document)),
+        );
       }
-      const isStored = before[number]?.destroyed === false && before[number].createdTime === version.createdTime;
+      const isStored =
+        before[number]?.destroyed === false && before[number].createdTime === version.createdTime;
       versions[number] = document !== undefined || isStored ? version : { ...version, destroyed: true };
       await pace();
     }
-    const ended = Object.keys(before).filter((number) => !before[number]?.destroyed && versions[number]?.destroyed !== false);
+    const ended = Object.keys(before).filter(
+      (number) => !before[number]?.destroyed && versions[number]?.destroyed !== false,
+    );
     dropVersions(place, path, ended.map(Number));
     storeHistory(place, path, { ...history, versions });
     return NO_CONTENT;
@@ -37,16 +50,29 @@ export const secretRoute = systemRoute(sysImportSecret, {
 
 async function historyOf(metadata: Json, pace: Pace): Promise<History> {
   const given = membersOf('metadata', metadata, {
-    versions: 'map', current_version: 'int', oldest_version: 'int', created_time: 'string', updated_time: 'string',
-    max_versions: 'int', cas_required: 'bool', delete_version_after: 'duration', custom_metadata: 'map',
+    versions: 'map',
+    current_version: 'int',
+    oldest_version: 'int',
+    created_time: 'string',
+    updated_time: 'string',
+    max_versions: 'int',
+    cas_required: 'bool',
+    delete_version_after: 'duration',
+    custom_metadata: 'map',
   });
   const { current_version: currentVersion = 0, oldest_version: oldestVersion = 0, versions = {} } = given;
   const numbers = Object.keys(versions);
-  if (oldestVersion < 0 || oldestVersion > currentVersion || numbers.some((number) => !/^[1-9]\d*$/.test(number) || Number(number) > currentVersion)) {
+  if (
+    oldestVersion < 0 ||
+    oldestVersion > currentVersion ||
+    numbers.some((number) => !/^[1-9]\d*$/.test(number) || Number(number) > currentVersion)
+  ) {
     throw badRequest('the numbers of the versions must lie between 1 and current_version');
   }
   return {
-    versions: Object.fromEntries(await mapInTurns(numbers, (number) => [number, versionOf(versions[number])] as const, pace)),
+    versions: Object.fromEntries(
+      await mapInTurns(numbers, pace, (number) => [number, versionOf(versions[number])] as const),
+    ),
     currentVersion,
     oldestVersion,
     createdTime: timeOf(given.created_time) ?? 0,
@@ -59,7 +85,15 @@ async function historyOf(metadata: Json, pace: Pace): Promise<History> {
 }
 
 function versionOf(shown: unknown): Version {
-  const given = membersOf('a version', shown, { created_time: 'string', deletion_time: 'string', destroyed: 'bool' });
+  const given = membersOf('a version', shown, {
+    created_time: 'string',
+    deletion_time: 'string',
+    destroyed: 'bool',
+  });
   const deletionTime = timeOf(given.deletion_time);
-  return { createdTime: timeOf(given.created_time) ?? 0, destroyed: given.destroyed ?? false, ...(deletionTime !== undefined && { deletionTime }) };
+  return {
+    createdTime: timeOf(given.created_time) ?? 0,
+    destroyed: given.destroyed ?? false,
+    ...(deletionTime !== undefined && { deletionTime }),
+  };
 }

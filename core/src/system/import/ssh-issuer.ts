@@ -10,7 +10,10 @@ export const sshIssuerRoute = systemRoute(sysImportSshIssuer, {
   async update({ tx, env, fields }) {
     const { view } = await placeAt(tx, fields.mount, 'ssh');
     const halves = submittedHalves(env, fields.public_key, fields.private_key);
-    putIssuers(view, withIssuer(await getIssuers(view), { ...halves, id: idOf(fields.id), name: fields.name }));
+    putIssuers(
+      view,
+      withIssuer(await getIssuers(view), { ...halves, id: idOf(fields.id), name: fields.name }),
+    );
     return NO_CONTENT;
   },
 });

@@ -39,7 +39,9 @@ export class Journal {
   /** Undefined forgets an item. */
   async record(changes: readonly (readonly [string, Entry | undefined])[]): Promise<void> {
     if (changes.length === 0) return;
-    const entries = new Map(changes.map(([name, entry]) => [name, entry ? `${entry.source} ${entry.target}` : '']));
+    const entries = new Map(
+      changes.map(([name, entry]) => [name, entry ? `${entry.source} ${entry.target}` : '']),
+    );
     await this.#target.write(this.#path, { entries });
   }
 }

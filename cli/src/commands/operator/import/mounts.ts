@@ -3,10 +3,8 @@ import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/ap
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { isSet, only, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
-import { database } from './parts/database.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
 import { cert, jwt, kubernetes, token, userpass } from './parts/logins.ts';
-import { pki } from './parts/pki.ts';
 import { ssh } from './parts/ssh.ts';
 import { totp } from './parts/totp.ts';
 import { transit } from './parts/transit.ts';
@@ -26,13 +24,39 @@ type Table = {
 };
 
 const TABLES: readonly Table[] = [
-  { folder: 'mounts/', prefix: '', storage: 'logical/', absent: ABSENT_ENGINES, types: { kv: kvVersion1, 'kv-v2': kvVersion2, database, pki, ssh, totp, transit } },
-  { folder: 'auth/', prefix: 'auth/', storage: 'auth/', absent: ABSENT_AUTH_METHODS, types: { approle, cert, jwt, kubernetes, oidc: jwt, token, userpass } },
+  {
+    folder: 'mounts/',
+    prefix: '',
+    storage: 'logical/',
+    absent: ABSENT_ENGINES,
+    types: { kv: kvVersion1, 'kv-v2': kvVersion2, ssh, totp, transit },
+  },
+  {
+    folder: 'auth/',
+    prefix: 'auth/',
+    storage: 'auth/',
+    absent: ABSENT_AUTH_METHODS,
+    types: { approle, cert, jwt, kubernetes, oidc: jwt, token, userpass },
+  },
 ];
 
 const EVERYWHERE: readonly string[] = ['system', 'identity', 'cubbyhole'];
-const SETTINGS = ['type', 'accessor', 'description', 'options', 'config', 'local', 'seal_wrap', 'external_entropy_access'];
-const LISTS = ['audit_non_hmac_request_keys', 'audit_non_hmac_response_keys', 'passthrough_request_headers', 'allowed_response_headers'];
+const SETTINGS = [
+  'type',
+  'accessor',
+  'description',
+  'options',
+  'config',
+  'local',
+  'seal_wrap',
+  'external_entropy_access',
+];
+const LISTS = [
+  'audit_non_hmac_request_keys',
+  'audit_non_hmac_response_keys',
+  'passthrough_request_headers',
+  'allowed_response_headers',
+];
 
 /** By path. */
 type Rows = Map<string, TreeMap>;
@@ -47,10 +71,17 @@ export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
     if (old === undefined) continue;
     const both = { sys, table, old, here: await rowsOf(sys.target, table) };
     const moved = await followMoves(both);
-    const skipped = sys.skipped.flatMap((path) => [path, `sys/${table.prefix ? '' : table.folder}${path.trim().replace(/^\/+/, '')}`]);
+    const skipped = sys.skipped.flatMap((path) => [
+      path,
+      `sys/${table.prefix ? '' : table.folder}${path.trim().replace(/^\/+/, '')}`,
+    ]);
     await settle(await reconcile({ ...sys, skipped }, sectionOf(both)));
     // A dry run leaves a moved mount at its old path, where no comparison finds its items.
-    mounted.push([...old].flatMap(([path, row]) => (sys.isDry && moved.includes(path) ? [] : (mountedAt(both, path, row) ?? []))));
+    mounted.push(
+      [...old].flatMap(([path, row]) =>
+        sys.isDry && moved.includes(path) ? [] : (mountedAt(both, path, row) ?? []),
+      ),
+    );
   }
   return mounted.flat();
 }
@@ -58,11 +89,17 @@ export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
 async function rowsOf(server: Server, { folder }: Table): Promise<Rows> {
   const all = await server.read(`sys/${folder}`);
   if (all === undefined) throw new ItemFailure('the table is missing');
-  return new Map([...all].map(([path, row]) => [path, mapOf(row)] as const).filter(([, row]) => !EVERYWHERE.includes(typeOf(row))));
+  return new Map(
+    [...all]
+      .map(([path, row]) => [path, mapOf(row)] as const)
+      .filter(([, row]) => !EVERYWHERE.includes(typeOf(row))),
+  );
 }
 
 function typeOf(row: TreeMap): string {
-  const type = textOf(row.get('type')).replace(/^ns_/, '').replace(/^generic$/, 'kv');
+  const type = textOf(row.get('type'))
+    .replace(/^ns_/, '')
+    .replace(/^generic$/, 'kv');
   return type === 'kv' && mapOf(row.get('options')).get('version') === '2' ? 'kv-v2' : type;
 }
 
@@ -72,7 +109,8 @@ async function followMoves({ sys, table: { prefix }, old, here }: Both): Promise
   const moved: string[] = [];
   for (const [from, row] of [...here]) {
     const to = paths.get(row.get('accessor'));
-    if (to === undefined || here.has(to) || [from, to].some((path) => isSkipped(sys, prefix + path))) continue;
+    if (to === undefined || here.has(to) || [from, to].some((path) => isSkipped(sys, prefix + path)))
+      continue;
     if (!sys.isDry) await sys.target.write('sys/remount', { from: prefix + from, to: prefix + to });
     here.delete(from);
     here.set(to, row);
@@ -90,7 +128,8 @@ function sectionOf(both: Both): Section {
     present: async (path) => (here.has(path) ? only(mapOf(here.get(path)), SETTINGS) : undefined),
     isBuiltIn: (path) => isOpenFor(mapOf(here.get(path)), mapOf(old.get(path))),
     async remove(path) {
-      if (!sys.overwrites) throw new ItemFailure('the mount is gone from the old server; disable it here, or give -overwrite');
+      if (!sys.overwrites)
+        throw new ItemFailure('the mount is gone from the old server; disable it here, or give -overwrite');
       await sys.target.delete(`sys/${table.folder}${path}`);
     },
   };
@@ -107,17 +146,24 @@ function itemOf({ sys, table, old, here }: Both, path: string): Item | undefined
   const mount = table.prefix + path;
   if (!Object.hasOwn(table.types, type)) {
     const absent = table.absent.find(({ name }) => name === type);
-    return sys.report.leave(mount, `the type ${type} is ${notInHoldfast(absent ?? { name: type, instead: 'keep the old server for it' })}`);
+    return sys.report.leave(
+      mount,
+      `the type ${type} is ${notInHoldfast(absent ?? { name: type, instead: 'keep the old server for it' })}`,
+    );
   }
   const own = here.get(path);
   const isUpgrade = type === 'kv-v2' && own?.get('accessor') === row.get('accessor');
-  if (own !== undefined && typeOf(own) !== type && !isUpgrade) throw new ItemFailure(`the path has a mount of ${typeOf(own)} here, and one of ${type} there; move or disable one`);
+  if (own !== undefined && typeOf(own) !== type && !isUpgrade)
+    throw new ItemFailure(
+      `the path has a mount of ${typeOf(own)} here, and one of ${type} there; move or disable one`,
+    );
   const at = `sys/${table.folder}${path}`;
   return {
     content: only(row, SETTINGS),
     async write() {
       const config = only(mapOf(row.get('config')), ['force_no_cache']);
-      if (!here.has(path)) await sys.target.write(at, plus(without(only(row, SETTINGS), ['accessor']), { config }));
+      if (!here.has(path))
+        await sys.target.write(at, plus(without(only(row, SETTINGS), ['accessor']), { config }));
       try {
         await sys.target.write(`${at}tune`, tuningOf(row, table.prefix !== '' && type !== 'token'));
         await sys.target.write('sys/import/accessor', { mount, accessor: row.get('accessor') });
@@ -155,8 +201,16 @@ function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Moun
   const sections = table.types[typeOf(row)];
   if (sections === undefined || isSkipped(sys, mount)) return undefined;
   const own = here.get(path);
-  const isReady = own ? typeOf(own) === typeOf(row) && (isOpenFor(own, row) || (sys.isDry && sys.overwrites)) : sys.isDry;
-  if (!isReady) return sys.report.fail(mount, 'its contents wait for the mount; -overwrite brings back one that was disabled here');
-  const raw = sys.readsRaw ? new RawStorage(sys.source, `${table.storage}${textOf(row.get('uuid'))}/`) : undefined;
+  const isReady = own
+    ? typeOf(own) === typeOf(row) && (isOpenFor(own, row) || (sys.isDry && sys.overwrites))
+    : sys.isDry;
+  if (!isReady)
+    return sys.report.fail(
+      mount,
+      'its contents wait for the mount; -overwrite brings back one that was disabled here',
+    );
+  const raw = sys.readsRaw
+    ? new RawStorage(sys.source, `${table.storage}${textOf(row.get('uuid'))}/`)
+    : undefined;
   return { sections, place: { ...sys, mount, raw, uuid: own && textOf(own.get('uuid')) } };
 }

@@ -23,7 +23,10 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
     await bringAll(run);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
-    report.fail('everything else', `the run stopped, and the next one goes on from here: ${error.message.replace(/\s+/g, ' ')}`);
+    report.fail(
+      'everything else',
+      `the run stopped, and the next one goes on from here: ${error.message.replace(/\s+/g, ' ')}`,
+    );
   }
   return report.print();
 }
@@ -59,16 +62,26 @@ async function originOf(server: Server): Promise<string> {
 }
 
 async function check({ source, target, origin, readsRaw, isDry }: Run): Promise<void> {
-  if ((await originOf(target)) === origin) throw new Failure(1, '-source-address and -address name the same cluster.');
+  if ((await originOf(target)) === origin)
+    throw new Failure(1, '-source-address and -address name the same cluster.');
   if ((await target.read('sys/import/journal/none')) === undefined) {
-    throw new Failure(2, 'The server at -address lacks sys/import. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.');
+    throw new Failure(
+      2,
+      'The server at -address lacks sys/import. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.',
+    );
   }
   if (readsRaw && (await source.list('sys/raw/core')).length === 0) {
-    throw new Failure(2, 'The old server keeps sys/raw closed. Start it with raw_storage_endpoint = true, or leave out -source-raw.');
+    throw new Failure(
+      2,
+      'The old server keeps sys/raw closed. Start it with raw_storage_endpoint = true, or leave out -source-raw.',
+    );
   }
   const journal = await new Journal(target, [origin]).load();
   if (journal.entries.has('raw') && !readsRaw) {
-    throw new Failure(1, 'An earlier run had -source-raw. Give it again: without it this run would replace configurations and lose their passwords.');
+    throw new Failure(
+      1,
+      'An earlier run had -source-raw. Give it again: without it this run would replace configurations and lose their passwords.',
+    );
   }
   if (readsRaw && !isDry && !journal.entries.has('raw')) await journal.record([['raw', BEGUN]]);
 }

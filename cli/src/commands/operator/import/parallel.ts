@@ -2,7 +2,10 @@
 const REQUESTS_MAX = 8;
 
 /** `items.map(work)`, a few at a time. After a failure nothing more begins, and it is thrown when the rest has ended. */
-export async function inParallel<T, U>(items: readonly T[], work: (item: T) => Promise<U>): Promise<readonly U[]> {
+export async function inParallel<T, U>(
+  items: readonly T[],
+  work: (item: T) => Promise<U>,
+): Promise<readonly U[]> {
   const results: U[] = [];
   const failures: unknown[] = [];
   const waiting = items.entries();
@@ -12,7 +15,9 @@ export async function inParallel<T, U>(items: readonly T[], work: (item: T) => P
       results[at] = await work(item);
     }
   };
-  await Promise.all(Array.from({ length: REQUESTS_MAX }, () => worker().catch((error) => failures.push(error))));
+  await Promise.all(
+    Array.from({ length: REQUESTS_MAX }, () => worker().catch((error) => failures.push(error))),
+  );
   if (failures.length > 0) throw failures[0];
   return results;
 }

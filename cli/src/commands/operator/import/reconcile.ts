@@ -19,7 +19,12 @@ const BATCH_MAX = 128;
 type Work = { readonly place: Place; readonly section: Section; readonly journal: Journal };
 
 /** Without an item it is a deletion. */
-type Step = { readonly name: string; readonly change: Change; readonly item: Item | undefined; readonly present: TreeMap | undefined };
+type Step = {
+  readonly name: string;
+  readonly change: Change;
+  readonly item: Item | undefined;
+  readonly present: TreeMap | undefined;
+};
 
 /** A step that this server refused. It may work once another item has come, or has given up its name. */
 export type Refused = Step & { readonly work: Work; readonly reason: string };
@@ -29,7 +34,12 @@ export async function reconcile(place: Place, section: Section): Promise<readonl
   if (isSkipped(place, path)) return [];
   const names = await place.report.attempt(path, section.names);
   if (names === undefined) return [];
-  const journal = new Journal(place.target, [place.origin, place.uuid ?? '', section.folder, section.kind ?? '']);
+  const journal = new Journal(place.target, [
+    place.origin,
+    place.uuid ?? '',
+    section.folder,
+    section.kind ?? '',
+  ]);
   const work = { place, section, journal: await journal.load() };
   const there = new Set(names);
   const gone = [...journal.entries.keys()].filter((name) => !there.has(name));
@@ -38,8 +48,15 @@ export async function reconcile(place: Place, section: Section): Promise<readonl
     for (let at = 0; at < all.length; at += BATCH_MAX) {
       place.report.progress(`${path}: ${at} of ${all.length}`);
       const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isSkipped(place, path + name));
-      const steps = await inParallel(batch, (name) => place.report.attempt(path + name, () => plan(work, name, there.has(name))));
-      refused.push(...(await carryOut(work, steps.filter((step) => step !== undefined))));
+      const steps = await inParallel(batch, (name) =>
+        place.report.attempt(path + name, () => plan(work, name, there.has(name))),
+      );
+      refused.push(
+        ...(await carryOut(
+          work,
+          steps.filter((step) => step !== undefined),
+        )),
+      );
     }
   }
   return refused;
@@ -60,13 +77,19 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   const known = journal.entries.get(name);
   const source = fingerprint(item?.content);
   const path = pathOf(work, name);
-  if (known?.source === source && !place.overwrites) return void place.report.count(place.mount, path, 'unchanged');
+  if (known?.source === source && !place.overwrites)
+    return void place.report.count(place.mount, path, 'unchanged');
   const present = await presentOf(work, name);
   const target = fingerprint(present);
-  if (known?.source === source && known.target === target) return void place.report.count(place.mount, path, 'unchanged');
-  const isUntouched = known ? [target, BEGUN.target].includes(known.target) : present === undefined || section.isBuiltIn?.(name);
+  if (known?.source === source && known.target === target)
+    return void place.report.count(place.mount, path, 'unchanged');
+  const isUntouched = known
+    ? [target, BEGUN.target].includes(known.target)
+    : present === undefined || section.isBuiltIn?.(name);
   if (!isUntouched && source !== target && !place.overwrites) {
-    throw new ItemFailure(`${known ? 'both servers changed it' : 'this server has its own'}; -overwrite lets the old server win`);
+    throw new ItemFailure(
+      `${known ? 'both servers changed it' : 'this server has its own'}; -overwrite lets the old server win`,
+    );
   }
   return { name, item, present, change: item === undefined ? 'deleted' : known ? 'updated' : 'created' };
 }
@@ -101,7 +124,8 @@ async function apply(work: Work, { name, item, present }: Step): Promise<Entry |
     await item.write(present);
     return { source: fingerprint(item.content), target: fingerprint(await presentOf(work, name)) };
   }
-  if (present !== undefined) await (work.section.remove?.(name) ?? work.place.target.delete(pathOf(work, name)));
+  if (present !== undefined)
+    await (work.section.remove?.(name) ?? work.place.target.delete(pathOf(work, name)));
   return undefined;
 }
 

@@ -66,15 +66,26 @@ export class Report {
   print(): ExitCode {
     const { host, terminal } = this.#call;
     if (host.stderr.isTerminal) host.stderr.write(CLEAR_LINE);
-    for (const rows of [this.#changes, this.#left, this.#failed]) rows.sort((a, b) => (a.path < b.path ? -1 : 1));
+    for (const rows of [this.#changes, this.#left, this.#failed])
+      rows.sort((a, b) => (a.path < b.path ? -1 : 1));
     if (terminal.format === 'table') terminal.output(this.#text());
-    else printTree(terminal, { dry_run: this.#options.isDry, counts: this.#counts, changes: this.#changes, left_behind: this.#left, failed: this.#failed });
+    else
+      printTree(terminal, {
+        dry_run: this.#options.isDry,
+        counts: this.#counts,
+        changes: this.#changes,
+        left_behind: this.#left,
+        failed: this.#failed,
+      });
     return this.#failed.length === 0 ? 0 : 2;
   }
 
   #text(): string {
     const { isDry, isVerbose } = this.#options;
-    const rows = sortedEntries(this.#counts).map(([mount, counts]) => [printable(mount), ...CHANGES.map((change) => String(counts[change]))]);
+    const rows = sortedEntries(this.#counts).map(([mount, counts]) => [
+      printable(mount),
+      ...CHANGES.map((change) => String(counts[change])),
+    ]);
     const sums = `Changes: ${this.#changes.length}. Left behind: ${this.#left.length}. Failed: ${this.#failed.length}.`;
     return [
       isVerbose ? this.#changes.map(({ change, path }) => `${change} ${printable(path)}`).join('\n') : '',
@@ -82,13 +93,18 @@ export class Report {
       ...this.#paragraphs('Left behind:', this.#left),
       ...this.#paragraphs('Failed:', this.#failed),
       `${isDry ? 'Dry run: nothing was written.' : this.#failed.length > 0 ? 'The import is incomplete.' : 'Success!'} ${sums}`,
-    ].filter((part) => part !== '').join('\n\n');
+    ]
+      .filter((part) => part !== '')
+      .join('\n\n');
   }
 
   #paragraphs(title: string, remarks: readonly Remark[]): readonly string[] {
     const paragraphs = [...Map.groupBy(remarks, ({ reason }) => reason)].map(([reason, all]) => {
-      const paths = (this.#options.isVerbose ? all : all.slice(0, SHOWN_MAX)).map(({ path }) => printable(path));
-      if (paths.length < all.length) paths.push(`and ${all.length - paths.length} more, which -verbose names`);
+      const paths = (this.#options.isVerbose ? all : all.slice(0, SHOWN_MAX)).map(({ path }) =>
+        printable(path),
+      );
+      if (paths.length < all.length)
+        paths.push(`and ${all.length - paths.length} more, which -verbose names`);
       return `${paths.map((path) => `  ${path}\n`).join('')}      ${printable(reason)}`;
     });
     return paragraphs.length === 0 ? [] : [`${title}\n${paragraphs.join('\n')}`];

@@ -16,14 +16,18 @@ const WAIT_MS_MAX = 32_000;
 const BROKEN_WAIT_MS_MAX = 500;
 
 /** Some engines say with 400 or 500 that something is not there. */
-const ABSENT = /haven't been configured|no default (?:issuer|key)|unable to find|failed to find accessor|does not exist|no such CRL|unsupported (?:path|operation)|enterprise-only/i;
+const ABSENT =
+  /haven't been configured|no default (?:issuer|key)|unable to find|failed to find accessor|does not exist|no such CRL|unsupported (?:path|operation)|enterprise-only/i;
 
 export class Server {
   readonly #client: Client;
   readonly #name: string;
 
   constructor(client: Client, name: 'the old server' | 'this server') {
-    this.#client = client.with({ wrapTtl: '', transport: { ...client.settings.transport, keepsAlive: true } });
+    this.#client = client.with({
+      wrapTtl: '',
+      transport: { ...client.settings.transport, keepsAlive: true },
+    });
     this.#name = name;
   }
 
@@ -49,14 +53,21 @@ export class Server {
     await this.#ask('DELETE', path, {}, false);
   }
 
-  async #ask(method: string, path: string, options: { query?: Query; body?: Tree }, mayLack: boolean): Promise<TreeMap | undefined> {
+  async #ask(
+    method: string,
+    path: string,
+    options: { query?: Query; body?: Tree },
+    mayLack: boolean,
+  ): Promise<TreeMap | undefined> {
     // An address would resolve such a name, and lead to another path.
-    if (/\/\/|\/\.\.?(?:\/|$)/.test(path)) throw new ItemFailure('no request can name a path with "//", "." or ".."');
+    if (/\/\/|\/\.\.?(?:\/|$)/.test(path))
+      throw new ItemFailure('no request can name a path with "//", "." or ".."');
     for (let waitMs = WAIT_MS_MIN; ; waitMs *= 2) {
       try {
         return parseSecret((await this.#client.request(method, path, options)).body)?.data;
       } catch (error) {
-        if (error instanceof ApiError && !PASSING.includes(error.status)) return this.#refused(error, mayLack);
+        if (error instanceof ApiError && !PASSING.includes(error.status))
+          return this.#refused(error, mayLack);
         if (waitMs > patienceWith(error)) throw error;
       }
       await this.#client.settings.transport.pause(waitMs);
@@ -65,11 +76,18 @@ export class Server {
 
   #refused({ status, body }: ApiError, mayLack: boolean): undefined {
     const errors = decodedErrors(body);
-    const text = errors?.join('; ').replace(/\d+ errors? occurred:|\t\*/g, '').replace(/\s+/g, ' ').trim();
+    const text = errors
+      ?.join('; ')
+      .replace(/\d+ errors? occurred:|\t\*/g, '')
+      .replace(/\s+/g, ' ')
+      .trim();
     // The 404 of a proxy, or of a mount that went away, must not pass for an empty list: that would delete its copies.
-    if (mayLack && text !== undefined && ((status === 404 && text === '') || ABSENT.test(text))) return undefined;
+    if (mayLack && text !== undefined && ((status === 404 && text === '') || ABSENT.test(text)))
+      return undefined;
     const message = `${this.#name} answers ${status}: ${text ?? 'the answer is no JSON'}`;
-    throw text?.includes('invalid token') && status === 403 ? new RequestError(message) : new ItemFailure(message);
+    throw text?.includes('invalid token') && status === 403
+      ? new RequestError(message)
+      : new ItemFailure(message);
   }
 }
 

@@ -8,10 +8,22 @@ import type { Item, Place, Section } from './section.ts';
 export type Adapt = (data: TreeMap, name: string) => Promise<TreeMap | undefined> | TreeMap | undefined;
 
 /** Members of answers that are no settings, or that only tune the old server's own work. */
-const FACTS: readonly string[] = ['name', 'type', 'status', 'inheritable', 'token_reviewer_jwt_set', 'page_size', 'role_cache_size'];
+const FACTS: readonly string[] = [
+  'name',
+  'type',
+  'status',
+  'inheritable',
+  'token_reviewer_jwt_set',
+  'page_size',
+  'role_cache_size',
+];
 
 /** Settings that this server lacks, with the value that means what it does anyway. */
-const USUAL: Readonly<Record<string, Tree>> = { callback_mode: 'client', not_after_bound: 'permit', not_before_bound: 'permit' };
+const USUAL: Readonly<Record<string, Tree>> = {
+  callback_mode: 'client',
+  not_after_bound: 'permit',
+  not_before_bound: 'permit',
+};
 
 /** The items of an endpoint such as `roles/{name}`. */
 export function named(place: Place, endpoint: Endpoint, adapt?: Adapt): Section {
@@ -38,7 +50,10 @@ export function single(place: Place, endpoint: Endpoint, adapt?: Adapt): Section
 
 /** A thing that the old server has listed. It may be gone by now. */
 export async function listed({ source, report, mount }: Place, path: string): Promise<TreeMap | undefined> {
-  return (await source.read(mount + path)) ?? report.leave(mount + path, 'the old server lists it, and shows nothing at its path');
+  return (
+    (await source.read(mount + path)) ??
+    report.leave(mount + path, 'the old server lists it, and shows nothing at its path')
+  );
 }
 
 /** The members that `endpoint` takes. Reports the settings among the others. */
@@ -47,7 +62,8 @@ export function bodyOf({ report }: Place, { fields }: Endpoint, path: string, da
   for (const [name, value] of data) {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
     if (field === undefined) {
-      if (isSet(value) && !FACTS.includes(name) && USUAL[name] !== value) report.leave(path, `Holdfast lacks the setting ${name}; the item works without it`);
+      if (isSet(value) && !FACTS.includes(name) && USUAL[name] !== value)
+        report.leave(path, `Holdfast lacks the setting ${name}; the item works without it`);
     } else if (field.in !== 'path' && !(field.deprecated && !isSet(value) && field.default === undefined)) {
       // A write ignores null, and would keep what the old server has emptied.
       body.set(name, value === null && ['list', 'map', 'kvpairs'].includes(field.type) ? [] : value);
@@ -56,7 +72,13 @@ export function bodyOf({ report }: Place, { fields }: Endpoint, path: string, da
   return body;
 }
 
-async function itemOf(place: Place, endpoint: Endpoint, folder: string, name: string, adapt: Adapt = (data) => data): Promise<Item | undefined> {
+async function itemOf(
+  place: Place,
+  endpoint: Endpoint,
+  folder: string,
+  name: string,
+  adapt: Adapt = (data) => data,
+): Promise<Item | undefined> {
   const path = place.mount + folder + name;
   const data = await listed(place, folder + name);
   const content = data && (await adapt(data, name));

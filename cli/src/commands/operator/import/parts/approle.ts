@@ -24,11 +24,17 @@ async function roleOf(place: Place, name: string): Promise<Item | undefined> {
   const role = await listed(place, `role/${name}`);
   if (role === undefined) return undefined;
   if (place.raw === undefined && (await source.list(`${path}/secret-id`)).length > 0) {
-    report.leave(`${path}/secret-id`, 'secret ids are hidden; make new ones, register known ones at custom-secret-id, or give -source-raw');
+    report.leave(
+      `${path}/secret-id`,
+      'secret ids are hidden; make new ones, register known ones at custom-secret-id, or give -source-raw',
+    );
   }
   const content = plus(role, { role_id: (await source.read(`${path}/role-id`))?.get('role_id') });
   const body = bodyOf(place, approleRole, path, content);
-  return { content, write: (present) => target.write(path, present ? without(body, ['local_secret_ids']) : body) };
+  return {
+    content,
+    write: (present) => target.write(path, present ? without(body, ['local_secret_ids']) : body),
+  };
 }
 
 /** Named by their accessors. */
@@ -38,12 +44,18 @@ function secretIds({ target, mount }: Place, raw: RawStorage, role: string): Sec
   return {
     folder,
     async names() {
-      for (const entry of await storedSecretIds(raw, role)) found.set(textOf(entry.get('secret_id_accessor')), entry);
+      for (const entry of await storedSecretIds(raw, role))
+        found.set(textOf(entry.get('secret_id_accessor')), entry);
       return [...found.keys()];
     },
     async load(accessor) {
       const content = found.get(accessor);
-      return content && { content, write: () => target.write('sys/import/secret-id', plus(content, { mount, role })) };
+      return (
+        content && {
+          content,
+          write: () => target.write('sys/import/secret-id', plus(content, { mount, role })),
+        }
+      );
     },
     present: (accessor) => target.lookup(`${mount}${folder}lookup`, { secret_id_accessor: accessor }),
     remove: (accessor) => target.write(`${mount}${folder}destroy`, { secret_id_accessor: accessor }),

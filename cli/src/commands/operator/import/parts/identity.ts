@@ -1,6 +1,6 @@
 /** Entities, groups and the settings of identity tokens. */
 import type { Endpoint } from '@holdfast/api';
-import { oidcConfig, oidcKey, oidcRole } from '@holdfast/api/endpoints/identity-oidc';
+import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
 import { only } from '../members.ts';
 import type { Place, Section } from '../section.ts';
@@ -9,10 +9,13 @@ import { listed, named, single } from '../settings.ts';
 export function* identity(place: Place): Iterable<Section> {
   yield members(place, 'entity/id/', sysImportEntity);
   yield members(place, 'group/id/', sysImportGroup);
-  yield single(place, oidcConfig);
-  yield { ...named(place, oidcKey), isBuiltIn: (name) => name === 'default' };
-  yield named(place, oidcRole, (role, name) => {
-    place.report.leave(`identity/oidc/role/${name}`, 'a new key pair signs its identity tokens; services must fetch the keys from this server');
+  yield single(place, identityOidcConfig);
+  yield { ...named(place, identityOidcKey), isBuiltIn: (name) => name === 'default' };
+  yield named(place, identityOidcRole, (role, name) => {
+    place.report.leave(
+      `identity/oidc/role/${name}`,
+      'a new key pair signs its identity tokens; services must fetch the keys from this server',
+    );
     return role;
   });
 }
@@ -26,7 +29,8 @@ function members(place: Place, folder: string, endpoint: Endpoint): Section {
       const shown = await listed(place, folder + id);
       if (shown === undefined) return undefined;
       const content = only(shown, Object.keys(endpoint.fields));
-      const write = async (): Promise<unknown> => (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();
+      const write = async (): Promise<unknown> =>
+        (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();
       return { content, write };
     },
     // Memberships change with other items of the same run; each change by an operator sets this time.

@@ -27,7 +27,11 @@ export function* kvVersion1(place: Place): Iterable<Section> {
 
 export function* kvVersion2(place: Place): Iterable<Section> {
   yield single(place, kvV2Config);
-  yield { folder: 'metadata/', names: () => pathsBelow(place, `${place.mount}metadata/`), load: (path) => secretOf(place, path) };
+  yield {
+    folder: 'metadata/',
+    names: () => pathsBelow(place, `${place.mount}metadata/`),
+    load: (path) => secretOf(place, path),
+  };
 }
 
 /** Fails as a whole with any of its folders: a part of the paths would make the others look deleted. */
@@ -35,11 +39,15 @@ async function pathsBelow(place: Place, root: string): Promise<readonly string[]
   const paths: string[] = [];
   const list = async (folder: string): Promise<readonly string[]> => {
     const names = await place.source.list(root + folder).catch((error: unknown) => {
-      throw error instanceof ItemFailure ? new ItemFailure(`${error.message}; -skip=${root}${folder} leaves that folder out`) : error;
+      throw error instanceof ItemFailure
+        ? new ItemFailure(`${error.message}; -skip=${root}${folder} leaves that folder out`)
+        : error;
     });
     for (const name of names) if (!name.endsWith('/')) paths.push(folder + name);
     place.report.progress(`${root}: ${paths.length} found`);
-    return names.filter((name) => name.endsWith('/') && !isSkipped(place, root + folder + name)).map((name) => folder + name);
+    return names
+      .filter((name) => name.endsWith('/') && !isSkipped(place, root + folder + name))
+      .map((name) => folder + name);
   };
   for (let folders = ['']; folders.length > 0; ) folders = (await inParallel(folders, list)).flat();
   return paths;
@@ -49,16 +57,29 @@ async function pathsBelow(place: Place, root: string): Promise<readonly string[]
 async function secretOf(place: Place, path: string): Promise<Item | undefined> {
   const metadata = await listed(place, `metadata/${path}`);
   if (metadata === undefined) return undefined;
-  const kept = [...mapOf(metadata.get('versions'))].filter(([, version]) => mapOf(version).get('destroyed') !== true);
+  const kept = [...mapOf(metadata.get('versions'))].filter(
+    ([, version]) => mapOf(version).get('destroyed') !== true,
+  );
   const deletions = kept.map(([, version]) => Date.parse(textOf(mapOf(version).get('deletion_time'))));
   if (place.raw === undefined && deletions.some((time) => time <= Date.now())) {
-    place.report.leave(`${place.mount}metadata/${path}`, 'the data of deleted versions is hidden, so they arrive as destroyed; undelete them there, or give -source-raw');
+    place.report.leave(
+      `${place.mount}metadata/${path}`,
+      'the data of deleted versions is hidden, so they arrive as destroyed; undelete them there, or give -source-raw',
+    );
   }
   const newestFirst = kept.map(([number]) => number).sort((a, b) => Number(b) - Number(a));
-  return { content: [metadata, place.readsRaw && deletions.some(Number.isFinite)], write: () => send(place, path, metadata, newestFirst) };
+  return {
+    content: [metadata, place.readsRaw && deletions.some(Number.isFinite)],
+    write: () => send(place, path, metadata, newestFirst),
+  };
 }
 
-async function send(place: Place, path: string, metadata: TreeMap, numbers: readonly string[]): Promise<void> {
+async function send(
+  place: Place,
+  path: string,
+  metadata: TreeMap,
+  numbers: readonly string[],
+): Promise<void> {
   const { mount, target } = place;
   const waiting = [...numbers];
   do {
@@ -73,10 +94,16 @@ async function send(place: Place, path: string, metadata: TreeMap, numbers: read
   } while (waiting.length > 0);
 }
 
-async function documentOf({ source, mount, raw }: Place, path: string, version: string, metadata: TreeMap): Promise<Tree | undefined> {
+async function documentOf(
+  { source, mount, raw }: Place,
+  path: string,
+  version: string,
+  metadata: TreeMap,
+): Promise<Tree | undefined> {
   const answer = await source.read(`${mount}data/${path}`, { version });
   if (answer !== undefined) return answer.get('data') ?? null;
-  if (!mapOf(mapOf(metadata.get('versions')).get(version)).get('deletion_time')) throw new ItemFailure('the secret changed while it was read; run the import again');
+  if (!mapOf(mapOf(metadata.get('versions')).get(version)).get('deletion_time'))
+    throw new ItemFailure('the secret changed while it was read; run the import again');
   return raw && storedDocument(raw, path, version);
 }
 

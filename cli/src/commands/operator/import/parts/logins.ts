@@ -1,7 +1,7 @@
 /** The auth methods but AppRole. */
 import { randomBytes } from 'node:crypto';
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
-import { certConfig, certCrl, certRole } from '@holdfast/api/endpoints/cert';
+import { certCertificate, certConfig, certRevocationList } from '@holdfast/api/endpoints/cert';
 import { jwtConfig, jwtRole } from '@holdfast/api/endpoints/jwt';
 import { kubernetesConfig, kubernetesRole } from '@holdfast/api/endpoints/kubernetes';
 import { userpassUser } from '@holdfast/api/endpoints/userpass';
@@ -12,7 +12,11 @@ import { bodyOf, listed, named, single } from '../settings.ts';
 
 export function* token(place: Place): Iterable<Section> {
   // A read leaves these out while they are empty, and a write without them keeps what was.
-  yield named(place, tokenRole, (role) => new Map([['token_bound_cidrs', []], ['token_num_uses', 0], ...role]));
+  yield named(
+    place,
+    tokenRole,
+    (role) => new Map([['token_bound_cidrs', []], ['token_num_uses', 0], ...role]),
+  );
 }
 
 export function* userpass(place: Place): Iterable<Section> {
@@ -23,8 +27,15 @@ export function* jwt(place: Place): Iterable<Section> {
   const { raw, report, mount } = place;
   yield single(place, jwtConfig, async (config) => {
     if (!config.get('oidc_client_id')) return config;
-    if (raw !== undefined) return new Map([...config, ...only(await raw.json('config'), ['oidc_client_secret', 'provider_config'])]);
-    report.leave(`${mount}config`, 'oidc_client_secret is hidden; write the configuration again with it, or give -source-raw');
+    if (raw !== undefined)
+      return new Map([
+        ...config,
+        ...only(await raw.json('config'), ['oidc_client_secret', 'provider_config']),
+      ]);
+    report.leave(
+      `${mount}config`,
+      'oidc_client_secret is hidden; write the configuration again with it, or give -source-raw',
+    );
     return plus(config, { oidc_client_secret: 'left-at-the-old-server' });
   });
   yield named(place, jwtRole);
@@ -34,7 +45,11 @@ export function* kubernetes(place: Place): Iterable<Section> {
   const { raw, report, mount } = place;
   yield single(place, kubernetesConfig, async (config) => {
     if (config.get('token_reviewer_jwt_set') === false) return config;
-    if (raw === undefined) report.leave(`${mount}config`, 'token_reviewer_jwt is hidden; write the configuration again with it, or give -source-raw');
+    if (raw === undefined)
+      report.leave(
+        `${mount}config`,
+        'token_reviewer_jwt is hidden; write the configuration again with it, or give -source-raw',
+      );
     return plus(config, { token_reviewer_jwt: (await raw?.json('config'))?.get('token_reviewer_jwt') });
   });
   yield named(place, kubernetesRole, (role) => plus(role, { audience: role.get('audience') ?? '' }));
@@ -43,12 +58,15 @@ export function* kubernetes(place: Place): Iterable<Section> {
 export function* cert(place: Place): Iterable<Section> {
   // A size of 0 was never chosen, and no write takes it.
   yield single(place, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0)));
-  yield named(place, certCrl, (list, name) => {
+  yield named(place, certRevocationList, (list, name) => {
     const url = mapOf(list.get('cdp')).get('url');
     if (url) return new Map([['url', url]]);
-    return place.report.leave(`${place.mount}crls/${name}`, 'the old server keeps no copy of this revocation list; its certificates can log in until you write it here');
+    return place.report.leave(
+      `${place.mount}crls/${name}`,
+      'the old server keeps no copy of this revocation list; its certificates can log in until you write it here',
+    );
   });
-  yield named(place, certRole);
+  yield named(place, certCertificate);
 }
 
 async function userOf(place: Place, name: string): Promise<Item | undefined> {
@@ -57,11 +75,16 @@ async function userOf(place: Place, name: string): Promise<Item | undefined> {
   if (user === undefined) return undefined;
   const stored = await place.raw?.json(`user/${name}`);
   const hash = Buffer.from(textOf(stored?.get('PasswordHash')), 'base64').toString() || undefined;
-  if (hash === undefined) place.report.leave(path, 'the password is hidden, so the user needs a new one; -source-raw brings it');
+  if (hash === undefined)
+    place.report.leave(path, 'the password is hidden, so the user needs a new one; -source-raw brings it');
   const body = bodyOf(place, userpassUser, path, user);
   return {
     content: [user, hash ?? ''],
-    write: (present) => place.target.write(path, plus(body, { password_hash: hash ?? (present ? undefined : hashOfNoPassword()) })),
+    write: (present) =>
+      place.target.write(
+        path,
+        plus(body, { password_hash: hash ?? (present ? undefined : hashOfNoPassword()) }),
+      ),
   };
 }
 

@@ -9,13 +9,20 @@ export async function* ssh(place: Place): AsyncIterable<Section> {
   const { source, report, mount, raw } = place;
   yield named(place, sshRole);
   const unbound = single(place, sshZeroAddress);
-  yield { ...unbound, names: async () => (isSet((await source.read(`${mount}config/zeroaddress`))?.get('roles')) ? unbound.names() : []) };
+  yield {
+    ...unbound,
+    names: async () =>
+      isSet((await source.read(`${mount}config/zeroaddress`))?.get('roles')) ? unbound.names() : [],
+  };
   const ids = await source.list(`${mount}issuers`);
   if (raw !== undefined) {
     yield issuers(place, raw, ids);
     yield ids.length > 0 ? single(place, sshConfigIssuers) : authority(place, raw);
   } else if (ids.length > 0 || (await source.read(`${mount}config/ca`))) {
-    report.leave(`${mount}config/ca`, 'the private key is hidden; submit your copy, let the hosts trust a new one, or give -source-raw');
+    report.leave(
+      `${mount}config/ca`,
+      'the private key is hidden; submit your copy, let the hosts trust a new one, or give -source-raw',
+    );
   }
 }
 
@@ -24,7 +31,12 @@ function issuers({ target, mount }: Place, raw: RawStorage, ids: readonly string
     folder: 'issuer/',
     names: async () => ids,
     async load(id) {
-      const content = only(await raw.json(`config/issuer/${id}`), ['id', 'name', 'public_key', 'private_key']);
+      const content = only(await raw.json(`config/issuer/${id}`), [
+        'id',
+        'name',
+        'public_key',
+        'private_key',
+      ]);
       return { content, write: () => target.write('sys/import/ssh-issuer', plus(content, { mount })) };
     },
   };

@@ -1,8 +1,8 @@
 /** Policies and the settings below sys/, and what no import brings. */
 import { ABSENT_AUDIT_DEVICES, ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
 import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
-import { sysPolicyAcl, sysPolicyPassword } from '@holdfast/api/endpoints/sys-policies';
-import { sysQuotasConfig, sysQuotaRateLimit } from '@holdfast/api/endpoints/sys-quotas';
+import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
+import { sysQuotasConfig, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
 import { isSet, only, without } from '../members.ts';
 import { isSkipped, type Place, type Run, type Section } from '../section.ts';
@@ -14,37 +14,61 @@ const FIXED_POLICIES: readonly string[] = ['root', 'response-wrapping', 'control
 
 /** Lists of things that Holdfast lacks. */
 const LACKING: readonly string[] = [
-  'sys/namespaces', 'sys/policies/egp', 'sys/policies/rgp', 'sys/quotas/lease-count', 'sys/mfa/method',
-  'identity/mfa/method', 'identity/mfa/login-enforcement', 'identity/oidc/client',
+  'sys/namespaces',
+  'sys/policies/egp',
+  'sys/policies/rgp',
+  'sys/quotas/lease-count',
+  'sys/mfa/method',
+  'identity/mfa/method',
+  'identity/mfa/login-enforcement',
+  'identity/oidc/client',
 ];
 
 export function* policies(place: Place): Iterable<Section> {
-  const acl = named(place, sysPolicyAcl, (policy, name) => {
-    if (isSet(policy.get('expiration'))) return place.report.leave(`sys/policies/acl/${name}`, 'the policy expires, and here it would last for ever');
+  const acl = named(place, sysPoliciesAclName, (policy, name) => {
+    if (isSet(policy.get('expiration')))
+      return place.report.leave(
+        `sys/policies/acl/${name}`,
+        'the policy expires, and here it would last for ever',
+      );
     return without(policy, ['modified', 'version']);
   });
-  yield { ...acl, names: async () => (await acl.names()).filter((name) => !FIXED_POLICIES.includes(name)), isBuiltIn: (name) => name === 'default' };
-  yield named(place, sysPolicyPassword);
+  yield {
+    ...acl,
+    names: async () => (await acl.names()).filter((name) => !FIXED_POLICIES.includes(name)),
+    isBuiltIn: (name) => name === 'default',
+  };
+  yield named(place, sysPoliciesPasswordName);
 }
 
 export function* serverSettings(place: Place): Iterable<Section> {
   const cors = single(place, sysConfigCors, (config) => without(config, ['enabled']));
-  yield { ...cors, names: async () => ((await place.source.read('sys/config/cors'))?.get('enabled') ? cors.names() : []) };
+  yield {
+    ...cors,
+    names: async () => ((await place.source.read('sys/config/cors'))?.get('enabled') ? cors.names() : []),
+  };
   yield uiHeaders(place);
   yield auditedHeaders(place);
   yield auditDevices(place);
   yield single(place, sysQuotasConfig);
-  yield named(place, sysQuotaRateLimit);
+  yield named(place, sysQuotasRateLimit);
 }
 
 export async function reportTheRest(run: Run): Promise<void> {
   const { source, report } = run;
-  report.leave('auth/token/accessors', 'tokens and their cubbyholes stay with the old server; clients log in again');
-  report.leave('sys/leases', 'the old server ends its own leases; keep it running until they are over, or revoke them');
+  report.leave(
+    'auth/token/accessors',
+    'tokens and their cubbyholes stay with the old server; clients log in again',
+  );
+  report.leave(
+    'sys/leases',
+    'the old server ends its own leases; keep it running until they are over, or revoke them',
+  );
   for (const path of LACKING) {
     const absent = absentAt(ABSENT_PATHS, path, '/');
     if (absent === undefined || isSkipped(run, path)) continue;
-    for (const name of (await report.attempt(path, () => source.list(path))) ?? []) report.leave(`${path}/${name}`, notInHoldfast(absent));
+    for (const name of (await report.attempt(path, () => source.list(path))) ?? [])
+      report.leave(`${path}/${name}`, notInHoldfast(absent));
   }
 }
 
@@ -80,7 +104,8 @@ function auditDevices(place: Place): Section {
       const path = `sys/audit/${name}`;
       const content = mapOf((await rows(place.source)).get(name));
       const absent = ABSENT_AUDIT_DEVICES.find((device) => device.name === content.get('type'));
-      if (absent !== undefined) return place.report.leave(path, `the type ${absent.name} is ${notInHoldfast(absent)}`);
+      if (absent !== undefined)
+        return place.report.leave(path, `the type ${absent.name} is ${notInHoldfast(absent)}`);
       return {
         content,
         async write(present) {
@@ -93,7 +118,11 @@ function auditDevices(place: Place): Section {
 }
 
 /** For items that have no list and no read of their own. */
-function inOneRead({ source, target }: Place, folder: string, rows: (server: Server) => Promise<TreeMap>): Omit<Section, 'load'> {
+function inOneRead(
+  { source, target }: Place,
+  folder: string,
+  rows: (server: Server) => Promise<TreeMap>,
+): Omit<Section, 'load'> {
   return {
     folder,
     names: async () => [...(await rows(source)).keys()],

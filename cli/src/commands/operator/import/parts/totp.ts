@@ -7,7 +7,8 @@ import { named } from '../settings.ts';
 export function* totp(place: Place): Iterable<Section> {
   const { raw, report, mount } = place;
   yield named(place, totpKey, async (shown, name) => {
-    if (raw === undefined) return report.leave(`${mount}keys/${name}`, 'the key is hidden; enrol it again, or give -source-raw');
+    if (raw === undefined)
+      return report.leave(`${mount}keys/${name}`, 'the key is hidden; enrol it again, or give -source-raw');
     return new Map([...shown, ...only(await raw.json(`key/${name}`), ['key', 'skew'])]);
   });
 }

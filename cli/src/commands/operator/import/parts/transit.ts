@@ -37,16 +37,31 @@ async function keyOf(place: Place, name: string): Promise<Item | undefined> {
   const path = `${mount}keys/${name}`;
   const key = await listed(place, `keys/${name}`);
   if (key === undefined) return undefined;
-  if (raw === undefined && key.get('soft_deleted')) return report.leave(path, 'the key is soft-deleted; restore it there, or give -source-raw');
-  if (raw === undefined && !key.get('exportable')) return report.leave(path, 'the key is not exportable; set exportable=true at its /config there, or give -source-raw');
-  const hasRetired = numberOf(key.get('min_decryption_version')) > Math.max(1, numberOf(key.get('min_available_version')));
+  if (raw === undefined && key.get('soft_deleted'))
+    return report.leave(path, 'the key is soft-deleted; restore it there, or give -source-raw');
+  if (raw === undefined && !key.get('exportable'))
+    return report.leave(
+      path,
+      'the key is not exportable; set exportable=true at its /config there, or give -source-raw',
+    );
+  const hasRetired =
+    numberOf(key.get('min_decryption_version')) > Math.max(1, numberOf(key.get('min_available_version')));
   const isPartial = hasRetired && raw === undefined && !key.get('allow_plaintext_backup');
-  if (isPartial) report.leave(path, 'versions below min_decryption_version are hidden; set allow_plaintext_backup=true there, or give -source-raw');
+  if (isPartial)
+    report.leave(
+      path,
+      'versions below min_decryption_version are hidden; set allow_plaintext_backup=true there, or give -source-raw',
+    );
   return {
     content: [without(key, EVENTS), isPartial],
     async write() {
-      const shown = plus(key, { min_available_version: isPartial ? key.get('min_decryption_version') : undefined });
-      await target.write(`${mount}restore/${name}`, { backup: await backupOf(place, name, shown), force: true });
+      const shown = plus(key, {
+        min_available_version: isPartial ? key.get('min_decryption_version') : undefined,
+      });
+      await target.write(`${mount}restore/${name}`, {
+        backup: await backupOf(place, name, shown),
+        force: true,
+      });
       if (key.get('soft_deleted')) await target.delete(`${path}/soft-delete`);
     },
   };
@@ -56,8 +71,13 @@ async function backupOf(place: Place, name: string, key: TreeMap): Promise<strin
   const { source, mount, raw } = place;
   const encoded = (backup: Tree): string => Buffer.from(compactJson(backup)).toString('base64');
   // By its name: Vault and OpenBao give some numbers to different types.
-  if (raw) return encoded({ policy: plus(await raw.json(`policy/${name}`), { type: key.get('type') }), archived_keys: await raw.json(`archive/${name}`) });
-  if (key.get('allow_plaintext_backup')) return textOf((await source.read(`${mount}backup/${name}`))?.get('backup'));
+  if (raw)
+    return encoded({
+      policy: plus(await raw.json(`policy/${name}`), { type: key.get('type') }),
+      archived_keys: await raw.json(`archive/${name}`),
+    });
+  if (key.get('allow_plaintext_backup'))
+    return textOf((await source.read(`${mount}backup/${name}`))?.get('backup'));
   const policy = plus(key, {
     keys: await exportedVersions(place, name, key),
     kdf: key.get('kdf') === 'hkdf_sha256' ? 1 : 0,
@@ -70,9 +90,13 @@ async function backupOf(place: Place, name: string, key: TreeMap): Promise<strin
 }
 
 async function exportedVersions({ source, mount }: Place, name: string, key: TreeMap): Promise<TreeMap> {
-  const exported = async (part: string) => mapOf((await source.read(`${mount}export/${part}-key/${name}`))?.get('keys'));
+  const exported = async (part: string) =>
+    mapOf((await source.read(`${mount}export/${part}-key/${name}`))?.get('keys'));
   const hmacKeys = await exported('hmac');
-  const secrets = key.get('type') === 'hmac' ? hmacKeys : await exported(key.get('supports_signing') ? 'signing' : 'encryption');
+  const secrets =
+    key.get('type') === 'hmac'
+      ? hmacKeys
+      : await exported(key.get('supports_signing') ? 'signing' : 'encryption');
   return new Map(
     [...secrets].map(([number, secret]) => {
       const shown = mapOf(key.get('keys')).get(number);
@@ -80,7 +104,9 @@ async function exportedVersions({ source, mount }: Place, name: string, key: Tre
         key: secret,
         hmac_key: hmacKeys.get(number),
         convergent_version: key.get('convergent_encryption') ? CONVERGENT_VERSION : 0,
-        ...(isMap(shown) ? { time: shown.get('creation_time'), certificate_chain: chainOf(shown) } : { creation_time: shown ?? Math.floor(Date.now() / 1000) }),
+        ...(isMap(shown)
+          ? { time: shown.get('creation_time'), certificate_chain: chainOf(shown) }
+          : { creation_time: shown ?? Math.floor(Date.now() / 1000) }),
       };
       return [number, version];
     }),
@@ -88,5 +114,9 @@ async function exportedVersions({ source, mount }: Place, name: string, key: Tre
 }
 
 function chainOf(version: TreeMap): readonly string[] | undefined {
-  return textOf(version.get('certificate_chain')).replace(/\s/g, '').match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? undefined;
+  return (
+    textOf(version.get('certificate_chain'))
+      .replace(/\s/g, '')
+      .match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? undefined
+  );
 }
