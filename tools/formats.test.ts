@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { encodeMessage } from '@holdfast/core/archive/message';
+import { encodeMessages } from '@holdfast/core/archive/message';
 import { sealEnvelope, USE_ENTRY } from '@holdfast/core/barrier/envelope';
 import {
   type Bytes,
@@ -85,7 +85,7 @@ test('frames.md', () => {
 });
 
 test('snapshot.md', () => {
-  const message = encodeMessage({ name: 'shared/a', value: utf8('hi') });
+  const message = encodeMessages([{ name: 'shared/a', value: utf8('hi') }]);
   assert.equal(example('snapshot.md', 'message'), toHex(message));
 });
 

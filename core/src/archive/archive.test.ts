@@ -6,7 +6,7 @@ import { testEnv } from '../base/testing/env.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
 import { memoryEngine } from '../storage/memory.ts';
-import { encodeMessage, type Message, messagesIn } from './message.ts';
+import { encodeMessages as joined, type Message, messagesIn } from './message.ts';
 import { readState } from './read.ts';
 import { writeState } from './write.ts';
 
@@ -80,8 +80,6 @@ async function messagesOf(bytes: Bytes): Promise<Message[]> {
     messages.push({ name, value: value.slice() });
   return messages;
 }
-
-const joined = (messages: readonly Message[]) => concat(...messages.map(encodeMessage));
 
 test('a state that was saved comes back with the same head, however the bytes are cut', async () => {
   const ledger = await filled(300);
@@ -161,6 +159,8 @@ test('a damaged entry ends the snapshot: no file is made that could not be resto
   await put(ledger, 'shared/k/1', 'value');
   await engine.commit([{ key: 'g/1/data/shared/k/1', value: utf8('rotten') }], fence);
   await assert.rejects(saved(ledger), /damaged/);
+  await engine.commit([{ key: 'g/1/data/shared/k/1', value: undefined }], fence);
+  await assert.rejects(saved(ledger), /damaged: 1 entries of the sync index are missing/);
 });
 
 test('no snapshot is taken of data that a repair is replacing', async () => {

@@ -44,6 +44,8 @@ export type ArchiveEnd = { readonly head: Head; readonly entries: number; readon
 
 export const ARCHIVE_FORMAT = 1;
 export const BEGIN_NAME = 'holdfast/begin';
+/** Begins an increment, which holds records alone. */
+export const INCREMENT_NAME = 'holdfast/increment';
 export const END_NAME = 'holdfast/end';
 /** Two segments, by which tools for snapshots group what they list. */
 export const OWN_PREFIX = 'own/';

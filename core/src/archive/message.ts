@@ -2,7 +2,8 @@
  * The messages that make up the state of a snapshot: each a name and bytes, in the form in which other tools for
  * snapshots read them (length-delimited protocol buffers with field 1, a text, and field 2, bytes).
  */
-import { type Bytes, concat, EMPTY, text, utf8 } from '../base/bytes.ts';
+import { briefUtf8 } from '../base/brief.ts';
+import { type Bytes, concat, EMPTY, text } from '../base/bytes.ts';
 import { FRAME_KEY_BYTES_MAX, RECORD_BYTES_MAX } from '../base/limits.ts';
 import { badRequest } from '../base/refusal.ts';
 
@@ -17,12 +18,22 @@ const FLAG_TAG = 0x18;
 const MESSAGE_BYTES_MAX: number = RECORD_BYTES_MAX + FRAME_KEY_BYTES_MAX + 32;
 const VARINT_BYTES_MAX = 5;
 
-export function encodeMessage({ name, value }: Message): Bytes {
-  const nameBytes = utf8(name);
-  const head = [NAME_TAG, ...varint(nameBytes.length)];
-  const middle = value.length === 0 ? [] : [VALUE_TAG, ...varint(value.length)];
-  const length = head.length + nameBytes.length + middle.length + value.length;
-  return concat(Uint8Array.from([...varint(length), ...head]), nameBytes, Uint8Array.from(middle), value);
+/** The messages behind each other, in one allocation. */
+export function encodeMessages(messages: readonly Message[]): Bytes {
+  const framing = 2 + 3 * VARINT_BYTES_MAX;
+  const bytesMax = messages.reduce(
+    (sum, { name, value }) => sum + framing + 3 * name.length + value.length,
+    0,
+  );
+  const out = new Uint8Array(bytesMax);
+  let at = 0;
+  for (const { name, value } of messages) {
+    const nameBytes = briefUtf8(name);
+    at = putVarint(out, at, fieldBytes(nameBytes) + (value.length === 0 ? 0 : fieldBytes(value)));
+    at = putField(out, at, NAME_TAG, nameBytes);
+    if (value.length > 0) at = putField(out, at, VALUE_TAG, value);
+  }
+  return out.subarray(0, at);
 }
 
 /** The messages in `chunks`, however these are cut. Refusal 400 for anything else, or for a message that is cut off. */
@@ -94,14 +105,26 @@ function malformed(): Error {
   return badRequest('the state in the snapshot is damaged or of another program');
 }
 
-function varint(value: number): number[] {
-  const bytes: number[] = [];
+function fieldBytes({ length }: Bytes): number {
+  let bytes = 2 + length;
+  for (let rest = length; rest > 0x7f; rest >>>= 7) bytes += 1;
+  return bytes;
+}
+
+/** Gives the place behind the field, as `putVarint` does. */
+function putField(out: Bytes, at: number, tag: number, field: Bytes): number {
+  out[at] = tag;
+  const next = putVarint(out, at + 1, field.length);
+  out.set(field, next);
+  return next + field.length;
+}
+
+function putVarint(out: Bytes, at: number, value: number): number {
+  let next = at;
   let rest = value;
-  while (rest > 0x7f) {
-    bytes.push((rest & 0x7f) | 0x80);
-    rest = Math.floor(rest / 0x80);
-  }
-  return [...bytes, rest];
+  for (; rest > 0x7f; rest >>>= 7) out[next++] = (rest & 0x7f) | 0x80;
+  out[next] = rest;
+  return next + 1;
 }
 
 /** Undefined when `bytes` end within it. */

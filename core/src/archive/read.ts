@@ -4,7 +4,7 @@ import { type Bytes, text, toHex } from '../base/bytes.ts';
 import { badRequest, Fault } from '../base/refusal.ts';
 import { Divergence, type Head, type Ledger, type SealedRecord } from '../ledger/ledger.ts';
 import type { Entry } from '../storage/engine.ts';
-import { ARCHIVE_FORMAT, BEGIN_NAME, END_NAME, LOG_PREFIX, OWN_PREFIX } from './archive.ts';
+import { ARCHIVE_FORMAT, BEGIN_NAME, END_NAME, INCREMENT_NAME, LOG_PREFIX, OWN_PREFIX } from './archive.ts';
 import { type Message, messagesIn } from './message.ts';
 
 export type StateRead = {
@@ -12,6 +12,15 @@ export type StateRead = {
   readonly entries: number;
   /** What the snapshot says of its cluster, as it is stored there. */
   readonly own: readonly Entry[];
+};
+
+/** Takes a state in the order of its file. Throws Divergence for what does not fit. */
+export type StateSink = {
+  /** The name of the first message. */
+  readonly begin: string;
+  entries(entries: readonly Entry[]): Promise<void>;
+  records(records: readonly SealedRecord[]): Promise<void>;
+  end(head: Head): Promise<void>;
 };
 
 /** Of one durable commit: small, so that it holds no request up. */
@@ -29,16 +38,30 @@ export async function readState(
   sha256: (message: Bytes) => Bytes,
   state: AsyncIterable<Bytes>,
 ): Promise<StateRead> {
-  const batch = new Batch(staged, sha256);
+  await staged.beginRepair();
+  return readMessages(state, sha256, {
+    begin: BEGIN_NAME,
+    entries: (entries) => staged.patch(entries),
+    records: (records) => staged.patchRecords(records),
+    end: (head) => staged.settle(head),
+  });
+}
+
+/** Hands the state of a snapshot or an increment to `sink`. Refusal 400 with the cause for a damaged one. */
+export async function readMessages(
+  state: AsyncIterable<Bytes>,
+  sha256: (message: Bytes) => Bytes,
+  sink: StateSink,
+): Promise<StateRead> {
+  const batch = new Batch(sink, sha256);
   let begun = false;
   const own: Entry[] = [];
   let end: ReturnType<typeof endOf> | undefined;
   try {
-    await staged.beginRepair();
     for await (const message of messagesIn(state)) {
       const { name, value } = message;
       if (!begun) {
-        checkBegin(message);
+        checkBegin(message, sink.begin);
         begun = true;
       } else if (end !== undefined) throw badRequest(DAMAGED);
       else if (name === END_NAME) end = endOf(value);
@@ -49,7 +72,7 @@ export async function readState(
     if (end === undefined) throw badRequest('the snapshot is incomplete: its end is missing');
     await batch.write();
     if (batch.entries !== end.entries || batch.records !== end.records) throw badRequest(DAMAGED);
-    await staged.settle(end.head);
+    await sink.end(end.head);
     return { head: end.head, entries: end.entries, own };
   } catch (error) {
     throw refusalOf(error);
@@ -66,8 +89,11 @@ function refusalOf(error: unknown): unknown {
   return error instanceof Divergence || undecodable ? badRequest(`${DAMAGED} (${error.message})`) : error;
 }
 
-function checkBegin({ name, value }: Message): void {
-  if (name !== BEGIN_NAME) {
+function checkBegin({ name, value }: Message, expected: string): void {
+  if (name === INCREMENT_NAME && name !== expected) {
+    throw badRequest('the file is an increment of a backup: restore it with "operator dr backup restore"');
+  }
+  if (name !== expected) {
     throw badRequest('the snapshot is of another program: Holdfast restores only its own snapshots');
   }
   const format = (parse(value) as { readonly format?: unknown })?.format;
@@ -113,7 +139,7 @@ function parse(value: Bytes): unknown {
 
 /** What was read and is not written yet: entries or records, in the order of the file. */
 class Batch {
-  readonly #ledger: Ledger;
+  readonly #sink: StateSink;
   readonly #sha256: (message: Bytes) => Bytes;
   #entries: Entry[] = [];
   #records: SealedRecord[] = [];
@@ -121,8 +147,8 @@ class Batch {
   entries = 0;
   records = 0;
 
-  constructor(ledger: Ledger, sha256: (message: Bytes) => Bytes) {
-    this.#ledger = ledger;
+  constructor(sink: StateSink, sha256: (message: Bytes) => Bytes) {
+    this.#sink = sink;
     this.#sha256 = sha256;
   }
 
@@ -149,7 +175,7 @@ class Batch {
     this.#entries = [];
     this.#records = [];
     this.#bytes = 0;
-    if (entries.length > 0) await this.#ledger.patch(entries);
-    if (records.length > 0) await this.#ledger.patchRecords(records);
+    if (entries.length > 0) await this.#sink.entries(entries);
+    if (records.length > 0) await this.#sink.records(records);
   }
 }

@@ -1,41 +1,45 @@
 /**
- * Writes the state of a ledger while everybody goes on writing to it. Nothing is locked and one batch is in memory.
+ * Writes the state of a ledger while everybody goes on writing to it. One page is in memory.
  *
- *   1  every entry, as it is when its turn comes
+ *   1  every entry in key order, as it is when its turn comes
  *   2  in between and at the end, every record that was written since the begin
  *   3  the head behind the last of these records
  *
  * Read in this order the result is the state at that head: a key that changed after the begin ends with the value of its
  * last record, or with an entry that was read after that record; every other key never changed.
  */
-import { type Bytes, concat, utf8 } from '../base/bytes.ts';
-import { SHIP_BYTES_MAX } from '../base/limits.ts';
+import { type Bytes, utf8 } from '../base/bytes.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
-import type { Head, Ledger } from '../ledger/ledger.ts';
-import { REPLICATED_CLASSES, type ReplicatedClass } from '../ledger/scan.ts';
-import type { Entry } from '../storage/engine.ts';
+import type { Head, Ledger, SealedRecord } from '../ledger/ledger.ts';
+import { decodeRecord } from '../ledger/record.ts';
+import { REPLICATED_CLASSES } from '../ledger/scan.ts';
+import type { Entry, Key } from '../storage/engine.ts';
+import { compareKeys } from '../storage/key-order.ts';
 import {
   ARCHIVE_FORMAT,
   type ArchiveBegin,
   type ArchiveEnd,
   BEGIN_NAME,
   END_NAME,
+  INCREMENT_NAME,
   LOG_PREFIX,
 } from './archive.ts';
-import { encodeMessage } from './message.ts';
+import { encodeMessages, type Message } from './message.ts';
 
 /** Messages are handed on in pieces of about this many bytes. */
 const PIECE_BYTES = 256 * 1024;
 const INDEX_DIGITS = 16;
-/** Entries that are read at the same time: few, so that requests in between wait for little. */
-const BATCH_ENTRIES = 32;
+/** Entries and records are read in pages of this size: requests wait a few milliseconds for each. */
+const PAGE_BYTES = 128 * 1024;
 
 export type StateFacts = {
   readonly software: string;
   /** Entries of the cluster's own that belong to it, as they are stored; asked for at the end. */
   readonly own: () => Promise<readonly Entry[]>;
-  /** Gets the head of the snapshot. */
+  /** Gets the head of the snapshot while it is still the head of the ledger. */
   readonly ended: (head: Head) => void;
+  /** Awaited after each page, with its bytes and the share of the work that is done. May rest, or throw to stop. */
+  readonly paged?: (bytes: number, share: number) => Promise<void>;
 };
 
 /** Refusal 503 while the data is being replaced by that of a primary, Fault when an entry or the log is damaged. */
@@ -43,53 +47,105 @@ export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGener
   await ledger.indexed();
   const watch = watchFor(ledger);
   const pieces = new Pieces();
-  let records = 0;
+  const first = ledger.head().index;
+  let followed = first;
+  let after: Key = '';
   let entries = 0;
-  let next = ledger.head().index + 1;
+  /** Entries behind `after` by the sync index. The scan must find as many, or the disk has lost a row. */
+  let left = entriesIn(ledger);
 
-  /** The records up to `last`, and behind what was read before. */
   const follow = async function* (last: number): AsyncGenerator<Bytes> {
-    while (next <= last) {
-      const batch = (await ledger.read(next, SHIP_BYTES_MAX)).filter(({ index }) => index <= last);
-      watch.check();
-      if (batch.length === 0) throw new Fault(`log record ${next} went before the snapshot had it`);
-      for (const { index, bytes } of batch) {
-        const name = LOG_PREFIX + String(index).padStart(INDEX_DIGITS, '0');
-        yield* pieces.add(encodeMessage({ name, value: bytes }));
-      }
-      records += batch.length;
-      next += batch.length;
+    for await (const page of logPages(ledger, followed, last, watch.check)) {
+      for (const record of page) left += growthBehind(after, record);
+      pieces.add(page.map(recordMessage));
+      yield* pieces.full();
     }
+    followed = last;
   };
 
   try {
     watch.check();
-    const begin: ArchiveBegin = { format: ARCHIVE_FORMAT, software: facts.software };
-    yield* pieces.add(encodeMessage({ name: BEGIN_NAME, value: json(begin) }));
-    for (const keyClass of REPLICATED_CLASSES) {
-      for (const hashes of batchesOf(ledger, keyClass)) {
-        const found = await ledger.fetch(keyClass, hashes);
-        watch.check();
-        for (const { key, value } of found) yield* pieces.add(encodeMessage({ name: key, value }));
-        entries += found.length;
-        yield* follow(ledger.head().index);
-      }
+    pieces.add([beginMessage(BEGIN_NAME, facts.software)]);
+    for (;;) {
+      const page = await ledger.checkedScan(after, PAGE_BYTES);
+      watch.check();
+      yield* follow(page.index);
+      if (page.entries.length === 0) break;
+      const bytes = pieces.add(page.entries.map(entryMessage));
+      after = page.entries.at(-1)?.key ?? after;
+      entries += page.entries.length;
+      left -= page.entries.length;
+      yield* pieces.full();
+      await facts.paged?.(bytes, entries / (entries + left));
     }
-    for (const { key, value } of await facts.own()) yield* pieces.add(encodeMessage({ name: key, value }));
-    // Nothing comes between the last look at the head and the end: the records up to it are all there are.
-    let head = ledger.head();
-    while (next <= head.index) {
-      yield* follow(head.index);
-      head = ledger.head();
-    }
+    if (left !== 0)
+      throw new Fault(`the stored data is damaged: ${left} entries of the sync index are missing`);
+    pieces.add((await facts.own()).map(entryMessage));
     watch.check();
-    const end: ArchiveEnd = { head, entries, records };
+    const head = ledger.head();
     facts.ended(head);
-    yield* pieces.add(encodeMessage({ name: END_NAME, value: json(end) }));
+    yield* follow(head.index);
+    pieces.add([endMessage({ head, entries, records: head.index - first })]);
     yield* pieces.rest();
   } finally {
     watch.stop();
   }
+}
+
+/** The records behind the index `after` up to `head`. Throws as `writeState`. */
+export async function* writeIncrement(
+  ledger: Ledger,
+  after: number,
+  head: Head,
+  facts: StateFacts,
+): AsyncGenerator<Bytes> {
+  const watch = watchFor(ledger);
+  const pieces = new Pieces();
+  let records = 0;
+  try {
+    pieces.add([beginMessage(INCREMENT_NAME, facts.software)]);
+    for await (const page of logPages(ledger, after, head.index, watch.check)) {
+      const bytes = pieces.add(page.map(recordMessage));
+      records += page.length;
+      yield* pieces.full();
+      await facts.paged?.(bytes, records / (head.index - after));
+    }
+    pieces.add([...(await facts.own()).map(entryMessage), endMessage({ head, entries: 0, records })]);
+    facts.ended(head);
+    yield* pieces.rest();
+  } finally {
+    watch.stop();
+  }
+}
+
+/** The number of replicated entries. Only after `indexed`. */
+export function entriesIn(ledger: Ledger): number {
+  return REPLICATED_CLASSES.reduce((sum, keyClass) => sum + (ledger.node(keyClass, '')?.count ?? 0), 0);
+}
+
+async function* logPages(
+  ledger: Ledger,
+  after: number,
+  last: number,
+  check: () => void,
+): AsyncGenerator<readonly SealedRecord[]> {
+  for (let next = after + 1; next <= last; ) {
+    const page = (await ledger.read(next, PAGE_BYTES)).filter(({ index }) => index <= last);
+    check();
+    if (page.length === 0) throw new Fault(`log record ${next} went before the snapshot had it`);
+    yield page;
+    next += page.length;
+  }
+}
+
+/** Entries that `record` makes behind the key `after`, less those that it deletes there. */
+function growthBehind(after: Key, record: SealedRecord): number {
+  let growth = 0;
+  for (const { key, value, was } of decodeRecord(record.bytes).ops) {
+    const change = Number(value !== undefined) - Number(was !== undefined);
+    if (change !== 0 && compareKeys(key, after) > 0) growth += change;
+  }
+  return growth;
 }
 
 /** Refuses to go on when data was replaced without records. */
@@ -115,43 +171,43 @@ function watchFor(ledger: Ledger): { check(): void; stop(): void } {
   };
 }
 
-function* batchesOf(ledger: Ledger, keyClass: ReplicatedClass): Generator<readonly string[]> {
-  let batch: string[] = [];
-  for (const key of keysBelow(ledger, keyClass, '')) {
-    batch.push(key);
-    if (batch.length < BATCH_ENTRIES) continue;
-    yield batch;
-    batch = [];
-  }
-  if (batch.length > 0) yield batch;
+function beginMessage(name: string, software: string): Message {
+  const begin: ArchiveBegin = { format: ARCHIVE_FORMAT, software };
+  return { name, value: utf8(JSON.stringify(begin)) };
 }
 
-/** Hashes of the keys below `path`, each subtrie as it is when its turn comes. */
-function* keysBelow(ledger: Ledger, keyClass: ReplicatedClass, path: string): Generator<string> {
-  const node = ledger.node(keyClass, path);
-  if (node?.children === undefined) for (const { key } of node?.leaf ?? []) yield key;
-  else for (const child of node.children) yield* keysBelow(ledger, keyClass, child.path);
+function entryMessage({ key, value }: Entry): Message {
+  return { name: key, value };
 }
 
-function json(document: unknown): Bytes {
-  return utf8(JSON.stringify(document));
+function recordMessage({ index, bytes }: SealedRecord): Message {
+  return { name: LOG_PREFIX + String(index).padStart(INDEX_DIGITS, '0'), value: bytes };
+}
+
+function endMessage(end: ArchiveEnd): Message {
+  return { name: END_NAME, value: utf8(JSON.stringify(end)) };
 }
 
 /** Joins small messages, so that what follows does not run once for each. */
 class Pieces {
-  #parts: Bytes[] = [];
+  #messages: Message[] = [];
   #length = 0;
 
-  *add(message: Bytes): Generator<Bytes> {
-    this.#parts.push(message);
-    this.#length += message.length;
+  /** Gives about how many bytes the messages take. */
+  add(messages: readonly Message[]): number {
+    const bytes = messages.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
+    this.#messages.push(...messages);
+    this.#length += bytes;
+    return bytes;
+  }
+
+  *full(): Generator<Bytes> {
     if (this.#length >= PIECE_BYTES) yield* this.rest();
   }
 
   *rest(): Generator<Bytes> {
-    if (this.#length === 0) return;
-    const piece = concat(...this.#parts);
-    this.#parts = [];
+    const piece = encodeMessages(this.#messages);
+    this.#messages = [];
     this.#length = 0;
     yield piece;
   }

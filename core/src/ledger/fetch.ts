@@ -1,5 +1,6 @@
 /** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
-import { equalConstantTime, fromHex } from '../base/bytes.ts';
+import { briefUtf8 } from '../base/brief.ts';
+import { equalConstantTime, fromHex, toHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
@@ -29,6 +30,29 @@ export async function scanEntries(journal: Journal, after: Key, bytesMax: number
     if (page.length > 0) return page.map(({ key, value }) => ({ key: key.slice(rows.data.length), value }));
   }
   return [];
+}
+
+/** As `Ledger.checkedScan`. Writers wait for the read alone: the tries of that moment never change. */
+export async function checkedScan(
+  journal: Journal,
+  after: Key,
+  bytesMax: number,
+): Promise<{ entries: readonly Entry[]; index: number }> {
+  const { entries, content } = await journal.exclusive(async () => ({
+    entries: await scanEntries(journal, after, bytesMax),
+    content: journal.content,
+  }));
+  for (const { key, value } of entries) {
+    const keyHash = journal.sha256(briefUtf8(key));
+    const indexed = lookup(key.startsWith('shared/') ? content.shared : content.local, keyHash);
+    if (indexed === undefined || !equalConstantTime(indexed, journal.sha256(value)))
+      throw damaged(toHex(keyHash));
+  }
+  return { entries, index: content.head.index };
+}
+
+function damaged(keyHash: string): Fault {
+  return new Fault(`stored entry ${keyHash} is damaged: it differs from the sync index`);
 }
 
 /**
@@ -70,6 +94,6 @@ async function fetchEntry(
   if (first.exact) return first.entry;
   // A commit may have come between the reads; with nobody writing there is no such excuse.
   const second = await journal.exclusive(read);
-  if (!second.exact) throw new Fault(`stored entry ${keyHash} is damaged: it differs from the sync index`);
+  if (!second.exact) throw damaged(keyHash);
   return second.entry;
 }

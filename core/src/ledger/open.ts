@@ -7,7 +7,7 @@ import type { Entry, Fence, Key, StorageEngine } from '../storage/engine.ts';
 import { writeCheckpoint } from './checkpoint.ts';
 import { Committer } from './committer.ts';
 import { emptyContent } from './content.ts';
-import { fetchEntries, scanEntries } from './fetch.ts';
+import { checkedScan, fetchEntries, scanEntries } from './fetch.ts';
 import { BulkFilling } from './filling.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
@@ -227,6 +227,10 @@ class EngineLedger implements FollowingLedger {
 
   scan(after: Key, bytesMax: number): Promise<readonly Entry[]> {
     return scanEntries(this.#journal, after, bytesMax);
+  }
+
+  checkedScan(after: Key, bytesMax: number): ReturnType<Ledger['checkedScan']> {
+    return checkedScan(this.#journal, after, bytesMax);
   }
 
   node(keyClass: ReplicatedClass, path: string): TrieNode | undefined {

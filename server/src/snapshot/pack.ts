@@ -16,9 +16,9 @@ import type { Archive, ArchiveSummary } from '@holdfast/core/archive/archive';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { TAR_END, tarHead, tarPadding } from './tar.ts';
 
-/** Ciphertext does not get smaller; the names in between do with little work, too. */
-const LEVEL = { level: 1 } as const;
 const READ_BYTES = 256 * 1024;
+/** Ciphertext does not get smaller, and the attempt would cost more than all the rest of a snapshot. */
+const LEVEL = { level: 0, chunkSize: 2 * READ_BYTES } as const;
 
 export type PackedFile = {
   readonly length: number;

@@ -1,0 +1,64 @@
+/**
+ * Applies increments to a restored snapshot, up to a moment.
+ *
+ * A file names the root at its end alone. So the records behind the moment are applied too, the root is compared, and then
+ * they are taken back: the state at the moment is one that leads to the root which the cluster had.
+ */
+import type { Bytes } from '../base/bytes.ts';
+import { Divergence, type Head, type Ledger, type SealedRecord } from '../ledger/ledger.ts';
+import { decodeRecord } from '../ledger/record.ts';
+import type { Key } from '../storage/engine.ts';
+import { INCREMENT_NAME } from './archive.ts';
+import type { StateSink } from './read.ts';
+
+const UNDONE_AT_ONCE_MAX = 64;
+
+export class Replay implements StateSink {
+  readonly begin: string = INCREMENT_NAME;
+  readonly #ledger: Ledger;
+  readonly #moment: number;
+  /** Known from the first record behind the moment on. */
+  #headThen: Head | undefined;
+  readonly #valuesThen = new Map<Key, Bytes | undefined>();
+
+  constructor(ledger: Ledger, moment: number) {
+    this.#ledger = ledger;
+    this.#moment = moment;
+  }
+
+  async entries(): Promise<void> {
+    throw new Divergence('an increment holds an entry');
+  }
+
+  async records(records: readonly SealedRecord[]): Promise<void> {
+    const ledger = this.#ledger;
+    const decoded = records.map(({ bytes }) => decodeRecord(bytes));
+    const late = this.#headThen === undefined ? decoded.findIndex(({ time }) => time > this.#moment) : 0;
+    if (late === -1) return ledger.apply(records);
+    await ledger.apply(records.slice(0, late));
+    this.#headThen ??= ledger.head();
+    const reading = ledger.begin();
+    for (const { key } of decoded.slice(late).flatMap(({ ops }) => ops)) {
+      if (!this.#valuesThen.has(key)) this.#valuesThen.set(key, await reading.get(key));
+    }
+    await ledger.apply(records.slice(late));
+  }
+
+  async end(head: Head): Promise<void> {
+    const { root, hash } = this.#ledger.head();
+    if (root !== head.root || hash !== head.hash) throw new Divergence('its records lead to another root');
+    await this.#ledger.truncateBefore(head.index + 1);
+  }
+
+  /** After the last increment: brings the ledger to the moment. */
+  async settle(): Promise<void> {
+    if (this.#headThen === undefined) return;
+    await this.#ledger.beginRepair();
+    const writes: { key: Key; value: Bytes | undefined }[] = [];
+    for (const [key, value] of this.#valuesThen) {
+      if (writes.push({ key, value }) === UNDONE_AT_ONCE_MAX) await this.#ledger.patch(writes.splice(0));
+    }
+    await this.#ledger.patch(writes);
+    await this.#ledger.settle(this.#headThen);
+  }
+}

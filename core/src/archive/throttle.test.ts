@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { throttleOf } from './throttle.ts';
+
+/** Seconds of rest in a pretended copy of 128 MiB, whose pages take 5 ms each. */
+async function restBeside(writesPerSecond: number): Promise<number> {
+  let [worked, rested] = [0, 0];
+  const now = () => worked + rested;
+  const sleep = async (ms: number) => {
+    rested += ms;
+  };
+  const head = () => ({ index: (now() * writesPerSecond) / 1000 });
+  const throttle = throttleOf({ clock: { now, monotonic: now }, timers: { sleep } }, { head });
+  for (; worked < 5 * 1024; worked += 5) await throttle(128 * 1024);
+  return rested / 1000;
+}
+
+test('a copy rests in proportion to the load, never without writers, and ends under any load', async () => {
+  const full = await restBeside(1000);
+  assert.equal(await restBeside(0), 0);
+  assert.equal(Math.round(full / (await restBeside(50))), 10);
+  assert.equal(await restBeside(100_000), full);
+});
