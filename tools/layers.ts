@@ -20,6 +20,7 @@ export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly
     folders: ['engines', 'auth'],
     what: 'kv, cubbyhole, transit · token, approle, jwt, …',
   },
+  { folders: ['backup'], what: 'scheduled backups, their proofs, drills' },
   { folders: ['replication'], what: 'THE HEART: roles, link, sync, promotion, fencing' },
   { folders: ['wrapping', 'audit'], what: 'single-use answers · the audit trail' },
   { folders: ['leases'], what: 'what expires, and when' },

@@ -137,10 +137,6 @@ export const ABSENT_PATHS: readonly Absent[] = [
   },
   { name: 'sys/rekey/recovery-key-backup', instead: 'the seal has unseal keys; read sys/rekey/backup' },
   { name: 'sys/seal-backend-status', instead: '"read sys/seal-status" shows the seal' },
-  {
-    name: 'sys/storage/raft/snapshot-auto',
-    instead: 'run "operator raft snapshot save" from cron or a systemd timer',
-  },
   { name: 'sys/sync', instead: 'copy secrets with a job' },
 ];
 

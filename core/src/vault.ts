@@ -7,6 +7,9 @@ import type { AuditDevice, OpenDevice } from './audit/device.ts';
 import { createAuditBroker, type MustLog } from './audit/devices.ts';
 import { createLockout } from './auth/lockout/lockout.ts';
 import { BACKENDS } from './backends.ts';
+import { Backups } from './backup/backups.ts';
+import type { BackupDeps, BackupEdge } from './backup/deps.ts';
+import { Drills } from './backup/drill/drills.ts';
 import { createBarrier } from './barrier/aes-gcm-barrier.ts';
 import { getJson, putJson } from './barrier/json-entry.ts';
 import type { Store, Tx } from './barrier/store.ts';
@@ -65,6 +68,8 @@ export type VaultDeps = {
   /** What a standby needs of its host once it is promoted. Absent where nobody can tell. */
   readonly hostFacts?: () => Promise<HostFacts>;
   readonly openLocalRecord: (() => Promise<AuditDevice>) | undefined;
+  /** Absent where the vault makes no backups and no drills, as in the copy of a drill. */
+  readonly backupEdge?: BackupEdge;
   readonly mustLog?: MustLog;
   /** Absent where nobody can change what is logged. */
   readonly loggers?: Loggers;
@@ -252,6 +257,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
       epochs: core.epochs,
       backends: core.backends,
     });
+    if (deps.backupEdge !== undefined) await backups.start();
   }
 
   async function leaveRole(): Promise<void> {
@@ -259,6 +265,8 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     edge = undefined;
     rateLimits.follow(undefined);
     forgetPolicies();
+    backups.stop();
+    drills.stop();
     const ending = scope;
     scope = undefined;
     await ending?.end();
@@ -398,9 +406,22 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     config,
     identity: () => identity,
     openAuditDevice: deps.openAuditDevice,
+    ...(deps.backupEdge && { logReaders: () => backups.logReaders() }),
     ...(deps.hostFacts && { hostFacts: deps.hostFacts }),
     ...(deps.place && { otherAddresses: () => deps.place?.otherAddresses() ?? [] }),
   });
+
+  const backupDeps: BackupDeps = {
+    env,
+    barrier,
+    replication,
+    config,
+    identity: () => identity,
+    edge: deps.backupEdge,
+    createCopy: (copied, isolation) => createVault({ ...isolation, ledger: copied, config, backends }),
+  };
+  const backups: Backups = new Backups(backupDeps);
+  const drills = new Drills(backupDeps);
 
   const ceremonies = createCeremonies({
     env,
@@ -431,6 +452,8 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     },
     ceremonies,
     replication,
+    backups,
+    drills,
     audit,
     loggers: deps.loggers ?? NO_LOGGERS,
     backends,
@@ -491,6 +514,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     },
     async close() {
       if (!barrier.sealed()) await seal.seal();
+      if (deps.backupEdge !== undefined) await Promise.all([backups.stopped(), drills.stopped()]);
     },
   };
 }

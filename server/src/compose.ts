@@ -20,7 +20,7 @@ export { DATABASE_FOLDER } from './storage/open-storage.ts';
 
 export type VaultEdges = Pick<
   VaultDeps,
-  'network' | 'unwrapAtPrimary' | 'outside' | 'openAuditDevice' | 'openLocalRecord'
+  'network' | 'unwrapAtPrimary' | 'outside' | 'openAuditDevice' | 'openLocalRecord' | 'backupEdge'
 >;
 
 export type OpenVault = {

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { openFileDevice } from './audit/file.ts';
 import { auditDevices } from './audit/open-device.ts';
+import { backupEdge } from './backup/edge.ts';
 import { type ClusterPort, clusterPort } from './cluster/port.ts';
 import { tlsNetwork } from './cluster/tls-network.ts';
 import { unwrapOverHttp } from './cluster/unwrap.ts';
@@ -48,6 +49,7 @@ export function edges(env: Env, config: ServerConfig): Edges {
     unwrapAtPrimary: unwrapOverHttp(log),
     outside: httpOutside,
     openAuditDevice: auditDevices({ forbidden: ownPaths(config) }),
+    backupEdge: backupEdge(env, storage),
     openLocalRecord:
       folder === undefined
         ? undefined

@@ -4,7 +4,7 @@ import type { Databases } from './databases.ts';
 import type { Signal } from './env.ts';
 
 export type HttpQuestion = {
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** `https://` or `http://`. */
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;

@@ -6,6 +6,8 @@ import type { Endpoint, NodeState } from '@holdfast/api';
 import type { AuditBroker } from '../audit/broker.ts';
 import type { Lockout } from '../auth/lockout/lockout.ts';
 import type { LockoutConfig } from '../auth/lockout/settings.ts';
+import type { Backups } from '../backup/backups.ts';
+import type { Drills } from '../backup/drill/drills.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, LogLevel } from '../base/env.ts';
@@ -72,6 +74,8 @@ export interface Core {
   readonly seal: SealControl;
   readonly ceremonies: Ceremonies;
   readonly replication: ReplicationControl;
+  readonly backups: Backups;
+  readonly drills: Drills;
   readonly audit: AuditBroker;
   readonly loggers: Loggers;
   /** Every type of engine and auth method. */

@@ -5,6 +5,7 @@ import type { Env } from '../base/env.ts';
 import type { Json } from '../logical/request.ts';
 import type { ConnectOptions } from './control.ts';
 import type { ReplicationNetwork } from './network.ts';
+import type { Follower } from './ship/retention.ts';
 import type { HostFacts } from './status/checks.ts';
 
 /** The primary's API answered the unwrap call with a status that is no success. */
@@ -49,6 +50,8 @@ export type ReplicationDeps = {
   readonly config: ReplicationConfig;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];
+  /** What backups still need of the log. */
+  readonly logReaders?: () => Promise<readonly Follower[]>;
   /** Identity of this cluster, known while it is unsealed. */
   readonly identity: () => { readonly clusterId: string; readonly clusterName?: string } | undefined;
   /** Runs `change` while no request is inside and no job of the old role runs, then begins the new role. */

@@ -484,7 +484,8 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     env.metrics.gauge('vault.replication.merkle.commit_index', head);
     await reportGauges(runtime);
     const followers = (await primary?.followers()) ?? [];
-    await trimLog(env, barrier.ledger, followers, config.logRetainedBytesMax ?? LOG_RETAINED_BYTES_MAX);
+    const readers = deps.logReaders === undefined ? followers : [...followers, ...(await deps.logReaders())];
+    await trimLog(env, barrier.ledger, readers, config.logRetainedBytesMax ?? LOG_RETAINED_BYTES_MAX);
   };
 
   const keepHouse = async (signal: Scope['signal']) => {

@@ -67,20 +67,25 @@ async function allowedPlace(path: string, forbidden: readonly string[]): Promise
 }
 
 /** `folder` with its links followed as far as it exists. */
-async function realBeginning(folder: string): Promise<string> {
+export async function realBeginning(folder: string): Promise<string> {
   const parent = dirname(folder);
   if (parent === folder) return folder;
   return realpath(folder).catch(async () => join(await realBeginning(parent), basename(folder)));
 }
 
 async function refuseForbidden(path: string, forbidden: readonly string[]): Promise<void> {
-  for (const folder of forbidden) {
-    const absolute = resolve(folder);
+  if (await liesIn(path, forbidden))
+    throw badRequest('audit file must not lie in a folder of the server itself');
+}
+
+/** Whether `path` is one of `places` or lies below one, as it is named or behind its links. */
+export async function liesIn(path: string, places: readonly string[]): Promise<boolean> {
+  for (const place of places) {
+    const absolute = resolve(place);
     const real = await realpath(absolute).catch(() => absolute);
     for (const own of [absolute, real]) {
-      if (path === own || path.startsWith(own.endsWith(sep) ? own : own + sep)) {
-        throw badRequest('audit file must not lie in a folder of the server itself');
-      }
+      if (path === own || path.startsWith(own.endsWith(sep) ? own : own + sep)) return true;
     }
   }
+  return false;
 }

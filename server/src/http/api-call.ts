@@ -37,6 +37,8 @@ export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed>;
 
 /** Their bodies and answers are files, and take as long as these are large. */
 const SNAPSHOTS = /^\/v1\/sys\/storage\/raft\/snapshot(?:-force)?$/;
+/** It takes as long as the backup is large. */
+const RESTORE = '/v1/sys/replication/dr/backup/restore';
 /** A body up to this size is read before it is sent on, so that a slow client holds no connection to the active node. */
 const HELD_BYTES_MAX = 256 * 1024;
 /** A body up to this size is parsed within a millisecond or two. */
@@ -71,6 +73,7 @@ export function createApiCalls(deps: {
       // The kernel begins a turn of its own, which would add to the last one of the parser.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       if (ofAnySize) return await handler.handle({ ...parsed, upload: archiveFile(uploadOf(request)) });
+      if (target.path === RESTORE) return await handler.handle(parsed);
       return await handleInTime(handler, parsed, rules.requestMsMax ?? deps.requestMsMax);
     };
     const outgoing = async (isCurrent: Outgoing['isCurrent']): Promise<Outgoing> => {

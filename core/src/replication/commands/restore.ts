@@ -10,7 +10,7 @@
  * came back: with its role, its secondaries and its unseal keys. Before it serves anybody it asks those secondaries, and
  * stops when one knows more.
  */
-import type { ArchiveFile } from '../../archive/archive.ts';
+import type { ArchiveFile, ArchiveRead } from '../../archive/archive.ts';
 import { readState, type StateRead } from '../../archive/read.ts';
 import { type BarrierControl, SEALED_ROOT_KEY } from '../../barrier/barrier.ts';
 import { type Bytes, equalConstantTime, toHex, wipe } from '../../base/bytes.ts';
@@ -30,7 +30,8 @@ import { hashAt } from '../sync/fork.ts';
 import { keepStranded } from '../sync/stranded.ts';
 
 export type RestoreOptions = {
-  readonly file: ArchiveFile;
+  /** One snapshot, or a function that fills the staged ledger from several files. */
+  readonly file: ArchiveFile | ((staged: Ledger) => Promise<ArchiveRead<StateRead>>);
   /** Takes a snapshot whose unseal keys are others than those of this cluster. */
   readonly force: boolean;
   /** Seals the node and runs `behind` before anybody can unseal it. */
@@ -74,7 +75,10 @@ export function createRestore(runtime: Runtime): (options: RestoreOptions) => Pr
         return barrier.ledger.adopt(ledger);
       };
       const sha256 = (message: Bytes) => env.crypto.sha256(message);
-      const { taken, ...seals } = await options.file.read((state) => readState(ledger, sha256, state));
+      const { file } = options;
+      const { taken, ...seals } = await (typeof file === 'function'
+        ? file(ledger)
+        : file.read((state) => readState(ledger, sha256, state)));
       await install(runtime, { ledger, read: taken, adopt, ...seals }, options);
       if (staged !== undefined) throw new Refusal(503, 'Vault is sealed');
       return NO_CONTENT;
@@ -220,7 +224,7 @@ async function carryOwn(from: Ledger, to: Ledger): Promise<void> {
   }
 }
 
-async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
+export async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
   const transaction = to.begin();
   for (const { key, value } of entries) transaction.put(key, value);
   await to.commit(transaction);

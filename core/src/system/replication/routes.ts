@@ -1,6 +1,18 @@
 /** Every endpoint below sys/replication/. */
 
 import type { Route } from '../../logical/context.ts';
+import { backupConfigRoute, backupConfigsRoute } from './dr/backup/config.ts';
+import { backupFilesRoute } from './dr/backup/files.ts';
+import { backupRestoreRoute } from './dr/backup/restore.ts';
+import { backupRunRoute } from './dr/backup/run.ts';
+import { backupStatusRoute } from './dr/backup/status.ts';
+import { backupVerifyRoute } from './dr/backup/verify.ts';
+import { drillFinishRoute } from './dr/drill/finish.ts';
+import { drillRecordRoute } from './dr/drill/record.ts';
+import { drillRequestRoute } from './dr/drill/request.ts';
+import { drillStartRoute } from './dr/drill/start.ts';
+import { drillStatusRoute } from './dr/drill/status.ts';
+import { drillVerifyRoute } from './dr/drill/verify.ts';
 import { replicationDrEventsRoute } from './dr/events.ts';
 import { replicationDrLagRoute } from './dr/lag.ts';
 import { replicationDrPrimaryDemoteRoute } from './dr/primary/demote.ts';
@@ -35,6 +47,19 @@ import { replicationReindexRoute } from './reindex.ts';
 import { replicationStatusRoute } from './status.ts';
 
 export const replicationRoutes: readonly Route[] = [
+  backupConfigsRoute,
+  backupConfigRoute,
+  backupFilesRoute,
+  backupRestoreRoute,
+  backupRunRoute,
+  backupStatusRoute,
+  backupVerifyRoute,
+  drillFinishRoute,
+  drillRecordRoute,
+  drillRequestRoute,
+  drillStartRoute,
+  drillStatusRoute,
+  drillVerifyRoute,
   replicationDrEventsRoute,
   replicationDrLagRoute,
   replicationDrPrimaryDemoteRoute,

@@ -166,6 +166,8 @@ export async function systemNode(
     }),
     // The endpoints under test reach these parts of them only.
     replication: replication as Core['replication'],
+    backups: {} as Core['backups'],
+    drills: {} as Core['drills'],
     audit: {
       request: async () => undefined,
       response: async () => undefined,

@@ -8,9 +8,14 @@ import { storageRaftConfigurationRoute } from './configuration.ts';
 import { storageRaftJoinRoute } from './join.ts';
 import { storageRaftRemovePeerRoute } from './remove-peer.ts';
 import { storageRaftSnapshotRoute } from './snapshot.ts';
+import { snapshotAutoConfigRoute, snapshotAutoConfigsRoute } from './snapshot-auto/config.ts';
+import { snapshotAutoStatusRoute } from './snapshot-auto/status.ts';
 import { storageRaftSnapshotForceRoute } from './snapshot-force.ts';
 
 export const storageRaftRoutes: readonly Route[] = [
+  snapshotAutoConfigsRoute,
+  snapshotAutoConfigRoute,
+  snapshotAutoStatusRoute,
   storageRaftAutopilotConfigurationRoute,
   storageRaftAutopilotStateRoute,
   storageRaftBootstrapAnswerRoute,

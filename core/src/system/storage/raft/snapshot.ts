@@ -1,39 +1,20 @@
 /** Saves everything that this cluster stores into one file, and takes such a file back. */
 import { sysStorageRaftSnapshot } from '@holdfast/api/endpoints/sys-storage-raft';
-import type { Archive, ArchiveSummary } from '../../../archive/archive.ts';
+import { throttleOf } from '../../../archive/throttle.ts';
 import { writeState } from '../../../archive/write.ts';
+import { archiveOf } from '../../../backup/archive-of.ts';
 import { EMPTY } from '../../../base/bytes.ts';
-import { type Core, systemRoute } from '../../../kernel/core.ts';
-import { sealOfSums } from '../../../replication/snapshot.ts';
+import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
-  read: async ({ core }) => ({
-    raw: { contentType: 'application/gzip', bytes: EMPTY, archive: snapshotOf(core) },
-  }),
+  read: async ({ core }) => {
+    const { barrier, env } = core;
+    const archive = archiveOf(core, (facts) => writeState(barrier.ledger, facts), {
+      paged: throttleOf(env, barrier.ledger),
+      ended: ({ index }) => env.log.named('storage.raft').write('info', 'took a snapshot', { index }),
+    });
+    return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
+  },
   update: ({ core, request }) => restoreFrom(core, request, false),
 });
-
-function snapshotOf(core: Core): Archive {
-  const { barrier, config, env } = core;
-  const log = env.log.named('storage.raft');
-  let summary: ArchiveSummary | undefined;
-  const state = writeState(barrier.ledger, {
-    software: config.version,
-    own: () => core.replication.ownEntries(),
-    ended({ index, epoch }) {
-      const nodeId = config.raftNodeId || (core.identity()?.clusterId ?? '');
-      const nodeAddress = config.clusterAddress.replace(/^https?:\/\//, '');
-      summary = { index, term: epoch.counter, nodeId, nodeAddress };
-      log.write('info', 'took a snapshot', { index });
-    },
-  });
-  return {
-    state,
-    summary() {
-      if (summary === undefined) throw new Error('the state of the snapshot was not read to its end');
-      return summary;
-    },
-    seal: (sums) => sealOfSums(barrier, sums),
-  };
-}

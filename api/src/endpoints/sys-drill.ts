@@ -1,0 +1,106 @@
+/** sys/replication/dr/drill/*: the rehearsal of a failover on a copy of the standby. */
+import { declare } from '../endpoint.ts';
+import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
+import { UNSEALED } from './sys-states.ts';
+
+const ON_STANDBY = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
+/** Records stay with a cluster when it is promoted. */
+const IN_BOTH_ROLES = {
+  access: 'token',
+  onDrSecondary: 'dr-operation',
+  states: ['active', 'dr-secondary'],
+  outsideTransaction: true,
+} as const;
+
+const ID = { id: { type: 'string', pasted: true, required: true, description: 'Id of the drill.' } } as const;
+
+export const sysDrillStart = declare({
+  backend: 'sys',
+  path: 'replication/dr/drill/start',
+  synopsis: 'Rehearses a failover on an isolated copy of this DR secondary.',
+  description: `Copies the data, promotes the copy, runs the checks against it, discards it and signs a record.
+The copy reaches nothing outside, and replication goes on. Answers at once with the id of the drill.`,
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    checks: {
+      type: 'any',
+      sensitive: true,
+      description:
+        'List of requests to the copy, each with path and optionally name, method, body, token, status and expect.',
+    },
+    token: {
+      type: 'string',
+      pasted: true,
+      sensitive: true,
+      default: '',
+      description: 'An ordinary token of the primary, for the checks.',
+    },
+    hold: {
+      type: 'duration',
+      description: 'Keeps the copy for drill/request until drill/finish, at most this long.',
+    },
+  },
+  operations: { update: { summary: 'Start a drill.', ...ON_STANDBY } },
+});
+
+export const sysDrillRequest = declare({
+  backend: 'sys',
+  path: 'replication/dr/drill/request',
+  synopsis: 'Passes one request to the copy that a drill holds.',
+  description: 'The copy authorises the request by the token in its headers, as a primary does.',
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    ...ID,
+    method: { type: 'string', default: 'GET', description: 'HTTP method.' },
+    target: { type: 'string', required: true, description: 'Path and query, from /v1/ on.' },
+    headers: { type: 'kvpairs', sensitive: true, description: 'HTTP headers.' },
+    body: { type: 'string', default: '', sensitive: true, description: 'The body in base64.' },
+  },
+  operations: { update: { summary: 'Ask the copy.', ...ON_STANDBY } },
+});
+
+export const sysDrillFinish = declare({
+  backend: 'sys',
+  path: 'replication/dr/drill/finish',
+  synopsis: 'Ends a drill.',
+  description:
+    'Adds the results of checks that ran elsewhere to a held drill. Without results it cancels the drill.',
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    ...ID,
+    results: { type: 'any', description: 'List of results, each with name, passed, detail and duration_ms.' },
+  },
+  operations: { update: { summary: 'End the drill.', ...ON_STANDBY, status: 204 } },
+});
+
+export const sysDrillStatus = declare({
+  backend: 'sys',
+  path: 'replication/dr/drill/status',
+  synopsis: 'Shows the running drill and the earlier ones.',
+  description: 'Also gives the public key that verifies the records of this replication set.',
+  fields: {},
+  operations: { read: { summary: 'Show the drills.', ...IN_BOTH_ROLES } },
+});
+
+export const sysDrillRecord = declare({
+  backend: 'sys',
+  path: 'replication/dr/drill/record/{id}',
+  synopsis: 'Gives the signed record of a drill.',
+  description: 'The cluster that ran the drill keeps its record.',
+  fields: { id: { type: 'string', in: 'path', description: 'Id of the drill.' } },
+  operations: { read: { summary: 'Read the record.', ...IN_BOTH_ROLES } },
+});
+
+export const sysDrillVerify = declare({
+  backend: 'sys',
+  path: 'replication/dr/drill/verify',
+  synopsis: 'Says whether a cluster of this replication set signed a record.',
+  description: 'Takes a record as drill/record gives it.',
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    record: { type: 'map', required: true, description: 'The record.' },
+    signature: { type: 'string', pasted: true, required: true, description: 'Its signature.' },
+    public_key: { type: 'string', description: 'Ignored: the cluster verifies with its own key.' },
+  },
+  operations: { update: { summary: 'Verify a record.', ...IN_BOTH_ROLES } },
+});

@@ -1,0 +1,34 @@
+/** A state of this cluster, with what its file says about it. */
+import type { Archive, ArchiveSummary } from '../archive/archive.ts';
+import type { StateFacts } from '../archive/write.ts';
+import { assert } from '../base/assert.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { sealOfSums } from '../replication/snapshot.ts';
+import type { BackupDeps } from './deps.ts';
+
+export function archiveOf(
+  cluster: Pick<BackupDeps, 'barrier' | 'config' | 'replication' | 'identity'>,
+  write: (facts: StateFacts) => AsyncIterable<Bytes>,
+  hooks: Partial<Pick<StateFacts, 'paged' | 'ended'>>,
+): Archive {
+  const { barrier, config } = cluster;
+  let summary: ArchiveSummary | undefined;
+  return {
+    state: write({
+      ...hooks,
+      software: config.version,
+      own: () => cluster.replication.ownEntries(),
+      ended(head) {
+        const nodeId = config.raftNodeId || (cluster.identity()?.clusterId ?? '');
+        const nodeAddress = config.clusterAddress.replace(/^https?:\/\//, '');
+        summary = { index: head.index, term: head.epoch.counter, nodeId, nodeAddress };
+        hooks.ended?.(head);
+      },
+    }),
+    summary() {
+      assert(summary !== undefined, 'the state of the snapshot was not read to its end');
+      return summary;
+    },
+    seal: (sums) => sealOfSums(barrier, sums),
+  };
+}

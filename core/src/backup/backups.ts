@@ -1,0 +1,239 @@
+/** The backups of this cluster: their settings, a schedule for each while it is active, and restores from them. */
+import type { BackupFiles, BackupRestored, BackupStatus } from '@holdfast/api/backup';
+import { putJson } from '../barrier/json-entry.ts';
+import { utf8 } from '../base/bytes.ts';
+import { uuid } from '../base/ids.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
+import { rfc3339 } from '../base/time.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import { Mutex } from '../ledger/mutex.ts';
+import type { RestoreOptions } from '../replication/commands/restore.ts';
+import type { Follower } from '../replication/ship/retention.ts';
+import type { BackupDeps, Destination } from './deps.ts';
+import { indexOf } from './file-name.ts';
+import { fill } from './fill.ts';
+import { PROOFS_PREFIX, readBackups, SETTINGS_PREFIX, type StoredBackup } from './rows.ts';
+import { Schedule } from './schedule.ts';
+import {
+  DEFAULTS,
+  type GivenSettings,
+  mergeSettings,
+  PLAIN_NAME,
+  type Settings,
+  shareFiles,
+} from './settings.ts';
+import {
+  atDestination,
+  describeFiles,
+  openSource,
+  planRestore,
+  type RestoreOrder,
+  type SourceOrder,
+} from './source.ts';
+
+const BACKUPS_MAX = 32;
+/** A standby keeps the records of one increment and of this time, in which its primary may have been storing it. */
+const STANDBY_MARGIN_MS = 60_000;
+
+export class Backups {
+  readonly #deps: BackupDeps;
+  readonly #schedules = new Map<string, Schedule>();
+  readonly #changing = new Mutex();
+  #isActive = false;
+  #stopping: Promise<unknown> = Promise.resolve();
+  #restoring: BackupStatus['restoring'] = null;
+  /** Earlier heads of a standby, oldest first. */
+  #heads: readonly { readonly index: number; readonly time: number }[] = [];
+
+  constructor(deps: BackupDeps) {
+    this.#deps = deps;
+  }
+
+  async start(): Promise<void> {
+    this.#isActive = true;
+    for (const backup of await this.#stored()) this.#begin(backup);
+  }
+
+  /** Returns at once: a change of role waits for no destination. */
+  stop(): void {
+    this.#isActive = false;
+    this.#heads = [];
+    for (const name of this.#schedules.keys()) this.#end(name);
+  }
+
+  async stopped(): Promise<void> {
+    await this.#stopping;
+  }
+
+  schedule(name: string): Schedule {
+    const schedule = this.#schedules.get(name);
+    if (schedule !== undefined) return schedule;
+    const names = [...this.#schedules.keys()].join(', ') || 'none';
+    throw new Refusal(404, `no backup has this name; this cluster has: ${names}`);
+  }
+
+  /** Refusal 400 for wrong settings, and for a destination that takes no file. */
+  configure(name: string, given: GivenSettings, defaults: Settings): Promise<void> {
+    return this.#changing.run(async () => {
+      if (!PLAIN_NAME.test(name))
+        throw badRequest('the name takes up to 100 letters, digits, "_", "." and "-"');
+      const stored = await this.#stored();
+      const before = stored.find((backup) => backup.name === name);
+      if (!before && stored.length >= BACKUPS_MAX)
+        throw badRequest(`a cluster has at most ${BACKUPS_MAX} backups`);
+      const settings = mergeSettings(before?.settings ?? defaults, given);
+      const rival = stored.find((other) => other !== before && shareFiles(other.settings, settings));
+      if (rival !== undefined) {
+        throw badRequest(
+          `the backup "${rival.name}" uses these files: choose another path_prefix or file_prefix`,
+        );
+      }
+      const probe = `${settings.file_prefix}.probe-${uuid(this.#deps.env.entropy)}`;
+      await atDestination(this.#deps, settings, (destination) => tryOut(destination, probe));
+      const proofs = before !== undefined && shareFiles(before.settings, settings) ? before.proofs : {};
+      await this.#deps.barrier.transact(async (tx) => {
+        putJson(tx, SETTINGS_PREFIX + name, settings);
+        putJson(tx, PROOFS_PREFIX + name, proofs);
+      });
+      this.#begin({ name, settings, proofs });
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#changing.run(async () => {
+      await this.#deps.barrier.transact(async (tx) => {
+        tx.delete(SETTINGS_PREFIX + name);
+        tx.delete(PROOFS_PREFIX + name);
+      });
+      this.#end(name);
+    });
+  }
+
+  async status(): Promise<BackupStatus> {
+    const backups = (await this.#stored()).map((backup) =>
+      (this.#schedules.get(backup.name) ?? new Schedule(this.#deps, backup)).row(),
+    );
+    return {
+      last_backup: newestOf(backups.map((row) => row.last_backup)),
+      last_verified: newestOf(backups.map((row) => row.last_verified)),
+      restoring: this.#restoring,
+      backups,
+    };
+  }
+
+  async files(order: SourceOrder): Promise<BackupFiles> {
+    return describeFiles(this.#deps, await openSource(this.#deps, this.#settingsOf(order)), order);
+  }
+
+  async restore(order: RestoreOrder, seal: RestoreOptions['seal']): Promise<BackupRestored> {
+    const deps = this.#deps;
+    const settings = this.#settingsOf(order);
+    if (order.time) await this.#catchUp(settings);
+    const source = await openSource(deps, settings);
+    const plan = await planRestore(deps, source, order);
+    const { force, dry_run } = order;
+    const restored_to = rfc3339(plan.restoredTo);
+    let answer: BackupRestored = {
+      restored_to,
+      files: 1 + plan.increments.length,
+      bytes: plan.bytes,
+      dry_run,
+    };
+    if (dry_run) return answer;
+    const file = async (staged: Ledger) => {
+      const read = await fill(deps, { ...source, plan }, staged, (done_bytes) => {
+        this.#restoring = { done_bytes, total_bytes: plan.bytes };
+      }).finally(() => {
+        this.#restoring = null;
+      });
+      answer = { ...answer, index: read.taken.head.index, root: read.taken.head.root };
+      // A second restore can undo this one.
+      await this.#catchUp(settings);
+      return read;
+    };
+    await deps.replication.restore({ file, force, seal });
+    const sealed = deps.barrier.sealed();
+    if (!sealed)
+      deps.replication.history.record('restored', 'warn', `This cluster went back to ${restored_to}.`);
+    return { ...answer, sealed };
+  }
+
+  /** The log is kept for increments as for secondaries, and within the same bounds. */
+  async logReaders(): Promise<readonly Follower[]> {
+    if (!this.#isActive) return this.#readersOfStandby();
+    return [...this.#schedules.values()]
+      .filter(({ archiver }) => archiver.isIncremental)
+      .map(({ archiver: { tip } }) => ({ needs: tip && indexOf(tip.to) + 1, silentMs: 0 }));
+  }
+
+  /** Once promoted, a standby continues from the last increment of its primary. The times are those of the records. */
+  async #readersOfStandby(): Promise<readonly Follower[]> {
+    const { barrier } = this.#deps;
+    if (barrier.sealed() || barrier.ledger.repairing()) return [];
+    const longest = Math.max(0, ...(await this.#stored()).map(({ settings }) => settings.increment_interval));
+    if (longest === 0) return [];
+    const head = barrier.ledger.head();
+    const last = this.#heads.at(-1);
+    if (last === undefined) this.#heads = [head];
+    else if (head.time - last.time > longest + STANDBY_MARGIN_MS) this.#heads = [last, head];
+    return [{ needs: this.#heads.length > 1 ? this.#heads[0]?.index : undefined, silentMs: 0 }];
+  }
+
+  /** Stores the newest records first. A destination that is full or read-only still serves a restore. */
+  async #catchUp(settings: Settings): Promise<void> {
+    const archiver = [...this.#schedules.values()].find((each) =>
+      shareFiles(each.settings, settings),
+    )?.archiver;
+    try {
+      if (archiver?.hasLooked === false) await archiver.look();
+      await archiver?.increment(true);
+    } catch (error) {
+      this.#deps.env.log
+        .named('backup')
+        .write('warn', 'could not back up the newest writes before a restore', { reason: String(error) });
+    }
+  }
+
+  #settingsOf(order: SourceOrder): Settings {
+    if (order.name) return mergeSettings(this.schedule(order.name).settings, order);
+    if (order.path_prefix || order.aws_s3_bucket) return mergeSettings(DEFAULTS, order);
+    throw badRequest('give the name of a backup, or its destination in path_prefix or aws_s3_bucket');
+  }
+
+  #stored(): Promise<readonly StoredBackup[]> {
+    return this.#deps.barrier.read(readBackups);
+  }
+
+  #begin(backup: StoredBackup): void {
+    this.#end(backup.name);
+    if (!this.#isActive) return;
+    const schedule = new Schedule(this.#deps, backup);
+    this.#schedules.set(backup.name, schedule);
+    schedule.start();
+  }
+
+  #end(name: string): void {
+    const stopping = this.#schedules.get(name)?.stop();
+    this.#stopping = this.#stopping.then(() => stopping);
+    this.#schedules.delete(name);
+  }
+}
+
+/** Uses every permission that a backup needs. */
+async function tryOut(destination: Destination, name: string): Promise<void> {
+  const content = utf8(name);
+  await destination.put(name, { length: content.length, bytes: [content] });
+  try {
+    let bytes = 0;
+    for (const file of await destination.list(name)) {
+      for await (const piece of destination.get(file)) bytes += piece.length;
+    }
+    if (bytes !== content.length) throw new Error('it took a file and did not give it back');
+  } finally {
+    await destination.delete(name);
+  }
+}
+
+function newestOf(times: readonly string[]): string {
+  return times.filter((time) => time !== '').sort((a, b) => Date.parse(b) - Date.parse(a))[0] ?? '';
+}

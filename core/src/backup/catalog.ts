@@ -1,0 +1,155 @@
+/**
+ * The files of one lineage as a graph. Pure. A full backup stands at a point, and an increment leads from one point to
+ * another. A failover may fork the graph, and a restore begins a new part of it. Hashes name the points, so no way through
+ * the graph mixes two histories.
+ */
+import type { BackupWindow } from '@holdfast/api/backup';
+import { mapInTurns, type Pace } from '../base/pace.ts';
+import { badRequest } from '../base/refusal.ts';
+import { rfc3339 } from '../base/time.ts';
+import { type BackupFile, indexOf, type Point } from './file-name.ts';
+import type { Settings } from './settings.ts';
+
+export type RestorePlan = {
+  readonly full: BackupFile;
+  readonly increments: readonly BackupFile[];
+  /** Records behind this time are left out; infinite for the end of the last file. */
+  readonly moment: number;
+  readonly restoredTo: number;
+  readonly bytes: number;
+};
+
+const WINDOWS_TOLD_MAX = 5;
+
+export class Catalog {
+  readonly files: BackupFile[] = [];
+  bytes = 0;
+  readonly #endingAt = new Map<Point, BackupFile[]>();
+  /** For each point that can be restored, the time of the oldest full backup that leads to it. */
+  readonly #since = new Map<Point, number>();
+  /** For each of those times, the time of the newest file behind it. */
+  readonly #until = new Map<number, number>();
+
+  static async of(files: readonly BackupFile[], pace: Pace): Promise<Catalog> {
+    const catalog = new Catalog();
+    const ranked = await mapInTurns(files, pace, (file) => ({
+      file,
+      // An empty increment comes behind the files that bring its point.
+      rank: 2 * indexOf(file.to) + Number(file.from === file.to),
+    }));
+    ranked.sort((a, b) => a.rank - b.rank);
+    await mapInTurns(ranked, pace, ({ file }) => catalog.add(file));
+    return catalog;
+  }
+
+  /** A file comes after those that it builds on. */
+  add(file: BackupFile): void {
+    this.files.push(file);
+    this.bytes += file.bytes;
+    const own = file.from === undefined ? file.time : this.#since.get(file.from);
+    if (own === undefined) return;
+    const since = Math.min(own, this.#since.get(file.to) ?? own);
+    this.#since.set(file.to, since);
+    this.#until.set(since, Math.max(file.time, this.#until.get(since) ?? since));
+    this.#endingAt.set(file.to, [...(this.#endingAt.get(file.to) ?? []), file]);
+  }
+
+  isRestorable({ from }: BackupFile): boolean {
+    return from === undefined || this.#since.has(from);
+  }
+
+  /** Oldest first. `tip` was still the head of the cluster at its time, though no file says so yet. */
+  windows(tip?: { readonly to: Point; readonly time: number }): readonly BackupWindow[] {
+    const joined: { from: number; to: number }[] = [];
+    for (const [from, until] of [...this.#until].sort(([a], [b]) => a - b)) {
+      const to = tip !== undefined && this.#since.get(tip.to) === from ? Math.max(until, tip.time) : until;
+      const last = joined.at(-1);
+      if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
+      else joined.push({ from, to });
+    }
+    return joined.map(({ from, to }) => ({ from: rfc3339(from), to: rfc3339(to) }));
+  }
+
+  /** The full backups, newest first; with `tip` only those from which increments lead to it. */
+  fulls(tip?: Point): readonly BackupFile[] {
+    const points = new Set(tip === undefined ? [] : [tip]);
+    for (const point of points) {
+      for (const { from } of this.#endingAt.get(point) ?? []) if (from !== undefined) points.add(from);
+    }
+    return this.files
+      .filter(({ from, to }) => from === undefined && (tip === undefined || points.has(to)))
+      .sort((a, b) => b.time - a.time);
+  }
+
+  /** The way to the state at `moment`, or to the newest state. Refusal 400 says what can be restored instead. */
+  planFor(moment: number | undefined): RestorePlan {
+    const restorable = this.files.filter((file) => this.isRestorable(file)).sort((a, b) => a.time - b.time);
+    const newest = restorable.at(-1);
+    if (newest === undefined) throw badRequest('the destination holds no full backup');
+    if (moment === undefined) return this.planTo(newest);
+    // Across a failover the earlier file is that of the cluster which served at the moment.
+    const last = restorable.find(({ time, to }) => time >= moment && this.#reaches(to, moment));
+    if (last !== undefined) return this.planTo(last, moment);
+    const windows = this.windows().slice(-WINDOWS_TOLD_MAX);
+    const covered = windows.map(({ from, to }) => (from === to ? from : `${from} to ${to}`)).join(', ');
+    throw badRequest(
+      `no backup covers ${rfc3339(moment)}. The backups cover ${covered}. Leave the time out for the newest state`,
+    );
+  }
+
+  /** The shortest way to the end of `last` that begins no later than `moment`. */
+  planTo(last: Pick<BackupFile, 'to' | 'time'>, moment: number = Number.POSITIVE_INFINITY): RestorePlan {
+    const increments: BackupFile[] = [];
+    for (let point = last.to; ; ) {
+      const here = this.#endingAt.get(point) ?? [];
+      const fulls = here.filter(({ from, time }) => from === undefined && time <= moment);
+      const full = fulls.findLast(({ time }) => time <= last.time) ?? fulls[0];
+      if (full !== undefined) {
+        const bytes = increments.reduce((sum, file) => sum + file.bytes, full.bytes);
+        return {
+          full,
+          increments: increments.reverse(),
+          moment,
+          restoredTo: Math.min(moment, last.time),
+          bytes,
+        };
+      }
+      const step = here.findLast(
+        ({ from, to }) => from !== undefined && indexOf(from) < indexOf(to) && this.#reaches(from, moment),
+      );
+      if (step?.from === undefined) throw badRequest('the backup lacks a file that this one builds on');
+      increments.push(step);
+      point = step.from;
+    }
+  }
+
+  /**
+   * The files that retention lets go. It keeps the newest full backups of all, and of the history that leads to `tip`.
+   * Those of another history, such as the one before a restore, stay as long as they would have stayed without it.
+   */
+  async expired(settings: Settings, tip: Point, now: number, pace: Pace): Promise<readonly BackupFile[]> {
+    const { retain, interval, increment_interval } = settings;
+    const [all, own] = [this.fulls(), this.fulls(tip)];
+    const ofOwnHistory = new Set(own);
+    const young = all.filter((full) => !ofOwnHistory.has(full) && now - full.time < retain * interval);
+    const kept = new Set([
+      ...all.slice(0, retain),
+      ...own.slice(0, retain),
+      ...(increment_interval > 0 ? young : []),
+    ]);
+    const after = await Catalog.of(
+      this.files.filter((file) => file.from !== undefined || kept.has(file)),
+      pace,
+    );
+    const oldest = all.findLast((full) => kept.has(full))?.time ?? now;
+    // An increment behind a missing file stays for its time: the operator may still find that file.
+    return this.files.filter((file) =>
+      file.from === undefined ? !kept.has(file) : !after.isRestorable(file) && file.time <= oldest,
+    );
+  }
+
+  #reaches(point: Point, moment: number): boolean {
+    const since = this.#since.get(point);
+    return since !== undefined && since <= moment;
+  }
+}

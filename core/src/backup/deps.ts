@@ -1,0 +1,74 @@
+/** What backups and drills take from the whole, and from the edge (`server/src/backup`). */
+import type { Archive, ArchiveFile } from '../archive/archive.ts';
+import type { BarrierControl } from '../barrier/barrier.ts';
+import type { Bytes } from '../base/bytes.ts';
+import type { Env, Signal } from '../base/env.ts';
+import { Refusal } from '../base/refusal.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import type { Request } from '../logical/request.ts';
+import type { ReplicationControl } from '../replication/control.ts';
+import type { StorageEngine } from '../storage/engine.ts';
+import type { Isolation } from './isolation.ts';
+import type { Settings } from './settings.ts';
+
+export type StoredFile = { readonly name: string; readonly bytes: number };
+
+export type Content = { readonly length: number; readonly bytes: AsyncIterable<Bytes> | Iterable<Bytes> };
+
+/** A folder or a bucket. Its errors may be shown. */
+export interface Destination {
+  list(prefix: string): Promise<readonly StoredFile[]>;
+  /** The file is whole and durable, or absent. */
+  put(name: string, content: Content): Promise<void>;
+  get(file: StoredFile): AsyncIterable<Bytes>;
+  delete(name: string): Promise<void>;
+}
+
+/** An HTTP request to a copy. */
+export type CopyQuestion = {
+  readonly method: string;
+  /** Path and query, from `/v1/` on. */
+  readonly target: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Bytes;
+};
+
+export type CopyAnswer = Pick<CopyQuestion, 'headers' | 'body'> & { readonly status: number };
+
+export interface BackupEdge {
+  destination(settings: Settings, signal: Signal): Promise<Destination>;
+  pack(archive: Archive): Promise<Content & { discard(): Promise<void> }>;
+  unpack(bytes: AsyncIterable<Bytes>): ArchiveFile;
+  /** An empty storage for about `bytes` of data. */
+  scratch(bytes: number): Promise<{ readonly engine: StorageEngine; discard(): Promise<void> }>;
+  /** Reads the question as a listener would, had it come from the client of `from`. Throws Refusal. */
+  readRequest(question: CopyQuestion, from: Request | undefined): Promise<Request>;
+}
+
+/** A whole vault over a scratch storage. */
+export interface Copy {
+  readonly core: { readonly barrier: BarrierControl; readonly replication: ReplicationControl };
+  reopen(rootKey: Bytes): Promise<void>;
+  handle(request: Request): Promise<CopyAnswer>;
+  close(): Promise<void>;
+}
+
+export type BackupDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  readonly replication: ReplicationControl;
+  readonly config: {
+    readonly version: string;
+    readonly clusterAddress: string;
+    readonly raftNodeId?: string;
+  };
+  readonly identity: () => { readonly clusterId: string; readonly clusterName: string } | undefined;
+  readonly edge: BackupEdge | undefined;
+  readonly createCopy: (ledger: Ledger, isolation: Isolation) => Promise<Copy>;
+};
+
+export function edgeOf({ edge }: BackupDeps): BackupEdge {
+  if (edge === undefined)
+    throw new Refusal(400, 'this server is an isolated copy: it has no backups and no drills');
+  return edge;
+}

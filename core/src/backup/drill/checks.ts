@@ -1,0 +1,179 @@
+/** The operator's checks: requests to the copy, and what their answers must hold. No result repeats a value. */
+import { type DrillCheck, signedText } from '@holdfast/api/drill';
+import { pastedText, withoutMark } from '@holdfast/api/text';
+import { EMPTY, text, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { Json } from '../../logical/request.ts';
+import type { CopyAnswer, CopyQuestion } from '../deps.ts';
+
+export type Check = {
+  readonly path: string;
+  readonly name?: string;
+  readonly method?: string;
+  readonly body?: Json;
+  readonly token?: string;
+  readonly status?: number;
+  /** Values by their place in the answer, such as `data.data.user`. */
+  readonly expect?: Json;
+};
+
+type Result = Pick<DrillCheck, 'name' | 'passed'> & Partial<Pick<DrillCheck, 'detail' | 'duration_ms'>>;
+
+const CHECKS_MAX = 1000;
+const TEXT_CHARACTERS_MAX = 200;
+const METHODS = ['GET', 'LIST', 'POST', 'PUT', 'PATCH', 'DELETE'];
+
+const KINDS = {
+  'a text': (value: unknown) => typeof value === 'string',
+  'a whole number': Number.isSafeInteger,
+  'true or false': (value: unknown) => typeof value === 'boolean',
+  'an object': isObject,
+} as const;
+
+type Shape<T> = Readonly<Record<keyof T, keyof typeof KINDS>>;
+
+const CHECK: Shape<Check> = {
+  path: 'a text',
+  name: 'a text',
+  method: 'a text',
+  body: 'an object',
+  token: 'a text',
+  status: 'a whole number',
+  expect: 'an object',
+};
+const RESULT: Shape<Result> = {
+  name: 'a text',
+  passed: 'true or false',
+  detail: 'a text',
+  duration_ms: 'a whole number',
+};
+
+/** Takes a list, or its JSON text. Refusal 400 names the check and the member that is wrong. */
+export function parseChecks(given: unknown): readonly Check[] {
+  const checks = listOf<Check>('check', given, CHECK, ['path']) ?? [];
+  const wrong = checks.findIndex((check) => !METHODS.includes(methodOf(check)));
+  if (wrong >= 0) throw badRequest(`check ${wrong + 1}: method must be one of ${METHODS.join(', ')}`);
+  return checks;
+}
+
+export function parseResults(given: unknown): readonly DrillCheck[] | undefined {
+  return listOf<Result>('result', given, RESULT, ['name', 'passed'])?.map(
+    ({ name, passed, detail = '', duration_ms = 0 }) => ({
+      name: oneLine(name),
+      by: 'operator',
+      passed,
+      detail: oneLine(detail),
+      duration_ms,
+    }),
+  );
+}
+
+/** Runs the checks in order. One that gets a token, as a login does, hands it to the later ones. */
+export async function* runChecks(
+  env: Env,
+  order: { readonly checks: readonly Check[]; readonly token: string },
+  ask: (question: CopyQuestion) => Promise<CopyAnswer>,
+): AsyncGenerator<DrillCheck> {
+  const pace = paceOf(env);
+  let { token } = order;
+  for (const check of order.checks) {
+    const begun = env.clock.monotonic();
+    const { status, body } = await ask(questionOf(check, pastedText(check.token ?? token)));
+    const document = documentOf(() => text(body));
+    const granted = valueAt(document, 'auth.client_token');
+    if (typeof granted === 'string' && granted !== '') token = granted;
+    const fault = faultOf(check, status, document);
+    yield {
+      name: oneLine(check.name || `${methodOf(check)} ${check.path.split('?')[0]}`),
+      by: 'server',
+      passed: fault === undefined,
+      detail: oneLine(fault ?? `status ${status}`),
+      duration_ms: Math.round(env.clock.monotonic() - begun),
+    };
+    await pace();
+  }
+}
+
+function methodOf({ method, body }: Check): string {
+  return method?.trim().toUpperCase() || (body === undefined ? 'GET' : 'POST');
+}
+
+function questionOf(check: Check, token: string): CopyQuestion {
+  const method = methodOf(check);
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  return {
+    method,
+    target: `/v1/${check.path.trim().replace(/^\/(?:v1\/)?/, '')}`,
+    headers: { 'x-vault-token': token, 'content-type': type },
+    body: check.body === undefined ? EMPTY : utf8(JSON.stringify(check.body)),
+  };
+}
+
+function faultOf(check: Check, status: number, document: unknown): string | undefined {
+  if (check.status === undefined ? status >= 300 : status !== check.status) {
+    const error = valueAt(document, 'errors.0');
+    return `status ${status} instead of ${check.status ?? '2xx'}${typeof error === 'string' ? `: ${error}` : ''}`;
+  }
+  for (const [place, expected] of Object.entries(check.expect ?? {})) {
+    const found = valueAt(document, place);
+    if (found === undefined) return `the answer lacks ${place}`;
+    if (signedText(found) !== signedText(JSON.parse(JSON.stringify(expected))))
+      return `${place} has another value`;
+  }
+  return undefined;
+}
+
+/** The last name of `place` may hold dots itself, as `tls.crt` does. */
+function valueAt(document: unknown, place: string): unknown {
+  if (typeof document !== 'object' || document === null) return undefined;
+  const member = (name: string): unknown => Object.getOwnPropertyDescriptor(document, name)?.value;
+  const dot = place.indexOf('.');
+  if (dot < 0 || Object.hasOwn(document, place)) return member(place);
+  return valueAt(member(place.slice(0, dot)), place.slice(dot + 1));
+}
+
+function listOf<T>(
+  noun: string,
+  given: unknown,
+  shape: Shape<T>,
+  required: readonly string[],
+): readonly T[] | undefined {
+  if (given === undefined || given === null || given === '') return undefined;
+  const list = typeof given === 'string' ? documentOf(() => withoutMark(given)) : given;
+  if (!Array.isArray(list) || list.length > CHECKS_MAX || !list.every(isObject)) {
+    throw badRequest(`${noun}s must be a JSON list of at most ${CHECKS_MAX} objects`);
+  }
+  const kinds = new Map<string, keyof typeof KINDS>(Object.entries(shape));
+  for (const [at, item] of list.entries()) {
+    for (const name of [...Object.keys(item), ...required]) {
+      const kind = kinds.get(name);
+      if (kind !== undefined && KINDS[kind](item[name])) continue;
+      const fault = kind === undefined ? `is none of ${[...kinds.keys()].join(', ')}` : `must be ${kind}`;
+      throw badRequest(`${noun} ${at + 1}: "${oneLine(name)}" ${fault}`);
+    }
+  }
+  // Every member has the kind that the shape names.
+  return list as T[];
+}
+
+function documentOf(source: () => string): unknown {
+  try {
+    return JSON.parse(source());
+  } catch {
+    return undefined;
+  }
+}
+
+function isObject(value: unknown): value is Json {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function oneLine(words: string): string {
+  return words
+    .slice(0, TEXT_CHARACTERS_MAX)
+    .toWellFormed()
+    .replace(/[\s\p{Cc}]+/gu, ' ')
+    .trim();
+}

@@ -1,0 +1,210 @@
+/** One drill: copy the standby, promote the copy, check it, throw it away. The standby itself is only read. */
+import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
+import type { Verdict } from '@holdfast/api/failover';
+import { readState } from '../../archive/read.ts';
+import { throttleOf } from '../../archive/throttle.ts';
+import { entriesIn, writeState } from '../../archive/write.ts';
+import { utf8 } from '../../base/bytes.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
+import { goDuration, rfc3339 } from '../../base/time.ts';
+import type { Ledger } from '../../ledger/ledger.ts';
+import type { Request } from '../../logical/request.ts';
+import { putOwn } from '../../replication/commands/restore.ts';
+import { createScope } from '../../replication/scope.ts';
+import { messageOf } from '../../seal/share-set.ts';
+import { archiveOf } from '../archive-of.ts';
+import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
+import { stampOf } from '../moment.ts';
+import { mustServe, type Scratch, withScratch } from '../scratch.ts';
+import { type Check, runChecks } from './checks.ts';
+
+export type DrillOrder = {
+  readonly checks: readonly Check[];
+  /** Of the checks. Secret. */
+  readonly token: string;
+  /** How long the copy waits for the operator's programs; 0 for not at all. */
+  readonly holdMs: number;
+  readonly from: Request;
+};
+
+/** A usual entry with its key, for the room that the copy needs. */
+const ENTRY_BYTES = 512;
+
+export class Drill {
+  readonly id: string;
+  readonly started: string;
+  step: DrillStep = 'copy';
+  /** Of the data that is copied. */
+  share = 0;
+  cancelledFor: string | undefined;
+  readonly #deps: BackupDeps;
+  readonly #order: DrillOrder;
+  readonly #scope = createScope();
+  readonly #checks: DrillCheck[] = [];
+  readonly #warnings: string[] = [];
+  readonly #found = {
+    index: 0,
+    root: '',
+    entries: 0,
+    copy_ms: 0,
+    time_to_serve_ms: 0,
+    requests: 0,
+    blocked_calls: 0,
+  };
+  #held: { readonly copy: Copy; release(): void } | undefined;
+
+  constructor(deps: BackupDeps, order: DrillOrder) {
+    const now = deps.env.clock.now();
+    this.id = stampOf(now);
+    this.started = rfc3339(now);
+    this.#deps = deps;
+    this.#order = order;
+  }
+
+  /** A failure is a record that did not pass. */
+  async run(): Promise<DrillRecord> {
+    const { env, config } = this.#deps;
+    const cluster = this.#deps.identity();
+    const failure = await this.#rehearse().then(() => '', messageOf);
+    const failed = this.#checks.filter(({ passed }) => !passed).length;
+    const ofChecks = failed > 0 ? `${failed} of ${this.#checks.length} checks failed` : '';
+    const error = this.cancelledFor ?? (failure || ofChecks);
+    return {
+      version: 1,
+      id: this.id,
+      cluster_id: cluster?.clusterId ?? '',
+      cluster_name: cluster?.clusterName ?? '',
+      software: config.version,
+      started: this.started,
+      finished: rfc3339(env.clock.now()),
+      passed: error === '',
+      error,
+      ...this.#found,
+      checks: this.#checks,
+      warnings: this.#warnings,
+    };
+  }
+
+  cancel(reason: string): void {
+    if (this.step !== 'discard') this.cancelledFor ??= reason;
+    void this.#scope.end();
+  }
+
+  ask(question: CopyQuestion, from: Request): Promise<CopyAnswer> {
+    return this.#ask(this.#mustHold().copy, question, from);
+  }
+
+  /** Ends the hold with the results of the operator's programs. */
+  report(results: readonly DrillCheck[]): void {
+    this.#mustHold().release();
+    this.#held = undefined;
+    this.#checks.push(...results);
+  }
+
+  async #rehearse(): Promise<void> {
+    const { env, barrier } = this.#deps;
+    await this.#noteVerdict();
+    await barrier.ledger.indexed();
+    const bytes = entriesIn(barrier.ledger) * ENTRY_BYTES;
+    const blocked = () => {
+      this.#found.blocked_calls += 1;
+    };
+    await withScratch(
+      this.#deps,
+      { bytes, signal: this.#scope.signal, throttle: paceOf(env), blocked },
+      (scratch) =>
+        this.#steps(scratch).finally(() => {
+          this.step = 'discard';
+          this.#held = undefined;
+        }),
+    );
+  }
+
+  async #steps({ ledger, open }: Scratch): Promise<void> {
+    const { from, holdMs } = this.#order;
+    this.#found.copy_ms = await this.#timed(() => this.#copyInto(ledger));
+    const copy = await open();
+    this.step = 'promote';
+    this.#found.time_to_serve_ms = await this.#timed(async () => {
+      // The copy has no link and no host, so the verdict of the real standby counts in place of its own.
+      await copy.core.replication.promote({ primaryClusterAddr: '', force: true });
+      await mustServe(this.#deps, copy);
+    });
+    this.step = 'checks';
+    const ask = (question: CopyQuestion) => this.#ask(copy, question, from);
+    for await (const result of runChecks(this.#deps.env, this.#order, ask)) this.#checks.push(result);
+    if (holdMs > 0) await this.#hold(copy);
+  }
+
+  /** Isolation hides the faults of this host, such as an audit device that cannot be opened. The verdict has them. */
+  async #noteVerdict(): Promise<void> {
+    const verdict = (await this.#deps.replication.status('dr'))['verdict'] as Verdict | undefined;
+    for (const { name, subject, state, reason } of verdict?.checks ?? []) {
+      if (name === 'drill' || state === 'go') continue;
+      const what = `${name} ${subject}`.trim();
+      if (state === 'warn') this.#warnings.push(`${what}: ${reason}`);
+      else
+        this.#checks.push({
+          name: `standby: ${what}`,
+          by: 'server',
+          passed: false,
+          detail: reason,
+          duration_ms: 0,
+        });
+    }
+  }
+
+  async #copyInto(ledger: Ledger): Promise<void> {
+    const { env, barrier } = this.#deps;
+    const throttle = throttleOf(env, barrier.ledger, this.#scope.signal);
+    const { state } = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
+      paged: (bytes, share) => {
+        this.share = share;
+        return throttle(bytes);
+      },
+    });
+    const { head, own } = await readState(ledger, (message) => env.crypto.sha256(message), state);
+    await putOwn(ledger, own);
+    Object.assign(this.#found, { index: head.index, root: head.root, entries: entriesIn(ledger) });
+  }
+
+  async #hold(copy: Copy): Promise<void> {
+    const { holdMs } = this.#order;
+    const hold = createScope(this.#scope.signal);
+    this.#held = { copy, release: () => void hold.end() };
+    this.step = 'hold';
+    await this.#deps.env.timers.sleep(holdMs, hold.signal).catch(() => undefined);
+    if (!hold.signal.aborted)
+      throw new Fault(`the operator's checks reported nothing within ${goDuration(holdMs)}`);
+  }
+
+  /** The audit devices of the copy are silent, so the log of the standby names each request. */
+  async #ask(copy: Copy, question: CopyQuestion, from: Request): Promise<CopyAnswer> {
+    if (this.cancelledFor !== undefined) throw badRequest(this.cancelledFor);
+    try {
+      const request = await edgeOf(this.#deps).readRequest(question, from);
+      const { operation, path, remoteAddress } = request;
+      const facts = { drill: this.id, operation, path, remote_address: remoteAddress };
+      this.#deps.env.log.named('backup').write('info', 'the copy of a drill takes a request', facts);
+      this.#found.requests += 1;
+      return await copy.handle(request);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      return { status: error.status, headers: {}, body: utf8(JSON.stringify({ errors: error.errors })) };
+    }
+  }
+
+  #mustHold(): { readonly copy: Copy; release(): void } {
+    if (this.#held === undefined)
+      throw badRequest(`the drill is at the step "${this.step}", and holds no copy`);
+    return this.#held;
+  }
+
+  async #timed(work: () => Promise<void>): Promise<number> {
+    const { clock } = this.#deps.env;
+    const begun = clock.monotonic();
+    await work();
+    return Math.ceil(clock.monotonic() - begun);
+  }
+}

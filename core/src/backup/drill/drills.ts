@@ -1,0 +1,101 @@
+/** The drills of this standby, one at a time. A real promotion or a seal cancels a drill and never waits for it. */
+import type { DrillCheck, DrillStatus } from '@holdfast/api/drill';
+import { toBase64 } from '../../base/bytes.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { goDuration } from '../../base/time.ts';
+import type { Request } from '../../logical/request.ts';
+import { type BackupDeps, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
+import { Drill, type DrillOrder } from './drill.ts';
+import { keepRecord, listRecords, publicKeyOf } from './records.ts';
+
+/** The copy hears of no revocation, so a token lives on in it for this long at most. */
+const HOLD_MS_MAX = 4 * 3_600_000;
+
+export class Drills {
+  readonly #deps: BackupDeps;
+  #running: Drill | undefined;
+  #ended: Promise<void> = Promise.resolve();
+
+  constructor(deps: BackupDeps) {
+    this.#deps = deps;
+  }
+
+  /** Gives the id of the drill. */
+  start(order: DrillOrder): string {
+    const { replication, barrier } = this.#deps;
+    edgeOf(this.#deps);
+    if (replication.drMode() !== 'secondary' || barrier.ledger.repairing()) {
+      throw badRequest('a drill needs a DR secondary that has all its data');
+    }
+    if (order.holdMs < 0 || order.holdMs > HOLD_MS_MAX) {
+      throw badRequest(`hold must be between 0 and ${goDuration(HOLD_MS_MAX)}`);
+    }
+    if (this.#running !== undefined) {
+      throw badRequest(
+        `the drill ${this.#running.id} is running: wait, or end it with "operator dr drill -cancel"`,
+      );
+    }
+    const drill = new Drill(this.#deps, order);
+    this.#running = drill;
+    this.#ended = this.#conduct(drill);
+    return drill.id;
+  }
+
+  ask(id: string, question: CopyQuestion, from: Request): Promise<CopyAnswer> {
+    return this.#drill(id).ask(question, from);
+  }
+
+  /** Resolves when the record is stored. */
+  finish(id: string, results: readonly DrillCheck[] | undefined): Promise<void> {
+    if (results === undefined) this.#drill(id).cancel('the operator cancelled the drill');
+    else this.#drill(id).report(results);
+    return this.#ended;
+  }
+
+  async status(): Promise<DrillStatus> {
+    const drill = this.#running;
+    const running = drill && {
+      id: drill.id,
+      started: drill.started,
+      step: drill.step,
+      percent: Math.floor(100 * drill.share),
+    };
+    return {
+      running: running ?? null,
+      public_key: toBase64(publicKeyOf(this.#deps)),
+      drills: await this.#deps.barrier.read(listRecords),
+    };
+  }
+
+  stop(): void {
+    this.#running?.cancel('the standby changed its role or was sealed during the drill');
+  }
+
+  stopped(): Promise<void> {
+    return this.#ended;
+  }
+
+  async #conduct(drill: Drill): Promise<void> {
+    const { env, replication } = this.#deps;
+    const log = env.log.named('backup');
+    try {
+      const record = await drill.run();
+      await keepRecord(this.#deps, record, drill.cancelledFor === undefined);
+      const { id, passed, error, time_to_serve_ms } = record;
+      const level = passed ? 'info' : 'warn';
+      log.write(level, 'a drill has ended', { id, passed, error, time_to_serve_ms });
+      const failure = drill.cancelledFor === undefined ? 'failed' : 'was cancelled';
+      const outcome = passed ? `passed: the copy served after ${time_to_serve_ms} ms` : failure;
+      replication.history.record('drill', level, `A drill ${outcome}.`);
+    } catch (error) {
+      log.write('warn', 'could not keep the record of a drill', { id: drill.id, reason: String(error) });
+    } finally {
+      this.#running = undefined;
+    }
+  }
+
+  #drill(id: string): Drill {
+    if (this.#running?.id !== id.toUpperCase()) throw badRequest('no drill with this id is running');
+    return this.#running;
+  }
+}

@@ -1,0 +1,51 @@
+/** The name of a backup file says all that a restore needs to choose it (docs/formats/backup.md). */
+import type { BarrierControl } from '../barrier/barrier.ts';
+import { toHex, utf8 } from '../base/bytes.ts';
+import { mapInTurns, type Pace } from '../base/pace.ts';
+import type { Destination, StoredFile } from './deps.ts';
+import { momentOfStamp, stampOf } from './moment.ts';
+
+/** A place in a history: the index of a record, a dot, and the first digits of its hash. */
+export type Point = string;
+
+export type FileFacts = {
+  readonly lineage: string;
+  /** `to` was the head of the cluster at this time. */
+  readonly time: number;
+  /** Where an increment begins; undefined for a full backup. */
+  readonly from: Point | undefined;
+  readonly to: Point;
+};
+
+export type BackupFile = StoredFile & FileFacts;
+
+const POINT = String.raw`(\d{1,15}\.[0-9a-f]{12})`;
+const BEHIND_PREFIX = String.raw`^-(\d{8}T\d{9}Z)-([0-9a-f]{8})-(?:${POINT}\.snap|${POINT}-${POINT}\.inc)$`;
+
+export function pointOf({ index, hash }: { readonly index: number; readonly hash: string }): Point {
+  return `${index}.${hash.slice(0, 12)}`;
+}
+
+export function indexOf(point: Point): number {
+  return Number.parseInt(point, 10);
+}
+
+/** The same on all clusters that share their oldest data key. It keeps unrelated clusters apart in one folder. */
+export function lineageOf(barrier: BarrierControl): string {
+  return toHex(barrier.lineageMac(utf8('holdfast backup lineage v1'))).slice(0, 8);
+}
+
+export function fileName(prefix: string, { time, lineage, from, to }: FileFacts): string {
+  return `${prefix}-${stampOf(time)}-${lineage}-${from === undefined ? `${to}.snap` : `${from}-${to}.inc`}`;
+}
+
+/** The backup files at a destination, oldest first. Files with other names are left out. */
+export async function listFiles(destination: Destination, prefix: string, pace: Pace): Promise<BackupFile[]> {
+  const form = new RegExp(BEHIND_PREFIX);
+  const files = await mapInTurns(await destination.list(`${prefix}-`), pace, (stored) => {
+    const [, stamp = '', lineage = '', at = '', from, to = at] =
+      form.exec(stored.name.slice(prefix.length)) ?? [];
+    return { ...stored, time: momentOfStamp(stamp), lineage, from, to };
+  });
+  return files.filter(({ time }) => !Number.isNaN(time)).sort((a, b) => a.time - b.time);
+}

@@ -1,0 +1,67 @@
+/** Reads the files of a plan into an empty ledger. The root is compared at the end of each. */
+import type { ArchiveRead } from '../archive/archive.ts';
+import { readMessages, readState, type StateRead } from '../archive/read.ts';
+import { Replay } from '../archive/replay.ts';
+import { entriesIn } from '../archive/write.ts';
+import { type Bytes, equalConstantTime } from '../base/bytes.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import { sealOfSums } from '../replication/snapshot.ts';
+import { messageOf } from '../seal/share-set.ts';
+import type { RestorePlan } from './catalog.ts';
+import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
+import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
+
+/** Refusal 400 names a damaged file, 503 one that could not be fetched. `progress` hears the bytes so far. */
+export async function fill(
+  deps: BackupDeps,
+  source: { readonly destination: Destination; readonly plan: RestorePlan },
+  ledger: Ledger,
+  progress: (bytes: number) => void,
+): Promise<ArchiveRead<StateRead>> {
+  const { destination, plan } = source;
+  const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
+  let bytes = 0;
+
+  async function* fetched(file: BackupFile): AsyncGenerator<Bytes> {
+    try {
+      for await (const piece of destination.get(file)) {
+        bytes += piece.length;
+        progress(bytes);
+        yield piece;
+      }
+    } catch (error) {
+      throw new Refusal(503, messageOf(error));
+    }
+  }
+
+  async function read(file: BackupFile, take: (state: AsyncIterable<Bytes>) => Promise<StateRead>) {
+    try {
+      return checked(deps, file, await edgeOf(deps).unpack(fetched(file)).read(take));
+    } catch (error) {
+      throw error instanceof Refusal ? new Refusal(error.status, `${file.name}: ${error.message}`) : error;
+    }
+  }
+
+  let last = await read(plan.full, (state) => readState(ledger, sha256, state));
+  const replay = new Replay(ledger, plan.moment);
+  for (const file of plan.increments) last = await read(file, (state) => readMessages(state, sha256, replay));
+  await replay.settle();
+  return { ...last, taken: { own: last.taken.own, head: ledger.head(), entries: entriesIn(ledger) } };
+}
+
+function checked(
+  { barrier }: BackupDeps,
+  file: BackupFile,
+  read: ArchiveRead<StateRead>,
+): ArchiveRead<StateRead> {
+  if (pointOf(read.taken.head) !== file.to)
+    throw badRequest('the file holds another state than its name says');
+  if (
+    file.lineage === lineageOf(barrier) &&
+    !equalConstantTime(sealOfSums(barrier, read.sums), read.sealedSums)
+  ) {
+    throw badRequest('the file was changed: its checksums are not those that its cluster sealed');
+  }
+  return read;
+}

@@ -1,0 +1,48 @@
+/**
+ * The world of a copy. Core touches nothing by itself, so a vault that gets these doors, and none of the original's, reaches
+ * no cluster, database, audit device, backup, log or metric.
+ */
+import type { OpenDevice } from '../audit/device.ts';
+import type { Env, Log } from '../base/env.ts';
+import type { Outside } from '../base/outside.ts';
+import { Fault } from '../base/refusal.ts';
+import type { Json } from '../logical/request.ts';
+import type { UnwrapAtPrimary } from '../replication/deps.ts';
+import type { ReplicationNetwork } from '../replication/network.ts';
+
+export type Isolation = {
+  readonly env: Env;
+  readonly network: ReplicationNetwork;
+  readonly unwrapAtPrimary: UnwrapAtPrimary;
+  readonly outside: Outside;
+  readonly openAuditDevice: OpenDevice;
+  readonly openLocalRecord: undefined;
+  readonly metrics: () => { readonly contentType: string; readonly text: string };
+  readonly hostInfo: () => Promise<Json>;
+};
+
+const ignore = () => undefined;
+const done = async () => undefined;
+const SILENT: Log = { write: ignore, named: () => SILENT };
+
+/** `blocked` hears of each call that the copy tries to make. */
+export function isolationOf({ clock, entropy, timers, crypto }: Env, blocked: () => void): Isolation {
+  const refuse = async (): Promise<never> => {
+    blocked();
+    throw new Fault('this server is an isolated copy: it reaches nothing outside');
+  };
+  const metrics = { increment: ignore, gauge: ignore, sample: ignore };
+  return {
+    env: { clock, entropy, timers, crypto, log: SILENT, metrics },
+    network: { connect: refuse, listen: async () => ({ close: done }) },
+    unwrapAtPrimary: refuse,
+    outside: {
+      podFiles: async () => ({ caPem: undefined, token: undefined }),
+      http: refuse,
+    },
+    openAuditDevice: async () => ({ write: done, reopen: done, close: done }),
+    openLocalRecord: undefined,
+    metrics: () => ({ contentType: 'text/plain', text: '' }),
+    hostInfo: async () => ({}),
+  };
+}

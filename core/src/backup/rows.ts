@@ -1,0 +1,34 @@
+/** What a cluster stores about its backups. DR secondaries get it, so settings and proofs outlive a failover. */
+import type { BackupProof } from '@holdfast/api/backup';
+import { getJson } from '../barrier/json-entry.ts';
+import type { Tx } from '../barrier/store.ts';
+import type { Settings } from './settings.ts';
+
+export const SETTINGS_PREFIX = 'local/backup/settings/';
+export const PROOFS_PREFIX = 'local/backup/proofs/';
+
+export type Proofs = {
+  readonly newest?: BackupProof;
+  /** The time of the newest proof that passed. */
+  readonly verified?: number;
+};
+
+export type StoredBackup = { readonly name: string; readonly settings: Settings; readonly proofs: Proofs };
+
+export function backupNames(tx: Tx): Promise<readonly string[]> {
+  return tx.list(SETTINGS_PREFIX);
+}
+
+export function readSettings(tx: Tx, name: string): Promise<Settings | undefined> {
+  return getJson<Settings>(tx, SETTINGS_PREFIX + name);
+}
+
+export async function readBackups(tx: Tx): Promise<readonly StoredBackup[]> {
+  const backups: StoredBackup[] = [];
+  for (const name of await backupNames(tx)) {
+    const settings = await readSettings(tx, name);
+    const proofs = (await getJson<Proofs>(tx, PROOFS_PREFIX + name)) ?? {};
+    if (settings !== undefined) backups.push({ name, settings, proofs });
+  }
+  return backups;
+}

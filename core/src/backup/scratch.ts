@@ -1,0 +1,102 @@
+/** A scratch server: a whole vault in isolation, over a storage that is thrown away. */
+
+import type { Throttle } from '../archive/throttle.ts';
+import { EMPTY, text, utf8, wipe } from '../base/bytes.ts';
+import type { Signal } from '../base/env.ts';
+import { uuid } from '../base/ids.ts';
+import { Fault } from '../base/refusal.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import { openLedger } from '../ledger/open.ts';
+import type { StorageEngine, Write } from '../storage/engine.ts';
+import { createRootToken } from '../tokens/create.ts';
+import { type BackupDeps, type Copy, edgeOf } from './deps.ts';
+import { isolationOf } from './isolation.ts';
+
+export type Scratch = {
+  /** Empty at first. */
+  readonly ledger: Ledger;
+  /** Starts a vault over the ledger, and unseals it with the root key of this cluster. */
+  open(): Promise<Copy>;
+};
+
+export type ScratchOptions = {
+  /** About the size of the data. */
+  readonly bytes: number;
+  /** Ends the work at its next use of the storage. */
+  readonly signal: Signal;
+  /** Hears of the rows that are written and scanned until the vault starts. */
+  readonly throttle: Throttle;
+  readonly blocked?: () => void;
+};
+
+export async function withScratch<T>(
+  deps: BackupDeps,
+  { bytes, signal, throttle, blocked = () => undefined }: ScratchOptions,
+  work: (scratch: Scratch) => Promise<T>,
+): Promise<T> {
+  const isolation = isolationOf(deps.env, blocked);
+  const storage = await edgeOf(deps).scratch(bytes);
+  let ledger: Ledger | undefined;
+  let copy: Copy | undefined;
+  let isOver = false;
+  const engine = watched(storage.engine, async (used) => {
+    if (isOver || signal.aborted) throw new Error('the scratch server was stopped');
+    if (copy === undefined) await throttle(used);
+  });
+  try {
+    const opened = await openLedger(engine, await engine.acquire(), isolation.env);
+    ledger = opened;
+    const open = async () => {
+      copy = await deps.createCopy(opened, isolation);
+      const rootKey = deps.barrier.rootKey();
+      await copy.reopen(rootKey).finally(() => wipe(rootKey));
+      if (copy.core.barrier.sealed()) throw new Fault('the root key of this cluster does not open the copy');
+      return copy;
+    };
+    return await work({ ledger, open });
+  } finally {
+    // A seal forgets the keys even when it fails, and the rest of the copy is worth nothing.
+    await copy?.close().catch(() => undefined);
+    isOver = true;
+    await ledger?.close();
+    await storage.discard();
+  }
+}
+
+/** Writes a secret through the whole pipeline of the copy and reads it back. The token for that never leaves here. */
+export async function mustServe(deps: BackupDeps, copy: Copy): Promise<void> {
+  const { env } = deps;
+  const { barrier } = copy.core;
+  const unseen = isolationOf(env, () => undefined).env;
+  const token = await barrier.transact((tx) => createRootToken(tx, { env: unseen, cipher: barrier.cipher }));
+  const value = uuid(env.entropy);
+  const ask = async (method: string, body = EMPTY) => {
+    const question = { method, target: '/v1/cubbyhole/probe', headers: { 'x-vault-token': token }, body };
+    const answer = await copy.handle(await edgeOf(deps).readRequest(question, undefined));
+    if (answer.status >= 300) throw new Fault(`the copy refuses to serve: ${text(answer.body).trim()}`);
+    return text(answer.body);
+  };
+  await ask('POST', utf8(JSON.stringify({ value })));
+  if (!(await ask('GET')).includes(value)) throw new Fault('the copy lost a secret that it had acknowledged');
+}
+
+function watched(engine: StorageEngine, uses: Throttle): StorageEngine {
+  const sizeOf = (rows: readonly Write[]) =>
+    rows.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+  return {
+    type: engine.type,
+    limits: engine.limits,
+    get: (key) => engine.get(key),
+    async range(range) {
+      const rows = await engine.range(range);
+      await uses(sizeOf(rows));
+      return rows;
+    },
+    acquire: () => engine.acquire(),
+    async commit(writes, fence, need) {
+      await uses(sizeOf(writes));
+      await engine.commit(writes, fence, need);
+    },
+    close: () => engine.close(),
+  };
+}

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DEFAULTS, mergeSettings, shownSettings, urlOf } from './settings.ts';
+
+const BUCKET = {
+  aws_s3_bucket: 'backups',
+  aws_access_key_id: 'id',
+  aws_secret_access_key: 'hidden',
+  aws_session_token: 'hidden',
+};
+
+test('a bucket needs its keys, keeps them through a change, and never shows them', () => {
+  assert.throws(() => mergeSettings(DEFAULTS, { aws_s3_bucket: 'backups' }), /looks up no credentials/);
+  const changed = mergeSettings(mergeSettings(DEFAULTS, BUCKET), { path_prefix: '/a//b' });
+  assert.deepEqual([changed.aws_secret_access_key, urlOf(changed)], ['hidden', 's3://backups/a/b/']);
+  assert.doesNotMatch(JSON.stringify(shownSettings(changed)), /hidden/);
+});
+
+test('no setting leads out of the bucket', () => {
+  for (const wrong of [
+    { path_prefix: 'a/../b' },
+    { aws_s3_bucket: 'a/b' },
+    { aws_s3_region: 'a/b' },
+    { aws_s3_endpoint: 'https://user:password@s3.test' },
+  ]) {
+    assert.throws(
+      () => mergeSettings(DEFAULTS, { ...BUCKET, ...wrong }),
+      new RegExp(Object.keys(wrong).join()),
+    );
+  }
+});

@@ -1,0 +1,106 @@
+/** The files that a request to list or to restore means. */
+import type { Fields } from '@holdfast/api';
+import type { BackupFiles } from '@holdfast/api/backup';
+import type { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
+import { mapInTurns, paceOf } from '../base/pace.ts';
+import { badRequest } from '../base/refusal.ts';
+import { rfc3339 } from '../base/time.ts';
+import { createScope } from '../replication/scope.ts';
+import { messageOf } from '../seal/share-set.ts';
+import { Catalog, type RestorePlan } from './catalog.ts';
+import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
+import { type BackupFile, indexOf, lineageOf, listFiles } from './file-name.ts';
+import { parseMoment } from './moment.ts';
+import { type Settings, urlOf } from './settings.ts';
+
+export type SourceOrder = Fields<typeof sysBackupFiles>;
+export type RestoreOrder = Fields<typeof sysBackupRestore>;
+
+export type Source = {
+  readonly settings: Settings;
+  readonly destination: Destination;
+  /** Of every lineage, oldest first. */
+  readonly files: readonly BackupFile[];
+};
+
+/** Runs `work` for a request. Refusal 400 tells the operator what the destination said. */
+export async function atDestination<T>(
+  deps: BackupDeps,
+  settings: Settings,
+  work: (destination: Destination) => Promise<T>,
+): Promise<T> {
+  const edge = edgeOf(deps);
+  try {
+    return await work(await edge.destination(settings, createScope().signal));
+  } catch (error) {
+    throw badRequest(`cannot use ${urlOf(settings)}: ${messageOf(error)}`);
+  }
+}
+
+export function openSource(deps: BackupDeps, settings: Settings): Promise<Source> {
+  return atDestination(deps, settings, async (destination) => ({
+    settings,
+    destination,
+    files: await listFiles(destination, settings.file_prefix, paceOf(deps.env)),
+  }));
+}
+
+export async function describeFiles(
+  deps: BackupDeps,
+  source: Source,
+  order: SourceOrder,
+): Promise<BackupFiles> {
+  const pace = paceOf(deps.env);
+  const chosen = source.files.filter(
+    ({ lineage }) => !order.lineage || lineage === order.lineage.toLowerCase(),
+  );
+  const catalog = await Catalog.of(chosen, pace);
+  const files = await mapInTurns(chosen, pace, (file): BackupFiles['files'][number] => ({
+    name: file.name,
+    kind: file.from === undefined ? 'full' : 'increment',
+    time: rfc3339(file.time),
+    index: indexOf(file.to),
+    bytes: file.bytes,
+    lineage: file.lineage,
+    restorable: catalog.isRestorable(file),
+  }));
+  return { url: urlOf(source.settings), windows: catalog.windows(), files };
+}
+
+export async function planRestore(
+  deps: BackupDeps,
+  source: Source,
+  order: RestoreOrder,
+): Promise<RestorePlan> {
+  if (order.file && order.time) throw badRequest('give either time or file');
+  const file = source.files.find(({ name }) => name === order.file);
+  if (order.file && file === undefined)
+    throw badRequest(`${urlOf(source.settings)} holds no backup file of this name`);
+  const own = lineageOf(deps.barrier);
+  const lineage = file?.lineage ?? chosenLineage(source, order, own);
+  if (lineage !== own && !order.force && !order.dry_run) {
+    throw badRequest(
+      'the backup has other unseal keys than this server: restore it with force, which replaces all data here, then unseal with the keys of the backup',
+    );
+  }
+  const catalog = await Catalog.of(
+    source.files.filter((each) => each.lineage === lineage),
+    paceOf(deps.env),
+  );
+  return file === undefined ? catalog.planFor(parseMoment(order.time)) : catalog.planTo(file);
+}
+
+function chosenLineage({ settings, files }: Source, order: RestoreOrder, own: string): string {
+  const newest = new Map(files.map(({ lineage, time }) => [lineage, time]));
+  const [first] = newest.keys();
+  if (first === undefined) {
+    throw badRequest(`${urlOf(settings)} holds no backup with the file_prefix "${settings.file_prefix}"`);
+  }
+  const obvious = newest.size === 1 ? first : order.force ? '' : own;
+  const lineage = order.lineage?.toLowerCase() || obvious;
+  if (newest.has(lineage)) return lineage;
+  const choices = [...newest].map(
+    ([id, time]) => `${id} (${id === own ? 'this cluster, ' : ''}until ${rfc3339(time)})`,
+  );
+  throw badRequest(`choose the lineage to restore; the destination holds ${choices.join(', ')}`);
+}

@@ -1,0 +1,67 @@
+/** The proof of a backup: a real restore of the destination's files into a scratch server. */
+import type { BackupProof } from '@holdfast/api/backup';
+import { throttleOf } from '../archive/throttle.ts';
+import type { Signal } from '../base/env.ts';
+import { Fault, Refusal } from '../base/refusal.ts';
+import { rfc3339 } from '../base/time.ts';
+import { messageOf } from '../seal/share-set.ts';
+import type { Archiver, Progress } from './archiver.ts';
+import type { RestorePlan } from './catalog.ts';
+import type { BackupDeps } from './deps.ts';
+import { fill } from './fill.ts';
+import { mustServe, withScratch } from './scratch.ts';
+
+/** The rest of the work is to read the rows back from the disk. */
+const SHARE_OF_RESTORE = 0.85;
+
+/** Brings the destination up to now, and chooses the files for `moment` or for the newest state of this cluster. */
+export async function planOfProof(archiver: Archiver, moment: number | undefined): Promise<RestorePlan> {
+  await archiver.look();
+  await archiver.increment(moment !== undefined);
+  const { catalog, tip } = archiver;
+  return moment === undefined && tip !== undefined ? catalog.planTo(tip) : catalog.planFor(moment);
+}
+
+/** A failure is a proof that did not pass. `isDamaged` blames the files, and not the way to them or this host. */
+export async function prove(
+  deps: BackupDeps,
+  archiver: Archiver,
+  { moment, signal, progress }: { moment: number | undefined; signal: Signal; progress: Progress },
+): Promise<{ readonly proof: BackupProof; readonly isDamaged: boolean }> {
+  const { env, barrier } = deps;
+  const begun = env.clock.monotonic();
+  let found = { restored_to: '', files: 0, index: 0, entries: 0, root: '', expected_root: '' };
+  const outcome = (passed: boolean, error: string): BackupProof => {
+    const duration_ms = Math.round(env.clock.monotonic() - begun);
+    return { time: rfc3339(env.clock.now()), passed, error, ...found, duration_ms };
+  };
+  try {
+    const plan = await planOfProof(archiver, moment);
+    found = { ...found, restored_to: rfc3339(plan.restoredTo), files: 1 + plan.increments.length };
+    const source = { destination: await archiver.destination(), plan };
+    const throttle = throttleOf(env, barrier.ledger, signal);
+    await withScratch(deps, { bytes: plan.bytes, signal, throttle }, async ({ ledger, open }) => {
+      const { taken } = await fill(deps, source, ledger, (bytes) =>
+        progress((SHARE_OF_RESTORE * bytes) / plan.bytes),
+      );
+      const { root } = await ledger.verify();
+      found = {
+        ...found,
+        index: taken.head.index,
+        entries: taken.entries,
+        root,
+        expected_root: taken.head.root,
+      };
+      if (root !== taken.head.root)
+        throw new Fault('the restored data has another root than the cluster had');
+      await mustServe(deps, await open());
+    });
+    return { proof: outcome(true, ''), isDamaged: false };
+  } catch (error) {
+    if (signal.aborted) throw signal.reason;
+    return {
+      proof: outcome(false, messageOf(error)),
+      isDamaged: error instanceof Refusal && error.status === 400,
+    };
+  }
+}

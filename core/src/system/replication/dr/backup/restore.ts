@@ -1,0 +1,9 @@
+/** Brings this cluster to a moment of a backup. */
+import { sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
+import { systemRoute } from '../../../../kernel/core.ts';
+
+export const backupRestoreRoute = systemRoute(sysBackupRestore, {
+  update: async ({ core, fields }) => ({
+    data: await core.backups.restore(fields, (behind) => core.seal.seal(behind)),
+  }),
+});

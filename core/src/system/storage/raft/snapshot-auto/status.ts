@@ -1,0 +1,7 @@
+/** The last full backup in Vault's words. */
+import { sysSnapshotAutoStatus } from '@holdfast/api/endpoints/sys-backup';
+import { systemRoute } from '../../../../kernel/core.ts';
+
+export const snapshotAutoStatusRoute = systemRoute(sysSnapshotAutoStatus, {
+  read: async ({ core, fields }) => ({ data: core.backups.schedule(fields.name).snapshotStatus() }),
+});

@@ -1,0 +1,235 @@
+import assert from 'node:assert/strict';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { until } from '../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+
+const DAY_MS = 86_400_000;
+
+const put = (site: Site, value: unknown, name = 'app') => site.call('POST', `secret/${name}`, { value });
+const get = async (site: Site) => (await site.call('GET', 'secret/app')).value;
+const restore = (site: Site, order: object) => site.call('POST', `${DR}/backup/restore`, order);
+
+test('a restore reaches every second across increments and full backups, with the root of that second', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  await a.task('run');
+  const seconds = [];
+  for (let value = 0; value < 12; value++) {
+    await put(a, value);
+    await put(a, value, `only-${value}`);
+    await a.call('DELETE', `secret/only-${value - 2}`);
+    if (value === 5) await a.call('POST', 'sys/rotate');
+    seconds.push({ value, root: a.ledger.head().root, time: world.pass() });
+    if (value % 3 === 1) await a.task('run', { full: value === 4 });
+  }
+  assert.deepEqual([world.files('.snap').length, (await a.row()).windows.length], [2, 1]);
+  for (const { value, root, time } of seconds) {
+    assert.equal((await restore(a, { name: 'main', time })).root, root);
+    assert.equal(await get(a), value);
+  }
+});
+
+test('a new server restores when every cluster is gone, opens with the old keys and goes on backing up', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure({ retain: 1 });
+  await a.task('run');
+  await put(a, 'good');
+  const [time, { root }] = [world.pass(), a.ledger.head()];
+  await put(a, 'bad');
+  const later = world.pass();
+  await a.task('run');
+  await a.vault.close();
+
+  const b = await world.start('b');
+  const order = { path_prefix: world.folder, time };
+  await assert.rejects(restore(b, order), /400 the backup has other unseal keys/);
+  await assert.rejects(
+    restore(b, { ...order, force: true, time: world.pass() }),
+    /400 no backup covers .* The backups cover/,
+  );
+  assert.partialDeepStrictEqual(await restore(b, { ...order, dry_run: true }), { files: 2, dry_run: true });
+  assert.partialDeepStrictEqual(await restore(b, { ...order, force: true }), { root, sealed: true });
+  await b.call('POST', 'sys/unseal', Object.assign(b.keys, a.keys));
+  assert.equal(await get(b), 'good');
+  await until('a new full backup', async () => world.files('.snap').length === 2 && !(await b.row()).running);
+  await restore(b, { name: 'main', time: later });
+  assert.equal(await get(b), 'bad', 'retention leaves a second try');
+});
+
+test('the schedule takes full backups, increments and proofs by itself', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure({ verify_interval: '24h' });
+  await until(
+    'the first proof',
+    async () => (await a.row()).last_verified !== '' && !(await a.row()).running,
+  );
+  const first = (await a.row()).last_verified;
+  await put(a, 1);
+  world.pass(60_000);
+  await until('an increment', async () => world.files('.inc').length > 0);
+  assert.equal(world.files('.snap').length, 1);
+  world.pass(DAY_MS);
+  await until('the next proof', async () => (await a.row()).last_verified !== first);
+  assert.equal(world.files('.snap').length, 2);
+});
+
+test('retention deletes old full backups with their increments, and no file of anybody else', async (t) => {
+  const world = sites(t);
+  const [a, stranger] = [await world.start('a'), await world.start('stranger')];
+  await stranger.configure();
+  await stranger.task('run');
+  writeFileSync(join(world.folder, 'holdfast-by-hand.snap'), 'mine');
+  const foreign = world.files();
+  await a.configure({ retain: 2 });
+  const times = [];
+  for (let value = 0; value < 4; value++) {
+    await put(a, value);
+    times.push(world.pass());
+    await a.task('run', { full: true });
+  }
+  assert.deepEqual([(await a.row()).files, world.files().length], [3, 3 + foreign.length]);
+  await assert.rejects(restore(a, { name: 'main', time: times[2] }), /no backup covers/);
+  await assert.rejects(restore(a, { name: 'main', force: true }), /choose the lineage/);
+  await restore(a, { name: 'main', time: times[3] });
+  assert.equal(await get(a), 3);
+});
+
+test('a proof names a damaged file, a restore of it changes nothing, and a new full backup follows', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  await a.task('run');
+  await put(a, 1);
+  const { root } = a.ledger.head();
+  const good = await a.task('verify');
+  assert.partialDeepStrictEqual(good.proof, { passed: true, root, expected_root: root, files: 2 });
+  const [name = ''] = world.files('.inc');
+  const bytes = readFileSync(join(world.folder, name));
+  writeFileSync(join(world.folder, name), bytes.with(500, bytes.readUint8(500) ^ 1));
+  await put(a, 2);
+  await assert.rejects(restore(a, { name: 'main' }), new RegExp(`400 ${name}`));
+  assert.equal(await get(a), 2);
+  const bad = await a.task('verify');
+  assert.deepEqual(
+    [bad.proof?.passed, bad.proof?.error.startsWith(name), bad.last_verified],
+    [false, true, good.last_verified],
+  );
+  await until('a new full backup', async () => world.files('.snap').length === 2);
+  assert.equal((await a.task('verify')).proof?.passed, true);
+});
+
+test('after an outage of the destination, or the loss of a file, the log closes the gap', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  const folder = join(world.folder, 'mounted');
+  await a.configure({ path_prefix: folder });
+  await a.task('run');
+  const needs = a.ledger.head().index + 1;
+  renameSync(folder, `${folder}.away`);
+  writeFileSync(folder, '');
+  await put(a, 1);
+  assert.match((await a.task('run')).last_error, /ENOTDIR/);
+  assert.deepEqual(await a.vault.core.backups.logReaders(), [{ needs, silentMs: 0 }]);
+  rmSync(folder);
+  renameSync(`${folder}.away`, folder);
+  assert.equal((await a.task('run')).last_error, '');
+  await put(a, 2);
+  await a.task('run');
+  rmSync(join(folder, (await a.call('POST', `${DR}/backup/files`, { name: 'main' })).files[1].name));
+  const { root } = a.ledger.head();
+  assert.partialDeepStrictEqual((await a.task('verify')).proof, { passed: true, root, files: 2 });
+});
+
+test('a full backup follows when the log no longer reaches the last increment', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  await a.task('run');
+  await put(a, 1);
+  const time = world.pass();
+  await put(a, 2);
+  await a.ledger.truncateBefore(a.ledger.head().index);
+  assert.equal((await a.task('run')).windows.length, 2);
+  await assert.rejects(restore(a, { name: 'main', time }), /no backup covers/);
+});
+
+test('a promoted standby continues the increments, and the writes that it never got stay restorable', async (t) => {
+  const world = sites(t);
+  const { a, b, inSync } = await world.pair();
+  await a.configure();
+  await put(a, 'both');
+  const { last_verified } = await a.task('verify');
+  await inSync();
+  assert.notEqual(last_verified, '');
+  assert.equal(
+    (await b.call('GET', `${DR}/backup/status`, {}, OPERATION_TOKEN)).last_verified,
+    last_verified,
+  );
+  world.network.cut('a.test:8201', 'b.test:8201');
+  await put(a, 'lost');
+  const before = world.pass();
+  await a.task('run');
+  await a.vault.close();
+  await b.call('POST', `${DR}/secondary/promote`, { force: true }, OPERATION_TOKEN);
+  await put(b, 'after');
+  const after = world.pass(60_000);
+  await until('an increment', async () => Date.parse((await b.row()).last_backup) > Date.parse(after));
+  assert.deepEqual([world.files('.snap').length, (await b.row()).windows.length], [1, 1]);
+  await restore(b, { name: 'main', time: before });
+  assert.equal(await get(b), 'lost');
+  await restore(b, { name: 'main', time: after });
+  assert.equal(await get(b), 'after');
+});
+
+test('wrong settings are refused with the cause, and store nothing', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  writeFileSync(join(world.folder, 'file'), '');
+  for (const [settings, cause] of [
+    [{ path_prefix: '' }, /400 path_prefix is required/],
+    [{ path_prefix: join(world.folder, 'file', 'below') }, /400 cannot use file:.*(ENOTDIR|EEXIST)/],
+    [{ file_prefix: 'a/b' }, /400 file_prefix/],
+    [{ retain: 0 }, /400 retain/],
+    [{ increment_interval: '10ms' }, /400 increment_interval/],
+    [{ storage_type: 'azure-blob' }, /400 storage_type/],
+  ] as const) {
+    await assert.rejects(a.configure(settings), cause);
+  }
+  await assert.rejects(a.call('LIST', `${DR}/backup/config`), /404/);
+  await a.configure({ local_max_space: 100 });
+  assert.match((await a.task('run')).last_error, /raise local_max_space/);
+  await assert.rejects(
+    a.call('POST', `${DR}/backup/config/twin`, { path_prefix: `${world.folder}/` }),
+    /"main" uses these files/,
+  );
+  await a.call('DELETE', `${DR}/backup/config/main`);
+  await assert.rejects(a.task('run'), /404 no backup has this name/);
+});
+
+test("Vault's automated snapshots are backups with Vault's defaults", async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  const settings = { storage_type: 'local', path_prefix: world.folder, local_max_space: 10_000_000 };
+  const config = 'sys/storage/raft/snapshot-auto/config/main';
+  await assert.rejects(a.call('POST', config, settings), /400 interval is required/);
+  await a.call('POST', config, { ...settings, interval: '24h' });
+  assert.partialDeepStrictEqual(await a.call('GET', config), {
+    ...settings,
+    interval: 86_400,
+    retain: 1,
+    file_prefix: 'vault-snapshot',
+  });
+  assert.deepEqual(await a.call('LIST', 'sys/storage/raft/snapshot-auto/config'), { keys: ['main'] });
+  await a.task('run');
+  await put(a, 1);
+  await a.task('run');
+  assert.partialDeepStrictEqual(await a.call('GET', 'sys/storage/raft/snapshot-auto/status/main'), {
+    last_snapshot_url: `file://${world.folder}/${world.files().join()}`,
+    last_snapshot_error: '',
+  });
+});

@@ -1,0 +1,46 @@
+/** A listener on the loopback address for the programs of a drill. The command line carries its requests to the copy. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import type { DrillAnswer } from '@holdfast/api/drill';
+import { messageOf } from '@holdfast/core/seal/share-set';
+import { continueWithList, restoreMethod } from '../http/list-method.ts';
+
+/** The fields of drill/request. */
+type Question = { method: string; target: string; headers: Record<string, string>; body: string };
+
+export type Door = Disposable & { readonly address: string };
+
+export async function openDoor(carry: (question: Question) => Promise<DrillAnswer>): Promise<Door> {
+  const server = createServer(async (request, response) => {
+    restoreMethod(request, (listener) => response.once('finish', listener));
+    response.setHeader('content-type', 'application/json');
+    try {
+      const { status, headers, body } = await carry(await questionOf(request));
+      response.writeHead(status, headers).end(Buffer.from(body, 'base64'));
+    } catch (error) {
+      response.writeHead(502).end(JSON.stringify({ errors: [messageOf(error)] }));
+    }
+  });
+  server.on(
+    'clientError',
+    (error, socket: Socket) => continueWithList(server, error, socket) || socket.destroy(),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    // A listener on TCP has such an address.
+    address: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    [Symbol.dispose]: () => server.close().closeAllConnections(),
+  };
+}
+
+async function questionOf(request: IncomingMessage): Promise<Question> {
+  return {
+    method: request.method ?? '',
+    target: request.url ?? '',
+    headers: Object.fromEntries(
+      Object.entries(request.headers).map(([name, value]) => [name, String(value)]),
+    ),
+    body: Buffer.concat(await request.toArray()).toString('base64'),
+  };
+}

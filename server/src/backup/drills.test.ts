@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { SignedDrill } from '@holdfast/api/drill';
+import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { lastDrill } from '@holdfast/core/replication/last-drill';
+import { until } from '../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+
+const order = (site: Site, verb: string, body: object) =>
+  site.call('POST', `${DR}/drill/${verb}`, body, OPERATION_TOKEN);
+
+async function recordOf(site: Site, id: string, token = OPERATION_TOKEN): Promise<SignedDrill> {
+  await site.vault.core.drills.stopped();
+  return site.call('GET', `${DR}/drill/record/${id}`, {}, token);
+}
+
+async function held(site: Site): Promise<string> {
+  const { id } = await order(site, 'start', { hold: '10m' });
+  await until('the copy is held', async () => {
+    const { running } = await site.call('GET', `${DR}/drill/status`, {}, OPERATION_TOKEN);
+    return running.step === 'hold';
+  });
+  return id;
+}
+
+test('a drill runs the checks on a promoted copy, and signs what it found', async (t) => {
+  const { a, b, inSync } = await sites(t).pair();
+  await a.call('POST', 'secret/app', { 'db.password': 'tiger' });
+  await inSync();
+  const checks = [
+    { path: '/v1/secret/app', expect: { 'data.db.password': 'tiger' } },
+    { path: `${DR}/status`, expect: { 'data.mode': 'primary' } },
+    { path: 'secret', method: 'list', expect: { 'data.keys': ['app'] } },
+    { path: 'auth/token/create', body: { policies: ['default'] } },
+    { path: 'secret/app', status: 403 },
+    { path: 'secret/app', token: OPERATION_TOKEN, status: 403 },
+  ];
+  const signed = await recordOf(b, (await order(b, 'start', { checks, token: a.keys.token })).id);
+  const { record } = signed;
+  assert.partialDeepStrictEqual(record, { error: '', passed: true, root: a.ledger.head().root, requests: 6 });
+  assert.deepEqual(await a.call('POST', `${DR}/drill/verify`, signed), { valid: true });
+  assert.deepEqual(await order(b, 'verify', { ...signed, record: { ...record, requests: 7 } }), {
+    valid: false,
+  });
+  assert.partialDeepStrictEqual(await b.vault.core.store.read(lastDrill), {
+    passed: true,
+    time: Date.parse(record.finished),
+  });
+
+  const wrong = [{ path: 'secret/app', expect: { 'data.db.password': 'lion' } }, { path: 'secret/none' }];
+  const failed = await recordOf(b, (await order(b, 'start', { checks: wrong, token: a.keys.token })).id);
+  assert.equal(failed.record.error, '2 of 2 checks failed');
+  assert.doesNotMatch(JSON.stringify(failed.record), /tiger|lion/);
+  await assert.rejects(
+    order(b, 'start', { checks: [{ path: 'a', exec: 'b' }] }),
+    /400 check 1: "exec" is none of/,
+  );
+  await assert.rejects(b.call('POST', `${DR}/drill/start`), /403/);
+  await assert.rejects(order(a, 'start', {}), /400 Not a DR secondary/);
+});
+
+test('the copy reaches no cluster, server, audit device or backup, and replication goes on', async (t) => {
+  const world = sites(t);
+  const reached: string[] = [];
+  const nothing = async () => undefined;
+  const device = { write: nothing, reopen: nothing, close: nothing };
+  const { a, b, inSync } = await world.pair(
+    { openAuditDevice: async () => device },
+    {
+      openAuditDevice: async () => ({ ...device, write: async (line) => void reached.push(line) }),
+      outside: { ...nobodyOutside, http: ({ url }) => Promise.reject(reached.push(url)) },
+    },
+  );
+  await a.call('POST', 'sys/audit/file', { type: 'file', options: { file_path: 'audit.log' } });
+  await a.call('POST', 'sys/auth/jwt', { type: 'jwt' });
+  await a.configure({ increment_interval: '1h' });
+  await a.task('run');
+  await inSync();
+  const files = world.files();
+  const id = await held(b);
+  const ask = async (path: string, body: object) => {
+    const headers = { 'X-Vault-Token': a.keys.token };
+    const answer = await order(b, 'request', {
+      id,
+      method: 'POST',
+      target: `/v1/${path}`,
+      headers,
+      body: btoa(JSON.stringify(body)),
+    });
+    return `${answer.status} ${atob(answer.body)}`;
+  };
+  assert.match(await ask('secret/of-the-copy', { value: 1 }), /^204/);
+  assert.match(await ask('auth/jwt/config', { jwks_url: 'https://issuer.test/keys' }), /^400/);
+  assert.match(await ask(`${DR}/backup/run/main`, {}), /^404/);
+  assert.match(await ask(`${DR}/backup/config/main`, {}), /^400 .*isolated copy/);
+  await assert.rejects(order(b, 'start', {}), /is running/);
+  await a.call('POST', 'secret/meanwhile', { value: 1 });
+  await inSync();
+  await order(b, 'finish', { id, results: [{ name: 'smoke', passed: true }] });
+  const { record } = await recordOf(b, id);
+  assert.partialDeepStrictEqual(record, { passed: true, checks: [{ name: 'smoke', by: 'operator' }] });
+  assert.ok(record.blocked_calls >= 2, 'it called the primary and the issuer');
+  assert.deepEqual([reached, world.files(), a.vault.core.nodeState()], [[], files, 'active']);
+  assert.deepEqual(await a.call('LIST', 'secret'), { keys: ['meanwhile'] });
+});
+
+test('a hold that runs out fails the drill, and a real promotion cancels one', async (t) => {
+  const { a, b } = await sites(t).pair();
+  const late = await recordOf(b, (await order(b, 'start', { hold: '1s' })).id);
+  assert.match(late.record.error, /reported nothing within 1s/);
+  const id = await held(b);
+  await b.call('POST', `${DR}/secondary/promote`, { force: true }, OPERATION_TOKEN);
+  assert.match((await recordOf(b, id, a.keys.token)).record.error, /changed its role/);
+  assert.equal((await b.vault.core.store.read(lastDrill))?.time, Date.parse(late.record.finished));
+});

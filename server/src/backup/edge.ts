@@ -1,0 +1,52 @@
+/** Disks and buckets for the backups and drills of core. */
+
+import { join } from 'node:path';
+import type { BackupEdge } from '@holdfast/core/backup/deps';
+import type { Env } from '@holdfast/core/base/env';
+import { inTurns, paceOf } from '@holdfast/core/base/pace';
+import { badRequest } from '@holdfast/core/base/refusal';
+import type { StorageConfig } from '../config/storage-stanza.ts';
+import { readTarget } from '../http/path.ts';
+import { API_PREFIX, readRequest } from '../http/read-request.ts';
+import { archiveFile } from '../snapshot/open.ts';
+import { packSnapshot } from '../snapshot/pack.ts';
+import { DATABASE_FOLDER } from '../storage/open-storage.ts';
+import { folderDestination } from './folder.ts';
+import { SCRATCH_FOLDER, scratchStorages } from './scratch-storage.ts';
+
+export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
+  const forbidden =
+    storage.kind === 'embedded'
+      ? [DATABASE_FOLDER, SCRATCH_FOLDER].map((name) => join(storage.path, name))
+      : [];
+  return {
+    async destination(settings, signal) {
+      if (settings.storage_type === 'local')
+        return folderDestination(settings.path_prefix, forbidden, signal);
+      // Not a static import: other servers start without its libraries.
+      const { Bucket } = await import('./s3/bucket.ts');
+      return new Bucket(settings, signal);
+    },
+    pack: (archive) => packSnapshot(archive, storage.kind === 'embedded' ? storage.path : undefined),
+    unpack: archiveFile,
+    scratch: scratchStorages(storage, env.log),
+    async readRequest({ method, target, headers, body }, from) {
+      const { path, query } = readTarget(Buffer.from(target).toString('latin1'));
+      if (!path.startsWith(API_PREFIX)) throw badRequest(`the path must begin with ${API_PREFIX}`);
+      const incoming = {
+        method,
+        path,
+        query,
+        headers: Object.fromEntries(
+          Object.entries(headers).map(([name, value]) => [name.toLowerCase(), [value]]),
+        ),
+        body,
+        remoteAddress: from?.remoteAddress ?? '127.0.0.1',
+        remotePort: from?.remotePort ?? 0,
+        clientCertificates: from?.clientCertificates,
+        listener: from?.listener ?? { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+      };
+      return inTurns(readRequest(incoming, env.entropy), paceOf(env));
+    },
+  };
+}

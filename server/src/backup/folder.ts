@@ -1,0 +1,79 @@
+/** A folder of the server as the destination of a backup. A file gets its name when it is whole and on the disk. */
+import { createReadStream } from 'node:fs';
+import { open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { Content, Destination, StoredFile } from '@holdfast/core/backup/deps';
+import type { Signal } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { liesIn, realBeginning } from '../audit/place.ts';
+import { makeFolder } from '../process/make-folder.ts';
+
+const PARTIAL = '.holdfast-partial';
+/** A partial file that nobody wrote for this long was left by a crash. */
+const ABANDONED_MS = 3_600_000;
+/** One sync of a whole large file would hold up the syncs of the writers on the same disk. */
+const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
+const STATS_AT_ONCE = 32;
+
+export async function folderDestination(
+  path: string,
+  forbidden: readonly string[],
+  signal: Signal,
+): Promise<Destination> {
+  const folder = await realBeginning(resolve(path));
+  if (await liesIn(folder, forbidden)) {
+    throw new Fault("the folder lies within the server's own database; choose another disk");
+  }
+  return {
+    list: (prefix) => list(folder, prefix),
+    async put(name, content) {
+      await makeFolder(folder, 0o700);
+      const partial = join(folder, name + PARTIAL);
+      try {
+        await write(partial, content, signal);
+        await rename(partial, join(folder, name));
+      } finally {
+        await rm(partial, { force: true });
+      }
+      await using directory = await open(folder, 'r');
+      await directory.sync();
+    },
+    get: ({ name }) => createReadStream(join(folder, name)),
+    delete: (name) => rm(join(folder, name), { force: true }),
+  };
+}
+
+async function write(path: string, content: Content, signal: Signal): Promise<void> {
+  await using file = await open(path, 'wx', 0o600);
+  let unsynced = 0;
+  for await (const piece of content.bytes) {
+    if (signal.aborted) throw signal.reason;
+    await file.appendFile(piece);
+    unsynced += piece.length;
+    if (unsynced < UNSYNCED_BYTES_MAX) continue;
+    await file.datasync();
+    unsynced = 0;
+  }
+  await file.sync();
+}
+
+async function list(folder: string, prefix: string): Promise<readonly StoredFile[]> {
+  const names = ((await readdir(folder).catch(unlessAbsent)) ?? []).filter((name) => name.startsWith(prefix));
+  const files: StoredFile[] = [];
+  const look = async (name: string) => {
+    const facts = await stat(join(folder, name)).catch(unlessAbsent);
+    if (facts?.isFile() !== true) return;
+    if (!name.endsWith(PARTIAL)) files.push({ name, bytes: facts.size });
+    // A restore may read a folder in which it can delete nothing.
+    else if (Date.now() - facts.mtimeMs > ABANDONED_MS) await rm(join(folder, name)).catch(() => undefined);
+  };
+  for (let at = 0; at < names.length; at += STATS_AT_ONCE) {
+    await Promise.all(names.slice(at, at + STATS_AT_ONCE).map(look));
+  }
+  return files;
+}
+
+function unlessAbsent(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error;
+  return undefined;
+}

@@ -1,0 +1,125 @@
+/** Whole vaults in memory with the real edge of backups, one folder for their files, and a wall clock that can jump. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { BackupRow } from '@holdfast/api/backup';
+import { text, utf8 } from '@holdfast/core/base/bytes';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { openLedger } from '@holdfast/core/ledger/open';
+import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
+import { memoryEngine } from '@holdfast/core/storage/memory';
+import { configOf } from '@holdfast/core/testing/stage';
+import { createVault, type VaultDeps } from '@holdfast/core/vault';
+import type { AnyJson } from '../../../../tools/cluster/api.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { systemEntropy, systemTimers } from '../../process/world.ts';
+import { backupEdge } from '../edge.ts';
+
+export const DR = 'sys/replication/dr';
+export const OPERATION_TOKEN = 'operation-token-of-the-standby';
+
+export type Site = Awaited<ReturnType<ReturnType<typeof sites>['start']>>;
+
+export function sites(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-'));
+  const cleanup = new AsyncDisposableStack();
+  // The timers of a server keep no process alive.
+  cleanup.use(setInterval(() => undefined, 1000));
+  cleanup.defer(() => rmSync(folder, { recursive: true, force: true }));
+  t.after(() => cleanup.disposeAsync());
+  let origin = Date.UTC(2026, 2, 1);
+  const clock = { now: () => origin + Math.floor(performance.now()), monotonic: () => performance.now() };
+  const env = { ...testEnv(), clock, timers: systemTimers(), entropy: systemEntropy() };
+  const network = new MemoryNetwork(env.timers);
+  const edge = backupEdge(env, { kind: 'memory', type: 'inmem' });
+
+  async function start(name: string, more: Partial<VaultDeps> = {}) {
+    const engine = memoryEngine();
+    const ledger = await openLedger(engine, await engine.acquire(), env);
+    const vault = await createVault({
+      env,
+      ledger,
+      config: configOf(name, name),
+      network: network.at(`${name}.test:8201`),
+      unwrapAtPrimary: () => Promise.reject(new Error('nobody is there')),
+      outside: nobodyOutside,
+      openAuditDevice: () => Promise.reject(new Error('there is no audit device')),
+      openLocalRecord: undefined,
+      metrics: () => ({ contentType: 'text/plain', text: '' }),
+      hostInfo: async () => ({}),
+      backupEdge: edge,
+      ...more,
+    });
+    cleanup.defer(() => vault.close());
+    const keys = { key: '', token: '' };
+    /** Gives `data`, or the whole answer where it has none. Rejects with the status and the errors. */
+    const call = async (method: string, path: string, body = {}, token = keys.token): Promise<AnyJson> => {
+      const question = {
+        method,
+        target: `/v1/${path}`,
+        headers: { 'x-vault-token': token },
+        body: utf8(JSON.stringify(body)),
+      };
+      const answer = await vault.handle(await edge.readRequest(question, undefined));
+      const json = JSON.parse(text(answer.body) || '{}');
+      if (answer.status >= 300) throw new Error(`${answer.status} ${json.errors}`);
+      return json.data ?? json;
+    };
+    const made = await call('POST', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
+    Object.assign(keys, { key: made.keys[0], token: made.root_token });
+    await call('POST', 'sys/unseal', { key: keys.key });
+    await call('POST', 'sys/mounts/secret', { type: 'kv' });
+    const row = async (): Promise<BackupRow> => (await call('GET', `${DR}/backup/status`)).backups[0];
+    /** Starts a task of the backup, and waits until none is left. */
+    const task = async (verb: 'run' | 'verify', body = {}) => {
+      await call('POST', `${DR}/backup/${verb}/main`, body);
+      while ((await row()).running !== null) await pause(5);
+      return row();
+    };
+    const configure = (settings = {}) =>
+      call('POST', `${DR}/backup/config/main`, { path_prefix: folder, verify_interval: 0, ...settings });
+    return { vault, ledger, keys, call, row, task, configure };
+  }
+
+  /** A primary, and a standby that follows it and takes OPERATION_TOKEN. */
+  async function pair(ofPrimary: Partial<VaultDeps> = {}, ofStandby: Partial<VaultDeps> = {}) {
+    const a = await start('a', ofPrimary);
+    const b = await start('b', {
+      ...ofStandby,
+      unwrapAtPrimary: ({ token }) => a.call('POST', 'sys/wrapping/unwrap', {}, token),
+    });
+    await a.call('POST', `${DR}/primary/enable`);
+    const { wrap_info } = await a.call('POST', `${DR}/primary/secondary-token`, { id: 'b' });
+    await b.call('POST', `${DR}/secondary/enable`, { token: wrap_info.token });
+    const inSync = () =>
+      until('the standby follows', async () => {
+        const { state } = await b.call('GET', `${DR}/status`);
+        return state === 'stream-wals' && a.ledger.head().hash === b.ledger.head().hash;
+      });
+    await inSync();
+    assert.equal(b.vault.core.nodeState(), 'dr-secondary');
+    await b.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
+    Object.assign(b.keys, a.keys);
+    return { a, b, inSync };
+  }
+
+  return {
+    folder,
+    network,
+    start,
+    pair,
+    files: (ending = '') =>
+      readdirSync(folder)
+        .filter((name) => name.endsWith(ending))
+        .sort(),
+    /** Lets time pass, and gives the moment in its middle. */
+    pass(ms = 1000): string {
+      origin += ms;
+      return new Date(clock.now() - ms / 2).toISOString();
+    },
+  };
+}
