@@ -14,6 +14,7 @@ import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
 import { requests } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
+import { snapshot } from './measurements/snapshot.ts';
 import { stalls } from './measurements/stalls.ts';
 import { start } from './measurements/start.ts';
 import { syncs } from './measurements/syncs.ts';
@@ -31,6 +32,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     mounts,
     'two-cores': twoCores,
     stalls,
+    snapshot,
   },
   scale: { tokens, policies, secondaries },
   context: { floors, syncs, etcd },

@@ -117,6 +117,30 @@ export function needOpenBao(): string {
   return program;
 }
 
+const MINIO_VERSION = '2025.01.20.14.49.07';
+
+/** Path of MinIO's S3 server: the one on the PATH, or conda-forge's. Debian has no package of it. */
+export function needMinio(): string {
+  const found = spawnSync('sh', ['-c', 'command -v minio'], { encoding: 'utf8' }).stdout.trim();
+  if (found !== '') return found;
+  const folder = join(tmpdir(), `holdfast-minio-${MINIO_VERSION}`);
+  const program = join(folder, 'bin', 'minio');
+  if (existsSync(program)) return program;
+  if (spawnSync('micromamba', ['--version']).status !== 0)
+    throw new Needs('needs minio, or micromamba to install it');
+  must('micromamba', [
+    'create',
+    '-y',
+    '-q',
+    '-p',
+    folder,
+    '-c',
+    'conda-forge',
+    `minio-server=${MINIO_VERSION}`,
+  ]);
+  return program;
+}
+
 /** Folder of the programs of PostgreSQL 15 or newer, as Debian's package lays them. */
 export function needPostgresql(): string {
   const find = () =>

@@ -30,6 +30,9 @@ export type Served = {
 /** Most different requests in one turn. */
 const CALLS_MAX = 100_000;
 const AFTERMATH_MS_MAX = 3000;
+const STEADY_S_MAX = 86_400;
+/** wrk keeps a counter for each microsecond of its timeout. */
+const TIMEOUT_S_MAX = 60;
 
 /** A call for each of `count` things, or for a random choice of them where they are too many. */
 export function callsOf(count: number, call: (n: number) => Call): readonly Call[] {
@@ -49,16 +52,10 @@ export async function load(run: Run, server: Server, asked: Load): Promise<Serve
 }
 
 export async function loadListener(run: Run, listener: Listener, asked: Load): Promise<Served> {
-  const { calls, connections, seconds } = asked;
-  const file = join(run.scratch, 'calls');
-  const line = ({ path, body = '', token = listener.token ?? 'none' }: Call): string =>
-    [body === '' ? 'GET' : 'POST', path.startsWith('/') ? path : `/v1/${path}`, token, body].join('\t');
-  writeFileSync(file, calls.map(line).join('\n'));
+  const { calls, seconds } = asked;
+  const args = wrkArguments(run, listener, asked);
   const spent = watchCpu(listener.pid);
-  const { stdout } = await promisify(execFile)('wrk', [
-    ...['-t1', `-c${connections}`, `-d${seconds}s`, `--timeout=${seconds + 1}s`],
-    ...['-s', join(import.meta.dirname, 'load.lua'), listener.address, '--', file],
-  ]);
+  const { stdout } = await promisify(execFile)('wrk', args);
   const { count, tookUs, p99Us, failed } = JSON.parse(stdout.slice(stdout.lastIndexOf('{')));
   if (failed > 0) throw new Error(`${failed} of ${count} requests such as ${calls[0]?.path} failed`);
   if (count === 0) throw new Error(`no request such as ${calls[0]?.path} was answered within ${seconds} s`);
@@ -66,4 +63,25 @@ export async function loadListener(run: Run, listener: Listener, asked: Load): P
   await atRest(listener.pid, AFTERMATH_MS_MAX);
   const cpuUs = spent(count);
   return { count, perSecond: (count * 1e6) / tookUs, cpuUs, p99Ms: p99Us / 1000 };
+}
+
+/** Load without a pause, until the returned function is called. The caller counts what it achieves. */
+export function steadyLoad(run: Run, { node, pid, keys }: Server, asked: Omit<Load, 'seconds'>): () => void {
+  const listener = { address: node.address, pid, token: keys.token };
+  const wrk = execFile('wrk', wrkArguments(run, listener, { ...asked, seconds: STEADY_S_MAX }));
+  const stop = () => void wrk.kill('SIGKILL');
+  run.cleanup.defer(stop);
+  return stop;
+}
+
+function wrkArguments(run: Run, listener: Listener, asked: Load): string[] {
+  const { calls, connections, seconds } = asked;
+  const file = join(run.scratch, 'calls');
+  const line = ({ path, body = '', token = listener.token ?? 'none' }: Call): string =>
+    [body === '' ? 'GET' : 'POST', path.startsWith('/') ? path : `/v1/${path}`, token, body].join('\t');
+  writeFileSync(file, calls.map(line).join('\n'));
+  return [
+    ...['-t1', `-c${connections}`, `-d${seconds}s`, `--timeout=${Math.min(seconds + 1, TIMEOUT_S_MAX)}s`],
+    ...['-s', join(import.meta.dirname, 'load.lua'), listener.address, '--', file],
+  ];
 }

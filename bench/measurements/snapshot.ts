@@ -1,0 +1,79 @@
+/** Writers at full load while a whole full backup is taken, beside the same writers alone. Then the backup is proved. */
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { BackupRow } from '@holdfast/api/backup';
+import { measurement } from '../measurement.ts';
+import { atLeast } from '../results/figure.ts';
+import { dataSet, serverWithSet } from '../rig/data-set.ts';
+import { steadyLoad, writes } from '../rig/load.ts';
+import type { Server } from '../rig/server.ts';
+import { inTurns, secondsOf } from '../rig/turns.ts';
+import { watchCpu } from '../rig/usage.ts';
+
+const BACKUP = 'sys/replication/dr/backup';
+/** So few secrets soon have all their versions, and from then on every write costs the same. */
+const WRITTEN_SECRETS_MAX = 500;
+const LOOK_MS = 200;
+
+export const snapshot = measurement({
+  about: 'writers at full load during a full backup, beside writers alone',
+  sizes: { secrets: 100_000, connections: 32, seconds: 20, rounds: 2 },
+  prepare: (run, { secrets }) => dataSet(run, secrets),
+  async measure(run, { secrets, connections, seconds, rounds }) {
+    const server = await serverWithSet(run, 'server', secrets);
+    await server.open();
+    const settings = {
+      path_prefix: join(run.scratch, 'backup'),
+      retain: 1,
+      increment_interval: 0,
+      verify_interval: 0,
+    };
+    await server.client.call('POST', `${BACKUP}/config/bench`, settings);
+    const full = () => task(server, 'run');
+    const spent = watchCpu(server.pid);
+    run.report({ name: 'full backup without writers', unit: 's', samples: [await secondsOf(full)] });
+    run.report({ name: 'its CPU for a secret', unit: 'µs', samples: [spent(secrets)] });
+
+    const stop = steadyLoad(run, server, {
+      calls: writes(Math.min(secrets, WRITTEN_SECRETS_MAX)),
+      connections,
+    });
+    const alone = () => writtenDuring(server, () => pause(seconds * 1000));
+    run.say('warming up');
+    await alone();
+    const tell = await inTurns(run, rounds, () => writtenDuring(server, full), {
+      name: 'no backup',
+      turn: alone,
+    });
+    stop();
+    tell('perSecond', 'acknowledged writes', '/s', atLeast(0.9, 'ratio'));
+    tell('cpuUs', 'CPU for a write', 'µs');
+    tell('seconds', 'length of a turn', 's');
+
+    run.say('proving the last backup');
+    const { proof, bytes } = await task(server, 'verify');
+    if (proof?.passed !== true) throw new Error(`the proof failed: ${proof?.error}`);
+    run.report({ name: 'full backup under load', unit: 'MB', samples: [bytes / 1e6] });
+    run.report({ name: 'its restore, equal by root', unit: 's', samples: [proof.duration_ms / 1000] });
+  },
+});
+
+async function task({ client }: Server, verb: 'run' | 'verify'): Promise<BackupRow> {
+  let row: BackupRow = (await client.json('POST', `${BACKUP}/${verb}/bench`)).data;
+  while (row.running !== null) {
+    await pause(LOOK_MS);
+    row = (await client.json('GET', `${BACKUP}/status`)).data.backups[0];
+  }
+  if (row.last_error !== '') throw new Error(row.last_error);
+  return row;
+}
+
+async function writtenDuring(server: Server, work: () => Promise<unknown>) {
+  const index = async (): Promise<number> => (await server.client.json('GET', 'sys/health')).last_wal;
+  const before = await index();
+  const spent = watchCpu(server.pid);
+  const seconds = await secondsOf(work);
+  const count = (await index()) - before;
+  server.dropAuditLines();
+  return { seconds, perSecond: count / seconds, cpuUs: spent(count) };
+}

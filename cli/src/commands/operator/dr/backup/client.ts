@@ -1,0 +1,107 @@
+/** How the commands name a backup or a destination, and wait for its tasks. */
+import type { BackupRow, BackupStatus, BackupTask } from '@holdfast/api/backup';
+import { atMostOne } from '../../../../arguments.ts';
+import type { Client } from '../../../../client/client.ts';
+import type { BaseCall } from '../../../../command.ts';
+import { Failure } from '../../../../failure.ts';
+import { flags } from '../../../../flags/flag.ts';
+import { keyValues } from '../../../../input/key-values.ts';
+import type { Struct } from '../../../../output/tree.ts';
+import { askDr, watch } from '../long-work.ts';
+
+export const fromFlag = flags({
+  from: { kind: 'string', usage: 'A folder on the server, or s3://BUCKET/PREFIX, in place of NAME.' },
+});
+
+export const timeFlag = flags({
+  time: {
+    kind: 'string',
+    usage: 'A moment with its zone, such as 2026-03-01T03:12:08Z. The default is the newest backup.',
+  },
+});
+
+const DOING: Readonly<Record<BackupTask, string>> = {
+  full: 'Taking a full backup',
+  increment: 'Storing an increment',
+  verify: 'Restoring into a scratch server',
+};
+
+export function statusOf(client: Client): Promise<BackupStatus> {
+  return askDr(client, 'Error reading the backups', 'backup/status');
+}
+
+/** The name in `args`, or that of the only backup. */
+export async function nameIn(call: BaseCall, client: Client, args = call.args): Promise<string> {
+  const given = atMostOne(args, '0-1');
+  if (given !== '') return given;
+  const names = (await statusOf(client.forPreflight())).backups.map(({ name }) => name);
+  if (names.length > 1) throw new Failure(1, `Name one of the backups: ${names.join(', ')}`);
+  if (names[0] === undefined) throw new Failure(2, noBackups(call));
+  return names[0];
+}
+
+export function noBackups({ program }: BaseCall): string {
+  return `This cluster has no backup. Set one up with "${program} operator dr backup configure".\nOn a new server, "list" and "restore" find the files with -from.`;
+}
+
+/** Parts the arguments into names and K=V settings, and adds the fields of the destination `url`. */
+export async function parted(
+  call: BaseCall,
+  url: string,
+): Promise<{ names: readonly string[]; fields: Struct }> {
+  const late = call.args.find((arg) => /^-./.test(arg));
+  if (late !== undefined)
+    throw new Failure(1, `Put the option ${late.split('=')[0]} before the other arguments`);
+  const isSetting = (arg: string) => /=|^@|^-$/.test(arg);
+  const settings = await keyValues(call.host.stdin, call.args.filter(isSetting), 'Failed to parse K=V data');
+  const fields = { ...destinationOf(call, url.trim()), ...Object.fromEntries(settings) };
+  return { names: call.args.filter((arg) => !isSetting(arg)), fields };
+}
+
+/** The fields that say which files are meant. */
+export async function sourceIn(call: BaseCall, client: Client, from: string): Promise<Struct> {
+  const { names, fields } = await parted(call, from);
+  if (names.length === 0 && (fields['path_prefix'] || fields['aws_s3_bucket'])) return fields;
+  return { name: await nameIn(call, client, names), ...fields };
+}
+
+/** The row of a backup once none of `tasks` is left. */
+export async function whenDone(
+  call: BaseCall,
+  client: Client,
+  begun: BackupRow,
+  tasks: readonly BackupTask[],
+): Promise<BackupRow> {
+  let row = begun;
+  await watch(call.host, async () => {
+    const now = (await statusOf(client)).backups.find(({ name }) => name === begun.name);
+    if (now === undefined) throw new Failure(2, `The backup "${begun.name}" was deleted meanwhile`);
+    row = now;
+    const running = row.tasks.some((task) => tasks.includes(task)) && row.running;
+    return running ? `${DOING[running.task]}: ${running.percent}%` : undefined;
+  });
+  return row;
+}
+
+/** The keys of a bucket come from the variables of the AWS command line, so that they stand in no argument. */
+function destinationOf({ host: { env } }: BaseCall, url: string): Struct {
+  if (url === '') return {};
+  const [, bucket, prefix] = /^s3:\/\/([^/]*)\/?(.*)$/i.exec(url) ?? [];
+  if (bucket === undefined) {
+    const folder = url.replace(/^file:\/\//i, '');
+    if (folder.startsWith('/')) return { storage_type: 'local', path_prefix: folder };
+    throw new Failure(1, 'A destination is an absolute path on the server, or s3://BUCKET/PREFIX');
+  }
+  return {
+    storage_type: 'aws-s3',
+    aws_s3_bucket: bucket,
+    path_prefix: prefix,
+    aws_s3_endpoint: env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || undefined,
+    aws_s3_region: env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || undefined,
+    ...(env['AWS_ACCESS_KEY_ID'] && {
+      aws_access_key_id: env['AWS_ACCESS_KEY_ID'],
+      aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'],
+      aws_session_token: env['AWS_SESSION_TOKEN'] ?? '',
+    }),
+  };
+}

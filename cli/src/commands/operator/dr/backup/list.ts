@@ -1,0 +1,49 @@
+/** `operator dr backup list`: lists the files of a backup and the times that they restore. */
+
+import type { BackupFiles } from '@holdfast/api/backup';
+import { command } from '../../../../command.ts';
+import { Failure } from '../../../../failure.ts';
+import { flags } from '../../../../flags/flag.ts';
+import { printTree } from '../../../../output/print.ts';
+import { table } from '../../../../output/table.ts';
+import { byteSize } from '../../raft/snapshot/one-file.ts';
+import { askDr } from '../long-work.ts';
+import { fromFlag, sourceIn } from './client.ts';
+
+export const backupList = command({
+  name: 'operator dr backup list',
+  synopsis: 'Lists the files of a backup and the times that they restore',
+  help: `
+Usage: {program} operator dr backup list [options] [NAME] [K=V...]
+
+  Asks the destination for its files. A new server finds them with -from:
+
+      $ {program} operator dr backup list
+      $ {program} operator dr backup list -from=s3://backups/prod
+`,
+  flags: flags({ ...fromFlag, increments: { kind: 'bool', usage: 'Lists the increments too.' } }),
+  output: ['format'],
+  async run(call) {
+    const client = await call.connect();
+    const source = await sourceIn(call, client, call.flags.from);
+    const found = await askDr<BackupFiles>(client, 'Error listing the backup', 'backup/files', source);
+    if (call.terminal.format !== 'table') return printTree(call.terminal, found);
+    const { url, files, windows } = found;
+    if (files.length === 0) throw new Failure(2, `${url} holds no backup with this file_prefix.`);
+    const rows = files
+      .filter(({ kind }) => kind === 'full' || call.flags.increments)
+      .map(({ time, kind, bytes, name }) => [time, kind, byteSize(bytes), name]);
+    const lines = windows.map(
+      ({ from, to }) => `A restore reaches ${from === to ? from : `every moment from ${from} to ${to}`}.`,
+    );
+    const increments = files.filter(({ kind }) => kind === 'increment').length;
+    call.terminal.output(
+      [table([['Time', 'Kind', 'Size', 'File'], ...rows]), '', `Increments: ${increments}`, ...lines].join(
+        '\n',
+      ),
+    );
+    const cutOff = files.filter(({ restorable }) => !restorable).length;
+    if (cutOff > 0) call.terminal.warn(`Increments that lack an earlier file: ${cutOff}`);
+    return 0;
+  },
+});

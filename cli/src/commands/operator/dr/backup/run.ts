@@ -1,0 +1,41 @@
+/** `operator dr backup run`: takes a backup now. */
+
+import type { BackupRow } from '@holdfast/api/backup';
+import { command } from '../../../../command.ts';
+import { Failure } from '../../../../failure.ts';
+import { flags } from '../../../../flags/flag.ts';
+import { printTree } from '../../../../output/print.ts';
+import { askDr } from '../long-work.ts';
+import { nameIn, whenDone } from './client.ts';
+
+export const backupRun = command({
+  name: 'operator dr backup run',
+  synopsis: 'Takes a backup now',
+  help: `
+Usage: {program} operator dr backup run [options] [NAME]
+
+  Stores every write up to now, and waits until the destination has it.
+
+      $ {program} operator dr backup run
+      $ {program} operator dr backup run -full nightly
+`,
+  flags: flags({ full: { kind: 'bool', usage: 'Takes a full backup where an increment would do.' } }),
+  output: ['format'],
+  async run(call) {
+    const client = await call.connect();
+    const path = `backup/run/${await nameIn(call, client)}`;
+    const begun = await askDr<BackupRow>(client, 'Error starting the backup', path, {
+      full: call.flags.full,
+    });
+    const row = await whenDone(call, client, begun, ['full', 'increment']);
+    if (call.terminal.format !== 'table') printTree(call.terminal, row);
+    if (row.last_error !== '') throw new Failure(2, `The backup failed: ${row.last_error}`);
+    const reached = call.flags.full ? row.last_full : row.last_backup;
+    if (!(Date.parse(reached) >= Date.parse(begun.running?.started ?? reached))) {
+      throw new Failure(2, 'The backup was interrupted. Run it again.');
+    }
+    if (call.terminal.format === 'table')
+      call.terminal.output(`Success! ${row.url} has every write up to ${row.last_backup}.`);
+    return 0;
+  },
+});

@@ -1,0 +1,49 @@
+/** `operator dr backup status`: shows how recent the backups and their proofs are. */
+
+import type { BackupRow } from '@holdfast/api/backup';
+import { exactly } from '../../../../arguments.ts';
+import { command } from '../../../../command.ts';
+import { printTree } from '../../../../output/print.ts';
+import { columns } from '../../../../output/table.ts';
+import { byteSize } from '../../raft/snapshot/one-file.ts';
+import { operationTokenFlag, withOperationToken } from '../drill/client.ts';
+import { noBackups, statusOf } from './client.ts';
+
+export const backupStatus = command({
+  name: 'operator dr backup status',
+  synopsis: 'Shows how recent the backups and their proofs are',
+  help: `
+Usage: {program} operator dr backup status [options]
+
+  The exit code is 2 when the last backup or the last proof failed.
+
+      $ {program} operator dr backup status
+`,
+  flags: operationTokenFlag,
+  output: ['format'],
+  async run(call) {
+    exactly(0, call.args);
+    const status = await statusOf(withOperationToken(await call.connect(), call.flags));
+    const { backups } = status;
+    if (call.terminal.format !== 'table') printTree(call.terminal, status);
+    else call.terminal.output(backups.map(rowText).join('\n\n') || noBackups(call));
+    return backups.some(({ last_error, proof }) => last_error !== '' || proof?.passed === false) ? 2 : 0;
+  },
+});
+
+function rowText(row: BackupRow): string {
+  const { running, proof } = row;
+  return columns([
+    ['Backup', row.name],
+    ['Destination', row.url],
+    ['Complete until', row.last_backup],
+    ['Last full backup', row.last_full],
+    ['Next full backup', row.next_full],
+    ['Last proof', row.last_verified || 'never'],
+    ['Files', row.files === 0 ? '' : `${row.files} (${byteSize(row.bytes)})`],
+    ...row.windows.map(({ from, to }) => ['Restores', from === to ? from : `${from} to ${to}`]),
+    ...(running === null ? [] : [['Running', `${running.task}, ${running.percent}%`]]),
+    ...(row.last_error === '' ? [] : [['BACKUP FAILED', row.last_error]]),
+    ...(proof?.passed === false ? [['PROOF FAILED', proof.error]] : []),
+  ]);
+}

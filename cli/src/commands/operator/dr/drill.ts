@@ -1,0 +1,140 @@
+/** `operator dr drill`: rehearses a failover on an isolated copy of this DR secondary. */
+import { writeFile } from 'node:fs/promises';
+import type { SignedDrill } from '@holdfast/api/drill';
+import { exactly } from '../../../arguments.ts';
+import type { Client } from '../../../client/client.ts';
+import { type BaseCall, command, type ExitCode } from '../../../command.ts';
+import { Failure } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { fileCause } from '../../../input/file-cause.ts';
+import { printTree } from '../../../output/print.ts';
+import { isList, parseTree, type Tree } from '../../../output/tree.ts';
+import { drillStatus, explained, operationTokenFlag, withOperationToken } from './drill/client.ts';
+import { readJsonFile } from './drill/json-file.ts';
+import { recordText } from './drill/print.ts';
+import { type Programs, runPrograms } from './drill/programs.ts';
+import { askDr, watch } from './long-work.ts';
+
+/** The standby holds the copy this much longer than the programs may run. */
+const REPORT_MS_MAX = 30_000;
+
+export const drill = command({
+  name: 'operator dr drill',
+  synopsis: 'Rehearses a failover on an isolated copy of this DR secondary',
+  help: `
+Usage: {program} operator dr drill [options]
+
+  Promotes a copy of the standby, measures the time until it serves, runs your
+  checks against it, throws it away and signs a record. The copy reaches nothing
+  outside, and replication goes on. The exit code is 2 when the drill fails.
+
+      $ {program} operator dr drill -dr-token="$token"
+
+  Checks ask the copy with your ordinary token. They are paths to read, a file
+  of requests, or programs that run here with the copy in VAULT_ADDR:
+
+      $ {program} operator dr drill -dr-token="$token" \\
+          -read=secret/data/app -exec=./smoke-test.sh -record=drill.json
+
+  A file for -checks looks like this:
+
+      [{"path": "secret/data/app", "expect": {"data.data.user": "app"}},
+       {"path": "secret/data/payroll", "status": 403}]
+`,
+  flags: flags({
+    ...operationTokenFlag,
+    read: { kind: 'list', usage: 'An API path that the copy must answer. May be given several times.' },
+    checks: { kind: 'string', usage: 'A JSON file with requests and what their answers must hold.' },
+    exec: {
+      kind: 'list',
+      usage: 'A shell line that must exit with 0. The record names it. May be given several times.',
+    },
+    timeout: { kind: 'duration', default: 600_000, usage: 'Time for all programs of -exec together.' },
+    record: { kind: 'string', usage: 'Writes the signed record to this file.' },
+    cancel: { kind: 'bool', usage: 'Ends the drill that is running.' },
+  }),
+  output: ['format'],
+  async run(call) {
+    exactly(0, call.args);
+    const { exec: commands, timeout } = call.flags;
+    if (timeout <= 0) throw new Failure(1, '-timeout must be more than 0');
+    const checks = [
+      ...call.flags.read.map((path) => ({ path })),
+      ...(await checksIn(call, call.flags.checks)),
+    ];
+    const own = await call.connect();
+    const client = withOperationToken(own, call.flags);
+    if (call.flags.cancel) return cancel(call, client);
+    const { token } = own.settings;
+    const order = {
+      ...(checks.length > 0 && { checks, token }),
+      ...(commands.length > 0 && { hold: `${timeout + REPORT_MS_MAX}ms` }),
+    };
+    const { id } = await explained(
+      client,
+      askDr<{ id: string }>(client, 'Error starting the drill', 'drill/start', order),
+    );
+    await accompany(call, client, { id, commands, token }, timeout);
+    const signed = await askDr<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`);
+    if (call.terminal.format === 'table') call.terminal.output(recordText(signed.record));
+    else printTree(call.terminal, signed);
+    if (call.flags.record !== '') await save(call.flags.record, signed);
+    return signed.record.passed ? 0 : 2;
+  },
+});
+
+async function checksIn(call: BaseCall, path: string): Promise<readonly Tree[]> {
+  const checks = path === '' ? [] : await readJsonFile(call.host, path, parseTree);
+  if (!isList(checks)) throw new Failure(1, `${path} must hold a JSON list of checks`);
+  return checks;
+}
+
+/** Waits for the end of the drill, and runs the programs while it holds the copy. Ctrl-C cancels it. */
+async function accompany(
+  call: BaseCall,
+  client: Client,
+  programs: Omit<Programs, 'signal'>,
+  timeoutMs: number,
+): Promise<void> {
+  const { id } = programs;
+  const interruption = new AbortController();
+  const interrupt = () => interruption.abort();
+  const running = async () => {
+    const status = await drillStatus(client);
+    return status.running?.id === id ? status.running : undefined;
+  };
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
+  try {
+    await watch(call.host, async () => {
+      const now = await running();
+      if (now === undefined || now.step === 'hold' || interruption.signal.aborted) return undefined;
+      return now.step === 'copy' ? `Drill: copy ${now.percent}%` : `Drill: ${now.step}`;
+    });
+    if ((await running()) === undefined) return;
+    const signal = AbortSignal.any([interruption.signal, AbortSignal.timeout(Math.ceil(timeoutMs))]);
+    const results = await runPrograms(call.host, client, { ...programs, signal });
+    if ((await running()) === undefined) return;
+    await askDr(
+      client,
+      'Error ending the drill',
+      'drill/finish',
+      interruption.signal.aborted ? { id } : { id, results },
+    );
+  } finally {
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+  }
+}
+
+async function cancel(call: BaseCall, client: Client): Promise<ExitCode> {
+  const id = (await drillStatus(client)).running?.id ?? null;
+  if (id !== null) await askDr(client, 'Error cancelling the drill', 'drill/finish', { id });
+  if (call.terminal.format !== 'table') return printTree(call.terminal, { cancelled: id });
+  call.terminal.output(id === null ? 'No drill is running.' : `Success! Cancelled the drill ${id}.`);
+  return 0;
+}
+
+async function save(path: string, signed: SignedDrill): Promise<void> {
+  await writeFile(path, `${JSON.stringify(signed, undefined, 2)}\n`).catch((error: unknown) => {
+    throw new Failure(1, `Error writing ${path}: ${fileCause(error)}. The standby keeps the record too.`);
+  });
+}

@@ -1,0 +1,32 @@
+/** The token with which the commands for drills ask a standby. */
+import type { DrillStatus } from '@holdfast/api/drill';
+import { pastedText } from '@holdfast/api/text';
+import type { Client } from '../../../../client/client.ts';
+import { Failure } from '../../../../failure.ts';
+import { flags } from '../../../../flags/flag.ts';
+import { askDr } from '../long-work.ts';
+
+export const operationTokenFlag = flags({
+  'dr-token': {
+    kind: 'string',
+    env: 'DR_TOKEN',
+    usage: 'DR operation token; needed when the server is a DR secondary.',
+  },
+});
+
+export function withOperationToken(client: Client, given: { readonly 'dr-token': string }): Client {
+  return client.with({ token: pastedText(given['dr-token']) || client.settings.token });
+}
+
+export function drillStatus(client: Client): Promise<DrillStatus> {
+  return explained(client, askDr(client, 'Error reading the drills', 'drill/status'));
+}
+
+/** Adds to a refusal of the token where a better one comes from. */
+export function explained<T>(client: Client, answer: Promise<T>): Promise<T> {
+  return answer.catch((error: unknown) => {
+    if (!(error instanceof Failure) || !/permission denied|operation token/i.test(error.message)) throw error;
+    const hint = `A DR secondary needs -dr-token. Key holders make one with "${client.settings.program} operator dr token".`;
+    throw new Failure(2, `${error.message.trimEnd()}\n\n${hint}`);
+  });
+}

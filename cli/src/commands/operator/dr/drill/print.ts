@@ -1,0 +1,24 @@
+/** The record of a drill for a person. */
+import type { DrillRecord } from '@holdfast/api/drill';
+import { columns, table } from '../../../../output/table.ts';
+
+export function recordText(record: DrillRecord): string {
+  const { cluster_name, time_to_serve_ms, checks } = record;
+  const facts = columns([
+    ['Drill', record.id],
+    ['Finished', record.finished],
+    ['Copy', `${record.entries} entries up to record ${record.index}, in ${record.copy_ms} ms`],
+    ['Root', record.root],
+    ['Time to serve', time_to_serve_ms === 0 ? '' : `${time_to_serve_ms} ms`],
+    ['Calls kept inside', `${record.blocked_calls}`],
+    ...record.warnings.map((warning) => ['Warning', warning]),
+  ]);
+  const rows = checks.map(({ name, passed, detail }) => [name, passed ? 'passed' : 'FAILED', detail]);
+  return [
+    record.passed
+      ? `The drill passed: a copy of ${cluster_name} served after ${time_to_serve_ms} ms.`
+      : `The drill of ${cluster_name} FAILED: ${record.error}.`,
+    facts,
+    ...(rows.length > 0 ? [table([['Check', 'Result', 'Detail'], ...rows])] : []),
+  ].join('\n\n');
+}
