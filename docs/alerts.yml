@@ -55,3 +55,9 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} holds {{ $value }} leases: look for a client that logs in anew for each request"
+      - alert: HoldfastBackupFailing
+        expr: holdfast_backup_failing == 1
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: "The backup {{ $labels.name }} or its proof fails: see 'holdfast operator dr backup status'"

@@ -72,7 +72,9 @@ export class Archiver {
         pace,
       );
       const tip = await this.#tipIn(catalog);
-      if (tip?.to !== this.tip?.to) this.tip = tip;
+      // The clock of the former primary may have been ahead.
+      if (tip?.to !== this.tip?.to)
+        this.tip = tip && { to: tip.to, time: Math.min(tip.time, env.clock.now()) };
       this.catalog = catalog;
       this.lastFull = catalog.fulls(this.isIncremental ? tip?.to : undefined)[0];
       this.hasLooked = true;

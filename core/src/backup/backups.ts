@@ -49,9 +49,16 @@ export class Backups {
     this.#deps = deps;
   }
 
+  /** A damaged row of a backup must not keep the cluster from serving. The status fails with the same reason. */
   async start(): Promise<void> {
     this.#isActive = true;
-    for (const backup of await this.#stored()) this.#begin(backup);
+    try {
+      for (const backup of await this.#stored()) this.#begin(backup);
+    } catch (error) {
+      this.#deps.env.log
+        .named('backup')
+        .write('error', 'could not read the settings of the backups; none runs', { reason: String(error) });
+    }
   }
 
   /** Returns at once: a change of role waits for no destination. */
@@ -170,7 +177,9 @@ export class Backups {
   async #readersOfStandby(): Promise<readonly Follower[]> {
     const { barrier } = this.#deps;
     if (barrier.sealed() || barrier.ledger.repairing()) return [];
-    const longest = Math.max(0, ...(await this.#stored()).map(({ settings }) => settings.increment_interval));
+    // The standby repairs a row that it cannot read, and its log is trimmed meanwhile.
+    const stored = await this.#stored().catch(() => []);
+    const longest = Math.max(0, ...stored.map(({ settings }) => settings.increment_interval));
     if (longest === 0) return [];
     const head = barrier.ledger.head();
     const last = this.#heads.at(-1);

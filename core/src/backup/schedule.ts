@@ -68,6 +68,8 @@ export class Schedule {
 
   /** Interrupts all work at once, and resolves when it has ended. */
   stop(): Promise<void> {
+    // An alert must not go on for a backup that has ended here.
+    this.#deps.env.metrics.gauge('holdfast.backup.failing', 0, { name: this.#name });
     return this.#scope.end();
   }
 
@@ -75,11 +77,12 @@ export class Schedule {
     this.#mustHaveRoom();
     const { archiver } = this;
     const wantsFull = full || !archiver.isIncremental;
-    this.#begin(wantsFull || archiver.tip === undefined ? 'full' : 'increment', async (progress) => {
+    const mayNeedFull = archiver.tip === undefined || Boolean(this.#last.full?.failures);
+    this.#begin(wantsFull || mayNeedFull ? 'full' : 'increment', async (progress) => {
       if (wantsFull) return archiver.full(progress);
       await archiver.look();
       await archiver.increment(true, progress);
-      if (archiver.tip === undefined) this.#beginFullIfDue();
+      if (mayNeedFull || archiver.tip === undefined) this.#beginFullIfDue();
     });
   }
 
@@ -142,17 +145,26 @@ export class Schedule {
   #tick(): void {
     const { archiver } = this;
     const { interval, increment_interval, verify_interval } = this.settings;
-    if (this.#isDue('full', this.#nextFull(), interval)) this.#beginFullIfDue();
     if (
       archiver.tip &&
       this.#isDue('increment', archiver.tip.time + increment_interval, increment_interval)
     ) {
       this.#begin('increment', (progress) => archiver.increment(false, progress));
     }
-    const nextProof = this.#proofs.newest?.passed ? (this.#proofs.verified ?? 0) + verify_interval : 0;
-    if (archiver.lastFull && this.#isDue('verify', nextProof, verify_interval)) {
+    if (archiver.lastFull && this.#isDue('verify', this.#nextProof(), verify_interval)) {
       this.#begin('verify', (progress) => this.#verify(undefined, progress));
     }
+    if (this.#isDue('full', this.#nextFull(), interval)) this.#beginFullIfDue();
+  }
+
+  /** A proof right behind each full backup would never read an increment, so it goes ahead of it instead. */
+  #nextProof(): number {
+    const { interval, verify_interval } = this.settings;
+    const { newest, verified = 0 } = this.#proofs;
+    if (newest?.passed !== true) return 0;
+    const [due, full] = [verified + verify_interval, this.#nextFull()];
+    const isRightBehind = due > full && due - full < Math.min(interval, verify_interval) / 2;
+    return this.archiver.isIncremental && isRightBehind ? full : due;
   }
 
   #isDue(task: BackupTask, at: number, interval: number): boolean {

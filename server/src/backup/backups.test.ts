@@ -75,7 +75,8 @@ test('the schedule takes full backups, increments and proofs by itself', async (
   assert.equal(world.files('.snap').length, 1);
   world.pass(DAY_MS);
   await until('the next proof', async () => (await a.row()).last_verified !== first);
-  assert.equal(world.files('.snap').length, 2);
+  assert.equal((await a.row()).proof?.files, 2, 'it reads the increment');
+  await until('the next full backup', async () => world.files('.snap').length === 2);
 });
 
 test('retention deletes old full backups with their increments, and no file of anybody else', async (t) => {
