@@ -22,6 +22,7 @@ const PACKAGES = [/^@node-rs\/bcrypt-/, /^classic-level\/binding/, /^koffi$/, /^
 /** Parts of the program that are loaded on their own, most of them only when they are needed. The first match counts. */
 const PARTS = [
   { name: 'release', test: /\/src\/release\.ts/ },
+  { name: 'x509-extensions', test: /\/x509\/library\.ts/ },
   { name: 'commands', test: /\/cli\/src\/(?!index\.ts|commands\/operator\/import\/)/ },
   { name: 'datagrams', test: /\/process\/datagrams\.ts/ },
   {

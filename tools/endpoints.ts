@@ -70,7 +70,7 @@ export function tiedIn(): ReadonlyMap<string, readonly string[]> {
   );
   for (const path of files) {
     const text = readFileSync(join(ROOT, path), 'utf8');
-    for (const found of text.matchAll(/\b(?:systemRoute|route)\(\s*(\w+)/g)) {
+    for (const found of text.matchAll(/\b(?:systemRoute|routes?)\(\s*(\w+)/g)) {
       const name = found[1] as string;
       tied.set(name, [...(tied.get(name) ?? []), path]);
     }

@@ -8,6 +8,7 @@ import { userpassBackend } from './auth/userpass/backend.ts';
 import { cubbyholeBackend } from './engines/cubbyhole/backend.ts';
 import { identityBackend } from './engines/identity/backend.ts';
 import { kvBackend } from './engines/kv/backend.ts';
+import { pkiBackend } from './engines/pki/backend.ts';
 import { sshBackend } from './engines/ssh/backend.ts';
 import { totpBackend } from './engines/totp/backend.ts';
 import { transitBackend } from './engines/transit/backend.ts';
@@ -25,6 +26,7 @@ export const BACKENDS: readonly Backend[] = [
   cubbyholeBackend,
   identityBackend,
   kvBackend,
+  pkiBackend,
   sshBackend,
   totpBackend,
   transitBackend,

@@ -48,12 +48,16 @@ export async function answersBeside(
   t: Cleanup,
   requests: readonly Compared[],
   certificates: Certificates = {},
+  /** Members of `data` that only one of the two has, beside OTHERS. */
+  others: readonly string[] = [],
 ): Promise<void> {
   const servers = await besides(t);
   const wrong: string[] = [];
   for (const compared of requests) {
     const [line, reason] = typeof compared === 'string' ? [compared, undefined] : compared;
-    const [theirs, ours] = await Promise.all(servers.map((server) => answerTo(server, line, certificates)));
+    const [theirs, ours] = await Promise.all(
+      servers.map((server) => answerTo(server, line, certificates, others)),
+    );
     if ((theirs === ours) !== (reason === undefined)) {
       wrong.push(`${line}\n  OpenBao:  ${theirs}\n  Holdfast: ${ours}`);
     }
@@ -66,7 +70,12 @@ export function besides(t: Cleanup): Promise<readonly [openBao: Server, holdfast
   return Promise.all([openBao(t), holdfast(t)]);
 }
 
-async function answerTo(server: Server, line: string, certificates: Certificates): Promise<string> {
+async function answerTo(
+  server: Server,
+  line: string,
+  certificates: Certificates,
+  others: readonly string[],
+): Promise<string> {
   const [, name, member = '', header, value = '', as, method = '', path = '', body] = LINE.exec(line) ?? [];
   assert.notEqual(method, '', `no request: ${line}`);
   const filled = (text: string) => text.replace(/\$(\w+)/g, (_, kept) => server.kept.get(kept) ?? '');
@@ -80,8 +89,10 @@ async function answerTo(server: Server, line: string, certificates: Certificates
   });
   if (name !== undefined) {
     const kept = member.split('.').reduce((found, key) => found?.[key], json);
-    server.kept.set(name, String(kept));
+    // It may stand in a JSON text, and PEM has line ends.
+    server.kept.set(name, String(kept).replaceAll('\n', '\\n'));
   }
+  for (const other of others) delete json.data?.[other];
   return `${status} ${JSON.stringify(alike('', json))}`;
 }
 
@@ -131,7 +142,7 @@ function alike(name: string, value: unknown): unknown {
   if (name === 'client_id' && /^[A-Za-z0-9]{26}$/.test(text)) return 'client id';
   const [, sealed] = /^(vault:v\d+:)[\w+/=-]+$/.exec(text) ?? [];
   if (sealed !== undefined) return `${sealed}...`;
-  const [, label] = /^-----BEGIN ([A-Z ]+)-----\n.+-----\n?$/s.exec(text) ?? [];
+  const [, label] = /^-----BEGIN ([A-Z0-9 ]+)-----\n.+-----\n?$/s.exec(text) ?? [];
   if (label !== undefined) return label + (text.endsWith('\n') ? ' and a line end' : '');
   if (/^[A-Za-z0-9+/]{43}=$/.test(text)) return '32 bytes';
   if (/^eyJ[\w-]+\.[\w-]+\.[\w-]+$/.test(text)) return 'JWT';
@@ -146,6 +157,7 @@ function alike(name: string, value: unknown): unknown {
 function plain(text: string): string {
   return text
     .replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'uuid')
+    .replace(/\b[0-9a-f]{2}(?::[0-9a-f]{2}){17,19}\b/g, 'serial')
     .replace(/\b(auth_[a-z]+)_[0-9a-f]{8}\b/g, '$1')
     .replace(/ AAAA\S+|(?<=&secret=)[A-Z2-7]+|(?<=^ssh\/creds\/.+\/)\w+$/, (random) => `(${random.length})`)
     .replace(/^(entity|group)_[0-9a-f]{8}(?:\.root)?$/, '$1')

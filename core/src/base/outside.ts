@@ -32,7 +32,22 @@ export type PodFiles = {
   readonly token: string | undefined;
 };
 
+/** A host that an ACME client claims. `resolver` is address and port of a DNS server, or '' for that of the system. */
+export type ClaimedHost = { readonly host: string; readonly resolver: string };
+
+/** The looks that ACME challenges need. Each throws Error with a reason that the client may see. */
+export interface Validation {
+  /** The body of a 200 from port 80, after redirects. */
+  page(claimed: ClaimedHost, path: string, signal: Signal): Promise<string>;
+  /** The TXT records of the name. */
+  records(claimed: ClaimedHost, signal: Signal): Promise<readonly string[]>;
+  /** The certificate that port 443 shows for the protocol acme-tls/1, DER. */
+  certificate(claimed: ClaimedHost, signal: Signal): Promise<Bytes>;
+}
+
 export interface Outside {
+  /** Absent in a world without a network. */
+  readonly validation?: Validation;
   /** Absent where this vault may touch no database, as in a copy for a drill. */
   readonly databases?: Databases;
   podFiles(): Promise<PodFiles>;

@@ -78,3 +78,11 @@ export function route<E extends Endpoint>(
     ...(exists && { exists: exists as unknown as NonNullable<Route['exists']> }),
   };
 }
+
+/** The same for an endpoint with several paths. `handlersAt` gets each path as it is declared. */
+export function routes<E extends Endpoint>(
+  endpoints: readonly E[],
+  handlersAt: (path: string) => Parameters<typeof route<E>>[1],
+): readonly Route[] {
+  return endpoints.map((endpoint) => route(endpoint, handlersAt(endpoint.path)));
+}

@@ -29,6 +29,8 @@ const SHORT: Limits = { all: 2048, own: 512 };
  * ten at once.
  */
 const GENERATIONS: Limits = { all: 28, own: 10 };
+/** RSA-2048 takes a tenth of that, and a rollout asks for the certificates of all its pods at once. */
+const SMALL_GENERATIONS: Limits = { all: 256, own: 128 };
 
 /** Bytes that waiting jobs may hold. */
 const WAITING_BYTES_MAX: number = 128 * 1024 * 1024;
@@ -82,7 +84,9 @@ export function onThread<Name extends keyof Operations>(
   input: Parameters<Operations[Name]>,
   asker?: Asker,
 ): Promise<ReturnType<Operations[Name]>> {
-  const [queue, limits] = isLong(name, input) ? [generations, GENERATIONS] : [short, SHORT];
+  const [queue, limits] = isLong(name, input)
+    ? [generations, input[0] === 'rsa-2048' ? SMALL_GENERATIONS : GENERATIONS]
+    : [short, SHORT];
   const copies = input.map(copied);
   const bytes = copies.reduce<number>((sum, part) => sum + bytesOf(part), 0);
   const turn = asker?.turn ?? keyOf(input);

@@ -1,6 +1,6 @@
 /** Request bodies: read under limits, then parsed as JSON or as a form. */
 import type { IncomingMessage } from 'node:http';
-import { joined } from '@holdfast/core/base/bytes';
+import { joined, toBase64 } from '@holdfast/core/base/bytes';
 import {
   bodyBegin,
   bodyText,
@@ -136,6 +136,10 @@ export function* parseBody(
   warnings: string[] = [],
 ): Steps<Json> {
   if (yield* isBlank(bytes)) return emptyObject();
+  if (mediaType(contentType) === 'application/ocsp-request' && path.endsWith('ocsp')) {
+    if (bytes.length > HTTP_FORM_BYTES_MAX) throw bodyTooLarge();
+    return { req: toBase64(bytes) };
+  }
   if (mediaType(contentType) === 'application/x-www-form-urlencoded') {
     // What curl calls a form unless it is told otherwise.
     if (!isDocument(bodyBegin(bytes))) {

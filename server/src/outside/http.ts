@@ -12,6 +12,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { checkedLookup, hostOf } from './addresses.ts';
 import { trustingMachine } from './authorities.ts';
 import { readPodFiles } from './pod-files.ts';
+import { validation } from './validation.ts';
 
 const REDIRECTS_MAX = 10;
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
@@ -22,6 +23,7 @@ const plainAgent = new Agent(proxied);
 const tlsAgent = new TlsAgent(proxied);
 
 export const httpOutside: Outside = {
+  validation,
   podFiles: () => readPodFiles(),
   async http(question, signal) {
     let url = parseUrl(question.url);

@@ -1,10 +1,10 @@
 /** Which role lets a certificate in. */
 import { toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { matchesAny } from '../../base/glob.ts';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
 import { type Certificate, extensionText, readCertificate } from '../../x509/certificate.ts';
 import { type Chain, chainsFrom, isSame } from '../../x509/chain.ts';
-import { matchesAny } from '../token/new-policies.ts';
 import type { Config } from './config.ts';
 import { type Memory, rememberedCertificates } from './memory.ts';
 import { certificatesIn, type Role } from './role.ts';

@@ -6,31 +6,11 @@
  */
 import { type Bytes, fromBase64, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { JSON_BODY_LIMITS, parseJsonBody } from '../../base/json.ts';
-import type { KeyKind, SignatureScheme } from '../../base/keys.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { jsonObject, WAYS } from '../../base/jws.ts';
+import type { KeyKind } from '../../base/keys.ts';
 
 /** Longest token that is read, bytes: the largest head of an HTTP request, in which services pass tokens on. */
 export const SIGNED_TOKEN_BYTES_MAX: number = 64 * 1024;
-
-type Way = { readonly scheme: SignatureScheme; readonly kind: KeyKind };
-
-function ways(): ReadonlyMap<string, Way> {
-  const found = new Map<string, Way>([['EdDSA', { scheme: { kind: 'ed25519' }, kind: 'ed25519' }]]);
-  for (const [bits, curve] of [
-    ['256', 'ecdsa-p256'],
-    ['384', 'ecdsa-p384'],
-    ['512', 'ecdsa-p521'],
-  ] as const) {
-    const hash = `sha2-${bits}` as const;
-    found.set(`RS${bits}`, { scheme: { kind: 'rsa-pkcs1v15', hash }, kind: 'rsa' });
-    found.set(`PS${bits}`, { scheme: { kind: 'rsa-pss', hash, saltLength: 'hash' }, kind: 'rsa' });
-    found.set(`ES${bits}`, { scheme: { kind: 'ecdsa', hash, form: 'jws' }, kind: curve });
-  }
-  return found;
-}
-
-const WAYS = ways();
 
 /** Names of the algorithms (RFC 7518, RFC 8037). */
 export const ALGORITHMS: ReadonlySet<string> = new Set(WAYS.keys());
@@ -68,20 +48,6 @@ export function readToken(text: string): SignedToken | string {
     message: utf8(`${head}.${payload}`),
     signature,
   };
-}
-
-function jsonObject(encoded: string): Claims | undefined {
-  const bytes = fromBase64(encoded);
-  if (bytes === undefined || bytes.length === 0) return undefined;
-  try {
-    const value = parseJsonBody(bytes, JSON_BODY_LIMITS);
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Claims)
-      : undefined;
-  } catch (failure) {
-    if (failure instanceof Refusal) return undefined;
-    throw failure;
-  }
 }
 
 export type PublicKey = {

@@ -1,7 +1,8 @@
 /** Claims by name or by JSON pointer (RFC 6901), and whether they are what a role asks for. */
+
+import { matchesAny } from '../../base/glob.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Claims } from '../jose/signed-token.ts';
-import { matchesAny } from '../token/new-policies.ts';
 
 type Scalar = string | number | boolean;
 

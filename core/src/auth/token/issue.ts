@@ -1,5 +1,6 @@
 /** Making a token for a caller of auth/token/create*: every rule of Vault's token store in order. */
 import type { tokenCreate } from '@holdfast/api/endpoints/auth-token';
+import { matchesAny } from '../../base/glob.ts';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { entityByFactors, entityForAlias } from '../../identity/entity.ts';
@@ -12,7 +13,7 @@ import { createToken } from '../../tokens/create.ts';
 import { countCreation } from '../../tokens/creation-metric.ts';
 import { calculateTtl } from '../../tokens/ttl.ts';
 import { callerOf, depsOf, hasSudo, inheritedPolicies, limitsOf } from './deps.ts';
-import { matchesAny, newTokenPolicies } from './new-policies.ts';
+import { newTokenPolicies } from './new-policies.ts';
 import type { TokenRole } from './role.ts';
 
 /** Vault warns here of a weaker hash; ours is the same for all, but an id is as hard to guess as it was made. */

@@ -1,4 +1,5 @@
 /** Which policies a token made through auth/token carries, or why it may not be made. */
+import { matchesAny } from '../../base/glob.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { NON_ASSIGNABLE_POLICIES } from '../../policy/names.ts';
 import { sanitizePolicies } from '../../tokens/policies.ts';
@@ -80,26 +81,4 @@ function byRole(wish: PolicyWish, role: TokenRole): readonly string[] {
 /** Go's %q of a list: ["a" "b"]. */
 function quoted(names: readonly string[]): string {
   return `[${names.map((name) => `"${name}"`).join(' ')}]`;
-}
-
-/** Whether `value` fits one of the patterns, in which each "*" stands for any text. */
-export function matchesAny(patterns: readonly string[], value: string): boolean {
-  return patterns.some((pattern) => matches(pattern, value));
-}
-
-function matches(pattern: string, value: string): boolean {
-  const parts = pattern.split('*');
-  const first = parts[0] ?? '';
-  if (parts.length === 1) return pattern === value;
-  const last = parts.at(-1) ?? '';
-  if (!value.startsWith(first) || value.length < first.length + last.length || !value.endsWith(last))
-    return false;
-  let at = first.length;
-  const end = value.length - last.length;
-  for (const part of parts.slice(1, -1)) {
-    const found = value.indexOf(part, at);
-    if (found < 0 || found + part.length > end) return false;
-    at = found + part.length;
-  }
-  return true;
 }

@@ -1,0 +1,98 @@
+/** PKI: the ACME server (RFC 8555), with a directory for the mount, for each role and for each issuer. */
+import { LIST_PAGE } from './paging.ts';
+import {
+  byAnyone,
+  byToken,
+  choiceField,
+  durationField,
+  flagField,
+  ISSUER_PATH,
+  listField,
+  pkiPaths,
+  textField,
+} from './pki-fields.ts';
+
+const inDirectories = (...paths: readonly string[]) =>
+  ['', 'roles/{role}/', `${ISSUER_PATH}/`, `${ISSUER_PATH}/roles/{role}/`].flatMap((before) =>
+    paths.map((path) => `${before}acme/${path}`),
+  );
+
+export const ACME_SETTINGS = {
+  enabled: flagField('The mount answers ACME clients. Needs the path in config/cluster.'),
+  eab_policy: choiceField(
+    'Whether accounts need a key from acme/new-eab.',
+    'not-required',
+    'new-account-required',
+    'always-required',
+  ),
+  default_directory_policy: {
+    ...textField('For directories without a role: sign-verbatim, forbid, or role:<name>.'),
+    default: 'sign-verbatim',
+    name: true,
+  },
+  allowed_roles: listField('Roles with a directory. * allows all.'),
+  allowed_issuers: listField('Issuers that sign for ACME. * allows all.'),
+  allow_role_ext_key_usage: flagField(
+    'Certificates get the extended key usages of their role. Otherwise ServerAuth alone.',
+  ),
+  dns_resolver: {
+    ...textField('IP address and port of the DNS server for challenges. Empty takes that of the system.'),
+    name: true,
+  },
+  max_ttl: durationField('Longest lifetime of a certificate.', '2160h'),
+} as const;
+
+export const pkiConfigAcme = pkiPaths(['config/acme'], {
+  description: 'Says which roles and issuers ACME clients may use.',
+  fields: ACME_SETTINGS,
+  operations: { read: byToken('Read the settings of ACME'), update: byToken('Change the settings of ACME') },
+});
+
+export const pkiAcmeStart = pkiPaths(inDirectories('directory', 'new-nonce'), {
+  description: 'An ACME client needs only the URL of the directory.',
+  fields: {},
+  operations: { read: byAnyone('Begin an ACME exchange') },
+});
+
+export const pkiAcmeMessage = pkiPaths(
+  inDirectories(
+    'new-account',
+    'account/{kid}',
+    'key-change',
+    'new-order',
+    'orders',
+    'order/{order_id}',
+    'order/{order_id}/finalize',
+    'order/{order_id}/cert',
+    'authorization/{auth_id}',
+    'challenge/{auth_id}/{challenge_type}',
+    'revoke-cert',
+  ),
+  {
+    description: 'A resource of RFC 8555. The key of an account signs each request.',
+    fields: {
+      protected: textField('Header of the JWS, base64url.'),
+      payload: textField('Payload of the JWS, base64url.'),
+      signature: textField('Signature of the JWS, base64url.'),
+    },
+    operations: { update: byAnyone('Send a signed ACME request') },
+  },
+);
+
+export const pkiNewEab = pkiPaths(inDirectories('new-eab'), {
+  description: 'The key admits one account to this directory.',
+  fields: {},
+  operations: { update: byToken('Create an external account key') },
+});
+
+export const pkiEabs = pkiPaths(['eab'], {
+  description: 'Keys that no account has used yet.',
+  fields: LIST_PAGE,
+  operations: { list: byToken('List external account keys') },
+});
+
+export const pkiEab = pkiPaths(['eab/{key_id}'], {
+  description: 'The key then admits no account.',
+  fields: {},
+  operations: { delete: byToken('Delete an external account key') },
+});

@@ -1,0 +1,144 @@
+/** Fields that several endpoints of PKI share, and the form of an endpoint that has several paths. */
+import type { Endpoint, Field } from '../endpoint.ts';
+
+export const textField = (description: string) => ({ type: 'string', description }) as const;
+export const listField = (description: string) => ({ type: 'list', description }) as const;
+export const flagField = (description: string, value = false) =>
+  ({ type: 'bool', default: value, description }) as const;
+export const durationField = (description: string, value: string | number = 0) =>
+  ({ type: 'duration', default: value, description }) as const;
+/** The first choice is the default. */
+export const choiceField = (description: string, ...choices: readonly [string, ...string[]]) =>
+  ({ type: 'string', default: choices[0], choices, description }) as const;
+
+export const byToken = (summary: string) => ({ summary, access: 'token' }) as const;
+export const byAnyone = (summary: string) => ({ summary, access: 'unauthenticated' }) as const;
+
+const PARAMETERS = {
+  issuer_ref: 'Name or id of the issuer, or "default".',
+  key_ref: 'Name or id of the key, or "default".',
+  role: 'Name of the role.',
+  name: 'Name of the role.',
+  exported:
+    '"internal" keeps a new key here, "exported" also shows it once, "existing" uses the key of key_ref.',
+  serial: 'Serial number in hexadecimal, with colons or hyphens.',
+  req: 'The OCSP request, DER in base64.',
+  key_id: 'Id of the external account key.',
+  kid: 'Id of the ACME account.',
+  order_id: 'Id of the order.',
+  auth_id: 'Id of the authorization.',
+  challenge_type: 'http-01, dns-01 or tls-alpn-01.',
+} as const;
+
+type Parameter = keyof typeof PARAMETERS;
+type Shared = Pick<Endpoint, 'description' | 'fields' | 'operations'>;
+
+/** A handler finds a parameter only when the path of the request has it. */
+export type PkiEndpoint<S extends Shared> = Pick<
+  Endpoint,
+  'backend' | 'path' | 'synopsis' | 'description'
+> & {
+  readonly operations: S['operations'];
+  readonly fields: S['fields'] & {
+    readonly [name in Exclude<Parameter, keyof S['fields']>]: ReturnType<typeof textField>;
+  };
+};
+
+/** One endpoint for each path, with the parameters of that path among its fields. */
+export function pkiPaths<const S extends Shared>(
+  paths: readonly string[],
+  shared: S,
+): readonly PkiEndpoint<S>[] {
+  const synopsis = Object.values(shared.operations)[0]?.summary ?? '';
+  return paths.map((path) => {
+    const fields: Record<string, Field> = { ...shared.fields };
+    for (const name of path.match(/(?<=\{)\w+/g) ?? []) {
+      fields[name] = { type: 'string', in: 'path', description: PARAMETERS[name as Parameter] };
+    }
+    return { ...shared, backend: 'pki', path, synopsis, fields } as unknown as PkiEndpoint<S>;
+  });
+}
+
+export const ISSUER_PATH = 'issuer/{issuer_ref}';
+
+export const ISSUER_FIELD = {
+  issuer_ref: { ...textField(PARAMETERS.issuer_ref), default: 'default', name: true },
+} as const;
+
+export const CSR_FIELD = {
+  csr: { ...textField('The certificate signing request, PEM.'), public: true },
+} as const;
+
+export const SUBJECT_FIELDS = {
+  organization: listField('O of the subject.'),
+  ou: listField('OU of the subject.'),
+  country: listField('C of the subject: two letters.'),
+  province: listField('ST of the subject.'),
+  locality: listField('L of the subject.'),
+  street_address: listField('Street address of the subject.'),
+  postal_code: listField('Postal code of the subject.'),
+} as const;
+
+export const KEY_FIELDS = {
+  key_type: choiceField('Type of the key.', 'rsa', 'ec', 'ed25519'),
+  key_bits: {
+    type: 'int',
+    default: 0,
+    description: 'rsa: 2048, 3072, 4096 or 8192. ec: 224, 256, 384 or 521. 0 means 2048 or 256.',
+  },
+} as const;
+
+export const SIGNATURE_FIELDS = {
+  signature_bits: {
+    type: 'int',
+    default: 0,
+    description: 'Hash of an RSA signature: 256, 384 or 512. 0 means 256.',
+  },
+  use_pss: flagField('An RSA issuer signs with PSS.'),
+} as const;
+
+export const USAGE_FIELDS = {
+  key_usage: listField('Key usages. DigitalSignature, KeyAgreement and KeyEncipherment when absent.'),
+  ext_key_usage: listField('Extended key usages by name, such as ServerAuth.'),
+  ext_key_usage_oids: listField('Extended key usages by object id.'),
+} as const;
+
+export const BACKDATING_FIELD = {
+  not_before_duration: durationField('A certificate is valid from so long before it was made.', 30),
+} as const;
+
+/** Of every request for a certificate. */
+export const WISH_FIELDS = {
+  common_name: { ...textField('Common name of the subject.'), name: true },
+  alt_names: listField('More host names and email addresses.'),
+  ip_sans: listField('IP addresses among the alternative names.'),
+  uri_sans: listField('URIs among the alternative names.'),
+  other_sans: listField('Other alternative names, each as <oid>;UTF8:<value>.'),
+  exclude_cn_from_sans: flagField('The common name stays out of the alternative names.'),
+  serial_number: textField(
+    'The serialNumber attribute of the subject. The server draws the number of the certificate.',
+  ),
+  ttl: durationField('Lifetime of the certificate. 0 takes that of the role or the mount.'),
+  not_after: { ...textField('End of the lifetime in place of ttl, as 2030-12-31T23:59:59Z.'), name: true },
+  format: choiceField(
+    'Encoding of the answer. pem_bundle joins key, certificate and chain.',
+    'pem',
+    'der',
+    'pem_bundle',
+  ),
+  private_key_format: choiceField(
+    'der is PKCS#1 or SEC 1, in the encoding that format names.',
+    'der',
+    'pkcs8',
+  ),
+} as const;
+
+export const URL_FIELDS = {
+  issuing_certificates: listField('Certificates name these URLs as the place of their issuer.'),
+  crl_distribution_points: listField('Certificates name these URLs as the place of their CRL.'),
+  ocsp_servers: listField('Certificates name these OCSP responders.'),
+} as const;
+
+export const TEMPLATING_FIELD = flagField(
+  'URLs may hold {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}}.',
+);

@@ -1,0 +1,279 @@
+/** PKI: the authorities of a mount and their keys. */
+import { LIST_PAGE } from './paging.ts';
+import {
+  BACKDATING_FIELD,
+  byAnyone,
+  byToken,
+  CSR_FIELD,
+  choiceField,
+  flagField,
+  ISSUER_FIELD,
+  ISSUER_PATH,
+  KEY_FIELDS,
+  listField,
+  pkiPaths,
+  SIGNATURE_FIELDS,
+  SUBJECT_FIELDS,
+  TEMPLATING_FIELD,
+  textField,
+  URL_FIELDS,
+  WISH_FIELDS,
+} from './pki-fields.ts';
+
+const KEY_NAME = { key_name: { ...textField('A name for the key.'), name: true } } as const;
+const ISSUER_NAME = { issuer_name: { ...textField('A name for the issuer.'), name: true } } as const;
+
+const NEW_KEY = {
+  ...KEY_FIELDS,
+  ...KEY_NAME,
+  managed_key_name: textField('For the type kms, which this server refuses.'),
+  managed_key_id: textField('For the type kms, which this server refuses.'),
+} as const;
+
+const AUTHORITY = {
+  ...WISH_FIELDS,
+  ...SUBJECT_FIELDS,
+  ...SIGNATURE_FIELDS,
+  ...BACKDATING_FIELD,
+  key_usage: listField('Key usages beside CertSign and CRLSign.'),
+} as const;
+
+const GENERATION = {
+  ...AUTHORITY,
+  ...NEW_KEY,
+  key_ref: { ...textField('Name or id of the key, for the type existing.'), default: 'default', name: true },
+} as const;
+
+const CONSTRAINTS = {
+  max_path_length: {
+    type: 'int',
+    description: 'How many authorities may stand below this one. -1 is no limit.',
+  },
+  permitted_dns_domains: listField('The authority signs only for these domains.'),
+  excluded_dns_domains: listField('The authority never signs for these domains.'),
+  permitted_ip_ranges: listField('The authority signs only for these CIDR ranges.'),
+  excluded_ip_ranges: listField('The authority never signs for these CIDR ranges.'),
+  permitted_email_addresses: listField('The authority signs only for these mailboxes or their domains.'),
+  excluded_email_addresses: listField('The authority never signs for these mailboxes or their domains.'),
+  permitted_uri_domains: listField('The authority signs only for URIs in these domains.'),
+  excluded_uri_domains: listField('The authority never signs for URIs in these domains.'),
+} as const;
+
+export const pkiGenerateRoot = pkiPaths(
+  ['root/generate/{exported}', 'root/rotate/{exported}', 'issuers/generate/root/{exported}'],
+  {
+    description: 'Adds a self-signed issuer. The first one becomes the default. root/rotate calls it "next".',
+    fields: { ...GENERATION, ...ISSUER_NAME, ...CONSTRAINTS },
+    operations: { update: byToken('Generate a root') },
+  },
+);
+
+export const pkiGenerateIntermediate = pkiPaths(
+  ['intermediate/generate/{exported}', 'issuers/generate/intermediate/{exported}', 'intermediate/cross-sign'],
+  {
+    description: 'Makes a request for another authority to sign. cross-sign uses the key of key_ref.',
+    fields: {
+      ...GENERATION,
+      add_basic_constraints: flagField('The request says CA:TRUE, as Active Directory expects.'),
+    },
+    operations: { update: byToken('Generate the CSR of an intermediate') },
+  },
+);
+
+export const pkiSignIntermediate = pkiPaths(['root/sign-intermediate', `${ISSUER_PATH}/sign-intermediate`], {
+  description: 'Makes the certificate of an authority from its request.',
+  fields: {
+    ...CSR_FIELD,
+    ...ISSUER_FIELD,
+    ...AUTHORITY,
+    ...CONSTRAINTS,
+    issuer_name: {
+      ...textField('Has no effect: an issuer gets its name after its import.'),
+      deprecated: true,
+    },
+    use_csr_values: flagField('Subject, names and extensions come from the request.'),
+    skid: textField('The subject key identifier in hexadecimal, to match that of another certificate.'),
+    enforce_leaf_not_after_behavior: flagField(
+      'The issuer refuses a lifetime beyond its own, as it does for leaves.',
+    ),
+  },
+  operations: { update: byToken('Sign an intermediate') },
+});
+
+const SELF_ISSUED = {
+  description: 'Signs the self-issued certificate of another authority, and keeps its values.',
+  fields: {
+    ...ISSUER_FIELD,
+    certificate: { ...textField('The certificate, PEM.'), public: true },
+    require_matching_certificate_algorithms: flagField('Both keys must be of one type.'),
+  },
+} as const;
+
+export const pkiSignSelfIssued = [
+  ...pkiPaths(['root/sign-self-issued'], {
+    ...SELF_ISSUED,
+    operations: { update: { summary: 'Sign a self-issued certificate', access: 'sudo' } },
+  }),
+  ...pkiPaths([`${ISSUER_PATH}/sign-self-issued`], {
+    ...SELF_ISSUED,
+    operations: { update: byToken('Sign a self-issued certificate') },
+  }),
+];
+
+export const pkiRoot = pkiPaths(['root'], {
+  description: 'Roles and issued certificates stay.',
+  fields: {},
+  operations: { delete: { summary: 'Delete all issuers and keys', access: 'sudo' } },
+});
+
+export const pkiImportIssuers = pkiPaths(
+  ['config/ca', 'issuers/import/bundle', 'issuers/import/cert', 'intermediate/set-signed'],
+  {
+    description:
+      'Each certificate becomes an issuer and finds its key. Only config/ca and import/bundle take keys.',
+    fields: {
+      pem_bundle: { ...textField('Certificates and unencrypted private keys, PEM.'), sensitive: true },
+      certificate: textField('A signed certificate and its chain, PEM.'),
+    },
+    operations: { update: byToken('Import issuers') },
+  },
+);
+
+export const pkiIssuers = pkiPaths(['issuers'], {
+  description: 'Ids of the issuers, with name, key and serial number.',
+  fields: LIST_PAGE,
+  operations: { list: byAnyone('List the issuers') },
+});
+
+export const ISSUER_SETTINGS = {
+  ...ISSUER_NAME,
+  leaf_not_after_behavior: choiceField(
+    'For a certificate that would outlive the issuer.',
+    'err',
+    'truncate',
+    'permit',
+    'always_enforce_err',
+  ),
+  usage: listField('Any of read-only, issuing-certificates, crl-signing, ocsp-signing. All when absent.'),
+  manual_chain: listField(
+    'The issuers of the chain, beginning with "self". The server finds them when it is empty.',
+  ),
+  revocation_signature_algorithm: textField(
+    'For CRLs and OCSP, such as SHA384WithRSA. Empty goes by the key.',
+  ),
+  ...URL_FIELDS,
+  enable_aia_url_templating: TEMPLATING_FIELD,
+} as const;
+
+export const pkiIssuer = pkiPaths([ISSUER_PATH], {
+  description: 'An update resets the settings that it leaves out. A patch keeps them.',
+  fields: ISSUER_SETTINGS,
+  operations: {
+    read: byToken('Read an issuer'),
+    update: byToken('Replace the settings of an issuer'),
+    patch: byToken('Change some settings of an issuer'),
+    delete: byToken('Delete an issuer'),
+  },
+});
+
+export const pkiIssuerCertificate = pkiPaths(
+  [`${ISSUER_PATH}/json`, `${ISSUER_PATH}/pem`, `${ISSUER_PATH}/der`],
+  {
+    description: 'The JSON form also has the chain.',
+    fields: {},
+    operations: { read: byAnyone('Read the certificate of an issuer') },
+  },
+);
+
+export const pkiRevokeIssuer = pkiPaths([`${ISSUER_PATH}/revoke`], {
+  description: 'The issuer stops issuing, and its parent in this mount lists it as revoked.',
+  fields: {},
+  operations: { update: byToken('Revoke an issuer') },
+});
+
+const DEFAULT_ISSUER = {
+  default: { ...textField('Name or id of the default issuer.'), name: true },
+  default_follows_latest_issuer: flagField('Each new issuer with a key becomes the default.'),
+} as const;
+
+export const pkiConfigIssuers = pkiPaths(['config/issuers'], {
+  description: 'The default issuer serves the paths and roles that name none.',
+  fields: DEFAULT_ISSUER,
+  operations: { read: byToken('Read the default issuer'), update: byToken('Set the default issuer') },
+});
+
+export const pkiReplaceRoot = pkiPaths(['root/replace'], {
+  description: 'Makes the issuer "next" the default, or the one that the request names.',
+  fields: DEFAULT_ISSUER,
+  operations: { update: byToken('Switch to the next root') },
+});
+
+export const pkiKeys = pkiPaths(['keys'], {
+  description: 'Ids of the keys, with their names.',
+  fields: LIST_PAGE,
+  operations: { list: byToken('List the keys') },
+});
+
+export const pkiKey = pkiPaths(['key/{key_ref}'], {
+  description: 'The private half never leaves the server. A key stays while an issuer uses it.',
+  fields: KEY_NAME,
+  operations: {
+    read: byToken('Read a key'),
+    update: byToken('Rename a key'),
+    delete: byToken('Delete a key'),
+  },
+});
+
+export const pkiGenerateKey = pkiPaths(
+  ['keys/generate/internal', 'keys/generate/exported', 'keys/generate/kms'],
+  {
+    description: 'A key for a later issuer. The answer of "exported" holds the private key.',
+    fields: NEW_KEY,
+    operations: { update: byToken('Generate a key') },
+  },
+);
+
+export const pkiImportKey = pkiPaths(['keys/import'], {
+  description: 'Issuers with the same public key can sign from then on.',
+  fields: { ...KEY_NAME, pem_bundle: { ...textField('One unencrypted private key, PEM.'), sensitive: true } },
+  operations: { update: byToken('Import a key') },
+});
+
+export const pkiConfigKeys = pkiPaths(['config/keys'], {
+  description: 'The default key serves the requests that name none.',
+  fields: { default: { ...textField('Name or id of the default key.'), name: true } },
+  operations: { read: byToken('Read the default key'), update: byToken('Set the default key') },
+});
+
+export const URL_SETTINGS = { ...URL_FIELDS, enable_templating: TEMPLATING_FIELD } as const;
+
+export const pkiConfigUrls = pkiPaths(['config/urls'], {
+  description: 'For all issuers without URLs of their own.',
+  fields: URL_SETTINGS,
+  operations: {
+    read: byToken('Read the URLs in certificates'),
+    update: byToken('Set the URLs in certificates'),
+  },
+});
+
+export const CLUSTER_SETTINGS = {
+  path: {
+    ...textField(
+      'URL of this mount, as https://vault.example.com/v1/pki. Use a name that follows a failover.',
+    ),
+    name: true,
+  },
+  aia_path: {
+    ...textField('URL at which clients fetch certificates and CRLs of this mount. It may be plain http.'),
+    name: true,
+  },
+} as const;
+
+export const pkiConfigCluster = pkiPaths(['config/cluster'], {
+  description: 'ACME and the templates of URLs use these addresses.',
+  fields: CLUSTER_SETTINGS,
+  operations: {
+    read: byToken('Read the addresses of the mount'),
+    update: byToken('Set the addresses of the mount'),
+  },
+});

@@ -1,0 +1,204 @@
+/** PKI: revocation, CRLs, OCSP, and the removal of expired certificates. */
+import {
+  byAnyone,
+  byToken,
+  choiceField,
+  durationField,
+  flagField,
+  ISSUER_PATH,
+  listField,
+  pkiPaths,
+  textField,
+} from './pki-fields.ts';
+
+const REVOKED = {
+  serial_number: { ...textField('Serial number in hexadecimal, with colons or hyphens.'), pasted: true },
+  certificate: textField(
+    'The certificate in place of its number, PEM. An issuer of this mount must have signed it.',
+  ),
+} as const;
+
+export const pkiRevoke = pkiPaths(['revoke'], {
+  description: 'OCSP and the next CRL report the certificate as revoked.',
+  fields: REVOKED,
+  operations: { update: byToken('Revoke a certificate') },
+});
+
+export const pkiRevokeWithKey = pkiPaths(['revoke-with-key'], {
+  description: 'The holder of a certificate revokes it by showing its key.',
+  fields: {
+    ...REVOKED,
+    private_key: { ...textField('The private key of the certificate, PEM.'), sensitive: true },
+  },
+  operations: { update: byToken('Revoke a certificate with its key') },
+});
+
+/** Vault gives these durations back as they were written. */
+const period = (description: string, value: string) =>
+  ({ ...textField(description), default: value, name: true }) as const;
+
+export const CRL_SETTINGS = {
+  expiry: period('Lifetime of a CRL.', '72h'),
+  disable: flagField('CRLs list no certificates.'),
+  auto_rebuild: flagField(
+    'A CRL stays the same until its grace period. Otherwise each revocation makes a new one.',
+  ),
+  auto_rebuild_grace_period: period('The server replaces a CRL so long before its end.', '12h'),
+  enable_delta: flagField('Delta CRLs list the revocations since the complete one. Needs auto_rebuild.'),
+  delta_rebuild_interval: period('The server replaces a delta CRL after this time.', '15m'),
+  ocsp_disable: flagField('The OCSP responder answers "unauthorized".'),
+  ocsp_expiry: period('Lifetime of an OCSP answer. 0 names no end.', '12h'),
+  unified_crl: flagField('For clients of Vault: every CRL here covers the whole replication set.'),
+  unified_crl_on_existing_paths: flagField(
+    'For clients of Vault: the unified paths and the others give the same.',
+  ),
+  cross_cluster_revocation: flagField(
+    'For clients of Vault: every revocation here reaches the whole replication set.',
+  ),
+} as const;
+
+export const pkiConfigCrl = pkiPaths(['config/crl'], {
+  description: 'Lifetimes and rebuilding of CRLs and OCSP answers.',
+  fields: CRL_SETTINGS,
+  operations: {
+    read: byToken('Read the settings of revocation'),
+    update: byToken('Change the settings of revocation'),
+  },
+});
+
+export const pkiCrl = pkiPaths(
+  [
+    ...['crl', 'crl/delta', 'unified-crl', 'unified-crl/delta'].flatMap((list) => [
+      list,
+      `${list}/pem`,
+      `${ISSUER_PATH}/${list}`,
+      `${ISSUER_PATH}/${list}/pem`,
+      `${ISSUER_PATH}/${list}/der`,
+    ]),
+    'cert/crl',
+    'cert/delta-crl',
+    'cert/unified-crl',
+    'cert/unified-delta-crl',
+  ],
+  {
+    description: 'The revocation list of an issuer, or of the default one.',
+    fields: {},
+    operations: { read: byAnyone('Read a CRL') },
+  },
+);
+
+export const pkiRotateCrl = pkiPaths(['crl/rotate', 'crl/rotate-delta'], {
+  description: 'Every issuer signs a new list.',
+  fields: {},
+  operations: { read: byToken('Rebuild the CRLs') },
+});
+
+const OWN_LIST = {
+  crl_number: { type: 'int', default: 0, description: 'Number of the new list.' },
+  delta_crl_base_number: {
+    type: 'int',
+    default: -1,
+    description: 'Makes it a delta of the list with this number. -1 makes a complete one.',
+  },
+  next_update: durationField('Lifetime of the list.', '72h'),
+  format: choiceField('Encoding of the answer.', 'pem', 'der'),
+} as const;
+
+export const pkiResignCrls = pkiPaths([`${ISSUER_PATH}/resign-crls`], {
+  description: 'Joins lists that this issuer signed in several places.',
+  fields: { ...OWN_LIST, crls: listField('The lists, each in PEM.') },
+  operations: { update: byToken('Combine CRLs') },
+});
+
+export const pkiSignRevocationList = pkiPaths([`${ISSUER_PATH}/sign-revocation-list`], {
+  description: 'Signs a list of the given entries, and stores nothing.',
+  fields: {
+    ...OWN_LIST,
+    revoked_certs: { type: 'any', description: 'A list of {serial_number, revocation_time, extensions}.' },
+    extensions: { type: 'any', description: 'A list of {id, critical, value}, each value DER in base64.' },
+  },
+  operations: { update: byToken('Sign a CRL') },
+});
+
+export const pkiOcspByPost = pkiPaths(['ocsp', 'unified-ocsp'], {
+  description: 'The responder of RFC 6960. The body has the type application/ocsp-request.',
+  fields: { req: textField('The request in base64, where the body is JSON.') },
+  operations: { update: byAnyone('Ask for the status of a certificate') },
+});
+
+export const pkiOcspByGet = pkiPaths(['ocsp/{req...}', 'unified-ocsp/{req...}'], {
+  description: 'The responder of RFC 6960.',
+  fields: {},
+  operations: { read: byAnyone('Ask for the status of a certificate') },
+});
+
+const UNUSED = 'For clients of Vault: this server stores nothing of the kind.';
+
+export const TIDY_SETTINGS = {
+  tidy_cert_store: flagField('Removes expired certificates.'),
+  tidy_revoked_certs: flagField('Removes expired certificates that were revoked, also from the CRL.'),
+  tidy_revoked_cert_issuer_associations: flagField('Counts the revoked certificates whose issuer is gone.'),
+  tidy_expired_issuers: flagField('Removes expired issuers, except the default. Their keys stay.'),
+  tidy_acme: flagField('Removes expired ACME orders and unused accounts.'),
+  tidy_cert_metadata: flagField('Removes the metadata of expired certificates.'),
+  safety_buffer: durationField('A certificate stays so long after its end.', '72h'),
+  issuer_safety_buffer: durationField('An issuer stays so long after its end.', '8760h'),
+  acme_account_safety_buffer: durationField(
+    'An account without orders is revoked after this time, and removed after the same again.',
+    '720h',
+  ),
+  pause_duration: durationField('A rest after each certificate.'),
+  tidy_move_legacy_ca_bundle: flagField(UNUSED),
+  tidy_revocation_queue: flagField(UNUSED),
+  tidy_cross_cluster_revoked_certs: flagField(UNUSED),
+  tidy_cmpv2_nonce_store: flagField(UNUSED),
+  revocation_queue_safety_buffer: durationField(UNUSED, '48h'),
+} as const;
+
+export const pkiTidy = pkiPaths(['tidy'], {
+  description: 'Runs in the background, and goes on after a restart or a failover.',
+  fields: {
+    ...TIDY_SETTINGS,
+    tidy_revocation_list: { ...flagField('The older name of tidy_revoked_certs.'), deprecated: true },
+  },
+  operations: { update: byToken('Remove expired certificates') },
+});
+
+export const pkiTidyStatus = pkiPaths(['tidy-status'], {
+  description: 'Settings, progress and counts of the latest run.',
+  fields: {},
+  operations: { read: byToken('Read the status of tidy') },
+});
+
+export const pkiTidyCancel = pkiPaths(['tidy-cancel'], {
+  description: 'Ends the run at its present place.',
+  fields: {},
+  operations: { update: byToken('Cancel tidy') },
+});
+
+export const AUTO_TIDY_SETTINGS = {
+  enabled: flagField('Tidy runs by itself.'),
+  interval_duration: durationField('From the end of one run to the next.', '12h'),
+  ...TIDY_SETTINGS,
+  min_startup_backoff_duration: durationField(
+    'A run that is overdue when the server starts waits at least so long.',
+    '5m',
+  ),
+  max_startup_backoff_duration: durationField(
+    'A run that is overdue when the server starts waits at most so long.',
+    '15m',
+  ),
+  maintain_stored_certificate_counts: flagField(
+    'tidy-status counts the stored and the revoked certificates.',
+  ),
+  publish_stored_certificate_count_metrics: flagField('These counts also become metrics, after each run.'),
+} as const;
+
+export const pkiConfigAutoTidy = pkiPaths(['config/auto-tidy'], {
+  description: 'The settings of tidy, with an interval.',
+  fields: AUTO_TIDY_SETTINGS,
+  operations: {
+    read: byToken('Read the settings of automatic tidy'),
+    update: byToken('Change the settings of automatic tidy'),
+  },
+});

@@ -1,0 +1,163 @@
+/** PKI: roles, and the certificates that they allow. */
+import { LIST_PAGE } from './paging.ts';
+import {
+  BACKDATING_FIELD,
+  byAnyone,
+  byToken,
+  CSR_FIELD,
+  choiceField,
+  durationField,
+  flagField,
+  ISSUER_FIELD,
+  ISSUER_PATH,
+  KEY_FIELDS,
+  listField,
+  pkiPaths,
+  SIGNATURE_FIELDS,
+  SUBJECT_FIELDS,
+  textField,
+  USAGE_FIELDS,
+  WISH_FIELDS,
+} from './pki-fields.ts';
+
+export const ROLE_SETTINGS = {
+  ...ISSUER_FIELD,
+  ttl: durationField('Lifetime of a certificate whose request names none. 0 takes that of the mount.'),
+  max_ttl: durationField('Longest lifetime. 0 takes that of the mount.'),
+  not_after: WISH_FIELDS.not_after,
+  ...BACKDATING_FIELD,
+  allowed_domains: listField('Domains for the switches on bare domains, subdomains and globs.'),
+  allowed_domains_template: flagField('Allowed domains may hold {{identity.…}} templates.'),
+  allow_bare_domains: flagField('Allows the domains themselves.'),
+  allow_subdomains: flagField('Allows all names below the domains.'),
+  allow_glob_domains: flagField('A * in an allowed domain stands for any text.'),
+  allow_wildcard_certificates: flagField('Allows names such as *.example.com.', true),
+  allow_localhost: flagField('Allows localhost and localdomain.', true),
+  allow_any_name: flagField('Allows every name.'),
+  enforce_hostnames: flagField('Names must be valid host names.', true),
+  allow_ip_sans: flagField('Allows every IP address.', true),
+  allowed_uri_sans: listField('Allowed URIs, with * for any text.'),
+  allowed_uri_sans_template: flagField('Allowed URIs may hold {{identity.…}} templates.'),
+  allowed_other_sans: listField('Allowed other names, each as <oid>;UTF8:<value>. A single * allows all.'),
+  allowed_serial_numbers: listField('Allowed serialNumber attributes, with * for any text.'),
+  allowed_user_ids: listField('Allowed userID attributes, with * for any text.'),
+  require_cn: flagField('A request needs a common name.', true),
+  cn_validations: listField(
+    'Kinds of common names: email, hostname (both when absent), or disabled for any text.',
+  ),
+  use_csr_common_name: flagField('The common name comes from the CSR.', true),
+  use_csr_sans: flagField('The alternative names come from the CSR.', true),
+  ...KEY_FIELDS,
+  key_type: choiceField('Type of the key. A role with "any" only signs.', 'rsa', 'ec', 'ed25519', 'any'),
+  ...SIGNATURE_FIELDS,
+  server_flag: flagField('Certificates serve TLS servers.', true),
+  client_flag: flagField('Certificates serve TLS clients.', true),
+  code_signing_flag: flagField('Certificates sign code.'),
+  email_protection_flag: flagField('Certificates protect email.'),
+  ...USAGE_FIELDS,
+  policy_identifiers: listField('Object ids of policies, or the JSON text of a list of {oid, cps, notice}.'),
+  basic_constraints_valid_for_non_ca: flagField('Certificates say CA:FALSE.'),
+  ...SUBJECT_FIELDS,
+  generate_lease: flagField('Each certificate gets a lease, whose revocation revokes it.'),
+  no_store: flagField('The server keeps no copy. A revocation then needs the certificate itself.'),
+  no_store_metadata: flagField('The server refuses cert_metadata.'),
+} as const;
+
+export const pkiRoles = pkiPaths(['roles'], {
+  description: 'Names of the roles.',
+  fields: LIST_PAGE,
+  operations: { list: byToken('List the roles') },
+});
+
+export const pkiRole = pkiPaths(['roles/{name}'], {
+  description:
+    'A role says which certificates its users get. An update resets the settings that it leaves out.',
+  fields: ROLE_SETTINGS,
+  operations: {
+    read: byToken('Read a role'),
+    update: byToken('Create or replace a role'),
+    patch: byToken('Change some settings of a role'),
+    delete: byToken('Delete a role'),
+  },
+});
+
+const LEAF = {
+  ...WISH_FIELDS,
+  issuer_ref: {
+    ...textField('Counts only for sign-verbatim without a role: elsewhere the path or the role decides.'),
+    name: true,
+  },
+  user_ids: listField('userID attributes of the subject.'),
+  remove_roots_from_chain: flagField('The chain in the answer leaves out self-signed certificates.'),
+  cert_metadata: textField('Any data in base64, which cert-metadata/<serial> gives back.'),
+} as const;
+
+export const pkiIssue = pkiPaths(['issue/{role}', `${ISSUER_PATH}/issue/{role}`], {
+  description: 'Makes a key and its certificate. The server keeps no copy of the key.',
+  fields: LEAF,
+  operations: { update: byToken('Issue a certificate') },
+});
+
+export const pkiSign = pkiPaths(['sign/{role}', `${ISSUER_PATH}/sign/{role}`], {
+  description: 'Makes a certificate for the key of a request, within the limits of a role.',
+  fields: { ...CSR_FIELD, ...LEAF },
+  operations: { update: byToken('Sign a CSR') },
+});
+
+export const pkiSignVerbatim = pkiPaths(
+  [
+    'sign-verbatim',
+    'sign-verbatim/{role}',
+    `${ISSUER_PATH}/sign-verbatim`,
+    `${ISSUER_PATH}/sign-verbatim/{role}`,
+  ],
+  {
+    description:
+      'Takes subject and extensions from the request, whatever names they hold. It never makes an authority.',
+    fields: {
+      ...CSR_FIELD,
+      ...LEAF,
+      ...USAGE_FIELDS,
+      ...SIGNATURE_FIELDS,
+      role: textField('A role that gives the lifetimes.'),
+    },
+    operations: { update: byToken('Sign a CSR as it is') },
+  },
+);
+
+export const pkiCertificates = pkiPaths(
+  ['certs', 'certs/revoked', 'certs/unified-revoked', 'certs/revocation-queue', 'cert-metadata'],
+  {
+    description:
+      'Serial numbers in order. The revocation queue is always empty: the primary revokes at once.',
+    fields: LIST_PAGE,
+    operations: { list: byToken('List certificates') },
+  },
+);
+
+export const pkiCertificateDetails = pkiPaths(['certs/detailed'], {
+  description: 'Serial numbers with names, key and lifetime of each certificate.',
+  fields: LIST_PAGE,
+  operations: { list: byToken('List certificates with details') },
+});
+
+export const pkiCertificate = pkiPaths(['cert/{serial}', 'cert/{serial}/raw', 'cert/{serial}/raw/pem'], {
+  description: 'The JSON form also has the time of a revocation.',
+  fields: {},
+  operations: { read: byAnyone('Read a certificate') },
+});
+
+export const pkiCertificateMetadata = pkiPaths(['cert-metadata/{serial}'], {
+  description: 'The cert_metadata of the request, with role and issuer.',
+  fields: {},
+  operations: { read: byToken('Read the metadata of a certificate') },
+});
+
+export const pkiAuthority = pkiPaths(
+  ['ca', 'ca/pem', 'ca_chain', 'cert/ca', 'cert/ca/raw', 'cert/ca/raw/pem', 'cert/ca_chain'],
+  {
+    description: 'The certificate of the default issuer, or its chain.',
+    fields: {},
+    operations: { read: byAnyone('Read the CA certificate') },
+  },
+);

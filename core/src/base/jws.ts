@@ -1,0 +1,38 @@
+/** Parts of JSON Web Signatures (RFC 7515): the algorithms of public keys, each with its kind of key, and encoded objects. */
+import { fromBase64 } from './bytes.ts';
+import { JSON_BODY_LIMITS, parseJsonBody } from './json.ts';
+import type { KeyKind, SignatureScheme } from './keys.ts';
+import { Refusal } from './refusal.ts';
+
+type Way = { readonly scheme: SignatureScheme; readonly kind: KeyKind };
+
+function ways(): ReadonlyMap<string, Way> {
+  const found = new Map<string, Way>([['EdDSA', { scheme: { kind: 'ed25519' }, kind: 'ed25519' }]]);
+  for (const [bits, curve] of [
+    ['256', 'ecdsa-p256'],
+    ['384', 'ecdsa-p384'],
+    ['512', 'ecdsa-p521'],
+  ] as const) {
+    const hash = `sha2-${bits}` as const;
+    found.set(`RS${bits}`, { scheme: { kind: 'rsa-pkcs1v15', hash }, kind: 'rsa' });
+    found.set(`PS${bits}`, { scheme: { kind: 'rsa-pss', hash, saltLength: 'hash' }, kind: 'rsa' });
+    found.set(`ES${bits}`, { scheme: { kind: 'ecdsa', hash, form: 'jws' }, kind: curve });
+  }
+  return found;
+}
+
+export const WAYS = ways();
+
+export function jsonObject(encoded: string): Readonly<Record<string, unknown>> | undefined {
+  const bytes = fromBase64(encoded);
+  if (bytes === undefined || bytes.length === 0) return undefined;
+  try {
+    const value = parseJsonBody(bytes, JSON_BODY_LIMITS);
+    return typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? (value as Readonly<Record<string, unknown>>)
+      : undefined;
+  } catch (failure) {
+    if (failure instanceof Refusal) return undefined;
+    throw failure;
+  }
+}

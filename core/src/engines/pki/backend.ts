@@ -1,0 +1,49 @@
+/** A certificate authority. docs/formats/pki.md lists what a mount stores. */
+
+import type { Backend } from '../../logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
+import { acmeConfigRoutes } from './acme/config.ts';
+import { externalAccountRoutes } from './acme/external-accounts.ts';
+import { acmeRoutes } from './acme/routes.ts';
+import { crlRoutes } from './crl.ts';
+import { fetchRoutes } from './fetch.ts';
+import { generateRoutes } from './generate.ts';
+import { importRoutes } from './import.ts';
+import { issueRoutes } from './issue.ts';
+import { issuerRoutes } from './issuers.ts';
+import { keyRoutes } from './keys.ts';
+import { ocspRoutes } from './ocsp.ts';
+import { revokeLeased, revokeRoutes } from './revoke.ts';
+import { roleRoutes } from './roles.ts';
+import { signAuthorityRoutes } from './sign-authority.ts';
+import { signListRoutes } from './sign-list.ts';
+import { tidyRoutes } from './tidy.ts';
+import { tidyJob } from './tidy-job.ts';
+import { urlRoutes } from './urls.ts';
+
+export const pkiBackend: Backend = {
+  name: 'pki',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  routes: [
+    generateRoutes,
+    importRoutes,
+    signAuthorityRoutes,
+    issuerRoutes,
+    keyRoutes,
+    urlRoutes,
+    roleRoutes,
+    issueRoutes,
+    fetchRoutes,
+    revokeRoutes,
+    crlRoutes,
+    signListRoutes,
+    ocspRoutes,
+    tidyRoutes,
+    acmeConfigRoutes,
+    acmeRoutes,
+    externalAccountRoutes,
+  ].flat(),
+  jobs: [tidyJob],
+  secrets: { revoke: revokeLeased },
+};

@@ -1,0 +1,105 @@
+/** Builds CRLs outside of transactions, one at a time for each authority. Readers who wait together share one build. */
+
+import { type Bytes, concat } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
+import type { World } from '../../logical/reach.ts';
+import { signList, visitList, writeEntry } from '../../x509/write-list.ts';
+import { authorityFor } from './authority.ts';
+import { authorityOf, type Issuer } from './catalog.ts';
+import {
+  crlConfig,
+  currentList,
+  getHead,
+  getStamp,
+  type ListKind,
+  periodMs,
+  type SignedList,
+  storeList,
+} from './crl-store.ts';
+import { keyPages, listedEntry, listsOf } from './stored.ts';
+
+type Line = { last: Promise<unknown>; readonly waiting: Map<string, Promise<SignedList>> };
+
+/** By node, then by mount and authority. */
+const lines = new WeakMap<Env, Map<string, Line>>();
+
+/** A list that shows everything from before this call. With `isForced` a new one in any case. */
+export function buildList(
+  world: World,
+  issuer: Issuer,
+  kind: ListKind,
+  isForced = false,
+): Promise<SignedList> {
+  const ofNode = lines.get(world.env) ?? new Map<string, Line>();
+  const name = world.turn + authorityOf(issuer);
+  const line: Line = ofNode.get(name) ?? { last: Promise.resolve(), waiting: new Map() };
+  lines.set(world.env, ofNode.set(name, line));
+  const task = `${kind} ${isForced}`;
+  const shared = line.waiting.get(task);
+  if (shared !== undefined) return shared;
+  const built = line.last.then(() => {
+    line.waiting.delete(task);
+    return (isForced ? build : ensure)(world, issuer, kind);
+  });
+  const leave = (): void => {
+    if (line.last === ended) ofNode.delete(name);
+  };
+  const ended = built.then(leave, leave);
+  line.waiting.set(task, built);
+  line.last = ended;
+  return built;
+}
+
+async function ensure(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+  return (
+    (await world.read((view) => currentList({ view, env: world.env }, issuer, kind))) ??
+    build(world, issuer, kind)
+  );
+}
+
+async function build(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+  const { env } = world;
+  const base = kind === 'delta' ? await ensure(world, issuer, 'complete') : undefined;
+  const { authority, config, stamp, heads } = await world.read(async (view) => ({
+    authority: await authorityFor({ view, env }, issuer.id, 'crl-signing'),
+    config: await crlConfig.get(view),
+    stamp: await getStamp(view),
+    heads: [await getHead(view, issuer, 'complete'), await getHead(view, issuer, 'delta')],
+  }));
+  const thisUpdate = env.clock.now();
+  const facts = {
+    // Both kinds count in one sequence (RFC 5280, 5.2.3).
+    number: 1 + Math.max(...heads.map((head) => head?.number ?? 0)),
+    baseNumber: base?.head.number,
+    thisUpdate,
+    nextUpdate: thisUpdate + periodMs(config.expiry),
+    stamp,
+  };
+  const entries =
+    config.disable || (base && !config.enable_delta) ? [] : await entriesOf(world, issuer, base);
+  return storeList(world, issuer, kind, facts, await signList(authority, { ...facts, entries }, paceOf(env)));
+}
+
+async function entriesOf(
+  world: World,
+  issuer: Issuer,
+  base: SignedList | undefined,
+): Promise<readonly Bytes[]> {
+  const inBase = new Set<bigint>();
+  if (base) await visitList(base.der, paceOf(world.env), ({ serial }) => inBase.add(serial));
+  const parts: Bytes[] = [];
+  for (const list of listsOf(issuer)) {
+    for await (const keys of keyPages(world, `listed/${list}/`)) {
+      parts.push(
+        concat(
+          ...keys
+            .map(listedEntry)
+            .filter(({ serial }) => !inBase.has(serial))
+            .map(writeEntry),
+        ),
+      );
+    }
+  }
+  return parts;
+}

@@ -1,0 +1,133 @@
+/**
+ * Signed CRLs in storage, and when one is out of date. A change that the lists must show draws a new stamp, and a list holds
+ * the stamp that it read before its first entry. So no reader gets a list that lacks an acknowledged change.
+ *
+ *   crl/stamp
+ *   crl/<authority>/<kind>                    ListHead
+ *   crl/<authority>/<kind>/<number>/<part>    DER, in parts below the limit of an entry
+ */
+
+import { CRL_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
+import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import { type Bytes, EMPTY, joined, toHex } from '../../base/bytes.ts';
+import { inTurns, paceOf } from '../../base/pace.ts';
+import { parseDuration } from '../../base/time.ts';
+import type { World } from '../../logical/reach.ts';
+import type { ListDraft } from '../../x509/write-list.ts';
+import { canSign } from './authority.ts';
+import { authorityOf, type Catalog, type Issuer, type Place } from './catalog.ts';
+import { configAt } from './settings.ts';
+
+export const crlConfig = configAt('config/crl', CRL_SETTINGS);
+
+export type ListKind = 'complete' | 'delta';
+
+export type ListHead = Pick<ListDraft, 'number' | 'baseNumber' | 'thisUpdate' | 'nextUpdate'> & {
+  readonly stamp: string;
+  readonly parts: number;
+};
+
+export type SignedList = { readonly head: ListHead; readonly der: Bytes };
+
+const STAMP = 'crl/stamp';
+const PART_BYTES_MAX: number = 256 * 1024;
+/** Parts of old lists that one build removes: 512 MB. */
+const OLD_PARTS_MAX = 2048;
+
+/** Writes without reading, so revocations side by side do not conflict. */
+export function outdateLists({ view, env }: Place): void {
+  view.put(STAMP, env.entropy.bytes(12));
+}
+
+export async function getStamp(view: Tx): Promise<string> {
+  return toHex((await view.get(STAMP)) ?? EMPTY);
+}
+
+/** The configuration was checked when it was written. */
+export function periodMs(period: string): number {
+  return parseDuration(period) ?? 0;
+}
+
+/** One issuer of each authority that can sign its list. */
+export function listSigners(catalog: Catalog): readonly Issuer[] {
+  const able = catalog.issuers.filter((issuer) => canSign(catalog, issuer, 'crl-signing'));
+  return [...new Map(able.map((issuer) => [authorityOf(issuer), issuer])).values()];
+}
+
+function headKey(issuer: Issuer, kind: ListKind): string {
+  return `crl/${authorityOf(issuer)}/${kind}`;
+}
+
+export function getHead(view: Tx, issuer: Issuer, kind: ListKind): Promise<ListHead | undefined> {
+  return getFrozenJson<ListHead>(view, headKey(issuer, kind));
+}
+
+/** Readers need no token: however short the periods are, time alone makes one list in a second. */
+const AGE_MS_MIN = 1000;
+
+/** Undefined when the list has to be built. */
+export async function currentHead(
+  place: Place,
+  issuer: Issuer,
+  kind: ListKind,
+): Promise<ListHead | undefined> {
+  const { view, env } = place;
+  const head = await getHead(view, issuer, kind);
+  if (head === undefined || head.stamp !== (await getStamp(view))) return undefined;
+  if (kind === 'delta' && head.baseNumber !== (await currentHead(place, issuer, 'complete'))?.number)
+    return undefined;
+  const config = await crlConfig.get(view);
+  const lifetime = head.nextUpdate - head.thisUpdate;
+  const grace = Math.min(
+    periodMs(config.auto_rebuild_grace_period),
+    config.auto_rebuild ? lifetime : lifetime / 2,
+  );
+  const ageMax =
+    kind === 'delta' && config.enable_delta ? periodMs(config.delta_rebuild_interval) : lifetime - grace;
+  // A list from the future comes from a clock that was wrong, or from the clock of another site.
+  const age = env.clock.now() - head.thisUpdate;
+  return age > -AGE_MS_MIN && age < Math.max(ageMax, AGE_MS_MIN) ? head : undefined;
+}
+
+export async function currentList(
+  place: Place,
+  issuer: Issuer,
+  kind: ListKind,
+): Promise<SignedList | undefined> {
+  const head = await currentHead(place, issuer, kind);
+  if (head === undefined) return undefined;
+  const pace = paceOf(place.env);
+  const parts: Bytes[] = [];
+  while (parts.length < head.parts) {
+    const part = await place.view.get(`${headKey(issuer, kind)}/${head.number}/${parts.length}`);
+    // A newer list has just taken its place.
+    if (part === undefined) return undefined;
+    parts.push(part);
+    await pace();
+  }
+  return { head, der: await inTurns(joined(parts), pace) };
+}
+
+/** The head comes last, with the first part, so a crash leaves the old list whole. */
+export async function storeList(
+  { write }: World,
+  issuer: Issuer,
+  kind: ListKind,
+  facts: Omit<ListHead, 'parts'>,
+  der: Bytes,
+): Promise<SignedList> {
+  const head = { ...facts, parts: Math.ceil(der.length / PART_BYTES_MAX) };
+  const key = headKey(issuer, kind);
+  const prefix = `${key}/${head.number}/`;
+  const put = async (view: Tx, at: number) =>
+    view.put(prefix + at, der.slice(at * PART_BYTES_MAX, (at + 1) * PART_BYTES_MAX));
+  for (let at = 1; at < head.parts; at++) await write((view) => put(view, at));
+  await write(async (view) => {
+    for (const old of await view.scan(`${key}/`, OLD_PARTS_MAX))
+      if (!old.startsWith(prefix)) view.delete(old);
+    await put(view, 0);
+    putJson(view, key, head);
+  });
+  return { head, der };
+}

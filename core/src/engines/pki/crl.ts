@@ -1,0 +1,151 @@
+/** config/crl, crl/rotate, and every path of a CRL. A replication set has one writer, so each list is the unified one. */
+
+import { ISSUER_PATH } from '@holdfast/api/endpoints/pki-fields';
+import { pkiConfigCrl, pkiCrl, pkiRotateCrl } from '@holdfast/api/endpoints/pki-revocation';
+import { type Bytes, EMPTY, toBase64 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { goDuration, parseDuration } from '../../base/time.ts';
+import { type Route, routes } from '../../logical/context.ts';
+import { reaching } from '../../logical/reach.ts';
+import type { Response } from '../../logical/request.ts';
+import { canSign } from './authority.ts';
+import { authorityOf, findIssuer, getCatalog, type Issuer, requireIssuer } from './catalog.ts';
+import { buildList } from './crl-build.ts';
+import {
+  crlConfig,
+  currentList,
+  type ListKind,
+  listSigners,
+  outdateLists,
+  periodMs,
+  type SignedList,
+} from './crl-store.ts';
+import { notModified, rawAnswer } from './encoding.ts';
+import { type Call, warningsOf } from './settings.ts';
+import { shownRevocation } from './stored.ts';
+
+export const crlRoutes: readonly Route[] = [
+  ...routes(pkiConfigCrl, () => ({ read: crlConfig.read, update: configure })),
+  ...routes(pkiCrl, (path) => ({ read: reading(path) })),
+  ...routes(pkiRotateCrl, (path) => ({ read: rotating(kindAt(path)) })),
+];
+
+type ListCall = Call<typeof pkiCrl>;
+
+function kindAt(path: string): ListKind {
+  return path.includes('delta') ? 'delta' : 'complete';
+}
+
+/** Undefined where the path answers with no content. */
+async function signerAt({ view, fields }: ListCall, path: string): Promise<Issuer | undefined> {
+  const catalog = await getCatalog(view);
+  const issuer = /^(?:issuer|cert)\//.test(path)
+    ? requireIssuer(catalog, fields.issuer_ref)
+    : findIssuer(catalog);
+  return (
+    issuer &&
+    catalog.issuers.findLast(
+      (one) => authorityOf(one) === authorityOf(issuer) && canSign(catalog, one, 'crl-signing'),
+    )
+  );
+}
+
+function reading(path: string) {
+  const kind = kindAt(path);
+  return reaching({
+    async atOnce(call: ListCall) {
+      const issuer = await signerAt(call, path);
+      const list = issuer && (await currentList(call, issuer, kind));
+      return issuer && !list ? undefined : answer(call, path, list);
+    },
+    ask: (call: ListCall) => signerAt(call, path),
+    reach: async (issuer, world) => ({ list: issuer && (await buildList(world, issuer, kind)) }),
+    handle: (call, { list }) => answer(call, path, list),
+  });
+}
+
+async function answer(call: ListCall, path: string, list: SignedList | undefined): Promise<Response> {
+  const known =
+    list && notModified(call, Math.max(list.head.thisUpdate, (await getCatalog(call.view)).changeTime));
+  if (known) return known;
+  const isOfIssuer = path.startsWith(ISSUER_PATH);
+  const inPem = async () => (list ? (await listPem(call.env, list.der)) + (isOfIssuer ? '\n' : '') : '');
+  if (path.endsWith('/pem')) return rawAnswer('application/x-pem-file', await inPem());
+  if (path.startsWith('cert/'))
+    return { data: { certificate: await inPem(), ...shownRevocation(undefined) } };
+  return isOfIssuer && !path.endsWith('/der')
+    ? { data: { crl: await inPem() } }
+    : rawAnswer('application/pkix-crl', list?.der ?? EMPTY);
+}
+
+/** 1,024 whole lines. */
+const PEM_STEP_BYTES: number = 48 * 1024;
+
+/** As `pemOf`, for many megabytes. */
+export async function listPem(env: Env, der: Bytes): Promise<string> {
+  const pace = paceOf(env);
+  let lines = '';
+  for (let at = 0; at < der.length; at += PEM_STEP_BYTES) {
+    lines += toBase64(der.subarray(at, at + PEM_STEP_BYTES)).replace(/.{1,64}/g, '$&\n');
+    await pace();
+  }
+  return `-----BEGIN X509 CRL-----\n${lines}-----END X509 CRL-----`;
+}
+
+function rotating(kind: ListKind) {
+  return reaching({
+    ask: async ({ view }: Call<typeof pkiRotateCrl>) => ({
+      issuers: listSigners(await getCatalog(view)),
+      isOn: kind === 'complete' || (await crlConfig.get(view)).enable_delta,
+    }),
+    async reach({ issuers, isOn }, world) {
+      for (const issuer of isOn ? issuers : []) await buildList(world, issuer, kind, true);
+      return warningsOf(
+        !isOn && 'requested rebuild of delta CRL when delta CRL is not enabled; this is a no-op',
+      );
+    },
+    handle: async (_, warnings) => ({ data: { success: true }, warnings }),
+  });
+}
+
+async function configure(call: Call<typeof pkiConfigCrl>): Promise<Response> {
+  const config = await crlConfig.change(call);
+  for (const name of [
+    'expiry',
+    'ocsp_expiry',
+    'auto_rebuild_grace_period',
+    'delta_rebuild_interval',
+  ] as const) {
+    const ms = parseDuration(config[name]);
+    if (ms === undefined)
+      throw badRequest(
+        `given ${name} could not be decoded: time: invalid duration ${JSON.stringify(config[name])}`,
+      );
+    if (ms < 0) throw badRequest(`${name} must be greater than or equal to 0 got: ${goDuration(ms)}`);
+  }
+  const {
+    expiry,
+    auto_rebuild: isAutomatic,
+    auto_rebuild_grace_period: grace,
+    delta_rebuild_interval: interval,
+  } = config;
+  const [fault] = warningsOf(
+    config.unified_crl_on_existing_paths &&
+      !config.unified_crl &&
+      'unified_crl_on_existing_paths cannot be enabled if unified_crl is disabled',
+    isAutomatic &&
+      periodMs(grace) >= periodMs(expiry) &&
+      `CRL auto-rebuilding grace period (${grace}) must be strictly shorter than CRL expiry (${expiry}) value when auto-rebuilding of CRLs is enabled`,
+    config.enable_delta &&
+      periodMs(interval) >= periodMs(expiry) &&
+      `CRL delta rebuild window (${interval}) must be strictly shorter than CRL expiry (${expiry}) value when delta CRLs are enabled`,
+    config.enable_delta &&
+      !isAutomatic &&
+      'Delta CRLs cannot be enabled when auto rebuilding is disabled as the complete CRL is always regenerated!',
+  );
+  if (fault !== undefined) throw badRequest(fault);
+  outdateLists(call);
+  return { data: config };
+}

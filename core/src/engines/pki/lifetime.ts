@@ -1,0 +1,65 @@
+/** From when to when a certificate is valid. */
+
+import type { Env } from '../../base/env.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { goDuration, rfc3339 } from '../../base/time.ts';
+import type { Context } from '../../logical/context.ts';
+import type { Draft } from '../../x509/sign.ts';
+import type { Authority } from './authority.ts';
+import { parseMoment } from './encoding.ts';
+import type { Wish } from './naming.ts';
+import type { Role } from './role.ts';
+import { checkDuration, warningsOf, wholeSeconds } from './settings.ts';
+
+export type Lifetime = Pick<Draft, 'notBefore' | 'notAfter'> & { readonly warnings: readonly string[] };
+
+export type MountTimes = Pick<Context, 'env' | 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>;
+
+/** Vault takes a not_before_duration of 0 for this. */
+const BACKDATING_MS = 30_000;
+
+/** As in Vault, max_ttl limits a ttl and leaves a not_after alone. */
+export function lifetimeOf(mount: MountTimes, role: Role, { ttl = 0, not_after }: Wish): Lifetime {
+  const now = mount.env.clock.now();
+  const notBefore = now - (role.not_before_duration || BACKDATING_MS);
+  const end = role.not_after || not_after;
+  checkDuration('ttl', ttl);
+  if (end) {
+    if (ttl > 0)
+      throw badRequest(
+        'Either ttl or not_after should be provided. Both should not be provided in the same request.',
+      );
+    const notAfter = parseMoment('not_after', end);
+    return {
+      notBefore,
+      notAfter,
+      warnings: warningsOf(notAfter < now && `The certificate has expired already: not_after is ${end}`),
+    };
+  }
+  const wanted = ttl || role.ttl || mount.defaultLeaseTtlMs;
+  const longest = role.max_ttl || mount.maxLeaseTtlMs;
+  return {
+    notBefore,
+    notAfter: 1000 * wholeSeconds(now + Math.min(wanted, longest)),
+    warnings: warningsOf(
+      wanted > longest &&
+        `TTL "${goDuration(wanted)}" is longer than permitted maxTTL "${goDuration(longest)}", so maxTTL is being used`,
+    ),
+  };
+}
+
+/** The end that the issuer allows. With `isLenient` the behavior "err" cuts too. */
+export function endWithin(
+  env: Env,
+  { issuer, certificate }: Authority,
+  notAfter: number,
+  isLenient: boolean,
+): number {
+  const behavior = issuer.settings.leaf_not_after_behavior;
+  if (notAfter <= certificate.notAfter || behavior === 'permit') return notAfter;
+  const cuts = behavior === 'truncate' || (behavior === 'err' && isLenient);
+  if (cuts && certificate.notAfter > env.clock.now()) return certificate.notAfter;
+  throw badRequest(
+    `cannot satisfy request, as TTL would result in notAfter of ${rfc3339(notAfter)} that is beyond the expiration of the CA certificate at ${rfc3339(certificate.notAfter)}`,
+  );
+}

@@ -1,0 +1,74 @@
+/** Records revocations. Each costs three small entries, however long the CRL is: its next reader has it rebuilt. */
+
+import { putJson } from '../../barrier/json-entry.ts';
+import { EMPTY, equalConstantTime } from '../../base/bytes.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { Response } from '../../logical/request.ts';
+import type { Certificate } from '../../x509/certificate.ts';
+import { isSignedBy } from '../../x509/signature.ts';
+import { authorityOf, getCatalog, type Issuer, issuerCertificate, type Place, shortHash } from './catalog.ts';
+import { crlConfig, outdateLists } from './crl-store.ts';
+import { serialHex, withColons } from './encoding.ts';
+import { CERTIFICATE_PREFIX, getRevocation, listedKey, REVOKED_PREFIX, shownRevocation } from './stored.ts';
+
+/** The issuer of this mount that signed a certificate. */
+export async function signerOf({ view, env }: Place, certificate: Certificate): Promise<Issuer | undefined> {
+  const named = shortHash(env, certificate.issuer);
+  for (const issuer of (await getCatalog(view)).issuers) {
+    if (
+      issuer.subjectHash === named &&
+      (await isSignedBy(env, certificate, (await issuerCertificate(view, issuer)).publicKey))
+    )
+      return issuer;
+  }
+  return undefined;
+}
+
+/** A lease ends with its certificate, give or take so much. */
+const EXPIRED_WITHIN_MS = 2000;
+
+export async function revokeCertificate(place: Place, certificate: Certificate): Promise<Response> {
+  const { view, env } = place;
+  const serial = serialHex(certificate.serial);
+  const keyHash = shortHash(env, certificate.publicKey);
+  const own = (await getCatalog(view)).issuers.find(
+    (issuer) => issuer.serial === serial && issuer.keyHash === keyHash,
+  );
+  if (own !== undefined) throw badRequest(`adding issuer (id: ${own.id}) to its own CRL is not allowed`);
+  let revocation = await getRevocation(view, serial);
+  if (revocation === undefined) {
+    const now = env.clock.now();
+    if (certificate.notAfter < now + EXPIRED_WITHIN_MS)
+      return {
+        warnings: [`certificate with serial ${withColons(serial)} already expired; refusing to add to CRL`],
+      };
+    const signer = await signerOf(place, certificate);
+    revocation = {
+      time: now,
+      notAfter: certificate.notAfter,
+      list: signer ? authorityOf(signer) : shortHash(env, certificate.issuer),
+    };
+    putJson(view, REVOKED_PREFIX + serial, revocation);
+    view.put(listedKey(serial, revocation), EMPTY);
+    if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(place);
+  }
+  return { data: { ...shownRevocation(revocation.time), state: 'revoked' } };
+}
+
+/** An imported issuer may have the serial number of another certificate here, which stays as it is. */
+export async function recordIssuerRevocation(
+  place: Place,
+  certificate: Certificate,
+  parent: Issuer | undefined,
+  now: number,
+): Promise<void> {
+  const { view } = place;
+  const serial = serialHex(certificate.serial);
+  const revocation = { time: now, notAfter: certificate.notAfter, list: parent ? authorityOf(parent) : '' };
+  if (equalConstantTime((await view.get(CERTIFICATE_PREFIX + serial)) ?? EMPTY, certificate.der)) {
+    if (await getRevocation(view, serial)) return;
+    putJson(view, REVOKED_PREFIX + serial, revocation);
+  }
+  if (parent) view.put(listedKey(serial, revocation), EMPTY);
+  outdateLists(place);
+}

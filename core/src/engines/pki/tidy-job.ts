@@ -1,0 +1,131 @@
+/** Moves the runs of tidy on, and begins the automatic ones. */
+
+import { AUTO_TIDY_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
+import { getJson } from '../../barrier/json-entry.ts';
+import type { Store } from '../../barrier/store.ts';
+import { viewOf } from '../../barrier/view.ts';
+import { utf8 } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import type { BackendJob } from '../../logical/backend.ts';
+import type { World } from '../../logical/reach.ts';
+import type { Json } from '../../logical/request.ts';
+import { type MountEntry, mountPrefix } from '../../mounts/mount.ts';
+import { mountsForJob } from '../../mounts/walk.ts';
+import { createScope, type Scope } from '../../replication/scope.ts';
+import type { Place } from './catalog.ts';
+import { configAt } from './settings.ts';
+import { CERTIFICATE_PREFIX, keyPages, REVOKED_PREFIX } from './stored.ts';
+import { advanceRun, beginRun, getRun, type TidyRun } from './tidy-run.ts';
+
+export const autoTidyConfig = configAt('config/auto-tidy', AUTO_TIDY_SETTINGS);
+
+/** When automatic tidy was switched on, ms since 1970. */
+export const ENABLED_TIME = 'tidy/enabled';
+
+const LOOK_INTERVAL_MS = 60_000;
+/** Steps of one mount before the next has its turn. */
+const STEPS_MAX = 64;
+/** Automatic runs of one mount lie at least so far apart. */
+const INTERVAL_MS_MIN = 1000;
+
+/** By node: the end of the scope ends the rest of the job. */
+const rests = new WeakMap<Env, Scope>();
+/** By the signal of a role: when this node took it. */
+const activeTimes = new WeakMap<Signal, number>();
+
+export function wakeTidy({ view, env }: Place): void {
+  view.afterCommit(() => void rests.get(env)?.end());
+}
+
+export const tidyJob: BackendJob = {
+  what: 'tidy of certificates',
+  async step(store, env, signal) {
+    const rest = createScope(signal);
+    rests.set(env, rest);
+    const activeTime = activeTimes.get(signal) ?? env.clock.now();
+    activeTimes.set(signal, activeTime);
+    try {
+      let waitMs = LOOK_INTERVAL_MS;
+      for await (const mount of mountsForJob(store, env, { table: 'mounts', type: 'pki' }, signal)) {
+        waitMs = Math.min(waitMs, await tidyMount({ store, env, signal, activeTime }, mount));
+      }
+      // The sleep rejects when a request wakes it.
+      if (!rest.signal.aborted) await env.timers.sleep(waitMs, rest.signal).catch(() => undefined);
+      return 0;
+    } finally {
+      await rest.end();
+    }
+  },
+};
+
+type Duty = {
+  readonly store: Store;
+  readonly env: Env;
+  readonly signal: Signal;
+  readonly activeTime: number;
+};
+
+/** Says how long the mount has nothing to do, ms. */
+async function tidyMount({ store, env, signal, activeTime }: Duty, mount: MountEntry): Promise<number> {
+  const prefix = mountPrefix(mount);
+  for (let steps = 0; steps < STEPS_MAX && !signal.aborted; steps++) {
+    const outcome = await store.transact(async (tx) => {
+      const place = { view: viewOf(tx, prefix), env };
+      const run = await getRun(place.view);
+      const waitMs = (await dueTime(place, run, mount, activeTime)) - env.clock.now();
+      if (waitMs > 0) return waitMs;
+      return run?.state === 'Running'
+        ? advanceRun(place, run)
+        : beginRun(place, await autoTidyConfig.get(place.view));
+    });
+    if (typeof outcome === 'number') return outcome;
+    if (outcome.state !== 'Finished') continue;
+    env.log.write('info', 'tidy of certificates finished', { mount: mount.path, checked: outcome.checked });
+    env.metrics.increment('vault.secrets.pki.tidy.success');
+    await storedCounts({ env, read: (work) => store.read((tx) => work(viewOf(tx, prefix))) }, mount);
+  }
+  return 0;
+}
+
+async function dueTime(
+  { view, env }: Place,
+  run: TidyRun | undefined,
+  mount: MountEntry,
+  activeTime: number,
+): Promise<number> {
+  if (run?.state === 'Running')
+    return run.settings.pause_duration > 0 ? run.time + run.settings.pause_duration : 0;
+  const config = await autoTidyConfig.get(view);
+  if (!config.enabled) return Number.POSITIVE_INFINITY;
+  const last = Math.max(run?.time ?? 0, (await getJson<number>(view, ENABLED_TIME)) ?? 0);
+  const due = last + Math.max(config.interval_duration, INTERVAL_MS_MIN);
+  if (last >= activeTime) return due;
+  // Each mount has its own place in the window, so that they do not all begin together.
+  const share = (env.crypto.sha256(utf8(mount.uuid))[0] ?? 0) / 255;
+  return Math.max(
+    due,
+    activeTime +
+      (1 - share) * config.min_startup_backoff_duration +
+      share * config.max_startup_backoff_duration,
+  );
+}
+
+/** Counts by keys: a counter in storage would make all issues of a mount conflict. Null unless the mount asks for counts. */
+export async function storedCounts(world: Pick<World, 'read' | 'env'>, mount: MountEntry): Promise<Json> {
+  const config = await world.read(autoTidyConfig.get);
+  const count = async (prefix: string, metric: string): Promise<number | null> => {
+    if (!config.maintain_stored_certificate_counts) return null;
+    let total = 0;
+    for await (const keys of keyPages(world, prefix)) total += keys.length;
+    if (config.publish_stored_certificate_count_metrics)
+      world.env.metrics.gauge(metric, total, { mount_point: mount.path });
+    return total;
+  };
+  return {
+    current_cert_store_count: await count(CERTIFICATE_PREFIX, 'vault.secrets.pki.total_certificates_stored'),
+    current_revoked_cert_count: await count(
+      REVOKED_PREFIX,
+      'vault.secrets.pki.total_revoked_certificates_stored',
+    ),
+  };
+}

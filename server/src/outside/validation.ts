@@ -1,0 +1,142 @@
+/**
+ * Looks at the hosts that ACME clients claim. Strangers name these hosts, so this goes to ports 80 and 443 alone, past every
+ * proxy, and its errors tell nothing of a page.
+ */
+import { lookup, Resolver } from 'node:dns/promises';
+import { once } from 'node:events';
+import { get as getPlain, type IncomingMessage } from 'node:http';
+import { get as getTls } from 'node:https';
+import { isIP, type LookupFunction } from 'node:net';
+import { connect } from 'node:tls';
+import type { Signal } from '@holdfast/core/base/env';
+import type { ClaimedHost, Validation } from '@holdfast/core/base/outside';
+import { Fault } from '@holdfast/core/base/refusal';
+import { checkAddress, hostOf } from './addresses.ts';
+
+const LOOK_MS_MAX = 10_000;
+const DNS_MS_MAX = 2000;
+const LOOKS_MAX = 256;
+const REDIRECTS_MAX = 10;
+/** A key authorization has 87. */
+const PAGE_BYTES_MAX = 512;
+const PROTOCOL = 'acme-tls/1';
+
+export const validation: Validation = {
+  page: (claimed, path, signal) => bounded(signal, (ended) => page(claimed, path, ended)),
+  records: ({ host, resolver }, signal) =>
+    bounded(signal, async (ended) =>
+      (await resolverAt(resolver, ended).resolveTxt(host)).map((parts) => parts.join('')),
+    ),
+  certificate: (claimed, signal) => bounded(signal, (ended) => certificate(claimed, ended)),
+};
+
+let looks = 0;
+
+async function bounded<T>(signal: Signal, look: (ended: AbortSignal) => Promise<T>): Promise<T> {
+  if (looks >= LOOKS_MAX || signal.aborted) throw new Fault('the server is busy with other challenges');
+  const ending = new AbortController();
+  const end = () => ending.abort();
+  const timer = setTimeout(end, LOOK_MS_MAX);
+  signal.addEventListener('abort', end, { once: true });
+  looks += 1;
+  try {
+    return await look(ending.signal);
+  } catch (failure) {
+    if (ending.signal.aborted) throw new Fault(`no answer within ${LOOK_MS_MAX / 1000} s`);
+    // Of a host with several addresses.
+    throw failure instanceof AggregateError ? failure.errors[0] : failure;
+  } finally {
+    looks -= 1;
+    clearTimeout(timer);
+    signal.removeEventListener('abort', end);
+  }
+}
+
+function resolverAt(server: string, ended: AbortSignal): Resolver {
+  const resolver = new Resolver({ timeout: DNS_MS_MAX, tries: 2 });
+  if (server !== '') resolver.setServers([server]);
+  ended.addEventListener('abort', () => resolver.cancel());
+  return resolver;
+}
+
+async function addressesOf(host: string, server: string, ended: AbortSignal): Promise<readonly string[]> {
+  if (server === '') return (await lookup(host, { all: true })).map(({ address }) => address);
+  const resolver = resolverAt(server, ended);
+  const answers = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
+  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+}
+
+/** The addresses that it checks are those that are dialled. */
+function dialling(server: string, ended: AbortSignal) {
+  const checked = async (host: string) => {
+    const addresses = await addressesOf(host, server, ended);
+    if (addresses.length === 0) throw new Fault(`${host} cannot be resolved`);
+    for (const address of addresses) checkAddress(host, address);
+    return addresses.map((address) => ({ address, family: isIP(address) }));
+  };
+  const find: LookupFunction = (host, _options, done) =>
+    void checked(host).then(
+      (all) => done(null, all),
+      (failure) => done(failure, '', 0),
+    );
+  // The host has no trusted certificate yet: that is why it asks.
+  return { lookup: find, autoSelectFamily: true, rejectUnauthorized: false };
+}
+
+async function page({ host, resolver }: ClaimedHost, path: string, signal: AbortSignal): Promise<string> {
+  let url = new URL(`http://${isIP(host) === 6 ? `[${host}]` : host}${path}`);
+  for (let hop = 0; hop < REDIRECTS_MAX; hop++) {
+    const options = {
+      ...dialling(resolver, signal),
+      hostname: hostOf(url),
+      path: url.pathname + url.search,
+      agent: false,
+      signal,
+    };
+    const get = url.protocol === 'https:' ? getTls : getPlain;
+    const reply = await new Promise<IncomingMessage>((resolve, reject) =>
+      get(options, resolve).on('error', reject),
+    );
+    if (reply.statusCode === 200) return bodyOf(reply);
+    reply.destroy();
+    if (reply.headers.location === undefined)
+      throw new Fault(`${url.host} answers with status ${reply.statusCode}`);
+    url = new URL(reply.headers.location, url);
+    if (!/^https?:$/.test(url.protocol) || url.port !== '')
+      throw new Fault('a redirect leads away from ports 80 and 443');
+  }
+  throw new Fault(`${host} redirects ${REDIRECTS_MAX} times`);
+}
+
+async function bodyOf(reply: IncomingMessage): Promise<string> {
+  let body = '';
+  for await (const part of reply.setEncoding('utf8')) {
+    body += part;
+    if (body.length > PAGE_BYTES_MAX) throw new Fault(`the page is longer than ${PAGE_BYTES_MAX} bytes`);
+  }
+  return body;
+}
+
+async function certificate({ host, resolver }: ClaimedHost, signal: AbortSignal): Promise<Uint8Array> {
+  const socket = connect({
+    ...dialling(resolver, signal),
+    host,
+    port: 443,
+    servername: host,
+    ALPNProtocols: [PROTOCOL],
+  });
+  try {
+    // `once` hears the error that counts; a later one must find a listener too.
+    await once(
+      socket.on('error', () => undefined),
+      'secureConnect',
+      { signal },
+    );
+    const shown = socket.getPeerX509Certificate();
+    if (socket.alpnProtocol !== PROTOCOL || shown === undefined)
+      throw new Fault(`${host} does not speak ${PROTOCOL}`);
+    return new Uint8Array(shown.raw);
+  } finally {
+    socket.destroy();
+  }
+}
