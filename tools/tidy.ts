@@ -104,9 +104,9 @@ export function leftovers(files: readonly File[]): readonly string[] {
   return found;
 }
 
-/** Numbers of lists that a reader does not have: the reason itself belongs there. */
+/** Numbers of lists that a reader does not have: the reason itself belongs there. S3 is the object store. */
 const DEAD_REFERENCES =
-  /\b(?:[Cc]ontract|[Aa]rchitecture|[Ii]nvariants?|[Pp]erformance) (?:section |line |row )?\d|\b[SP]\d{1,2}\b(?!['"`-])/;
+  /\b(?:[Cc]ontract|[Aa]rchitecture|[Ii]nvariants?|[Pp]erformance) (?:section |line |row )?\d|\b(?!S3\b)[SP]\d{1,2}\b(?!['"`-])/;
 
 /** Comments and names of tests that cite such a number. */
 export function deadReferences(files: readonly File[]): readonly string[] {

@@ -482,6 +482,9 @@ test('the endpoints that ask for a DR operation token are exactly these', () => 
     'read sys/replication/dr/secondary/stranded',
     'read sys/replication/dr/secondary/stranded/{id}',
     'read sys/replication/dr/secondary/stranded/{id}/records',
+    'update sys/replication/dr/drill/finish',
+    'update sys/replication/dr/drill/request',
+    'update sys/replication/dr/drill/start',
     'update sys/replication/dr/secondary/config/reload/{subsystem}',
     'update sys/replication/dr/secondary/disable',
     'update sys/replication/dr/secondary/generate-public-key',
@@ -511,10 +514,14 @@ test('the endpoints that a DR secondary opens to a DR operation token alone are 
     .filter(([endpoint, operation]) => endpoint.operations[operation]?.onDrSecondary !== undefined)
     .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
   assert.deepEqual(found.sort(), [
+    'read sys/replication/dr/backup/status',
+    'read sys/replication/dr/drill/record/{id}',
+    'read sys/replication/dr/drill/status',
     'read sys/storage/raft/autopilot/configuration',
     'read sys/storage/raft/autopilot/state',
     'read sys/storage/raft/configuration',
     'read sys/storage/raft/snapshot',
+    'update sys/replication/dr/drill/verify',
     'update sys/seal',
     'update sys/step-down',
     'update sys/storage/raft/autopilot/configuration',
