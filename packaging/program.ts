@@ -27,12 +27,18 @@ const PARTS = [
   { name: 'datagrams', test: /\/process\/datagrams\.ts/ },
   {
     name: 'server',
-    test: /\/(?:core|api)\/src\/|\/server\/src\/(?!backup\/s3\/|storage\/postgresql\/)|\/node_modules\/(?:@node-rs|classic-level|abstract-level|module-error|level-|buffer|base64-js|ieee754|is-buffer|maybe-combine)/,
+    test: /\/(?:core|api)\/src\/|\/server\/src\/(?!outside\/databases\/(?:postgresql|mysql|redis)|backup\/s3\/|storage\/postgresql\/)|\/node_modules\/(?:@node-rs|classic-level|abstract-level|module-error|level-|buffer|base64-js|ieee754|is-buffer|maybe-combine)/,
   },
   { name: 's3', test: /\/backup\/s3\/|\/node_modules\/(?:aws4|@rgrove)\// },
-  { name: 'postgresql', test: /\/storage\/postgresql\/|\/node_modules\/(?:pg|postgres-|split2|xtend)/ },
+  {
+    name: 'postgresql',
+    test: /\/storage\/postgresql\/|\/databases\/postgresql|\/node_modules\/(?:pg|postgres-|split2|xtend)/,
+  },
   { name: 'import', test: /\/commands\/operator\/import\// },
   { name: 'qr-code', test: /\/node_modules\/uqr\// },
+  { name: 'mysql', test: /\/databases\/mysql/ },
+  { name: 'redis', test: /\/databases\/redis/ },
+  { name: 'cron', test: /\/node_modules\/croner\// },
   { name: 'certificates', test: /\/node_modules\// },
 ];
 

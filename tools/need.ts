@@ -26,6 +26,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   pip3: 'python3-pip',
   taskset: 'util-linux',
   etcd: 'etcd-server',
+  '/usr/sbin/mariadbd': 'mariadb-server-core',
 };
 
 export function isRoot(): boolean {

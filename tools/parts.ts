@@ -39,7 +39,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   crash: { kind: 'proof', places: ['crash'], alone: 2 },
   databases: {
     kind: 'proof',
-    places: ['server/src/storage/postgresql', 'server/src/migrate'],
+    places: ['server/src/storage/postgresql', 'server/src/migrate', 'acceptance/databases'],
     realTime: true,
   },
   browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 2 },

@@ -72,7 +72,6 @@ export const ABSENT_ENGINES: readonly Absent[] = [
     'rabbitmq',
     'terraform',
   ].map((name) => ({ name, instead: 'make the credentials with a job, and keep them in a kv mount' })),
-  { name: 'database', instead: 'make the users with a job, and keep their passwords in a kv mount' },
   ...['gcpkms', 'keymgmt', 'kmip', 'transform'].map((name) => ({ name, instead: OTHER_SERVER })),
 ];
 

@@ -6,6 +6,7 @@ import { kubernetesBackend } from './auth/kubernetes/backend.ts';
 import { tokenBackend } from './auth/token/backend.ts';
 import { userpassBackend } from './auth/userpass/backend.ts';
 import { cubbyholeBackend } from './engines/cubbyhole/backend.ts';
+import { databaseBackend } from './engines/database/backend.ts';
 import { identityBackend } from './engines/identity/backend.ts';
 import { kvBackend } from './engines/kv/backend.ts';
 import { pkiBackend } from './engines/pki/backend.ts';
@@ -24,6 +25,7 @@ export const BACKENDS: readonly Backend[] = [
   tokenBackend,
   userpassBackend,
   cubbyholeBackend,
+  databaseBackend,
   identityBackend,
   kvBackend,
   pkiBackend,

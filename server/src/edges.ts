@@ -11,6 +11,7 @@ import { DATABASE_FOLDER, type VaultEdges } from './compose.ts';
 import { CLUSTER_PORT, distinctSockets, parseHostPort } from './config/address.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { NO_CLUSTERING } from './no-clustering.ts';
+import { createDatabases } from './outside/databases/lanes.ts';
 import { httpOutside } from './outside/http.ts';
 import { descriptorLimit, shareDescriptors } from './process/descriptors.ts';
 
@@ -47,7 +48,7 @@ export function edges(env: Env, config: ServerConfig): Edges {
     clusterPort: port,
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port),
     unwrapAtPrimary: unwrapOverHttp(log),
-    outside: httpOutside,
+    outside: { ...httpOutside, databases: createDatabases() },
     openAuditDevice: auditDevices({ forbidden: ownPaths(config) }),
     backupEdge: backupEdge(env, storage),
     openLocalRecord:

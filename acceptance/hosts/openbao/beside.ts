@@ -100,6 +100,12 @@ async function answerTo(
 const OTHERS: ReadonlySet<string> = new Set([
   'allow_wildcards_in_identity_templates',
   'callback_mode',
+  'disable_automated_rotation',
+  'rotation_schedule',
+  'rotation_window',
+  'skip_import_rotation',
+  'skip_static_role_import_rotation',
+  'verify_connection',
   'jwks_pairs',
   'oauth2_metadata',
   'ocsp_max_retries',
@@ -129,7 +135,9 @@ function alike(name: string, value: unknown): unknown {
   }
   if (typeof value === 'object' && value !== null) {
     const isOther = (member: string) =>
-      OTHERS.has(member) || (member === 'issuer_id' && 'signed_key' in value);
+      OTHERS.has(member) ||
+      (member === 'rotation_period' && 'plugin_name' in value) ||
+      (member === 'issuer_id' && 'signed_key' in value);
     const members = Object.entries(value).filter(([member]) => !isOther(member));
     return Object.fromEntries(members.sort().map(([member, inner]) => [plain(member), alike(member, inner)]));
   }
@@ -140,6 +148,8 @@ function alike(name: string, value: unknown): unknown {
   if (/^\d{4}-\d\d-\d\dT.*Z$/.test(text) && !text.startsWith('0001')) return 'time';
   if (/^(?:hvs\.|s\.)?[A-Za-z0-9]{24}$/.test(text)) return 'token';
   if (name === 'client_id' && /^[A-Za-z0-9]{26}$/.test(text)) return 'client id';
+  if (name === 'password') return `${text.length} characters`;
+  if (/^(?:v-|database\/creds\/)/.test(text)) return text.replace(/^v-(?:root|token)|\w{10,}/g, '...');
   const [, sealed] = /^(vault:v\d+:)[\w+/=-]+$/.exec(text) ?? [];
   if (sealed !== undefined) return `${sealed}...`;
   const [, label] = /^-----BEGIN ([A-Z0-9 ]+)-----\n.+-----\n?$/s.exec(text) ?? [];

@@ -2,6 +2,7 @@
 import { getJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { assert } from '../base/assert.ts';
+import type { Env } from '../base/env.ts';
 import { base62 } from '../base/ids.ts';
 import { DURATION_MS_MAX } from '../base/limits.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
@@ -54,6 +55,31 @@ export async function registerLease(tx: Tx, deps: TokenDeps, spec: LeaseSpec): P
     internal: spec.internal,
     ...(spec.unconfirmed && { unconfirmed: true as const }),
     ...(batch && spec.token.expireTime !== undefined && { tokenExpireTime: spec.token.expireTime }),
+  };
+  putSecretLease(tx, lease);
+  return lease;
+}
+
+/** A lease for a secret that its engine found in the world without one. No token holds it, and it is not renewed. */
+export function registerOrphanLease(
+  tx: Tx,
+  env: Env,
+  spec: Pick<LeaseSpec, 'path' | 'mountPath' | 'mountType' | 'storage' | 'internal'>,
+  expireTime: number,
+): SecretLease {
+  const now = env.clock.now();
+  const ttlMs = Math.max(0, expireTime - now);
+  const lease: SecretLease = {
+    ...spec,
+    kind: 'secret',
+    id: `${spec.path}/${base62(env.entropy, RANDOM_LETTERS)}`,
+    tokenId: '',
+    issueTime: now,
+    expireTime: now + ttlMs,
+    lastRenewal: undefined,
+    ttlMs,
+    maxTtlMs: 0,
+    renewable: false,
   };
   putSecretLease(tx, lease);
   return lease;

@@ -22,11 +22,16 @@ let anonymous: Promise<SecureContext> | undefined;
 
 /** A context that trusts them, with a client's certificate where `options` has one. After a Fault the next call tries again. */
 export async function trustingMachine(options: SecureContextOptions = {}): Promise<SecureContext> {
-  known ??= read();
-  const authorities = await known;
+  const authorities = await machineAuthorities();
   if (options.cert !== undefined) return contextOf(authorities, options);
   anonymous ??= contextOf(authorities, {});
   return anonymous;
+}
+
+/** As PEM, for a library that takes no context. */
+export function machineAuthorities(): Promise<readonly string[]> {
+  known ??= read();
+  return known;
 }
 
 function read(): Promise<readonly string[]> {

@@ -1,4 +1,6 @@
 /** sys/plugins/catalog: the backends that can be mounted. */
+
+import { DATABASE_PLUGINS } from '@holdfast/api/endpoints/database';
 import {
   sysPluginsCatalog,
   sysPluginsCatalogEntry,
@@ -7,16 +9,20 @@ import {
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import type { Json, Response } from '../../logical/request.ts';
-import { type Catalog, mountable, type Plugin } from '../../mounts/catalog.ts';
+import { type Catalog, CORE_PLUGIN_VERSION, mountable, type Plugin } from '../../mounts/catalog.ts';
 
 const KINDS: readonly string[] = ['auth', 'database', 'secret'];
 
-function ofKind(catalog: Catalog, kind: string): Catalog {
+type Listed = Pick<Plugin, 'name' | 'version'> & { readonly kind: string };
+
+function ofKind(catalog: Catalog, kind: string): readonly Listed[] {
   if (!KINDS.includes(kind)) throw badRequest(`${JSON.stringify(kind)} is not a supported plugin type`);
+  if (kind === 'database')
+    return DATABASE_PLUGINS.toSorted().map((name) => ({ name, kind, version: CORE_PLUGIN_VERSION }));
   return mountable(catalog).filter((plugin) => plugin.kind === kind);
 }
 
-function shown(plugin: Plugin): Json {
+function shown(plugin: Listed): Json {
   return {
     builtin: true,
     deprecation_status: 'supported',
@@ -27,7 +33,9 @@ function shown(plugin: Plugin): Json {
 }
 
 async function readAll({ backends }: SystemContext): Promise<Response> {
-  const data: Record<string, unknown> = { detailed: mountable(backends).map(shown) };
+  const data: Record<string, unknown> = {
+    detailed: KINDS.flatMap((kind) => ofKind(backends, kind)).map(shown),
+  };
   for (const kind of KINDS) {
     const names = ofKind(backends, kind).map((plugin) => plugin.name);
     if (names.length > 0) data[kind] = names;

@@ -224,13 +224,13 @@ async function ask(
   return rows;
 }
 
-async function leave(client: pg.Client): Promise<void> {
+export async function leave(client: pg.Client): Promise<void> {
   const late = setTimeout(() => client.connection.stream.destroy(), CLOSE_MS_MAX);
   await client.end().catch(() => undefined);
   clearTimeout(late);
 }
 
-function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): readonly Way[] {
+export function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): readonly Way[] {
   const plain = { ...host, tls: false };
   const encrypted = { ...host, tls: true };
   if (host.host.startsWith('/') || mode === 'disable') return [plain];
@@ -239,7 +239,10 @@ function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): reado
 }
 
 /** Read for each connection, so that renewed files are used. The modes mean what they mean to PostgreSQL's programs. */
-async function tlsOptions(tls: DatabaseAddress['tls']): Promise<ConnectionOptions> {
+export async function tlsOptions(
+  tls: DatabaseAddress['tls'],
+  inline: Pick<ConnectionOptions, 'ca' | 'cert' | 'key'> = {},
+): Promise<ConnectionOptions> {
   const own = tls.rootCertificate !== undefined && tls.rootCertificate !== 'system';
   const checksChain = tls.mode.startsWith('verify') || (tls.mode === 'require' && own);
   const options = {
@@ -249,8 +252,11 @@ async function tlsOptions(tls: DatabaseAddress['tls']): Promise<ConnectionOption
     ...(tls.certificate !== undefined && { cert: readTlsFile('sslcert', tls.certificate) }),
     ...(tls.key !== undefined && { key: readTlsFile('sslkey', tls.key) }),
     ...(tls.keyPassword !== undefined && { passphrase: tls.keyPassword }),
+    ...inline,
   };
-  return checksChain && !own ? { ...options, secureContext: await trustingMachine(options) } : options;
+  return checksChain && options.ca === undefined
+    ? { ...options, secureContext: await trustingMachine(options) }
+    : options;
 }
 
 function readTlsFile(setting: string, path = ''): string {

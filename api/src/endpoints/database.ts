@@ -1,0 +1,285 @@
+/** Users and passwords of databases. */
+import { declare, type Field } from '../endpoint.ts';
+import { LIST_PAGE } from './paging.ts';
+
+type Fields = Readonly<Record<string, Field>>;
+
+export const DATABASE_PLUGINS = [
+  'postgresql-database-plugin',
+  'mysql-database-plugin',
+  'mysql-aurora-database-plugin',
+  'mysql-rds-database-plugin',
+  'mysql-legacy-database-plugin',
+  'redis-database-plugin',
+  'valkey-database-plugin',
+] as const;
+
+const CONNECTION = { name: { type: 'string', in: 'path', description: 'Name of the connection.' } } as const;
+const ROLE = { name: { type: 'string', in: 'path', description: 'Name of the role.' } } as const;
+
+function statements(description: string) {
+  return { type: 'list', whole: true, description } as const;
+}
+
+const SCHEDULE = {
+  rotation_period: { type: 'duration', description: 'Time between two rotations, at least 5 seconds.' },
+  rotation_schedule: {
+    type: 'string',
+    description: 'Cron schedule in UTC, such as "0 3 * * SAT", in place of a period.',
+  },
+  rotation_window: {
+    type: 'duration',
+    description:
+      'How late a scheduled rotation may be, at least 1 hour. A missed one waits for the next date.',
+  },
+} as const satisfies Fields;
+
+/** A read shows these as `connection_details`, without the sensitive ones. */
+export const CONNECTION_DETAILS = {
+  connection_url: {
+    type: 'string',
+    pasted: true,
+    description: 'Address of the database, with {{username}} and {{password}} in place of the login.',
+  },
+  host: { type: 'string', name: true, description: 'Redis: name or address of the server.' },
+  port: { type: 'int', description: 'Redis: port of the server, usually 6379.' },
+  username: { type: 'string', description: 'The root user, which creates and drops the others.' },
+  password: { type: 'string', sensitive: true, description: 'Password of the root user. No read shows it.' },
+  username_template: { type: 'string', description: 'Go template for the names of new users.' },
+  password_authentication: {
+    type: 'string',
+    choices: ['password', 'scram-sha-256'],
+    description: 'PostgreSQL: with "scram-sha-256" statements carry a hash in place of the password.',
+  },
+  self_managed: {
+    type: 'bool',
+    description: 'Static users change their own passwords, and there is no root user.',
+  },
+  tls: { type: 'bool', description: 'Redis: connect with TLS.' },
+  insecure_tls: { type: 'bool', description: 'Redis: accept any certificate.' },
+  ca_cert: { type: 'string', public: true, description: 'Redis: authorities (PEM) of the server.' },
+  tls_ca: { type: 'string', public: true, description: 'Authorities (PEM) of the server.' },
+  tls_certificate: { type: 'string', public: true, description: 'PostgreSQL: client certificate (PEM).' },
+  private_key: {
+    type: 'string',
+    sensitive: true,
+    description: 'PostgreSQL: key (PEM) of the client certificate.',
+  },
+  tls_certificate_key: {
+    type: 'string',
+    sensitive: true,
+    description: 'MySQL: client certificate and its key (PEM).',
+  },
+  tls_server_name: { type: 'string', description: 'MySQL: the name in the certificate of the server.' },
+  tls_skip_verify: { type: 'bool', description: 'MySQL: accept any certificate.' },
+  max_open_connections: { type: 'int', description: 'Without effect: statements share one session.' },
+  max_idle_connections: { type: 'int', description: 'A negative number ends the session after each use.' },
+  max_connection_lifetime: { type: 'duration', description: 'How long a session is used again.' },
+  disable_escaping: { type: 'bool', description: 'Without effect: name and password always count as typed.' },
+  auth_type: { type: 'string', description: 'Logins of cloud platforms are not supported.' },
+  service_account_json: { type: 'string', sensitive: true, description: 'Without effect.' },
+} as const satisfies Fields;
+
+export const databaseConnections = declare({
+  backend: 'database',
+  path: 'config',
+  synopsis: 'Lists the connections.',
+  description: 'Lists the names of the connections to databases.',
+  fields: LIST_PAGE,
+  operations: { list: { summary: 'List the connections.', access: 'token' } },
+});
+
+export const databaseConnection = declare({
+  backend: 'database',
+  path: 'config/{name}',
+  synopsis: 'A connection to a database.',
+  description: `Says where a database is, how the engine logs in, and which roles may use it. A write changes only the fields that
+it gives. The users of a deleted connection are still dropped when their leases end.`,
+  freeForm: true,
+  fields: {
+    ...CONNECTION,
+    plugin_name: {
+      type: 'string',
+      name: true,
+      choices: DATABASE_PLUGINS,
+      description: 'The kind of database.',
+    },
+    plugin_version: { type: 'string', description: 'Empty, or the version of the built-in plugin.' },
+    ...CONNECTION_DETAILS,
+    allowed_roles: {
+      type: 'list',
+      description: 'Roles that may use the connection; "*" stands for any text.',
+    },
+    verify_connection: {
+      type: 'bool',
+      default: true,
+      description: 'Log in before the connection is stored.',
+    },
+    password_policy: { type: 'string', name: true, description: 'Name of the policy for new passwords.' },
+    root_rotation_statements: statements('Statements that change the password of the root user.'),
+    ...SCHEDULE,
+    disable_automated_rotation: { type: 'bool', description: 'Suspends the period or schedule.' },
+    skip_static_role_import_rotation: {
+      type: 'bool',
+      description: 'New static roles keep their password until their first rotation.',
+    },
+  },
+  operations: {
+    read: { summary: 'Show a connection.', access: 'token' },
+    update: { summary: 'Create or change a connection.', access: 'token', status: 204 },
+    delete: { summary: 'Delete a connection.', access: 'token', status: 204 },
+  },
+});
+
+export const databaseStatus = declare({
+  backend: 'database',
+  path: 'status/{name}',
+  synopsis: 'Checks a connection.',
+  description: `Logs in at the database. Tells of the rotation of the root password, and of the search for users whose leases a
+failover lost.`,
+  fields: CONNECTION,
+  operations: { read: { summary: 'Check a connection.', access: 'token' } },
+});
+
+export const databaseReset = declare({
+  backend: 'database',
+  path: 'reset/{name}',
+  synopsis: 'Connects anew.',
+  description: 'Ends the session with the database, and logs in again.',
+  fields: CONNECTION,
+  operations: { update: { summary: 'Reset a connection.', access: 'token', status: 204 } },
+});
+
+export const databaseReload = declare({
+  backend: 'database',
+  path: 'reload/{plugin_name}',
+  synopsis: 'Resets the connections of a plugin.',
+  description: 'Resets every connection of this mount that uses the plugin.',
+  fields: { plugin_name: { type: 'string', in: 'path', description: 'Name of the plugin.' } },
+  operations: { update: { summary: 'Reset the connections of a plugin.', access: 'token' } },
+});
+
+export const databaseRotateRoot = declare({
+  backend: 'database',
+  path: 'rotate-root/{name}',
+  synopsis: 'Rotates the root password.',
+  description: 'Gives the root user of a connection a new password, which only the engine knows.',
+  fields: CONNECTION,
+  operations: { update: { summary: 'Rotate the root password.', access: 'token', status: 204 } },
+});
+
+const DB_NAME = { type: 'string', name: true, description: 'Name of the connection.' } as const;
+
+export const databaseRoles = declare({
+  backend: 'database',
+  path: 'roles',
+  synopsis: 'Lists the dynamic roles.',
+  description: 'Lists the names of the roles that create users.',
+  fields: LIST_PAGE,
+  operations: { list: { summary: 'List the dynamic roles.', access: 'token' } },
+});
+
+export const databaseRole = declare({
+  backend: 'database',
+  path: 'roles/{name}',
+  synopsis: 'A role that creates a user for each request.',
+  description: `Statements hold {{name}}, {{password}} and {{expiration}}. For Redis the creation statement is a JSON list of ACL
+rules. A write changes only the fields that it gives.`,
+  fields: {
+    ...ROLE,
+    db_name: DB_NAME,
+    creation_statements: statements(
+      'Statements that create a user, with {{name}}, {{password}} and {{expiration}}.',
+    ),
+    default_ttl: { type: 'duration', description: 'How long a user lives without a renewal.' },
+    max_ttl: { type: 'duration', description: 'How long a user lives at most.' },
+    revocation_statements: statements('Statements that drop a user, in place of the built-in ones.'),
+    renew_statements: statements('PostgreSQL: statements that set a new {{expiration}}.'),
+    rollback_statements: statements('Statements that clean up after a failed creation.'),
+    credential_type: {
+      type: 'string',
+      choices: ['password', 'client_certificate'],
+      description: 'How users log in.',
+    },
+    credential_config: {
+      type: 'kvpairs',
+      description:
+        'For passwords: password_policy. For certificates: ca_cert, ca_private_key, common_name_template, key_type, key_bits, signature_bits.',
+    },
+  },
+  operations: {
+    read: { summary: 'Show a dynamic role.', access: 'token' },
+    update: { summary: 'Create or change a dynamic role.', access: 'token', status: 204 },
+    delete: { summary: 'Delete a dynamic role.', access: 'token', status: 204 },
+  },
+});
+
+export const databaseCreds = declare({
+  backend: 'database',
+  path: 'creds/{name}',
+  synopsis: 'Creates a user.',
+  description: 'Creates a user of the database. The engine drops it when its lease ends.',
+  fields: ROLE,
+  operations: { read: { summary: 'Create a user.', access: 'token' } },
+});
+
+export const databaseStaticRoles = declare({
+  backend: 'database',
+  path: 'static-roles',
+  synopsis: 'Lists the static roles.',
+  description: 'Lists the names of the roles that rotate the password of one user.',
+  fields: LIST_PAGE,
+  operations: { list: { summary: 'List the static roles.', access: 'token' } },
+});
+
+export const databaseStaticRole = declare({
+  backend: 'database',
+  path: 'static-roles/{name}',
+  synopsis: 'A role that rotates the password of an existing user.',
+  description: 'A new role rotates the password at once. The user of a deleted role keeps its last password.',
+  fields: {
+    ...ROLE,
+    db_name: DB_NAME,
+    username: { type: 'string', description: 'The user in the database.' },
+    ...SCHEDULE,
+    rotation_statements: statements(
+      'Statements that set {{password}} for {{name}}, in place of the built-in ones.',
+    ),
+    skip_import_rotation: {
+      type: 'bool',
+      description: 'Keep the present password until the first rotation.',
+    },
+    password: { type: 'string', sensitive: true, description: 'The present password of the user.' },
+    self_managed_password: {
+      type: 'string',
+      sensitive: true,
+      deprecated: true,
+      description: 'The same as password.',
+    },
+    credential_type: { type: 'string', choices: ['password'], description: 'How the user logs in.' },
+    credential_config: { type: 'kvpairs', description: 'May name a password_policy.' },
+  },
+  operations: {
+    read: { summary: 'Show a static role.', access: 'token' },
+    update: { summary: 'Create or change a static role.', access: 'token', status: 204 },
+    delete: { summary: 'Delete a static role.', access: 'token', status: 204 },
+  },
+});
+
+export const databaseStaticCreds = declare({
+  backend: 'database',
+  path: 'static-creds/{name}',
+  synopsis: 'The password of a static role.',
+  description: 'Shows the present password, and the seconds until its rotation.',
+  fields: ROLE,
+  operations: { read: { summary: 'Show the password of a static role.', access: 'token' } },
+});
+
+export const databaseRotateRole = declare({
+  backend: 'database',
+  path: 'rotate-role/{name}',
+  synopsis: 'Rotates the password of a static role.',
+  description: 'Rotates the password now. A period begins anew.',
+  fields: ROLE,
+  operations: { update: { summary: 'Rotate the password of a static role.', access: 'token', status: 204 } },
+});

@@ -1,0 +1,163 @@
+/**
+ * A database user whose password the engine keeps. Each password derives from the one before it and the seed of the mount.
+ * So a cluster that missed some rotations finds the present password by trying the successors of the one that it has.
+ */
+import { DatabaseFailure, failedAs } from '../../base/databases.ts';
+import type { World } from '../../logical/reach.ts';
+import { generatePassword } from '../../policy/password-policy.ts';
+import type { Task } from './agenda.ts';
+import { type Connection, failure } from './connection.ts';
+import { exclusively, memoryOf } from './memory.ts';
+import { getPassword, type Password, passwordPolicy, putPassword } from './password.ts';
+import { AFTERMATH_MS, currentEpoch, derivedEntropy, getSeed } from './seed.ts';
+import { inSession, logIn, type SessionOptions, type Work } from './session.ts';
+
+export type Account = {
+  readonly owner: Task;
+  readonly connection: Connection;
+  readonly name: string;
+  readonly policy: string;
+  readonly statements: readonly string[];
+  /** It changes its password itself, so no other user could help it back in. */
+  readonly isOnItsOwn: boolean;
+};
+
+/** Successors that are tried. Each wrong one is a failed login, which a database may count against the user. */
+const GUESSES_AFTER_FAILOVER_MAX = 64;
+export const GUESSES_MAX = 2;
+const GUESS_PAUSE_MS = 300_000;
+/** A rotation may overtake a request that waits for the session. */
+const LOGINS_MAX = 3;
+
+export function rootAccount(connection: Connection): Account {
+  return {
+    owner: `root/${connection.name}`,
+    connection,
+    name: connection.details.username ?? '',
+    policy: connection.passwordPolicy,
+    statements: connection.rotationStatements,
+    isOnItsOwn: true,
+  };
+}
+
+export async function asRoot<T>(
+  world: World,
+  connection: Connection,
+  work: Work<T>,
+  options: SessionOptions = {},
+): Promise<T> {
+  const root = rootAccount(connection);
+  for (let attempt = 1; ; attempt++) {
+    const { current } = await storedPassword(world, root);
+    try {
+      return await inSession(world, connection, { name: root.name, password: current }, options, work);
+    } catch (error) {
+      if (!failedAs(error, 'denied') || current === '' || attempt === LOGINS_MAX) throw error;
+      await exclusively(world, root.owner, async () => {
+        const stored = await storedPassword(world, root);
+        if (stored.current === current) await regain(world, root, stored, error);
+      });
+    }
+  }
+}
+
+/** Finds and stores the password that the database takes in place of the stored one; otherwise throws `denial`. */
+export async function regain(
+  world: World,
+  account: Account,
+  stored: Password,
+  denial: DatabaseFailure,
+): Promise<Password> {
+  const { nextGuesses } = memoryOf(world.env);
+  const now = world.env.clock.now();
+  const key = `${world.turn}${account.owner}/${stored.time}/${currentEpoch(world)}`;
+  const isPausing = now < (nextGuesses.get(key) ?? 0);
+  const found = await guess(world, account, stored, isPausing ? 0 : guessesFor(world, stored));
+  if (found !== undefined) return adopt(world, account, stored, found);
+  if (!isPausing) nextGuesses.set(key, now + GUESS_PAUSE_MS);
+  throw denial;
+}
+
+/** The first that logs in, of the pending password and `count` successors. */
+export async function guess(
+  world: World,
+  account: Account,
+  stored: Password,
+  count: number,
+): Promise<string | undefined> {
+  if (stored.pending !== undefined && (await denialOf(world, account, stored.pending)) === undefined)
+    return stored.pending;
+  let current = stored.current;
+  for (let step = 0; step < count; step++) {
+    current = await successor(world, account, { ...stored, current });
+    if (current !== stored.pending && (await denialOf(world, account, current)) === undefined) return current;
+  }
+  return undefined;
+}
+
+export function adopt(world: World, account: Account, stored: Password, found: string): Promise<Password> {
+  const facts = { connection: account.connection.name, username: account.name };
+  world.env.log
+    .named('database')
+    .write('warn', 'recovered a password whose rotation was not recorded', facts);
+  return replacePassword(world, account, stored, rotated(world, stored, found));
+}
+
+/** Undefined when the password logs in. Other failures than a refused password are thrown. */
+export async function denialOf(
+  world: World,
+  { connection, name }: Account,
+  password: string,
+): Promise<DatabaseFailure | undefined> {
+  try {
+    await logIn(world, connection, { name, password });
+    return undefined;
+  } catch (error) {
+    if (failedAs(error, 'denied')) return error;
+    throw error;
+  }
+}
+
+/** The derivation is a stored format: both sides of a pair have to arrive at the same password. */
+export async function successor(
+  world: World,
+  account: Account,
+  { current, salt }: Password,
+): Promise<string> {
+  const policy = await world.readAll((tx) => passwordPolicy(tx, account.policy));
+  const purpose = JSON.stringify([account.owner, account.name, salt, current]);
+  return generatePassword(derivedEntropy(world.env.crypto, await world.read(getSeed), purpose), policy);
+}
+
+export function rotated(world: World, { salt }: Password, current: string): Password {
+  return { current, salt, time: world.env.clock.now(), isRotated: true, epoch: currentEpoch(world) };
+}
+
+export async function storedPassword(world: World, { owner }: Account): Promise<Password> {
+  const stored = await world.read((view) => getPassword(view, owner));
+  if (stored === undefined)
+    throw new DatabaseFailure('unreached', 'the connection or role was deleted meanwhile');
+  return stored;
+}
+
+/** An operator's write in between wins. */
+export function replacePassword(
+  world: World,
+  { owner }: Account,
+  before: Password,
+  after: Password,
+): Promise<Password> {
+  return world.write(async (view) => {
+    if ((await getPassword(view, owner))?.current !== before.current) {
+      throw failure('another request changed or deleted the password meanwhile; try again');
+    }
+    putPassword(view, owner, after);
+    return after;
+  });
+}
+
+function guessesFor(world: World, stored: Password): number {
+  const [, ...later] = world.epochs();
+  const isAftermath = later.some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
+  return isAftermath || stored.epoch !== currentEpoch(world) ? GUESSES_AFTER_FAILOVER_MAX : GUESSES_MAX;
+}

@@ -1,0 +1,51 @@
+/** When the engine next attends to each of its tasks. An index by time spares the job a look at every role. */
+import { getJson, putJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import { EMPTY } from '../../base/bytes.ts';
+
+export type TaskKind = 'root' | 'static' | 'search';
+
+/** With the name of a connection, or of a static role. */
+export type Task = `${TaskKind}/${string}`;
+
+export type Plan = {
+  /** ms since 1970. */
+  readonly time: number;
+  /** Of the attempts since the last good one. */
+  readonly failures?: number;
+  readonly error?: string;
+};
+
+export const AT_ONCE: Plan = { time: 0 };
+
+const PLANS = 'plan/';
+const DUE = 'due/';
+const TIME_DIGITS = 15;
+
+export function getPlan(view: Tx, task: Task): Promise<Plan | undefined> {
+  return getJson(view, PLANS + task);
+}
+
+/** Undefined takes the task off the agenda. */
+export async function setPlan(view: Tx, task: Task, plan: Plan | undefined): Promise<void> {
+  const before = await getPlan(view, task);
+  if (before !== undefined) {
+    view.delete(dueKey(before.time, task));
+    view.delete(PLANS + task);
+  }
+  if (plan === undefined) return;
+  putJson(view, PLANS + task, plan);
+  view.put(dueKey(plan.time, task), EMPTY);
+}
+
+export async function dueTasks(view: Tx, now: number, limit: number): Promise<readonly Task[]> {
+  const later = dueKey(now + 1, '');
+  // Only `setPlan` writes these keys.
+  return (await view.scan(DUE, limit))
+    .filter((key) => key < later)
+    .map((key) => key.slice(later.length) as Task);
+}
+
+function dueKey(time: number, task: string): string {
+  return `${DUE}${String(Math.ceil(time)).padStart(TIME_DIGITS, '0')}/${task}`;
+}

@@ -1,0 +1,27 @@
+/** Users of databases that end with their leases, and passwords that rotate. */
+import type { Backend } from '../../logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
+import { configRoutes } from './config.ts';
+import { credsRoute } from './creds.ts';
+import { operationRoutes } from './operations.ts';
+import { roleRoutes } from './roles.ts';
+import { staticCredsRoutes } from './static-creds.ts';
+import { staticRoleRoutes } from './static-roles.ts';
+import { upkeep } from './upkeep.ts';
+import { userLeases } from './user.ts';
+
+export const databaseBackend: Backend = {
+  name: 'database',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  routes: [
+    ...configRoutes,
+    ...operationRoutes,
+    ...roleRoutes,
+    credsRoute,
+    ...staticRoleRoutes,
+    ...staticCredsRoutes,
+  ],
+  jobs: [upkeep],
+  secrets: userLeases,
+};

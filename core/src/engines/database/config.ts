@@ -1,0 +1,222 @@
+/** config/{name}: connections. */
+import type { Field } from '@holdfast/api';
+import {
+  CONNECTION_DETAILS,
+  DATABASE_PLUGINS,
+  databaseConnection,
+  databaseConnections,
+} from '@holdfast/api/endpoints/database';
+import { DatabaseFailure } from '../../base/databases.ts';
+import { badRequest, notFound, type Refusal } from '../../base/refusal.ts';
+import { type Context, route } from '../../logical/context.ts';
+import { pageOf } from '../../logical/page.ts';
+import { reaching, type World } from '../../logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { AT_ONCE, setPlan } from './agenda.ts';
+import {
+  CONNECTIONS,
+  type Connection,
+  dialectOf,
+  getConnection,
+  putConnection,
+  retireConnection,
+  usernameTemplateOf,
+} from './connection.ts';
+import { checkEntry } from './entry.ts';
+import { templateWarnings } from './names/mark.ts';
+import { getPassword, putPassword } from './password.ts';
+import type { PluginName } from './plugins.ts';
+import { changedSchedule, seconds } from './schedule.ts';
+import { currentEpoch, ensureSeed } from './seed.ts';
+import { logIn } from './session.ts';
+
+type Call = Context<typeof databaseConnection>;
+
+const DETAILS: Readonly<Record<string, Field>> = CONNECTION_DETAILS;
+const URL_LENGTH_MAX = 4096;
+const PASSWORD_IN_URL =
+  'Password found in connection_url, use a templated url to enable root rotation and prevent read access to password information.';
+
+/** The connection as the request leaves it. Refusal 400 for a mistake. */
+async function changed(call: Call) {
+  const { view, fields, env } = call;
+  const { name } = fields;
+  const old = await getConnection(view, name);
+  const connection: Connection = {
+    name,
+    plugin: pluginOf(fields.plugin_name ?? old?.plugin ?? '', fields.plugin_version ?? ''),
+    ...changedDetails(call, old),
+    allowedRoles: fields.allowed_roles ?? old?.allowedRoles ?? [],
+    verifies: fields.verify_connection,
+    passwordPolicy: fields.password_policy ?? old?.passwordPolicy ?? '',
+    rotationStatements: fields.root_rotation_statements ?? old?.rotationStatements ?? [],
+    schedule: await changedSchedule(fields, env.clock.now(), old?.schedule),
+    isScheduleDisabled: fields.disable_automated_rotation ?? old?.isScheduleDisabled ?? false,
+    skipsImportRotation: fields.skip_static_role_import_rotation ?? old?.skipsImportRotation ?? false,
+    limits: { defaultTtlMs: call.defaultLeaseTtlMs, maxTtlMs: call.maxLeaseTtlMs },
+  };
+  const stored = old && (await getPassword(view, `root/${name}`));
+  const password = fields.password ?? stored?.current ?? '';
+  checkEntry(connection);
+  checkDetails(connection, password);
+  const url = connection.details.connection_url ?? '';
+  const warnings = [
+    ...(url.includes('://') && redacted(url) !== url ? [PASSWORD_IN_URL] : []),
+    ...templateWarnings(env, usernameTemplateOf(connection)),
+  ];
+  return { connection, password, isNewPassword: password !== stored?.current, warnings };
+}
+
+function pluginOf(name: string, version: string): PluginName {
+  if (name === '') throw badRequest('empty plugin name');
+  const plugin = DATABASE_PLUGINS.find((known) => known === name);
+  if (plugin === undefined)
+    throw unusable(`plugin not found in the catalog: ${name}; there are ${DATABASE_PLUGINS.join(', ')}`);
+  if (version !== '' && !version.includes('+builtin'))
+    throw unusable(`plugin not found in the catalog: ${name} ${version}; leave plugin_version empty`);
+  return plugin;
+}
+
+function changedDetails(
+  { fields, request }: Call,
+  old: Connection | undefined,
+): Pick<Connection, 'details' | 'shownDetails'> {
+  const oldUrl = old?.details.connection_url;
+  // A client may write back the URL that it read.
+  const isEcho = oldUrl !== undefined && fields.connection_url === redacted(oldUrl);
+  const given = Object.entries(fields).filter(
+    ([name]) => Object.hasOwn(DETAILS, name) && name !== 'password',
+  );
+  const details = {
+    ...old?.details,
+    ...Object.fromEntries(given),
+    ...(isEcho && { connection_url: oldUrl }),
+  };
+  const shown = Object.entries(request.body).filter(([name]) =>
+    Object.hasOwn(DETAILS, name)
+      ? !DETAILS[name]?.sensitive
+      : !Object.hasOwn(databaseConnection.fields, name),
+  );
+  return { details, shownDetails: { ...old?.shownDetails, ...Object.fromEntries(shown) } };
+}
+
+function checkDetails(connection: Connection, password: string): void {
+  const {
+    connection_url = '',
+    host,
+    port,
+    username,
+    auth_type,
+    password_authentication,
+  } = connection.details;
+  const isByHost = dialectOf(connection).kind === 'redis' && connection_url === '';
+  for (const [name, value] of Object.entries(
+    isByHost ? { host, port, username, password } : { connection_url },
+  )) {
+    if (!value) throw unusable(`${name} cannot be empty`);
+  }
+  if (connection_url.length > URL_LENGTH_MAX)
+    throw unusable(`connection_url is longer than ${URL_LENGTH_MAX} characters`);
+  if (/\{\{(?:username|password)\}\}/.test(`${username} ${password}`))
+    throw unusable('username and/or password cannot contain the template variables');
+  if (auth_type && auth_type !== 'username_password')
+    throw unusable(
+      `auth_type "${auth_type}" is not supported; log in with a password or a client certificate`,
+    );
+  if (
+    password_authentication &&
+    !DETAILS['password_authentication']?.choices?.includes(password_authentication)
+  ) {
+    throw unusable(`'${password_authentication}' is not a valid password authentication type`);
+  }
+}
+
+function unusable(reason: string): Refusal {
+  return badRequest(`error creating database object: ${reason}`);
+}
+
+/** Hides a password before the host, and one that is a parameter. */
+function redacted(url: string): string {
+  const hide = (all: string, before: string, password: string) =>
+    /^'?\{\{password\}\}'?$/.test(password) ? all : `${before}xxxxx`;
+  const login = url.includes('://') ? /^(\w+:\/\/[^:/]*:)([^/]+)(?=@)/ : /^([^:=]*:)(.+)(?=@)/;
+  return url.replace(login, hide).replace(/(password\s*=\s*)('(?:[^'\\]|\\.)*'|[^\s&]+)/g, hide);
+}
+
+async function verify(
+  { connection, password }: Awaited<ReturnType<typeof changed>>,
+  world: World,
+): Promise<void> {
+  const { username = '', self_managed } = connection.details;
+  if (!connection.verifies || self_managed) return;
+  await logIn(world, connection, { name: username, password }).catch((error: unknown) => {
+    if (!(error instanceof DatabaseFailure)) throw error;
+    const hint =
+      error.kind === 'denied' && password !== password.trim()
+        ? '; the password begins or ends with a space or a line end'
+        : '';
+    throw unusable(`error verifying connection: ${error.message}${hint}`);
+  });
+}
+
+async function store(call: Call): Promise<Response> {
+  const { view, env } = call;
+  const { connection, password, isNewPassword, warnings } = await changed(call);
+  const { name } = connection;
+  await ensureSeed(view, env.entropy);
+  putConnection(view, connection);
+  if (isNewPassword) {
+    putPassword(view, `root/${name}`, {
+      current: password,
+      salt: '',
+      time: env.clock.now(),
+      isRotated: false,
+      epoch: currentEpoch(call),
+    });
+  }
+  await setPlan(view, `root/${name}`, AT_ONCE);
+  await setPlan(view, `search/${name}`, AT_ONCE);
+  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+}
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const connection = await getConnection(view, fields.name);
+  if (connection === undefined) throw notFound();
+  const { schedule, details } = connection;
+  return {
+    data: {
+      allowed_roles: connection.allowedRoles,
+      connection_details: {
+        ...connection.shownDetails,
+        ...(details.connection_url && { connection_url: redacted(details.connection_url) }),
+      },
+      disable_automated_rotation: connection.isScheduleDisabled,
+      password_policy: connection.passwordPolicy,
+      plugin_name: connection.plugin,
+      plugin_version: '',
+      root_credentials_rotate_statements: connection.rotationStatements,
+      rotation_period: seconds(schedule.periodMs),
+      rotation_schedule: schedule.cron,
+      rotation_window: seconds(schedule.windowMs),
+      skip_static_role_import_rotation: connection.skipsImportRotation,
+      verify_connection: connection.verifies,
+    },
+  };
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  const connection = await getConnection(view, fields.name);
+  if (connection !== undefined) await retireConnection(view, connection);
+  return NO_CONTENT;
+}
+
+export const configRoutes = [
+  route(databaseConnections, {
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(CONNECTIONS, pageOf(fields)) } }),
+  }),
+  route(
+    databaseConnection,
+    { read, update: reaching({ ask: changed, reach: verify, handle: store }), delete: remove },
+    async ({ view, fields }) => (await getConnection(view, fields.name)) !== undefined,
+  ),
+];

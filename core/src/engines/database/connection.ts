@@ -1,0 +1,102 @@
+/** A connection as it is stored. The password of its root user has an entry of its own (password.ts). */
+import type { Fields } from '@holdfast/api';
+import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
+import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import { matchesAny } from '../../base/glob.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import type { Json } from '../../logical/request.ts';
+import type { TtlLimits } from '../../tokens/ttl.ts';
+import type { Dialect } from './dialects/dialect.ts';
+import { deletePassword } from './password.ts';
+import { PLUGINS, type PluginName } from './plugins.ts';
+import type { Schedule } from './schedule.ts';
+import { hasUsers } from './serials.ts';
+
+export type Details = Partial<
+  Pick<Fields<typeof databaseConnection>, Exclude<keyof typeof CONNECTION_DETAILS, 'password'>>
+>;
+
+export type Connection = {
+  readonly name: string;
+  readonly plugin: PluginName;
+  readonly details: Details;
+  /** The details in the types that the client sent, without secrets: clients compare them with their own. */
+  readonly shownDetails: Json;
+  readonly allowedRoles: readonly string[];
+  readonly verifies: boolean;
+  readonly passwordPolicy: string;
+  readonly rotationStatements: readonly string[];
+  readonly schedule: Schedule;
+  readonly isScheduleDisabled: boolean;
+  readonly skipsImportRotation: boolean;
+  /** As they were at the last write, for leases that no request stands behind. */
+  readonly limits: TtlLimits;
+};
+
+export const CONNECTIONS = 'config/';
+/** Deleted connections that still have users to drop. */
+const RETIRED = 'retired/';
+
+export function getConnection(view: Tx, name: string): Promise<Connection | undefined> {
+  return getFrozenJson(view, CONNECTIONS + name);
+}
+
+export async function getConnectionOfUsers(view: Tx, name: string): Promise<Connection | undefined> {
+  return (await getConnection(view, name)) ?? getFrozenJson(view, RETIRED + name);
+}
+
+export async function needConnection(view: Tx, name: string): Promise<Connection> {
+  const connection = await getConnection(view, name);
+  if (connection === undefined)
+    throw badRequest(`failed to find entry for connection with name: ${JSON.stringify(name)}`);
+  return connection;
+}
+
+export async function connectionFor(
+  view: Tx,
+  role: { readonly name: string; readonly connection: string },
+): Promise<Connection> {
+  const connection = await needConnection(view, role.connection);
+  if (!matchesAny(connection.allowedRoles, role.name))
+    throw badRequest(`"${role.name}" is not an allowed role`);
+  return connection;
+}
+
+export function putConnection(view: Tx, connection: Connection): void {
+  putJson(view, CONNECTIONS + connection.name, connection);
+  view.delete(RETIRED + connection.name);
+}
+
+export async function retireConnection(view: Tx, connection: Connection): Promise<void> {
+  view.delete(CONNECTIONS + connection.name);
+  putJson(view, RETIRED + connection.name, connection);
+  await purgeRetired(view, connection.name);
+}
+
+/** A deleted connection and its password go with the last user. */
+export async function purgeRetired(view: Tx, name: string): Promise<void> {
+  if ((await view.get(RETIRED + name)) === undefined || (await hasUsers(view, name))) return;
+  view.delete(RETIRED + name);
+  deletePassword(view, `root/${name}`);
+}
+
+export function dialectOf({ plugin }: Connection): Dialect {
+  return PLUGINS[plugin].dialect;
+}
+
+export function usernameTemplateOf({ plugin, details }: Connection): string {
+  return details.username_template || PLUGINS[plugin].usernameTemplate;
+}
+
+/** Vault answers with this status and form when an engine cannot do its work. */
+export function failure(reason: string): Refusal {
+  return new Refusal(500, `1 error occurred:\n\t* ${reason}\n\n`);
+}
+
+/** The bare text of any error. */
+export function reasonOf(error: unknown): string {
+  return (error instanceof Error ? error.message : String(error))
+    .replace(/^1 error occurred:\s+\* /, '')
+    .trim();
+}

@@ -1,0 +1,56 @@
+/** MySQL and MariaDB. An account is a name and a host, and each statement about one commits by itself. */
+import { failedAs } from '../../../base/databases.ts';
+import type { Dialect, Session } from './dialect.ts';
+import { filled } from './statements.ts';
+
+const ANY_HOST = '%';
+
+export const mysql: Dialect = {
+  kind: 'mysql',
+  async users({ query }, part = '') {
+    const rows = await query('SELECT DISTINCT User FROM mysql.user WHERE INSTR(LOWER(User), LOWER(?)) > 0', [
+      part,
+    ]);
+    return rows.map(([name]) => ({ name: String(name) }));
+  },
+  create: (session, statements, user, expiration) =>
+    run(session, filled('mysql', statements, { ...user, expiration })),
+  async setPassword(session, statements, user) {
+    const own = filled('mysql', statements, user);
+    if (own.length > 0) return run(session, own);
+    const hosts = await hostsOf(session, user.name);
+    const [only = ANY_HOST] = hosts.length === 1 ? hosts : [];
+    await session.query('ALTER USER ?@? IDENTIFIED BY ?', [user.name, only, user.password]);
+  },
+  async drop(session, statements, name, isUnique) {
+    const own = filled('mysql', statements, { name });
+    await (own.length > 0
+      ? run(session, own)
+      : onEachHost(session, 'DROP USER IF EXISTS ?@?', name, isUnique));
+  },
+  lock: (session, name, isUnique) => onEachHost(session, 'ALTER USER ?@? ACCOUNT LOCK', name, isUnique),
+};
+
+async function onEachHost(
+  session: Session,
+  statement: string,
+  name: string,
+  isUnique: boolean,
+): Promise<void> {
+  for (const host of isUnique ? await hostsOf(session, name) : [ANY_HOST])
+    await session.query(statement, [name, host]);
+}
+
+/** A root user that may not read the accounts assumes the usual host. */
+async function hostsOf({ query }: Session, name: string): Promise<readonly string[]> {
+  try {
+    return (await query('SELECT Host FROM mysql.user WHERE User = ?', [name])).map(([host]) => String(host));
+  } catch (failure) {
+    if (failedAs(failure, 'refused')) return [ANY_HOST];
+    throw failure;
+  }
+}
+
+async function run({ query }: Session, statements: readonly string[]): Promise<void> {
+  for (const statement of statements) await query(statement);
+}

@@ -1,0 +1,97 @@
+/** The SQL of a role, and the values in it. A value stays text: it is escaped for the quotes around its placeholder. */
+import { fromBase64, text } from '../../../base/bytes.ts';
+import { DatabaseFailure } from '../../../base/databases.ts';
+
+export type Values = { readonly name: string; readonly password?: string; readonly expiration?: number };
+
+type Sql = 'postgresql' | 'mysql';
+
+/** Comments, quoted parts, and placeholders outside of both. An open quote reaches to the end, which keeps this linear. */
+const PARTS: Readonly<Record<Sql, RegExp>> = {
+  postgresql:
+    /--[^\n]*|\/\*.*?(?:\*\/|$)|\b[eE]'(?:[^'\\]|\\.|'')*'?|'[^']*'?|"[^"]*"?|(?<![\w$])(\$(?:[A-Za-z_]\w*)?\$).*?(?:\1|$)|\{\{\w+\}\}/gs,
+  mysql:
+    /(?:--\s|#)[^\n]*|\/\*(?!M?!).*?(?:\*\/|$)|'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|`[^`]*`?|\{\{\w+\}\}/gs,
+};
+
+/** Clients send a statement as it is, as a JSON list, or either of these in base64. */
+export function unpacked(statements: readonly string[]): readonly string[] {
+  return statements
+    .map(decoded)
+    .flatMap((statement) => jsonList(statement) ?? [statement])
+    .map((statement) => statement.trim())
+    .filter((statement) => /[^;\s]/.test(statement));
+}
+
+/** The statements to run; `builtIn` where the role has none. */
+export function filled(
+  sql: Sql,
+  statements: readonly string[],
+  values: Values,
+  builtIn: readonly string[] = [],
+): readonly string[] {
+  const given = unpacked(statements);
+  const texts = placeholders(values);
+  return (given.length > 0 ? given : builtIn).map((statement) =>
+    statement.replace(PARTS[sql], (part) =>
+      /^[-#/]/.test(part)
+        ? part
+        : part.replace(/\{\{\w+\}\}/g, (placeholder) => {
+            const value = texts.get(placeholder);
+            return value === undefined ? placeholder : (escaped(sql, part, value) ?? unsafe(placeholder));
+          }),
+    ),
+  );
+}
+
+function placeholders({ name, password, expiration }: Values): ReadonlyMap<string, string | undefined> {
+  const date = expiration === undefined ? undefined : new Date(expiration).toISOString();
+  return new Map([
+    ['{{name}}', name],
+    ['{{username}}', name],
+    ['{{password}}', password],
+    ['{{expiration}}', date && `${date.slice(0, 10)} ${date.slice(11, 19)}+0000`],
+  ]);
+}
+
+/** Undefined where no escape is sure: without quotes, and in a body of code, whose quotes may be nested. */
+function escaped(sql: Sql, part: string, value: string): string | undefined {
+  const opening = part.charAt(0);
+  if (value.includes('\0')) return undefined;
+  if (opening === '{') return /[^\p{L}\p{N}_.@-]|--/u.test(value) ? undefined : value;
+  if (opening === '$') {
+    const tag = part.slice(0, part.indexOf('$', 1) + 1);
+    return /['"\\]/.test(value) || value.includes(tag) ? undefined : value;
+  }
+  const isEscapeString = opening.toLowerCase() === 'e';
+  const quote = isEscapeString ? "'" : opening;
+  const doubled = value.replaceAll(quote, quote + quote);
+  return isEscapeString || (sql === 'mysql' && quote !== '`') ? doubled.replaceAll('\\', '\\\\') : doubled;
+}
+
+function unsafe(placeholder: string): never {
+  throw new DatabaseFailure(
+    'refused',
+    `the value of ${placeholder} has characters that would change the statement: put ${placeholder} in quotes, outside of a $$ block`,
+  );
+}
+
+function decoded(statement: string): string {
+  const bytes = /^[A-Za-z0-9+/\r\n]{8,}={0,2}$/.test(statement) ? fromBase64(statement) : undefined;
+  try {
+    const plain = bytes === undefined ? '' : text(bytes);
+    return /[ "]/.test(plain) ? plain : statement;
+  } catch {
+    return statement;
+  }
+}
+
+function jsonList(statement: string): readonly string[] | undefined {
+  if (!statement.trimStart().startsWith('[')) return undefined;
+  try {
+    const list: unknown[] = JSON.parse(statement);
+    return list.every((entry) => typeof entry === 'string') ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,31 @@
+/** Vault's plugins by name. Their default names for users fit the length that each database allows. */
+import type { DATABASE_PLUGINS } from '@holdfast/api/endpoints/database';
+import type { Dialect } from './dialects/dialect.ts';
+import { mysql } from './dialects/mysql.ts';
+import { postgresql } from './dialects/postgresql.ts';
+import { redis } from './dialects/redis.ts';
+
+export type PluginName = (typeof DATABASE_PLUGINS)[number];
+
+type DatabasePlugin = { readonly dialect: Dialect; readonly usernameTemplate: string };
+
+function names(format: string, partLength: number, length: number, more = ''): string {
+  const parts = `(truncate ${partLength} .DisplayName) (truncate ${partLength} .RoleName) (random 20) unix_time`;
+  return `{{printf "${format}" ${parts} | truncate ${length}${more}}}`;
+}
+
+const SHORT_MYSQL = {
+  dialect: mysql,
+  usernameTemplate: '{{print "v-" (truncate 4 .RoleName) "-" (random 20) | truncate 16}}',
+};
+const REDIS = { dialect: redis, usernameTemplate: names('v_%s_%s_%s_%s', 32, 100, ' | uppercase') };
+
+export const PLUGINS: Readonly<Record<PluginName, DatabasePlugin>> = {
+  'postgresql-database-plugin': { dialect: postgresql, usernameTemplate: names('v-%s-%s-%s-%s', 8, 63) },
+  'mysql-database-plugin': { dialect: mysql, usernameTemplate: names('v-%s-%s-%s-%s', 10, 32) },
+  'mysql-aurora-database-plugin': SHORT_MYSQL,
+  'mysql-rds-database-plugin': SHORT_MYSQL,
+  'mysql-legacy-database-plugin': SHORT_MYSQL,
+  'redis-database-plugin': REDIS,
+  'valkey-database-plugin': REDIS,
+};

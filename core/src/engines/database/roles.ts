@@ -1,0 +1,72 @@
+/** roles/{name}: dynamic roles. */
+import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
+import { putJson } from '../../barrier/json-entry.ts';
+import { badRequest, notFound } from '../../base/refusal.ts';
+import { type Context, route } from '../../logical/context.ts';
+import { pageOf } from '../../logical/page.ts';
+import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { changedCredential, shownCredential } from './credential.ts';
+import { checkEntry } from './entry.ts';
+import { templateWarnings } from './names/mark.ts';
+import { getRole, getStaticRole, ROLES, type Role, refuseNamesake } from './role.ts';
+import { seconds } from './schedule.ts';
+
+type Call = Context<typeof databaseRole>;
+
+async function update({ view, fields, env }: Call): Promise<Response> {
+  const { name } = fields;
+  refuseNamesake(await getStaticRole(view, name));
+  const old = await getRole(view, name);
+  const role: Role = {
+    name,
+    connection: fields.db_name ?? old?.connection ?? '',
+    credential: changedCredential(env, fields, old?.credential),
+    creation: fields.creation_statements ?? old?.creation ?? [],
+    revocation:
+      fields.revocation_statements?.filter((statement) => statement !== '') ?? old?.revocation ?? [],
+    renewal: fields.renew_statements ?? old?.renewal ?? [],
+    rollback: fields.rollback_statements ?? old?.rollback ?? [],
+    ttlMs: fields.default_ttl ?? old?.ttlMs ?? 0,
+    maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
+  };
+  if (role.connection === '') throw badRequest('database name is required');
+  if (role.ttlMs < 0 || role.maxTtlMs < 0) throw badRequest('default_ttl and max_ttl cannot be negative');
+  checkEntry(role);
+  const { type, config } = role.credential;
+  const warnings = type === 'client_certificate' ? templateWarnings(env, config.common_name_template) : [];
+  putJson(view, ROLES + name, role);
+  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+}
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const role = await getRole(view, fields.name);
+  if (role === undefined) throw notFound();
+  return {
+    data: {
+      creation_statements: role.creation,
+      ...shownCredential(role.credential),
+      db_name: role.connection,
+      default_ttl: seconds(role.ttlMs),
+      max_ttl: seconds(role.maxTtlMs),
+      renew_statements: role.renewal,
+      revocation_statements: role.revocation,
+      rollback_statements: role.rollback,
+    },
+  };
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  view.delete(ROLES + fields.name);
+  return NO_CONTENT;
+}
+
+export const roleRoutes = [
+  route(databaseRoles, {
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(ROLES, pageOf(fields)) } }),
+  }),
+  route(
+    databaseRole,
+    { read, update, delete: remove },
+    async ({ view, fields }) => (await getRole(view, fields.name)) !== undefined,
+  ),
+];

@@ -1,0 +1,76 @@
+/** When a password is rotated: after a period, or on the dates of a cron schedule. */
+import { badRequest } from '../../base/refusal.ts';
+
+export type Schedule = {
+  /** 0 and '' where they are not in use. */
+  readonly periodMs: number;
+  readonly cron: string;
+  readonly windowMs: number;
+  /** Dates before this time are none of its own, ms since 1970. */
+  readonly since: number;
+};
+
+type Asked = {
+  readonly rotation_period: number | undefined;
+  readonly rotation_schedule: string | undefined;
+  readonly rotation_window: number | undefined;
+};
+
+const NEVER: Schedule = { periodMs: 0, cron: '', windowMs: 0, since: 0 };
+
+/** Vault's bounds. */
+const PERIOD_MS_MIN = 5000;
+const WINDOW_MS_MIN = 3_600_000;
+const CRON_LENGTH_MAX = 512;
+
+/** A period replaces a schedule, and the other way round. Refusal 400 for a mistake. */
+export async function changedSchedule(asked: Asked, now: number, old: Schedule = NEVER): Promise<Schedule> {
+  const periodMs = asked.rotation_period ?? (asked.rotation_schedule ? 0 : old.periodMs);
+  const cron = asked.rotation_schedule?.trim() ?? (asked.rotation_period ? '' : old.cron);
+  const windowMs = asked.rotation_window ?? (cron === '' ? 0 : old.windowMs);
+  if (periodMs !== 0 && cron !== '') {
+    throw badRequest(
+      'mutually exclusive fields rotation_period and rotation_schedule were both specified; only one of them can be provided',
+    );
+  }
+  if (periodMs !== 0 && periodMs < PERIOD_MS_MIN)
+    throw badRequest('rotation_period must be 5 seconds or more');
+  if (windowMs !== 0 && cron === '')
+    throw badRequest('rotation_window is invalid with use of rotation_period; it needs a rotation_schedule');
+  if (windowMs !== 0 && windowMs < WINDOW_MS_MIN)
+    throw badRequest('rotation_window must be 3600 seconds or more');
+  if (cron !== '') await nextDate(cron, now);
+  return { periodMs, cron, windowMs, since: cron === old.cron ? old.since : now };
+}
+
+/** ms since 1970, in the past for a rotation that is due. Undefined is never. */
+export async function nextRotation(
+  { periodMs, cron, windowMs, since }: Schedule,
+  last: number,
+  now: number,
+): Promise<number | undefined> {
+  if (cron === '') return periodMs === 0 ? undefined : last + periodMs;
+  return nextDate(cron, Math.max(last, since, windowMs === 0 ? 0 : now - windowMs));
+}
+
+export function seconds(ms: number): number {
+  return Math.floor(ms / 1000);
+}
+
+async function nextDate(cron: string, after: number): Promise<number> {
+  const { Cron } = await import('croner');
+  const [, timezone, pattern = ''] = /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(cron) ?? [];
+  try {
+    // The library reads a text with a colon as a single date.
+    if (cron.length > CRON_LENGTH_MAX || pattern.includes(':'))
+      throw new Error('it needs five fields, such as "0 3 * * SAT"');
+    const zone = timezone === undefined ? { utcOffset: 0 } : { timezone };
+    const date = new Cron(pattern, { mode: '5-part', sloppyRanges: true, ...zone }).nextRun(new Date(after));
+    if (date === null) throw new Error('no date fits it');
+    return date.getTime();
+  } catch (failure) {
+    throw badRequest(
+      `could not parse rotation_schedule: ${failure instanceof Error ? failure.message : failure}`,
+    );
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Each dynamic user has a serial number, counted by connection and epoch, and an entry for as long as it may exist.
+ * Numbers are reserved in blocks, so that concurrent requests seldom write the same entry.
+ */
+import { getJson, putJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import type { Context } from '../../logical/context.ts';
+import { mountPrefix } from '../../mounts/mount.ts';
+import { memoryOf } from './memory.ts';
+import { currentEpoch } from './seed.ts';
+
+export type SeriesId = { readonly connection: string; readonly epoch: string };
+export type UserId = SeriesId & { readonly serial: number };
+
+export type Series = {
+  /** Every number that this cluster knows to be in use is below it. */
+  readonly reserved: number;
+  /** Of a past epoch: when its users were last looked for, ms since 1970. */
+  readonly searchTime?: number;
+};
+
+/** `leased` once a lease has the true end of the user. */
+type UserState = 'intended' | 'leased';
+
+const BLOCK = 256;
+
+export async function takeSerial(
+  context: Pick<Context, 'view' | 'env' | 'mount' | 'epochs'>,
+  connection: string,
+): Promise<UserId> {
+  const id = { connection, epoch: currentEpoch(context) };
+  const { reserved } = await getSeries(context.view, id);
+  const { nextSerials } = memoryOf(context.env);
+  const key = mountPrefix(context.mount) + seriesKey(id);
+  const next = nextSerials.get(key);
+  // After a start, or after another node has served, the rest of the last block may be in use.
+  const serial = next === undefined || next <= reserved - BLOCK ? reserved : next;
+  nextSerials.set(key, serial + 1);
+  if (serial >= reserved) putSeries(context.view, id, { reserved: serial + BLOCK });
+  return { ...id, serial };
+}
+
+export async function getSeries(view: Tx, id: SeriesId): Promise<Series> {
+  return (await getJson<Series>(view, seriesKey(id))) ?? { reserved: 0 };
+}
+
+export function putSeries(view: Tx, id: SeriesId, series: Series): void {
+  putJson(view, seriesKey(id), series);
+}
+
+export function getUserState(view: Tx, id: UserId): Promise<UserState | undefined> {
+  return getJson(view, userKey(id));
+}
+
+export function setUserState(view: Tx, id: UserId, state: UserState | undefined): void {
+  if (state === undefined) view.delete(userKey(id));
+  else putJson(view, userKey(id), state);
+}
+
+export async function hasUsers(view: Tx, connection: string): Promise<boolean> {
+  return (await view.scan(`user/${connection}/`, 1)).length > 0;
+}
+
+/** Revocation statements may disable a user and leave it there. No search takes it for a lost one. */
+export function noteLeftBehind(view: Tx, id: UserId): void {
+  putJson(view, `left-${userKey(id)}`, true);
+}
+
+export async function isAccountedFor(view: Tx, id: UserId): Promise<boolean> {
+  return (await getUserState(view, id)) === 'leased' || (await view.get(`left-${userKey(id)}`)) !== undefined;
+}
+
+function seriesKey({ connection, epoch }: SeriesId): string {
+  return `series/${connection}/${epoch}`;
+}
+
+function userKey({ connection, epoch, serial }: UserId): string {
+  return `user/${connection}/${epoch}/${serial}`;
+}

@@ -1,0 +1,90 @@
+/** A session with the database of a connection, under a given login. No password leaves it in an error. */
+import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../base/databases.ts';
+import type { World } from '../../logical/reach.ts';
+import { type Connection, type Details, dialectOf, failure } from './connection.ts';
+import type { Login, Session } from './dialects/dialect.ts';
+
+export type Work<T> = (session: Session) => Promise<T>;
+
+export type SessionOptions = {
+  /** Logs in anew, which proves the password. */
+  readonly isFresh?: boolean;
+  /** Does not wait behind the statements for dynamic users. */
+  readonly isAside?: boolean;
+  /** A password in the statements. */
+  readonly secret?: string;
+};
+
+const LIFETIME_MS = 3_600_000;
+const ERROR_LENGTH_MAX = 1000;
+
+export async function inSession<T>(
+  world: World,
+  connection: Connection,
+  login: Login,
+  options: SessionOptions,
+  work: Work<T>,
+): Promise<T> {
+  const { env, outside, signal, turn } = world;
+  if (outside.databases === undefined)
+    throw new DatabaseFailure('unreached', 'this copy of the cluster reaches no database');
+  const lane = `${turn}${connection.name}${options.isAside ? '/aside' : ''}`;
+  const hashesPasswords = connection.details.password_authentication === 'scram-sha-256';
+  try {
+    return await outside.databases.session(lane, targetOf(connection, login, options), signal, (query) =>
+      work({ query, env, hashesPasswords }),
+    );
+  } catch (error) {
+    if (!(error instanceof DatabaseFailure)) throw error;
+    const message = [login.password, options.secret ?? ''].reduce(without, error.message);
+    throw new DatabaseFailure(error.kind, message.slice(0, ERROR_LENGTH_MAX));
+  }
+}
+
+/** Rejects with the reason when the database does not let the user in. */
+export function logIn(world: World, connection: Connection, login: Login): Promise<void> {
+  return inSession(world, connection, login, { isFresh: true, isAside: true }, async () => undefined);
+}
+
+/** For `catch`: makes a failure of the database the answer to a request. */
+export function refuseWith(what: string): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof DatabaseFailure ? failure(`${what}: ${error.message}`) : error;
+  };
+}
+
+/** For `catch`, after a statement that the root user may lack the right for. */
+export function unlessRefused(error: unknown): undefined {
+  if (failedAs(error, 'refused')) return undefined;
+  throw error;
+}
+
+function without(message: string, secret: string): string {
+  return secret === ''
+    ? message
+    : message.replaceAll(secret, '[password]').replaceAll(secret.replaceAll("'", "''"), '[password]');
+}
+
+function targetOf(connection: Connection, login: Login, { isFresh }: SessionOptions): DatabaseTarget {
+  const { details } = connection;
+  const isKept = !isFresh && (details.max_idle_connections ?? 0) >= 0;
+  return {
+    kind: dialectOf(connection).kind,
+    url: details.connection_url || redisUrl(details),
+    username: login.name,
+    password: login.password,
+    overridesUrl: login.name !== (details.username ?? ''),
+    tls: {
+      ca: details.tls_ca || details.ca_cert || '',
+      certificate: details.tls_certificate || details.tls_certificate_key || '',
+      key: details.private_key || details.tls_certificate_key || '',
+      serverName: details.tls_server_name ?? '',
+      skipsVerify: details.tls_skip_verify === true || details.insecure_tls === true,
+    },
+    lifetimeMs: isKept ? Math.max(0, details.max_connection_lifetime ?? 0) || LIFETIME_MS : 0,
+  };
+}
+
+function redisUrl({ tls, host = '', port }: Details): string {
+  return `${tls ? 'rediss' : 'redis'}://${/^[^[]*:/.test(host) ? `[${host}]` : host}:${port}`;
+}

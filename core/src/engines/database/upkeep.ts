@@ -1,0 +1,146 @@
+/** The job of the engine: works off the agenda of each mount. A new epoch puts every task on it. */
+import { getJson, putJson } from '../../barrier/json-entry.ts';
+import type { BackendJob } from '../../logical/backend.ts';
+import type { Reach, World } from '../../logical/reach.ts';
+import { type MountEntry, mountPrefix } from '../../mounts/mount.ts';
+import { mountsForJob } from '../../mounts/walk.ts';
+import { rootAccount, storedPassword } from './account.ts';
+import { AT_ONCE, dueTasks, getPlan, type Plan, setPlan, type Task, type TaskKind } from './agenda.ts';
+import { CONNECTIONS, connectionFor, getConnection, reasonOf } from './connection.ts';
+import { searchLostUsers } from './lost-users.ts';
+import { exclusively, memoryOf } from './memory.ts';
+import { accountOf, getStaticRole, STATIC_ROLES } from './role.ts';
+import { attend } from './rotation.ts';
+import { currentEpoch } from './seed.ts';
+
+const INTERVAL_MS = 1000;
+/** Without a mount of this type. No rotation period is shorter. */
+const IDLE_INTERVAL_MS = 5000;
+const RUNNING_OF_MOUNT_MAX = 64;
+/** A task that began is due again after this time, which is longer than it may run. */
+const CLAIM_MS = 35_000;
+const RETRY_FIRST_MS = 2000;
+const RETRY_MS_MAX = 60_000;
+const PLANS_PER_RECORD_MAX = 100;
+const EPOCH_KEY = 'planned-epoch';
+
+type Duty = {
+  /** Each entry below it has such a task. */
+  readonly prefix: string;
+  /** Gives the time at which it is due again. */
+  readonly run: (world: World, name: string, mount: MountEntry) => Promise<number | undefined>;
+};
+
+const DUTIES: Readonly<Record<TaskKind, Duty>> = {
+  root: {
+    prefix: CONNECTIONS,
+    async run(world, name) {
+      const connection = await world.read((view) => getConnection(view, name));
+      if (connection === undefined) return undefined;
+      const root = rootAccount(connection);
+      const isScheduled =
+        !connection.isScheduleDisabled && (await storedPassword(world, root)).current !== '';
+      return attend(world, root, isScheduled ? connection.schedule : undefined);
+    },
+  },
+  search: {
+    prefix: CONNECTIONS,
+    async run(world, name, mount) {
+      const connection = await world.read((view) => getConnection(view, name));
+      return (
+        connection && exclusively(world, `search/${name}`, () => searchLostUsers(world, mount, connection))
+      );
+    },
+  },
+  static: {
+    prefix: STATIC_ROLES,
+    async run(world, name) {
+      const role = await world.read((view) => getStaticRole(view, name));
+      return (
+        role &&
+        attend(world, accountOf(role, await world.read((view) => connectionFor(view, role))), role.schedule)
+      );
+    },
+  },
+};
+
+export const upkeep: BackendJob = {
+  what: 'upkeep of databases',
+  async step(store, env, signal, _outside, reach) {
+    const { runningTasks } = memoryOf(env);
+    let pause = IDLE_INTERVAL_MS;
+    for await (const mount of mountsForJob(store, env, { table: 'mounts', type: 'database' }, signal)) {
+      pause = INTERVAL_MS;
+      const storage = mountPrefix(mount);
+      const running = () => runningTasks.get(storage) ?? 0;
+      for (const [task, claim] of await reach(storage, (world) =>
+        claimDue(world, RUNNING_OF_MOUNT_MAX - running()),
+      )) {
+        runningTasks.set(storage, running() + 1);
+        // The job waits for no database. A task whose outcome cannot be stored is due again when its claim ends.
+        const done = () => runningTasks.set(storage, running() - 1);
+        void carryOut(reach, mount, task, claim).then(done, done);
+      }
+    }
+    return pause;
+  },
+};
+
+async function claimDue(world: World, limit: number): Promise<readonly (readonly [Task, Plan])[]> {
+  if ((await world.read((view) => getJson(view, EPOCH_KEY))) !== currentEpoch(world))
+    await planEverything(world);
+  const now = world.env.clock.now();
+  if (limit === 0 || (await world.read((view) => dueTasks(view, now, 1))).length === 0) return [];
+  return world.write(async (view) => {
+    const claimed: (readonly [Task, Plan])[] = [];
+    for (const task of await dueTasks(view, now, limit)) {
+      const claim = { ...(await getPlan(view, task)), time: now + CLAIM_MS };
+      await setPlan(view, task, claim);
+      claimed.push([task, claim]);
+    }
+    return claimed;
+  });
+}
+
+async function planEverything(world: World): Promise<void> {
+  for (const kind of ['root', 'search', 'static'] as const) {
+    for (let after: string | undefined = ''; after !== undefined; ) {
+      const page: { after: string; limit: number } = { after, limit: PLANS_PER_RECORD_MAX };
+      after = await world.write(async (view) => {
+        const names = await view.list(DUTIES[kind].prefix, page);
+        for (const name of names) await setPlan(view, `${kind}/${name}`, AT_ONCE);
+        return names.at(-1);
+      });
+    }
+  }
+  await world.write(async (view) => putJson(view, EPOCH_KEY, currentEpoch(world)));
+}
+
+async function carryOut(reach: Reach, mount: MountEntry, task: Task, claim: Plan): Promise<void> {
+  // Names hold no slash.
+  const [kind, name] = task.split('/') as [TaskKind, string];
+  const outcome = await reach(mountPrefix(mount), (world) => DUTIES[kind].run(world, name, mount)).catch(
+    reasonOf,
+  );
+  await reach(mountPrefix(mount), async (world) => {
+    if (world.signal.aborted) return;
+    const next = typeof outcome === 'number' ? { time: outcome } : undefined;
+    const plan = typeof outcome === 'string' ? retry(world, mount.path + task, claim, outcome) : next;
+    await world.write(async (view) => {
+      // A request that planned it anew meanwhile knows better.
+      if ((await getPlan(view, task))?.time === claim.time) await setPlan(view, task, plan);
+    });
+  });
+}
+
+function retry({ env }: World, task: string, { failures = 0 }: Plan, error: string): Plan {
+  env.metrics.increment('holdfast.database.upkeep_failures');
+  env.log
+    .named('database')
+    .write('error', 'a rotation or search failed; trying again', { task, reason: error });
+  return {
+    time: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** failures, RETRY_MS_MAX),
+    failures: failures + 1,
+    error,
+  };
+}

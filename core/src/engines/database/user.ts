@@ -1,0 +1,135 @@
+/** A dynamic user as its lease knows it: renewed, dropped, and kept for as long as a former primary promised. */
+import type { Tx } from '../../barrier/store.ts';
+import { failedAs } from '../../base/databases.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { Backend } from '../../logical/backend.ts';
+import type { World } from '../../logical/reach.ts';
+import { asRoot } from './account.ts';
+import { dialectOf, getConnectionOfUsers, needConnection, purgeRetired } from './connection.ts';
+import type { DatabaseUser, Dialect, Session } from './dialects/dialect.ts';
+import { getRole, type Role } from './role.ts';
+import { currentEpoch } from './seed.ts';
+import { getUserState, noteLeftBehind, setUserState, type UserId } from './serials.ts';
+import { refuseWith, unlessRefused } from './session.ts';
+
+export type User = UserId & {
+  readonly name: string;
+  /** The name carries its mark, so nobody else has it. */
+  readonly isUnique: boolean;
+  readonly role: string;
+  /** For the case that the role is gone by then. */
+  readonly revocation: readonly string[];
+  /** No renewal goes beyond it, ms since 1970. */
+  readonly maxTime: number;
+  /** Only in the lease that is stored ahead: the end that the client is about to be told. */
+  readonly intendedEnd?: number;
+};
+
+/** `{{expiration}}` lies so far behind the lease, as in Vault, for a database whose clock is ahead. */
+const MARGIN_MS = 5000;
+/** Between the statement and the record of its lease, and what rounding to seconds adds. */
+const SLACK_MS = 1000;
+/** A request waits less than this for the database. */
+const MAKING_MS_MAX = 30_000;
+
+export function expirationFor(expireTime: number): number {
+  return Math.ceil(expireTime / 1000) * 1000 + MARGIN_MS;
+}
+
+/** The end of the lease, read back from `{{expiration}}`. A date beyond every lease was a constant of the statements. */
+export function endInDatabase({ validUntil }: DatabaseUser, maxTime: number): number | undefined {
+  if (validUntil === undefined || validUntil > expirationFor(maxTime + MAKING_MS_MAX)) return undefined;
+  return validUntil - MARGIN_MS + SLACK_MS;
+}
+
+/** Succeeds for a user that is gone already. One that the database will not drop is locked, where that is possible. */
+export async function dropUser(
+  session: Session,
+  dialect: Dialect,
+  statements: readonly string[],
+  user: User,
+): Promise<void> {
+  try {
+    await dialect.drop(session, statements, user.name, user.isUnique);
+  } catch (error) {
+    if (!failedAs(error, 'refused')) throw error;
+    if ((await exists(session, dialect, user)) === false) return;
+    await dialect.lock(session, user.name, user.isUnique).catch(unlessRefused);
+    throw error;
+  }
+}
+
+/** Undefined when the root user may not look. */
+export async function exists(
+  session: Session,
+  dialect: Dialect,
+  { name, isUnique }: User,
+): Promise<boolean | undefined> {
+  const similar = await dialect.users(session, name).catch(unlessRefused);
+  return similar?.some((found) => isUnique || found.name === name || found.name === name.toLowerCase());
+}
+
+export async function forgetUser(view: Tx, user: User): Promise<void> {
+  setUserState(view, user, undefined);
+  await purgeRetired(view, user.connection);
+}
+
+async function revoke(user: User, world: World): Promise<void> {
+  const { connection, role, state } = await world.read(async (view) => ({
+    connection: await getConnectionOfUsers(view, user.connection),
+    role: await getRole(view, user.role),
+    state: await getUserState(view, user),
+  }));
+  // A connection outlasts its users. A name that others may have is dropped only while the engine knows it as its own.
+  if (connection === undefined || (state === undefined && !user.isUnique)) return;
+  const dialect = dialectOf(connection);
+  const { revocation } = role?.connection === user.connection ? role : user;
+  const isLeft = await asRoot(world, connection, async (session) => {
+    await dropUser(session, dialect, revocation, user);
+    return revocation.length > 0 && user.isUnique && exists(session, dialect, user);
+  });
+  await world.write(async (view) => {
+    if (isLeft) noteLeftBehind(view, user);
+    await forgetUser(view, user);
+  });
+}
+
+async function roleToRenew(view: Tx, user: User): Promise<Role> {
+  const role = await getRole(view, user.role);
+  if (role === undefined)
+    throw badRequest(`error during renew: could not find role with name "${user.role}"`);
+  return role;
+}
+
+async function renew(user: User, expireTime: number, world: World): Promise<void> {
+  const role = await world.read((view) => roleToRenew(view, user));
+  const connection = await world.read((view) => needConnection(view, user.connection));
+  const { renew: extend } = dialectOf(connection);
+  if (extend === undefined) return;
+  await asRoot(world, connection, (session) =>
+    extend(session, role.renewal, user.name, expirationFor(expireTime)),
+  ).catch(refuseWith('failed to renew user'));
+}
+
+async function promisedUntil(user: User, expireTime: number, world: World): Promise<number | undefined> {
+  if (user.epoch === currentEpoch(world)) return undefined;
+  const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
+  if (connection === undefined) return undefined;
+  const dialect = dialectOf(connection);
+  if (dialect.renew === undefined) return user.intendedEnd;
+  const users = await asRoot(world, connection, (session) =>
+    dialect.users(session, user.name).catch(unlessRefused),
+  );
+  const found = users?.find(({ name }) => user.isUnique || name === user.name);
+  if (found === undefined) return undefined;
+  const end = endInDatabase(found, user.maxTime) ?? user.intendedEnd;
+  return end !== undefined && end > expireTime + 2 * SLACK_MS ? end : undefined;
+}
+
+/** The `internal` of each lease of this engine is a User. */
+export const userLeases: NonNullable<Backend['secrets']> = {
+  revoke: (user, world) => revoke(user as User, world),
+  renew: (user, expireTime, world) => renew(user as User, expireTime, world),
+  times: (user, view) => roleToRenew(view, user as User),
+  promisedUntil: (user, expireTime, world) => promisedUntil(user as User, expireTime, world),
+};

@@ -1,0 +1,99 @@
+/** Sessions with databases: one at a time in each lane, kept for a few seconds. A driver is loaded at its first use. */
+import {
+  DatabaseFailure,
+  type DatabaseKind,
+  type Databases,
+  type DatabaseTarget,
+  type Query,
+} from '@holdfast/core/base/databases';
+import type { Signal } from '@holdfast/core/base/env';
+import { Mutex } from '@holdfast/core/ledger/mutex';
+import { orAborted } from '@holdfast/core/replication/scope';
+import { type Driver, type Link, textOf } from './driver.ts';
+
+const DRIVERS: Readonly<Record<DatabaseKind, () => Promise<Driver>>> = {
+  postgresql: () => import('./postgresql.ts'),
+  mysql: () => import('./mysql.ts'),
+  redis: () => import('./redis.ts'),
+};
+
+/** Short, so that a sealed or demoted node soon holds no session, and no firewall forgets an idle one. */
+const IDLE_MS_MAX = 3000;
+const WAITING_MAX = 4096;
+
+type Lane = {
+  readonly mutex: Mutex;
+  waiting: number;
+  idle?: NodeJS.Timeout;
+  kept?: { readonly link: Link; readonly target: string; readonly until: number };
+};
+
+export function createDatabases(): Databases {
+  const lanes = new Map<string, Lane>();
+  return {
+    async session(name, target, signal, work) {
+      const lane = lanes.get(name) ?? { mutex: new Mutex(), waiting: 0 };
+      if (lane.waiting >= WAITING_MAX)
+        throw new DatabaseFailure('unreached', `${WAITING_MAX} requests wait for this database already`);
+      lanes.set(name, lane);
+      clearTimeout(lane.idle);
+      lane.waiting += 1;
+      try {
+        return await orAborted(
+          lane.mutex.run(() => run(lane, target, signal, work)),
+          signal,
+        );
+      } finally {
+        lane.waiting -= 1;
+        if (lane.waiting === 0) {
+          lane.idle = setTimeout(() => {
+            close(lane);
+            lanes.delete(name);
+          }, IDLE_MS_MAX).unref();
+        }
+      }
+    },
+  };
+}
+
+async function run<T>(
+  lane: Lane,
+  target: DatabaseTarget,
+  signal: Signal,
+  work: (query: Query) => Promise<T>,
+): Promise<T> {
+  if (signal.aborted) throw signal.reason;
+  try {
+    const link = await linkOf(lane, target, signal);
+    const result = await orAborted(work(link.query), signal);
+    if (target.lifetimeMs === 0) close(lane);
+    return result;
+  } catch (error) {
+    close(lane);
+    throw error;
+  }
+}
+
+async function linkOf(lane: Lane, target: DatabaseTarget, signal: Signal): Promise<Link> {
+  const { kept } = lane;
+  const text = JSON.stringify(target);
+  if (kept?.target === text && kept.link.isOpen() && performance.now() < kept.until) return kept.link;
+  close(lane);
+  const opening = (await DRIVERS[target.kind]()).connect(target);
+  try {
+    const link = await orAborted(opening, signal);
+    lane.kept = { link, target: text, until: performance.now() + target.lifetimeMs };
+    return link;
+  } catch (error) {
+    opening.then(
+      (late) => late.close(),
+      () => undefined,
+    );
+    throw error instanceof DatabaseFailure ? error : new DatabaseFailure('unreached', textOf(error));
+  }
+}
+
+function close(lane: Lane): void {
+  lane.kept?.link.close();
+  delete lane.kept;
+}

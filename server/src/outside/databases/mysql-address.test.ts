@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseMysqlAddress } from './mysql-address.ts';
+
+test('an address is read as the driver of Go reads it', () => {
+  assert.deepEqual(parseMysqlAddress('u:p@:/ss@tcp(db.test,[2001:db8::1]:3307)/shop?tls=true&timeout=2s'), {
+    user: 'u',
+    password: 'p@:/ss',
+    places: [
+      { host: 'db.test', port: 3306 },
+      { host: '2001:db8::1', port: 3307 },
+    ],
+    database: 'shop',
+    tls: 'true',
+    connectMsMax: 2000,
+  });
+  assert.equal(parseMysqlAddress('u@unix(/a/socket)/').places[0]?.host, '/a/socket');
+});
+
+test('another form is refused with the right one', () => {
+  for (const text of ['mysql://u:p@db.test:3306/shop', 'u:p@tcp(db.test)', 'u:p@tcp(db.test:x)/']) {
+    assert.throws(() => parseMysqlAddress(text), /write connection_url as/);
+  }
+});

@@ -1,0 +1,46 @@
+/** An address as Go's driver for MySQL reads it: `user:password@tcp(host:port)/database?tls=true`. */
+import { parseDuration } from '@holdfast/core/base/time';
+import { CONNECT_MS_MAX, type Place } from './driver.ts';
+
+const TLS_MODES = ['', 'false', 'true', 'skip-verify', 'preferred'] as const;
+
+export type MysqlAddress = {
+  readonly user: string;
+  readonly password: string;
+  readonly places: readonly Place[];
+  readonly database: string;
+  readonly tls: (typeof TLS_MODES)[number];
+  readonly connectMsMax: number;
+};
+
+const FORM = 'invalid DSN: write connection_url as {{username}}:{{password}}@tcp(host:3306)/';
+
+/** Throws Error with a sentence that repeats nothing of the text. */
+export function parseMysqlAddress(text: string): MysqlAddress {
+  const slash = text.lastIndexOf('/');
+  const at = text.lastIndexOf('@', slash);
+  const way = /^(tcp[46]?|unix|)(?:\((.*)\))?$/.exec(text.slice(at + 1, slash));
+  if (slash < 0 || way === null) throw new Error(FORM);
+  const [, protocol, hosts = ''] = way;
+  const [user = '', password = ''] = text.slice(0, Math.max(at, 0)).split(/:(.*)/s);
+  const [database = '', query] = text.slice(slash + 1).split('?');
+  const parameters = new URLSearchParams(query);
+  const tls = TLS_MODES.find((mode) => mode === (parameters.get('tls') ?? '').toLowerCase());
+  if (tls === undefined) throw new Error('invalid DSN: "tls" must be true, false, skip-verify or preferred');
+  const places =
+    protocol === 'unix' ? [{ host: hosts || '/tmp/mysql.sock', port: 0 }] : hosts.split(',').map(placeOf);
+  return {
+    user,
+    password,
+    places,
+    database,
+    tls,
+    connectMsMax: parseDuration(parameters.get('timeout')) || CONNECT_MS_MAX,
+  };
+}
+
+function placeOf(text: string): Place {
+  const found = /^(?:\[(.*)\]|([^:]*))(?::(\d{1,5}))?$/.exec(text.trim());
+  if (found === null) throw new Error(FORM);
+  return { host: found[1] || found[2] || '127.0.0.1', port: Number(found[3] ?? 3306) };
+}

@@ -1,0 +1,77 @@
+/** Sessions with PostgreSQL. The URL means what it means in a storage stanza; of several hosts the primary is taken. */
+import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
+import pg from 'pg';
+import { type DatabaseAddress, parseDatabaseAddress } from '../../config/database-address.ts';
+import { leave, tlsOptions, waysTo } from '../../storage/postgresql/connection.ts';
+import { certificatesOf, firstReached, identityOf, type Link, loginOf, textOf } from './driver.ts';
+
+/** The second is how PgBouncer says it. */
+const WRONG_PASSWORD = /SQLSTATE 28P01|(?:password|SASL) authentication failed/;
+
+/** Core escapes values by the standard. */
+const GREETING = 'SET standard_conforming_strings = on; SELECT pg_is_in_recovery()';
+
+export async function connect(target: DatabaseTarget): Promise<Link> {
+  const address = parseDatabaseAddress(target.url, { PGUSER: '{{username}}' });
+  const { user, password } = loginOf(target, address.user, address.password ?? '');
+  const certificates = certificatesOf(target);
+  // An operator who names authorities wants them checked.
+  const isStricter =
+    certificates.ca !== undefined && ['allow', 'prefer', 'require'].includes(address.tls.mode);
+  const tls: DatabaseAddress['tls'] = isStricter ? { ...address.tls, mode: 'verify-ca' } : address.tls;
+  const ways = address.hosts.flatMap((host) => waysTo(host, tls.mode));
+  return firstReached(ways, async (way, host) =>
+    enter({
+      ...{ host, port: way.port, user, password: () => password },
+      database: address.database === address.user ? user : address.database,
+      application_name: address.applicationName ?? 'holdfast',
+      ...(address.options !== undefined && { options: address.options }),
+      ssl: way.tls && { ...identityOf(way.host), ...(await tlsOptions(tls, certificates)) },
+      ...(way.tls && tls.direct && { sslnegotiation: 'direct' as const }),
+      connectionTimeoutMillis: address.connectMsMax,
+    }),
+  );
+}
+
+async function enter(config: pg.ClientConfig): Promise<Link> {
+  const client = new pg.Client(config);
+  let isOpen = true;
+  client.on('error', () => {
+    isOpen = false;
+  });
+  try {
+    await client.connect();
+    const [[isReplica] = []] = await query(client, GREETING);
+    if (isReplica) throw new Error('it is a replica, which takes no writes');
+  } catch (error) {
+    void leave(client);
+    const reason = reasonOf(error);
+    throw new DatabaseFailure(WRONG_PASSWORD.test(reason) ? 'denied' : 'unreached', reason);
+  }
+  return {
+    query: (text, values) => query(client, text, values),
+    isOpen: () => isOpen,
+    close: () => void leave(client),
+  };
+}
+
+async function query(client: pg.Client, text: string, values: readonly string[] = []): Promise<Rows> {
+  try {
+    // Several statements give a list of results.
+    return (
+      [await client.query<unknown[]>({ text, values: [...values], rowMode: 'array' })].flat().at(-1)?.rows ??
+      []
+    );
+  } catch (error) {
+    // After these classes the server ends the session, perhaps in the middle of a commit.
+    const isRefused = error instanceof pg.DatabaseError && !/^(?:08|57P)/.test(error.code ?? '');
+    throw new DatabaseFailure(isRefused ? 'refused' : 'lost', reasonOf(error));
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof pg.DatabaseError)) return textOf(error);
+  // The objects that keep a role alive. Other details may quote data.
+  const detail = error.code === '2BP01' && error.detail ? `: ${error.detail.split('\n', 3).join(', ')}` : '';
+  return `${error.severity}: ${textOf(error)}${detail} (SQLSTATE ${error.code})`;
+}
