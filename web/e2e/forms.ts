@@ -27,6 +27,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'auth/lockout.tsx': { screens: ['auth-settings'] },
   'auth/method-settings.tsx': { screens: ['auth-settings'] },
   'auth/secret-ids.tsx': { screens: ['secret-id-form'] },
+  'database/create.tsx': { screens: ['database-create'], valid: { Name: 'other' } },
+  'database/entry-form.tsx': { screens: ['database-role'] },
   'identity/aliases.tsx': { screens: ['entity'] },
   'identity/create.tsx': { screens: ['group-create'], valid: { Name: 'other' } },
   'identity/member.tsx': { screens: ['entity', 'group'] },

@@ -181,6 +181,12 @@ export class Scene implements AsyncDisposable {
       secret_id_ttl: '24h',
     });
     await site.must('POST', 'auth/approle/role/billing/secret-id', {});
+    await site.must('POST', 'sys/mounts/database', { type: 'database', description: 'Users of the shop' });
+    await site.must('POST', 'database/roles/reader', {
+      db_name: 'shop',
+      creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,
+      default_ttl: '1h',
+    });
     await site.must('POST', 'sys/mounts/transit', {
       type: 'transit',
       description: 'Card numbers and receipts',

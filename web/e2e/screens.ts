@@ -342,6 +342,24 @@ const FRANKFURT: readonly Screen[] = [
     path: `${DATABASE}/metadata/payments/database`,
   },
   {
+    name: 'database-roles',
+    route: '/secrets/database/:mount/:tab',
+    at: 'frankfurt',
+    path: '/secrets/database/database/roles',
+  },
+  {
+    name: 'database-create',
+    route: '/secrets/database/:mount/:tab/create',
+    at: 'frankfurt',
+    path: '/secrets/database/database/connections/create',
+  },
+  {
+    name: 'database-role',
+    route: '/secrets/database/:mount/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/secrets/database/database/roles/show/reader',
+  },
+  {
     name: 'transit-keys',
     route: '/secrets/transit/:mount',
     at: 'frankfurt',

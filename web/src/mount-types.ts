@@ -3,7 +3,7 @@
  * declared. Lists, forms and logins follow from the declarations. A type that has no line here goes by its own name and
  * can still be enabled and tuned.
  */
-import { folderPlace, transitPlace } from './places.ts';
+import { databasePlace, folderPlace, transitPlace } from './places.ts';
 
 export type MountType = {
   readonly label: string;
@@ -32,6 +32,11 @@ const TYPES: Readonly<Record<string, MountType>> = {
     text: 'Keeps keys and values below a path.',
     declared: () => import('@holdfast/api/endpoints/kv-v2'),
     contents: folderPlace,
+  },
+  database: {
+    label: 'Database',
+    text: 'Creates short-lived users and rotates passwords in PostgreSQL, MySQL and Redis.',
+    contents: databasePlace,
   },
   transit: {
     label: 'Transit',

@@ -61,6 +61,10 @@ export function secretPlace(
   return search.length === 0 ? place : `${place}?${search.join('&')}`;
 }
 
+export function databasePlace(mount: string, tab = 'connections'): string {
+  return `/secrets/database/${mountInUrl(mount)}/${tab}`;
+}
+
 export function transitPlace(mount: string): string {
   return `/secrets/transit/${mountInUrl(mount)}`;
 }

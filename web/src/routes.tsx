@@ -123,6 +123,21 @@ export const ROUTES: readonly RouteEntry[] = [
     page: fetched(() => import('./pages/secrets/metadata.tsx')),
   },
 
+  {
+    path: '/secrets/database/:mount/:tab',
+    screen: 'app',
+    page: fetched(() => import('./pages/database/entries.tsx')),
+  },
+  {
+    path: '/secrets/database/:mount/:tab/create',
+    screen: 'app',
+    page: fetched(() => import('./pages/database/create.tsx')),
+  },
+  {
+    path: '/secrets/database/:mount/:tab/show/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/database/entry.tsx')),
+  },
   { path: '/secrets/transit/:mount', screen: 'app', page: fetched(() => import('./pages/transit/keys.tsx')) },
   {
     path: '/secrets/transit/:mount/tools/:tab',

@@ -22,7 +22,8 @@ export type FieldInputProps = {
 };
 
 /** Texts that are pasted whole and may be long. */
-const LONG = /(?:^|_)(?:token|cert|certificates?|crl|pem|policy|rules|public_key|pgp_key)$/;
+const LONG =
+  /(?:^|_)(?:token|cert|certificates?|crl|pem|tls_ca|(?<!password_)policy|rules|public_key|pgp_key)$/;
 
 export function FieldInput(props: FieldInputProps) {
   const { name, field, value, onChange, error } = props;
@@ -40,6 +41,12 @@ export function FieldInput(props: FieldInputProps) {
     case 'any':
       return <TextArea {...given} rows={4} />;
     case 'list':
+      if (field.whole)
+        return (
+          <div className="whole-row">
+            <TextArea {...given} rows={5} />
+          </div>
+        );
       return (
         <TextArea
           {...given}

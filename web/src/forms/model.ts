@@ -47,6 +47,8 @@ function shownValue(value: unknown, field: Field): string {
   // 0 is how declarations and answers say "nothing given" for numbers.
   if (value === 0 && field.type === 'int') return '';
   if ((value === 0 || value === '0s') && field.type === 'duration') return '';
+  // One text cannot show where such entries end.
+  if (Array.isArray(value) && field.whole && value.length > 1) return JSON.stringify(value, null, 2);
   if (Array.isArray(value) && field.type !== 'any') return value.join('\n');
   if (typeof value === 'object') {
     if (Object.keys(value).length === 0) return '';
@@ -69,7 +71,7 @@ const TOKEN = /(?:^|_)(?:token|key|otp|nonce|jwt|secret_id)$/;
 
 /** What a field holds after something was typed or pasted into it: a token or key without what came along with it. */
 export function takenText(name: string, text: string): string {
-  return TOKEN.test(name) ? tokenText(text) : text;
+  return TOKEN.test(name) && !text.includes('-----BEGIN ') ? tokenText(text) : text;
 }
 
 /** What is wrong, by field; empty when the form can be sent. `required` adds to what the declaration demands. */
@@ -169,6 +171,7 @@ function sentValue(text: string, field: Field): unknown {
     case 'duration':
       return text.trim();
     case 'list':
+      if (field.whole) return Array.isArray(parsed(text)) ? parsed(text) : text;
       // A key or certificate has lines of its own.
       return text.match(PEM) ?? lines(text).flatMap((line) => line.split(',').map((entry) => entry.trim()));
     case 'kvpairs':

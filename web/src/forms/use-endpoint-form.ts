@@ -26,6 +26,8 @@ export type FormSetup = {
   readonly values?: Readonly<Record<string, unknown>>;
   /** Needed although the declaration does not say so. */
   readonly required?: readonly string[];
+  /** Makes the request of the values, where the form has other fields than the API. */
+  readonly shape?: (values: Readonly<Record<string, unknown>>) => Readonly<Record<string, unknown>>;
   readonly options?: CallOptions;
 };
 
@@ -63,7 +65,12 @@ export function useEndpointForm(setup: FormSetup): EndpointFormState {
       if (Object.keys(wrong).length > 0) throw new Error('Please correct the marked fields.');
       const values = { ...typedValues(fields, typed.value, initial), ...setup.values };
       try {
-        const answer = await call(setup.endpoint, setup.operation, values, setup.options);
+        const answer = await call(
+          setup.endpoint,
+          setup.operation,
+          setup.shape?.(values) ?? values,
+          setup.options,
+        );
         typed.saved();
         // From now on this is what the server has: who changes a field back changes it.
         setInitial(typed.value);

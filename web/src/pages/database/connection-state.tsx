@@ -1,0 +1,81 @@
+/** Whether the database of a connection answers, its root password, and what a failover left there. */
+import { databaseRotateRoot, databaseStatus } from '@holdfast/api/endpoints/database';
+import { call, type Json } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { Button } from '../../components/button.tsx';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Loading, Notice, Rows } from '../../components/page.tsx';
+import { countedText, momentText } from '../../components/time.ts';
+import type { Entry } from './kinds.ts';
+
+const PROBLEMS = {
+  error: 'The engine cannot log in.',
+  root_rotation_error: 'The engine cannot rotate or check the root password, and keeps trying.',
+  search_error: 'The search for users that a failover lost fails, and the engine keeps trying.',
+};
+
+export function ConnectionState({ mount, name }: Entry) {
+  const { answer, error, loading, again } = useRead(databaseStatus, { name }, { mount });
+  const rotation = `${mount}rotate-root/${name}`;
+  const whyNot = useWhyNotMay([rotation]);
+  return (
+    <Card title="State">
+      <ErrorNotice error={error} title="The connection cannot be checked" />
+      {loading && <Loading what="Logging in at the database" />}
+      {answer !== undefined && <Facts data={answer.data} />}
+      <div className="form-actions">
+        <Button onClick={again}>Check again</Button>
+        <ActionButton
+          label="Rotate root password"
+          kind="secondary"
+          danger
+          why={whyNot(rotation, 'update')}
+          title={`Rotate the root password of ${name}?`}
+          confirm="Rotate"
+          act={async () => {
+            await call(databaseRotateRoot, 'update', { name }, { mount });
+            again();
+          }}
+        >
+          <p>
+            Only the engine will know the new password. People and programs that share this user are locked
+            out.
+          </p>
+        </ActionButton>
+      </div>
+    </Card>
+  );
+}
+
+function Facts({ data }: { readonly data: Json }) {
+  const moment = (member: string, none: string) =>
+    data[member] === null ? none : momentText(String(data[member]));
+  const problem = Object.entries(PROBLEMS).find(([member]) => data[member] !== '');
+  return (
+    <>
+      {data['connected'] === true && <Notice tone="success" title="The engine can log in." />}
+      {problem !== undefined && (
+        <Notice tone="danger" title={problem[1]}>
+          {String(data[problem[0]])}
+        </Notice>
+      )}
+      {data['lists_users'] === false && (
+        <Notice tone="warning" title="The root user may not list users.">
+          The engine needs that right to find users after a failover. In MySQL, grant SELECT on mysql.user.
+        </Notice>
+      )}
+      <Rows
+        rows={[
+          { term: 'Last root rotation', value: moment('last_root_rotation', 'Never') },
+          { term: 'Next root rotation', value: moment('next_root_rotation', 'Not scheduled') },
+          {
+            term: 'Found after failovers',
+            value: countedText(Number(data['recovered_users']), 'user'),
+            help: `A user whose lease was lost gets a new one. Last search: ${moment('last_search', 'none')}.`,
+          },
+        ]}
+      />
+    </>
+  );
+}

@@ -1,0 +1,138 @@
+/** Credentials of a role. The page asks for none before a click: each request makes a user or reveals a password. */
+import type { Endpoint } from '@holdfast/api';
+import { databaseCreds, databaseRotateRole, databaseStaticCreds } from '@holdfast/api/endpoints/database';
+import { useState } from 'react';
+import { Link } from 'wouter';
+import { type Answer, call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import { SecretValue, useShownOnce } from '../../components/copy.tsx';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Loading, Notice, Rows, Warnings } from '../../components/page.tsx';
+import { durationText, momentText } from '../../components/time.ts';
+import { useSending } from '../../components/use-sending.ts';
+import { askBefore } from '../../leaving/guards.ts';
+import { leasePlace, leasesPlace } from '../../places.ts';
+import type { Entry } from './kinds.ts';
+
+const MEMBERS = {
+  username: 'Username',
+  password: 'Password',
+  client_certificate: 'Certificate',
+  private_key: 'Private key',
+};
+
+function useCredentials(endpoint: Endpoint, { mount, name }: Entry) {
+  const [answer, setAnswer] = useState<Answer>();
+  const { busy, failure, send } = useSending();
+  const request = mount + endpoint.path.replace('{name}', name);
+  return {
+    answer,
+    why: useWhyNotMay([request])(request, 'read'),
+    read: () => void send(async () => setAnswer(await call(endpoint, 'read', { name }, { mount }))),
+    forget: () => setAnswer(undefined),
+    progress: busy ? (
+      <Loading what="Asking the database" />
+    ) : (
+      <ErrorNotice error={failure} title="There are no credentials" />
+    ),
+  };
+}
+
+export function NewUser(entry: Entry) {
+  const { answer, why, read, forget, progress } = useCredentials(databaseCreds, entry);
+  return (
+    <Card title="Credentials">
+      {progress}
+      {answer !== undefined && <Made answer={answer} />}
+      <div className="form-actions">
+        {answer === undefined ? (
+          <Button kind="primary" why={why} onClick={read}>
+            Generate credentials
+          </Button>
+        ) : (
+          <Button onClick={() => askBefore(forget)}>Done</Button>
+        )}
+        <ButtonLink to={leasesPlace(`${entry.mount}creds/${entry.name}/`)}>Leases of this role</ButtonLink>
+      </div>
+    </Card>
+  );
+}
+
+function Made({ answer }: { readonly answer: Answer }) {
+  const { password, private_key } = answer.data;
+  const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
+  useShownOnce(String(password ?? private_key), password === undefined ? 'the private key' : 'the password');
+  return (
+    <>
+      <Notice tone="warning" title="They are shown only now.">
+        The engine drops this user after {durationText(envelope.lease_duration)}.{' '}
+        <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
+      </Notice>
+      <Values answer={answer} />
+    </>
+  );
+}
+
+export function StaticPassword({ mount, name }: Entry) {
+  const { answer, why, read, progress } = useCredentials(databaseStaticCreds, { mount, name });
+  const [isRotated, setRotated] = useState(false);
+  const rotation = `${mount}rotate-role/${name}`;
+  const whyNot = useWhyNotMay([rotation]);
+  const last = String(answer?.data['last_vault_rotation']);
+  return (
+    <Card title="Credentials">
+      {progress}
+      {isRotated && <Notice tone="success" live title="The password is rotated." />}
+      {answer !== undefined && (
+        <>
+          <Values answer={answer} />
+          <Rows
+            rows={[
+              { term: 'Last rotation', value: last.startsWith('0001') ? 'Never' : momentText(last) },
+              { term: 'Next rotation', value: `In ${durationText(Number(answer.data['ttl']))}` },
+            ]}
+          />
+        </>
+      )}
+      <div className="form-actions">
+        <Button kind="primary" why={why} onClick={read}>
+          Get credentials
+        </Button>
+        <ActionButton
+          label="Rotate now"
+          kind="secondary"
+          why={whyNot(rotation, 'update')}
+          title={`Rotate the password of ${name}?`}
+          confirm="Rotate"
+          act={async () => {
+            await call(databaseRotateRole, 'update', { name }, { mount });
+            setRotated(true);
+            if (answer !== undefined) read();
+          }}
+        >
+          <p>The present password stops working at once. Open sessions go on.</p>
+        </ActionButton>
+      </div>
+    </Card>
+  );
+}
+
+function Values({ answer: { data, warnings } }: { readonly answer: Answer }) {
+  return (
+    <>
+      <Warnings lines={warnings} />
+      {Object.entries(MEMBERS)
+        .filter(([member]) => member in data)
+        .map(([member, label]) => (
+          <SecretValue
+            key={member}
+            label={label}
+            value={String(data[member])}
+            copyLabel={`Copy ${label.toLowerCase()}`}
+            startShown={member === 'username'}
+          />
+        ))}
+    </>
+  );
+}

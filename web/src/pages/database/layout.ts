@@ -1,0 +1,150 @@
+/** Which fields the form of an entry shows for each kind of database, and how they map to the API. Pure. */
+import type { Field } from '@holdfast/api';
+import type { Json } from '../../api/call.ts';
+import type { FieldGroup } from '../../forms/groups.ts';
+import type { Typed } from '../../forms/model.ts';
+import type { Kind } from './kinds.ts';
+
+type Family = {
+  readonly address: readonly string[];
+  readonly tls: readonly string[];
+  readonly more: readonly string[];
+  readonly url: string;
+  /** Of a user that may only read. */
+  readonly creation: string;
+};
+
+const POSTGRESQL: Family = {
+  address: ['connection_url'],
+  tls: ['tls_ca', 'tls_certificate', 'private_key'],
+  more: ['password_authentication'],
+  url: 'postgresql://{{username}}:{{password}}@db.example.com:5432/shop',
+  creation: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';\nGRANT SELECT ON ALL TABLES IN SCHEMA public TO "{{name}}";`,
+};
+
+const MYSQL: Family = {
+  address: ['connection_url'],
+  tls: ['tls_ca', 'tls_certificate_key', 'tls_server_name', 'tls_skip_verify'],
+  more: [],
+  url: '{{username}}:{{password}}@tcp(db.example.com:3306)/',
+  creation: `CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}';\nGRANT SELECT ON shop.* TO '{{name}}'@'%';`,
+};
+
+const REDIS: Family = {
+  address: ['host', 'port'],
+  tls: ['tls', 'insecure_tls', 'ca_cert'],
+  more: [],
+  url: '',
+  creation: '["~*", "+@read"]',
+};
+
+export function familyOf(plugin: unknown): Family {
+  if (/^(?:redis|valkey)/.test(String(plugin))) return REDIS;
+  return String(plugin).startsWith('mysql') ? MYSQL : POSTGRESQL;
+}
+
+const CERTIFICATE_FIELDS: Readonly<Record<string, Field>> = {
+  common_name_template: {
+    type: 'string',
+    description: 'Names user and certificate, such as {{.RoleName}}-{{random 16}}.',
+  },
+  key_type: {
+    type: 'string',
+    choices: ['ec', 'rsa', 'ed25519'],
+    default: 'ec',
+    description: 'Of the key that each user gets.',
+  },
+  ca_cert: { type: 'string', description: 'An authority that the database trusts.' },
+  ca_private_key: { type: 'string', sensitive: true, description: 'The key (PEM) of that authority.' },
+  key_bits: { type: 'int', description: '256 for ec and 2048 for rsa when empty.' },
+  signature_bits: { type: 'int', description: '256, 384 or 512.' },
+};
+
+/** The members of `credential_config` of a role, each as a field of its own. */
+export const CREDENTIAL_FIELDS: Readonly<Record<string, Field>> = {
+  password_policy: { type: 'string', description: 'Name of a policy, in place of that of the connection.' },
+  ...CERTIFICATE_FIELDS,
+};
+
+export const LABELS: Readonly<Record<string, string>> = {
+  plugin_name: 'Plugin',
+  db_name: 'Connection',
+  tls: 'Use TLS',
+  tls_ca: 'CA certificate (PEM)',
+  tls_certificate: 'Client certificate (PEM)',
+  tls_certificate_key: 'Client certificate and key (PEM)',
+  tls_server_name: 'Server name',
+  tls_skip_verify: 'Skip verification',
+  insecure_tls: 'Skip verification',
+  self_managed: 'Self-managed',
+};
+
+const SCHEDULE = ['rotation_period', 'rotation_schedule', 'rotation_window'];
+
+export function groupsOf({ tab }: Kind, typed: Typed): readonly FieldGroup[] {
+  const open = (title: string, ...names: string[]) => ({ title, folded: false, names });
+  const folded = (title: string, ...names: string[]) => ({ title, folded: true, names });
+  const { address, tls, more } = familyOf(typed['plugin_name']);
+  const credential =
+    typed['credential_type'] === 'client_certificate' ? Object.keys(CERTIFICATE_FIELDS) : ['password_policy'];
+  return {
+    connections: [
+      open(
+        'Database',
+        'plugin_name',
+        ...address,
+        'username',
+        'password',
+        'allowed_roles',
+        'verify_connection',
+      ),
+      folded('TLS', ...tls),
+      folded(
+        'Rotation of the root password',
+        ...SCHEDULE,
+        'disable_automated_rotation',
+        'root_rotation_statements',
+      ),
+      folded(
+        'More options',
+        'username_template',
+        'password_policy',
+        ...more,
+        'self_managed',
+        'skip_static_role_import_rotation',
+      ),
+    ],
+    roles: [
+      open('Users', 'db_name', 'default_ttl', 'max_ttl', 'creation_statements'),
+      folded('Password or certificate', 'credential_type', ...credential),
+      folded('Further statements', 'revocation_statements', 'renew_statements', 'rollback_statements'),
+    ],
+    'static-roles': [
+      open('User', 'db_name', 'username'),
+      open('Rotation', ...SCHEDULE),
+      folded('More options', 'password_policy', 'password', 'skip_import_rotation', 'rotation_statements'),
+    ],
+  }[tab];
+}
+
+/** The answer of a read, by the names of the fields. */
+export function flattened({ connection_details, credential_config, ...data }: Json): Json {
+  // The command line stores details as texts.
+  const details = Object.entries(connection_details ?? {}).map(([name, value]) => [
+    name,
+    value === 'true' || value,
+  ]);
+  return Object.assign(Object.fromEntries(details), credential_config, data, {
+    root_rotation_statements: data['root_credentials_rotate_statements'],
+  });
+}
+
+/** The request for the fields that are shown. */
+export function requestOf(kind: Kind, typed: Typed, values: Json): Json {
+  const shown = ['name', ...groupsOf(kind, typed).flatMap(({ names }) => names)];
+  const given = Object.entries(values).filter(([name]) => shown.includes(name));
+  const declared = Object.fromEntries(given.filter(([name]) => name in kind.item.fields));
+  return kind.tab === 'connections'
+    ? { ...declared, verify_connection: typed['verify_connection'] }
+    : { ...declared, credential_config: Object.fromEntries(given.filter(([name]) => !(name in declared))) };
+}
