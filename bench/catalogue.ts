@@ -2,6 +2,7 @@
 import type { Measurement } from './measurement.ts';
 import { catchUp } from './measurements/catch-up.ts';
 import { etcd } from './measurements/etcd.ts';
+import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
 import { floors } from './measurements/floors.ts';
@@ -26,6 +27,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'first-copy': firstCopy,
     'catch-up': catchUp,
     lag,
+    failover,
     start,
     memory,
     requests,

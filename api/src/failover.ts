@@ -20,6 +20,8 @@ export const CHECK_NAMES = [
   'drill',
 ] as const;
 export type CheckName = (typeof CHECK_NAMES)[number];
+/** Vault's promote needs force when one of these says stop, and only warns of the others. */
+export const CHECKS_THAT_REFUSE_PROMOTE: readonly CheckName[] = ['epoch', 'lag', 'audit'];
 export type CheckState = 'go' | 'warn' | 'stop';
 
 export type Check = {

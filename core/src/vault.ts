@@ -28,6 +28,7 @@ import { createInFlight } from './kernel/in-flight.ts';
 import { createPipeline } from './kernel/pipeline.ts';
 import { createRateLimits, limitRates } from './kernel/rate-limits.ts';
 import { roleLeft } from './kernel/reach.ts';
+import { createRelay } from './kernel/relay.ts';
 import { createRouter } from './kernel/router.ts';
 import { tokenDeps } from './kernel/steps.ts';
 import type { Ledger } from './ledger/ledger.ts';
@@ -402,6 +403,8 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     barrier,
     network: deps.network,
     unwrapAtPrimary: deps.unwrapAtPrimary,
+    outside: deps.outside,
+    relay: createRelay({ env, audit }, (request) => pipeline(request)),
     changeRole,
     config,
     identity: () => identity,

@@ -32,9 +32,9 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'an-end-for-ever',
     file: 'replication/apply/follower.ts',
-    find: 'view.contact = { time: now, head, sealed: toldTheEnd, complete, address };',
+    find: 'view.contact = { time: now, head, sealed: toldTheEnd, complete, address, equal, software };',
     replace:
-      'view.contact = { time: now, head, sealed: toldTheEnd || view.contact?.sealed === true, complete, address };',
+      'view.contact = { time: now, head, sealed: toldTheEnd || view.contact?.sealed === true, complete, address, equal, software };',
     breaks: 'a primary that was demoted and promoted again counts as ended',
     profile: 'taken-back',
   },

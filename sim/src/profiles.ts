@@ -1,4 +1,6 @@
 /** The stories of the safety phase: what operators and nature do, by the name of the profile. */
+
+import type { Verb } from '@holdfast/api/failover';
 import { ROLL_CALL_MS_MAX, STANDSTILL_MS } from '@holdfast/core/base/limits';
 import { backUp, restoreElsewhere } from './actors/backup.ts';
 import { CANARY } from './actors/client.ts';
@@ -19,6 +21,7 @@ import {
   updatePrimary,
 } from './actors/operator.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
+import { crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
 import type { Machine } from './world/machine.ts';
 import type { Random } from './world/random.ts';
 import { drawScenario, type Scenario } from './world/scenario.ts';
@@ -30,6 +33,8 @@ type Profile = {
   readonly about: string;
   /** What of the drawn scenario is fixed. */
   readonly scenario?: Partial<Scenario>;
+  /** How many of its worlds the proof runs, where the usual dozen is too few. */
+  readonly worlds?: number;
   /** Replaces the random operator. Ends with the safety phase. */
   readonly story?: (world: World, random: Random) => Promise<void>;
 };
@@ -57,6 +62,25 @@ const NODE_TROUBLES: NodeTroubles = {
   slow: 1,
   'late-clock': 1,
 };
+
+const GUIDED: Partial<Scenario> = {
+  ...QUIET,
+  clusters: 2,
+  seeks: true,
+  tenants: 0,
+  clients: 1,
+  thinkMs: 300,
+};
+
+function crashedAtEveryStep(verb: Verb): Profile {
+  const worlds = crashesOf(verb).length;
+  return {
+    about: `a ${verb} in which one party or both crash: ${worlds} seeds in a row try every step`,
+    scenario: { ...GUIDED, clusters: verb === 'follow' ? 3 : 2 },
+    worlds,
+    story: (world, random) => crashedVerb(world, random, verb),
+  };
+}
 
 export const PROFILES: Readonly<Record<string, Profile>> = {
   swarm: { about: 'a random half of all faults and mistakes, at random rates' },
@@ -843,6 +867,17 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       await rejoin(world, b, a);
       await troubled;
     },
+  },
+  failover: crashedAtEveryStep('failover'),
+  switchover: crashedAtEveryStep('switchover'),
+  failback: crashedAtEveryStep('failback'),
+  follow: crashedAtEveryStep('follow'),
+  'crash-failover': {
+    about:
+      'the primary dies under load, and the reports of failover and follow name exactly what it alone had',
+    scenario: { ...GUIDED, clients: 2, thinkMs: 150, logRetainedBytesMax: undefined },
+    worlds: 50,
+    story: crashFailover,
   },
   'failover-storm': {
     about: 'one failover after the other, crashed primaries coming back as they like',

@@ -62,6 +62,10 @@ test('of the nodes that share a database one answers, whatever happens to them a
   }
 });
 
+test('each verb survives a crash, and a failover reports its exact loss', async () => {
+  for (const profile of ['switchover', 'failback', 'crash-failover']) await mustHold(scenarioOf(24, profile));
+});
+
 test('every invariant from R1 to R32 is watched or has its reason', () => {
   const watched = INVARIANTS.map(({ id }) => id);
   const all = [...watched, ...Object.keys(NOT_WATCHED)];

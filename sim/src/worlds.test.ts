@@ -24,7 +24,7 @@ const hashes = new Map<number, string>();
 function scenarios(): readonly Scenario[] {
   const named = Object.keys(PROFILES).filter((name) => name !== 'swarm');
   const stories = named.flatMap((name) =>
-    Array.from({ length: WORLDS_PER_PROFILE }, (_, i) => scenarioOf(i + 1, name)),
+    Array.from({ length: PROFILES[name]?.worlds ?? WORLDS_PER_PROFILE }, (_, i) => scenarioOf(i + 1, name)),
   );
   const swarm = Array.from({ length: WORLDS - stories.length }, (_, i) => scenarioOf(i + 1));
   return [...swarm, ...stories];

@@ -3,7 +3,7 @@ import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { UNSEALED } from './sys-states.ts';
 
-const STATUS = {
+export const STATUS = {
   access: 'unauthenticated',
   unaudited: true,
   outsideTransaction: true,
@@ -13,9 +13,9 @@ const CONTROL = { access: 'token', outsideTransaction: true } as const;
 const SUDO_CONTROL = { access: 'sudo', outsideTransaction: true } as const;
 /** Ways out of being a primary. Key holders have them on a fenced cluster, too. */
 const LEAVING = { ...CONTROL, states: ['active', 'fenced'], onFenced: 'dr-operation' } as const;
-const DR_OPERATION = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
+export const DR_OPERATION = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 
-const CLUSTER_ADDR = {
+export const CLUSTER_ADDR = {
   primary_cluster_addr: {
     type: 'string',
     default: '',
@@ -33,7 +33,7 @@ const DISABLE_FORCE = {
   },
 } as const satisfies Record<string, Field>;
 
-const CONNECT = {
+export const CONNECT = {
   primary_api_addr: {
     type: 'string',
     default: '',

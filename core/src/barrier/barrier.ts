@@ -76,10 +76,13 @@ export interface BarrierControl extends Store {
 export const SEAL_CONFIG_KEY = 'shared/core/seal-config';
 export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
 export const KEYRING_KEY = 'shared/core/keyring';
+/** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
+export const PEERS_KEY = 'own/replication/dr/peers';
 /** Read through `Tx` as they are, without encryption. */
 export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
   SEAL_CONFIG_KEY,
   SEALED_ROOT_KEY,
   KEYRING_KEY,
   'shared/core/epochs',
+  PEERS_KEY,
 ]);

@@ -13,6 +13,8 @@ export type HttpQuestion = {
   readonly bytes?: Bytes;
   /** PEM of the authorities that the server's certificate may come from; the system's when absent. */
   readonly caPem?: string;
+  /** Takes any certificate, and follows no redirect: for a question without secrets whose answer is only a hint. */
+  readonly unverified?: true;
   /** Longest answer that is taken, bytes; HTTP_REPLY_BYTES_MAX when absent. */
   readonly replyBytesMax?: number;
 };

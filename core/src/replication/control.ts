@@ -1,6 +1,7 @@
 /** What sys/replication/* asks of the replication of this cluster. */
 
 import type { OperationName } from '@holdfast/api';
+import type { Verdict, WhoServes } from '@holdfast/api/failover';
 import type { Tx } from '../barrier/store.ts';
 import type { Caller } from '../logical/context.ts';
 import type { Response } from '../logical/request.ts';
@@ -8,6 +9,7 @@ import type { Entry } from '../storage/engine.ts';
 import type { RestoreOptions } from './commands/restore.ts';
 import type { ClusterHistory } from './history/history.ts';
 import type { StrandedChange, StrandedRecord, StrandedSet } from './sync/stranded.ts';
+import type { Verbs } from './verbs/verbs.ts';
 
 export type DrMode = 'disabled' | 'primary' | 'secondary' | 'bootstrapping';
 
@@ -26,6 +28,10 @@ export interface ReplicationControl {
   settled(): Promise<void> | undefined;
   /** The `data` of dr/status and performance/status. */
   status(mode: 'dr' | 'performance'): Promise<Readonly<Record<string, unknown>>>;
+  /** Both answer on a sealed node, too. */
+  verdict(): Promise<Verdict>;
+  whoServes(): Promise<WhoServes>;
+  readonly verbs: Verbs;
   /** Members that sys/health adds. */
   health(): Readonly<Record<string, unknown>>;
 

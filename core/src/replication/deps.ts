@@ -2,6 +2,7 @@
 import type { OpenDevice } from '../audit/device.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Env } from '../base/env.ts';
+import type { Outside } from '../base/outside.ts';
 import type { Json } from '../logical/request.ts';
 import type { ConnectOptions } from './control.ts';
 import type { ReplicationNetwork } from './network.ts';
@@ -31,6 +32,21 @@ export type UnwrapAtPrimary = (
   },
 ) => Promise<Json>;
 
+/** A write that came over the cluster port, `from` a `host:port`. */
+export type Relayed = {
+  readonly path: string;
+  readonly body: Json;
+  readonly token?: string;
+  readonly from: string;
+};
+
+export interface Relay {
+  /** Runs it as a client's request, with policies and audit. Resolves with its `data`, or throws its Refusal. */
+  request(relayed: Relayed): Promise<Json>;
+  /** Writes it into the local record of DR operations. */
+  record(relayed: Relayed): Promise<void>;
+}
+
 export type ReplicationConfig = {
   readonly apiAddress: string;
   /** `https://host:8201`, '' when the node has none. */
@@ -48,6 +64,9 @@ export type ReplicationDeps = {
   readonly network: ReplicationNetwork;
   readonly unwrapAtPrimary: UnwrapAtPrimary;
   readonly config: ReplicationConfig;
+  /** Absent where replication runs without a kernel. */
+  readonly relay?: Relay;
+  readonly outside?: Pick<Outside, 'http'>;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];
   /** What backups still need of the log. */

@@ -6,6 +6,7 @@
 import type { OperationName } from '@holdfast/api';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { Tx } from '../barrier/store.ts';
 import { equalConstantTime, fromHex, toHex, utf8 } from '../base/bytes.ts';
 import { inRanges } from '../base/cidr.ts';
 import type { Env } from '../base/env.ts';
@@ -27,6 +28,19 @@ import { TEXT } from './texts.ts';
  */
 const FOR_ALL_TOKENS: ReadonlySet<string> = new Set(['sys/replication/dr/secondary/generate-public-key']);
 
+const PROMOTE = 'sys/replication/dr/secondary/promote';
+const UPDATE_PRIMARY = 'sys/replication/dr/secondary/update-primary';
+
+/** A batch token that was prepared for Vault's paths orders the verb that does the same. */
+export const VERB_GRANTS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['sys/replication/dr/failover', [PROMOTE]],
+  ['sys/replication/dr/switchover', [PROMOTE]],
+  ['sys/replication/dr/failback', [UPDATE_PRIMARY, PROMOTE]],
+  ['sys/replication/dr/follow', [UPDATE_PRIMARY]],
+]);
+
+const SPENT_TOKEN_KEY = 'own/replication/dr/spent-token';
+
 /**
  * A plain SHA-256 is enough: the token has more than 120 bits of entropy, so there is nothing to guess, and
  * the row is encrypted besides.
@@ -44,8 +58,19 @@ export async function deleteOperationToken(barrier: BarrierControl): Promise<voi
   await barrier.transact(async (tx) => tx.delete(OPERATION_TOKEN_KEY));
 }
 
-async function isOperationToken(barrier: BarrierControl, env: Env, token: string): Promise<boolean> {
-  const stored = await barrier.read((tx) => getJson<Stored>(tx, OPERATION_TOKEN_KEY));
+/** Before a verb's promotion deletes the token: its holder may repeat the request, and gets the report. */
+export async function spendOperationToken(tx: Tx): Promise<void> {
+  const stored = await tx.get(OPERATION_TOKEN_KEY);
+  if (stored !== undefined) tx.put(SPENT_TOKEN_KEY, stored);
+}
+
+async function isOperationToken(
+  barrier: BarrierControl,
+  env: Env,
+  token: string,
+  key = OPERATION_TOKEN_KEY,
+): Promise<boolean> {
+  const stored = await barrier.read((tx) => getJson<Stored>(tx, key));
   const expected = stored === undefined ? undefined : fromHex(stored.sha256);
   return expected !== undefined && equalConstantTime(env.crypto.sha256(utf8(token)), expected);
 }
@@ -64,6 +89,8 @@ export async function authorizeDrOperation(
     readonly operation: OperationName;
     readonly sudo: boolean;
     readonly serviceTokens: boolean;
+    /** The request can change nothing, so a spent token counts. */
+    readonly repeats?: boolean;
     /** '' when nobody knows. */
     readonly remoteAddress: string;
   },
@@ -72,6 +99,8 @@ export async function authorizeDrOperation(
   if (token === undefined || token === '') throw badRequest(TEXT.noOperationToken);
   if (token.length > TOKEN_TEXT_BYTES_MAX) throw permissionDenied();
   if (await isOperationToken(barrier, env, token)) return 'operation-token';
+  if (request.repeats && (await isOperationToken(barrier, env, token, SPENT_TOKEN_KEY)))
+    return 'operation-token';
   const batch = token.startsWith(BATCH_PREFIX);
   if (!batch && !request.serviceTokens && !FOR_ALL_TOKENS.has(request.path)) throw permissionDenied();
   const deps: TokenDeps = { env, cipher: barrier.cipher };
@@ -86,8 +115,11 @@ export async function authorizeDrOperation(
     const policies = [...entry.policies, ...(entry.noIdentityPolicies ? [] : (identity?.policies ?? []))];
     const acl = await loadAcl(tx, policies, identity?.template, paceOf(env));
     const { operation, path, body, sudo } = request;
-    const answer = acl.decide({ operation, path, body, wrapTtlMs: undefined });
-    if (!answer.allowed || (sudo && !answer.sudo)) throw permissionDenied();
+    const grants = (at: string) => {
+      const answer = acl.decide({ operation, path: at, body, wrapTtlMs: undefined });
+      return answer.allowed && (!sudo || answer.sudo);
+    };
+    if (!grants(path) && !VERB_GRANTS.get(path)?.every(grants)) throw permissionDenied();
     return { token: entry, tokenText: token, policies, acl };
   });
 }

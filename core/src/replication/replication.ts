@@ -17,14 +17,22 @@ import type { ReplicationDeps } from './deps.ts';
 import { listSecondaries } from './enroll/known-secondaries.ts';
 import { generateKeyPair } from './enroll/public-key.ts';
 import { fencedText } from './fence.ts';
-import { authorizeDrOperation, deleteOperationToken, storeOperationToken } from './operation-token.ts';
+import {
+  authorizeDrOperation,
+  deleteOperationToken,
+  storeOperationToken,
+  VERB_GRANTS,
+} from './operation-token.ts';
 import { mustAllow } from './role.ts';
 import { fenceIn, PROMOTION_KEY, type Promotion } from './rows.ts';
 import { createRuntime, type Runtime } from './runtime.ts';
 import { ownEntries } from './snapshot.ts';
 import { canaryAgeMs, drStatus, type StatusFacts } from './status/dr-status.ts';
+import { verdictOf } from './status/verdict.ts';
+import { createWhoServes } from './status/who-serves.ts';
 import { dropStranded, exportStranded, listStranded, readStranded } from './sync/stranded.ts';
 import { TEXT } from './texts.ts';
+import { createVerbs } from './verbs/verbs.ts';
 
 export type { ReplicationDeps, UnwrapAtPrimary } from './deps.ts';
 export { UnwrapRefused } from './deps.ts';
@@ -54,6 +62,9 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     fenced: () => runtime.role() === 'fenced',
     fencedText: () => fencedText(fenceIn(runtime.row())),
     status: (mode) => (mode === 'performance' ? Promise.resolve({ mode: 'disabled' }) : status(runtime)),
+    verdict: () => runtime.readiness.tried().then(() => verdictOf(runtime)),
+    whoServes: createWhoServes(runtime, () => status(runtime)),
+    verbs: createVerbs(runtime),
     health: () => health(runtime),
     enablePrimary: (options) => enablePrimary(runtime, options),
     demote: () => demote(runtime),
@@ -77,15 +88,18 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       const fenced = runtime.role() === 'fenced';
       // The one DR operation that a cluster which is no secondary yet has: its own tokens order it.
       const own = mode === 'disabled' && path === 'sys/replication/dr/secondary/generate-public-key';
-      if (mode !== 'secondary' && mode !== 'bootstrapping' && !own && !fenced)
+      // A primary answers a verb that is sent again, and does nothing.
+      const repeats = runtime.role() === 'primary' && VERB_GRANTS.has(path);
+      if (mode !== 'secondary' && mode !== 'bootstrapping' && !own && !fenced && !repeats)
         throw badRequest(TEXT.notSecondary);
       const field = body['dr_operation_token'];
       // Without a secondary's data there is nothing to tell about operation tokens.
       if (own && (token === undefined || token === '')) throw permissionDenied();
       const presented = typeof field === 'string' && field !== '' ? pastedText(field) : token;
-      const serviceTokens = mode === 'bootstrapping' || own || (fenced && path.startsWith(OF_PRIMARIES));
+      const leaves = path.startsWith(OF_PRIMARIES) || path === 'sys/replication/dr/follow';
+      const serviceTokens = mode === 'bootstrapping' || own || repeats || (fenced && leaves);
       const plain = { operation: 'update', sudo: false, remoteAddress: '' } as const;
-      const request = { token: presented, path, body, serviceTokens, ...plain, ...asked };
+      const request = { token: presented, path, body, serviceTokens, repeats, ...plain, ...asked };
       return authorizeDrOperation(barrier, env, request);
     },
     strandedSets: () => barrier.read(listStranded),
@@ -116,6 +130,7 @@ async function status(runtime: Runtime): Promise<Readonly<Record<string, unknown
         promotion: await getJson<Promotion>(tx, PROMOTION_KEY),
       }));
   const check = swapping ? undefined : await lastCheck(runtime);
+  const verdict = await verdictOf(runtime);
   // The old mode beside the new role would show a replaced primary as one that serves.
   if (runtime.row().mode !== row.mode) return status(runtime);
   const known = stored.secondaries.map((secondary) => secondary.id);
@@ -135,7 +150,7 @@ async function status(runtime: Runtime): Promise<Readonly<Record<string, unknown
     strandedSets: runtime.strandedSets(),
     self: { ...runtime.identity(''), ...runtime.self() },
   };
-  return drStatus(facts);
+  return { ...drStatus(facts), verdict };
 }
 
 /** Members that sys/health adds. On a DR secondary they tell of the link to its primary. */

@@ -211,6 +211,10 @@ export type Contact = {
    * of a frame would not do: it may have been on its way for long.
    */
   readonly complete?: number | undefined;
+  /** The last time, by the own wall clock, at which both sides had one root at one index. */
+  readonly equal?: { readonly time: number; readonly index: number } | undefined;
+  /** The release that it runs. */
+  readonly software?: string | undefined;
   /** `host:port` at which it was heard. */
   readonly address?: string | undefined;
 };

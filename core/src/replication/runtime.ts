@@ -40,11 +40,14 @@ import { createRollCall, type RollCall } from './ship/roll-call.ts';
 import { createStandstill } from './ship/standstill.ts';
 import { trimLog } from './ship/trim-log.ts';
 import { reportGauges } from './status/gauges.ts';
+import { createPeers, type Peers } from './status/peers.ts';
 import { createReadiness, type Readiness } from './status/readiness.ts';
 import { createReindex, type Reindex } from './status/reindex.ts';
 import { createSuccession, successorOf } from './succession.ts';
 import { listStranded } from './sync/stranded.ts';
 import { TEXT } from './texts.ts';
+import { deskOf } from './verbs/desk.ts';
+import { noteReturn } from './verbs/journal.ts';
 
 /** Between two looks at the log's size, the gauges and the contact row, ms. */
 const HOUSEKEEPING_MS = 5000;
@@ -57,6 +60,7 @@ export interface Runtime {
   readonly reindex: Reindex;
   readonly history: ClusterHistory;
   readonly readiness: Readiness;
+  readonly peers: Peers;
   /** Ends when the node is sealed. */
   readonly scope: Scope;
   row(): RoleRow;
@@ -116,13 +120,17 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
   /** From the first word of another primary until the fence is stored. */
   let raising = false;
 
-  const readiness = createReadiness({
-    env,
-    store: barrier,
-    openAuditDevice: deps.openAuditDevice,
-    hostFacts: deps.hostFacts,
-    view: () => (row.mode === 'secondary' ? view : undefined),
-  });
+  const readiness = createReadiness(deps, () => runtime);
+  const peers = createPeers(() => runtime);
+  const desk = deskOf(() => runtime);
+
+  /** Keeps the trials and the list of peers current. Nobody waits for it. */
+  const survey = () => {
+    if (row.mode !== 'disabled') void readiness.tried();
+    scope.run(peers.keep, (error) =>
+      log.write('debug', 'could not store the list of peers', { error: String(error) }),
+    );
+  };
 
   /** This node first: the others are tried when another one has taken its place. */
   const clusterAddresses = (): readonly string[] => {
@@ -210,6 +218,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     identityIn,
     self,
     fence,
+    desk,
     reigns: () => row.mode === 'primary' && row.fence === undefined && !raising,
     hearsPrimary: () => view.connection === 'ready',
     run: (task, failed) => side?.run(task, failed),
@@ -260,6 +269,10 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
       fenceRaised: () => fencing,
       answered: (id) => rollCall?.answered(id),
       joined: succession.joined,
+      connected: survey,
+      // A full disk must not keep the old primary out: the report then keeps its lower bound.
+      greeted: (hello) => noteReturn(runtime, hello).catch(() => undefined),
+      desk,
       successorSpoke: succession.successorSpoke,
       sought: current.fence === undefined && answering ? succession.soughtBy(answering) : undefined,
       successor: () => successorOf(role),
@@ -293,6 +306,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
       case 'secondary': {
         await holdWrites();
         const { link, setId } = row;
+        survey();
         if (link === undefined) return;
         follower = createFollower({
           env,
@@ -469,6 +483,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     for (;;) {
       await env.timers.sleep(HEARTBEAT_MS, signal);
       lookUp();
+      survey();
       history.look();
     }
   };
@@ -507,6 +522,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     reindex,
     history,
     readiness,
+    peers,
     get scope() {
       return scope;
     },
@@ -560,6 +576,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
       view.fresh = freshFrom(loaded.contact);
       await countStranded();
       history.start();
+      await peers.load();
       const keep = () =>
         scope.run(keepHouse, (error) => {
           log.write('error', 'could not save the progress of replication or trim its log; trying again', {
@@ -568,13 +585,6 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
           if (!scope.signal.aborted) keep();
         });
       keep();
-      scope.run(
-        (signal) => readiness.watch(signal),
-        (error) =>
-          log.write('error', 'stopped checking whether this standby is ready for a promotion', {
-            error: String(error),
-          }),
-      );
       scope.run(keepLooking, (error) =>
         log.write('error', 'stopped watching for standstills of this process', { error: String(error) }),
       );

@@ -10,7 +10,8 @@ import { CONNECT_MS_MAX, ROLL_CALL_MS_MAX } from '../base/limits.ts';
 import type { Epoch } from '../ledger/ledger.ts';
 import { materialOf } from './apply/dial.ts';
 import { helloOf, type Identity } from './apply/follower.ts';
-import { channelOver, expectFrame } from './frames/channel.ts';
+import { type Channel, channelOver, expectFrame } from './frames/channel.ts';
+import type { ErrandFrame } from './frames/errand.ts';
 import type { Hello } from './frames/hello.ts';
 import type { Welcome } from './frames/welcome.ts';
 import { currentEpoch, type History, relate, type Threat } from './lineage.ts';
@@ -70,10 +71,13 @@ export async function answerSibling(
   { env, barrier, identity }: SiblingDeps,
   connection: Connection,
   welcome: (hello: Hello) => Welcome | undefined,
+  errand: (channel: Channel, frame: ErrandFrame) => Promise<void>,
 ): Promise<void> {
   const channel = channelOver(connection, env.timers);
   try {
-    const hello = expectFrame(await channel.receiveWithin(CONNECT_MS_MAX), 'hello');
+    const first = await channel.receiveWithin(CONNECT_MS_MAX);
+    if (first?.kind === 'errand') return await errand(channel, first);
+    const hello = expectFrame(first, 'hello');
     if (hello.setId !== identity.setId || !isProven(barrier, hello)) return;
     const answer = welcome(hello);
     if (answer !== undefined) await channel.sendWithin(answer, CONNECT_MS_MAX);

@@ -18,6 +18,7 @@ import type { Connection, Sought } from './network.ts';
 import { fenceIn, type Link, type Peer, type PrimaryRow, type RoleCell, type Succession } from './rows.ts';
 import { welcomeTo } from './ship/welcome-to.ts';
 import { answerSibling, askSiblings, promotionOf, type SiblingDeps, threatOfSibling } from './siblings.ts';
+import type { ErrandDesk } from './verbs/errand.ts';
 
 type Task = (signal: Signal) => Promise<void>;
 
@@ -27,6 +28,7 @@ export type SuccessionContext = {
   readonly identityIn: (setId: string) => Identity;
   readonly self: () => { readonly apiAddress: string; readonly clusterAddresses: readonly string[] };
   readonly fence: (threat: Threat, from: Peer) => Promise<void>;
+  readonly desk: ErrandDesk;
   /** Whether this cluster is a primary, and neither fenced nor about to be. */
   readonly reigns: () => boolean;
   /** Whether this secondary has a link to its primary. */
@@ -110,15 +112,18 @@ export function createSuccession(context: SuccessionContext): SuccessionSide {
   /** Who calls for the successor of the primary behind the link is that one, or another of its former secondaries. */
   const soughtBy = (announcing: AnnounceDeps): Sought => {
     const { identity, link } = announcing;
+    const welcome = (hello: Hello) => {
+      const self = { ...identity, ...context.self() };
+      return context.reigns()
+        ? welcomeTo(hello, { env, barrier, self, software: config.version })
+        : undefined;
+    };
     const answer = (connection: Connection, signal: Signal) =>
       toHex(env.crypto.spkiFingerprint(connection.peerCertificate)) === link.primaryPin
         ? answerCall(announcing, connection, signal)
-        : answerSibling(announcing, connection, (hello) => {
-            const self = { ...identity, ...context.self() };
-            return context.reigns()
-              ? welcomeTo(hello, { env, barrier, self, software: config.version })
-              : undefined;
-          });
+        : answerSibling(announcing, connection, welcome, (channel, frame) =>
+            context.desk(channel, frame, signal),
+          );
     return {
       material: materialOf(link),
       accept: (connection) =>

@@ -66,6 +66,16 @@ export const TEXT = {
     `This cluster holds writes that the primary does not have: ${records} record(s) or more, the last of ${written}. They are kept as a stranded set before the data of the primary takes their place.`,
   replacesAll: (names: string, written: string) =>
     `All data of this cluster is replaced and NOT kept, because it has no history in common with the primary: ${names}, last written ${written}. Until the first synchronization has finished, secondary/disable brings it back.`,
+  needsForce: (obstacles: readonly string[]) => `only "force" goes past this: ${obstacles.join(' ')}`,
+  forceSkipped: (checks: readonly string[]) => `Force skipped these checks: ${checks.join(', ')}.`,
+  otherCluster: (name: string, meant: string) =>
+    `this cluster is ${name}, not ${JSON.stringify(meant.slice(0, 128))}: check the address`,
+  noPrimaryToken:
+    'the cluster that serves has to let this one in: give one of its tokens as "primary_token", or an activation token as "token"',
+  interrupted: (verb: string, why: string) => `the ${verb} stopped: ${why}. The same command continues it`,
+  heirBehind: 'the standby did not confirm the last records in time, so the primary goes on serving',
+  lacksLastRecords:
+    'this cluster lacks the last records of the primary, which has stopped: run "failover" on that one',
   deafAudit: (devices: string) =>
     `no audit device could be opened on this host, so every request would fail after a promotion: ${devices}. Make one of the paths writable, or provide the "force" argument; afterwards "audit disable" works without a device`,
   promotedBeside: (other: string, loss: string) =>

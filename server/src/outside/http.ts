@@ -29,6 +29,7 @@ export const httpOutside: Outside = {
     let url = parseUrl(question.url);
     for (let hop = 0; hop <= REDIRECTS_MAX; hop++) {
       const reply = await ask(url, question, signal);
+      if (question.unverified) return reply;
       const { location } = reply.headers;
       if (question.method !== 'GET' || !REDIRECTS.has(reply.status) || location === undefined) return reply;
       const next = parseUrl(new URL(location, url).href);
@@ -80,7 +81,7 @@ async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<Ht
               ...options,
               agent: tlsAgent,
               // Said here too: an environment variable (NODE_TLS_REJECT_UNAUTHORIZED) must not decide it.
-              rejectUnauthorized: true,
+              rejectUnauthorized: question.unverified !== true,
               ...trust,
             },
             receive,

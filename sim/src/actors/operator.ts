@@ -76,7 +76,7 @@ async function order(
   return command;
 }
 
-async function orderDr(
+export async function orderDr(
   world: World,
   kind: string,
   machine: Machine,

@@ -6,7 +6,15 @@ import type { Invariant } from './checker.ts';
  * Orders that open an epoch: a promotion, leaving the set with data that another may go on writing, and restoring a snapshot
  * on another server than that of its cluster. So does a database that fails over to a replica without the last commits.
  */
-const OPENING: readonly string[] = ['promote', 'disable', 'restore', 'lossy-fail-over'];
+const OPENING: readonly string[] = [
+  'promote',
+  'failover',
+  'switchover',
+  'failback',
+  'disable',
+  'restore',
+  'lossy-fail-over',
+];
 
 export const R12: Invariant = {
   id: 'R12',

@@ -154,7 +154,7 @@ export class World {
     return found;
   }
 
-  watch(invariants: readonly Invariant[]): void {
+  watch(invariants: readonly Pick<Invariant, 'watch'>[]): void {
     for (const { watch } of invariants) this.#checkers.push(watch(this));
   }
 

@@ -13,13 +13,19 @@ Usage: {program} operator dr <subcommand> [options] [args]
   Where does this cluster stand?
 
       $ {program} operator dr status
+      $ {program} operator dr verdict
 
   The primary is lost; make this DR secondary the primary:
 
-      $ {program} operator dr promote
+      $ {program} operator dr failover
 
-  The former primary is back; its key holders make the token that demotes it:
+  The primary runs; let it change places with this DR secondary:
 
-      $ {program} operator dr token
+      $ {program} operator dr switchover
+
+  The former primary is back; let it follow, or serve again:
+
+      $ {program} operator dr follow
+      $ {program} operator dr failback
 `,
 });

@@ -114,6 +114,7 @@ export function createFollower(deps: FollowerDeps): Follower {
   let announced: Announced[] = [];
   /** At which the current link stands. */
   let address: string | undefined;
+  let software: string | undefined;
   let mustCompare = false;
   let divergences = 0;
   let divergedAt = 0;
@@ -135,6 +136,8 @@ export function createFollower(deps: FollowerDeps): Follower {
   const heard = (head: Head, answer?: { readonly time: number; readonly asked: number }) => {
     const now = env.clock.now();
     const monotonic = env.clock.monotonic();
+    const same = !ledger.repairing() && ledger.head().hash === head.hash && ledger.head().root === head.root;
+    const equal = same ? { time: now, index: head.index } : view.contact?.equal;
     let complete = view.contact?.complete;
     if (answer !== undefined && announced.length < ANNOUNCED_MAX)
       announced.push({ ...answer, index: head.index });
@@ -145,7 +148,7 @@ export function createFollower(deps: FollowerDeps): Follower {
     }
     view.heardMonotonic = monotonic;
     // The answer to a ping may come behind the end.
-    view.contact = { time: now, head, sealed: toldTheEnd, complete, address };
+    view.contact = { time: now, head, sealed: toldTheEnd, complete, address, equal, software };
   };
 
   /** Both sides at one index must have one root (R5). */
@@ -344,6 +347,7 @@ export function createFollower(deps: FollowerDeps): Follower {
     const dialled = await dialPrimary(env, deps.network, link, hello, signal);
     view.connection = 'ready';
     address = dialled.address;
+    software = dialled.welcome.software;
     view.primaryClusterId = dialled.welcome.clusterId;
     view.primaryClusterName = dialled.welcome.clusterName;
     heard(dialled.welcome.head, { time: dialled.welcome.time, asked });

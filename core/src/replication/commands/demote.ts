@@ -2,15 +2,30 @@
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { Response } from '../../logical/request.ts';
-import { listSecondaries } from '../enroll/known-secondaries.ts';
+import { findSecondary, type KnownSecondary, listSecondaries } from '../enroll/known-secondaries.ts';
 import { execute } from '../plan.ts';
 import { mustAllow } from '../role.ts';
-import { deleteAll, type RoleRow, SECONDARIES_PREFIX, saveRole } from '../rows.ts';
+import {
+  deleteAll,
+  type Link,
+  type PrimaryRow,
+  PUBLIC_KEY_KEY,
+  type RoleRow,
+  SECONDARIES_PREFIX,
+  saveRole,
+} from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
 import { TEXT, WARNING } from '../texts.ts';
 import { accepted } from './answer.ts';
 
-export function demote(runtime: Runtime): Promise<Response> {
+/** A demotion that follows `link` in the same commit. Without an `heir` the cluster has to be fenced. */
+export type Onward = {
+  readonly link: Link;
+  /** The secondary that takes over. Unless it confirms the last record, this cluster goes on serving. */
+  readonly heir?: KnownSecondary;
+};
+
+export function demote(runtime: Runtime, onward?: Onward): Promise<Response> {
   return runtime.exclusive(async () => {
     const { deps, log } = runtime;
     const { barrier } = deps;
@@ -18,6 +33,7 @@ export function demote(runtime: Runtime): Promise<Response> {
     const current = runtime.row();
     if (current.mode !== 'primary') throw new Refusal(400, TEXT.notPrimary);
     const fenced = current.fence !== undefined;
+    if (onward !== undefined) await checkOnward(runtime, onward);
     const reign = {
       authority: current.authority,
       server: current.server,
@@ -35,6 +51,8 @@ export function demote(runtime: Runtime): Promise<Response> {
             // Nobody follows a fenced cluster: what it wrote last is kept as a stranded set when it rejoins.
             if (fenced) return;
             behind = (await runtime.primary()?.drain(barrier.ledger.head())) ?? [];
+            if (onward?.heir && behind.includes(onward.heir.id)) throw new Refusal(503, TEXT.heirBehind);
+            if (onward !== undefined) await checkOnward(runtime, onward);
           },
           'record role': async () => {
             const row = await barrier.transact(async (tx) => {
@@ -45,7 +63,9 @@ export function demote(runtime: Runtime): Promise<Response> {
                 link: undefined,
                 announceTo: current.original ?? current.announceTo,
                 reign: { ...reign, secondaries: secondaries.slice(0, SECONDARIES_MAX) },
+                ...(onward && following(current, onward.link)),
               };
+              if (onward !== undefined) tx.delete(PUBLIC_KEY_KEY);
               await deleteAll(tx, SECONDARIES_PREFIX);
               saveRole(tx, next);
               return next;
@@ -71,4 +91,16 @@ export function demote(runtime: Runtime): Promise<Response> {
     log.write('info', 'this cluster was demoted to a secondary', { index, hash, ...late });
     return accepted(WARNING.demote, behind.length === 0 ? undefined : TEXT.demotedBehind(index, behind));
   });
+}
+
+/** Another command, or news of another primary, may have come since the order. */
+async function checkOnward(runtime: Runtime, { heir }: Onward): Promise<void> {
+  const known = heir && (await runtime.deps.barrier.read((tx) => findSecondary(tx, heir.id)));
+  if (runtime.role() !== (heir ? 'primary' : 'fenced') || known?.pin !== heir?.pin)
+    throw new Refusal(400, 'the role of the primary or its secondaries have changed meanwhile');
+}
+
+function following({ original, announceTo }: PrimaryRow, link: Link) {
+  const told = (original ?? announceTo)?.primaryClusterId === link.primaryClusterId;
+  return { link, reign: undefined, ...(told && { announceTo: undefined }) };
 }

@@ -1,9 +1,13 @@
 /** promote: the only way in which a secondary becomes a primary, and always somebody's order (R12). */
+
+import { CHECKS_THAT_REFUSE_PROMOTE } from '@holdfast/api/failover';
 import { putJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { Head } from '../../ledger/ledger.ts';
 import type { Response } from '../../logical/request.ts';
 import { type Authority, createSetAuthority } from '../enroll/authority.ts';
+import { saveSecondary } from '../enroll/known-secondaries.ts';
 import { fencedText } from '../fence.ts';
 import { execute } from '../plan.ts';
 import { mustAllow } from '../role.ts';
@@ -22,16 +26,28 @@ import {
   untoldBy,
 } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
-import { checksIn, deafAudit } from '../status/checks.ts';
+import { deafAudit } from '../status/checks.ts';
 import { detailOf } from '../status/detail.ts';
 import { knownLost } from '../status/dr-status.ts';
 import { lossText, outlookOf } from '../status/outlook.ts';
 import { labelOf, servingFacts, servingOf } from '../status/serving.ts';
+import { verdictOf } from '../status/verdict.ts';
 import { TEXT, WARNING } from '../texts.ts';
+import { INHERITANCE_KEY, inheritanceOf } from '../verbs/inheritance.ts';
 import { accepted } from './answer.ts';
 import { checkClusterAddr, primaryRow } from './enable-primary.ts';
 
-export type PromoteOptions = { readonly primaryClusterAddr: string; readonly force: boolean };
+export type PromoteOptions = {
+  readonly primaryClusterAddr: string;
+  readonly force: boolean;
+  /** From a verb, which has run the checks itself. */
+  readonly guided?: {
+    /** Where the primary has stopped for this cluster. */
+    readonly lastHead: Head | undefined;
+    /** Writes into the record that opens the epoch. */
+    record(tx: Tx, promotion: Promotion): Promise<void>;
+  };
+};
 
 export function promote(runtime: Runtime, options: PromoteOptions): Promise<Response> {
   return runtime.exclusive(async () => {
@@ -41,11 +57,15 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
     checkClusterAddr(options.primaryClusterAddr);
     const current = runtime.row();
     if (current.mode !== 'secondary') throw badRequest(TEXT.notSecondary);
-    const failing = await whatWillFail(runtime, options.force);
+    const { guided } = options;
+    const failing = guided === undefined ? await whatWillFail(runtime, options.force) : [];
+    const inheritance = await inheritanceOf(runtime);
+    if (guided?.lastHead !== undefined) await endAt(runtime, guided.lastHead);
     const { contact } = runtime.view();
     const { clusterId } = runtime.identity(current.setId);
     const { reign } = current;
-    const made = reign === undefined ? await createSetAuthority(env, current.setId) : authorityOf(reign);
+    const kept = inheritance ?? reign;
+    const made = kept === undefined ? await createSetAuthority(env, current.setId) : authorityOf(kept);
     const row: PrimaryRow = {
       ...primaryRow(current.setId, options.primaryClusterAddr, made),
       announceTo: untoldBy(current, contact?.sealed === true),
@@ -71,6 +91,9 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
               async (tx, epoch) => {
                 const facts = describe(head, runtime, { epoch, forced, now: env.clock.now() });
                 await deleteAll(tx, SECONDARIES_PREFIX);
+                if (inheritance !== undefined) saveSecondary(tx, inheritance.former);
+                tx.delete(INHERITANCE_KEY);
+                await guided?.record(tx, facts);
                 tx.delete(OPERATION_TOKEN_KEY);
                 tx.delete(CONTACT_KEY);
                 putJson(tx, PROMOTION_KEY, facts);
@@ -118,11 +141,27 @@ async function whatWillFail(runtime: Runtime, force: boolean): Promise<readonly 
   const { audit } = await runtime.readiness.tryNow();
   const deaf = deafAudit(audit);
   if (deaf !== undefined && !force) throw badRequest(TEXT.deafAudit(deaf));
-  const stopping =
-    checksIn(runtime.view(), runtime.deps.env.clock.now())?.filter(({ state }) => state === 'stop') ?? [];
-  return stopping.map(
-    ({ subject, reason, remedy }) => `${subject === '' ? '' : `${subject}: `}${reason} ${remedy}`,
+  const stopping = (await verdictOf(runtime)).checks.filter(({ state }) => state === 'stop');
+  const skipped = new Set(
+    stopping.map(({ name }) => name).filter((name) => CHECKS_THAT_REFUSE_PROMOTE.includes(name)),
   );
+  return [
+    // The answer tells of epoch and lag in words of its own.
+    ...stopping
+      .filter(({ name }) => name !== 'epoch' && name !== 'lag')
+      .map(({ subject, reason, remedy }) => `${subject === '' ? '' : `${subject}: `}${reason} ${remedy}`),
+    ...(force && skipped.size > 0 ? [TEXT.forceSkipped([...skipped])] : []),
+  ];
+}
+
+/** Takes `last` for the primary's end, as its `sealed` frame would say. A crash may have lost that frame. */
+async function endAt(runtime: Runtime, last: Head): Promise<void> {
+  const { barrier, env } = runtime.deps;
+  const { hash, root } = barrier.ledger.head();
+  if (hash !== last.hash || root !== last.root) throw badRequest(TEXT.lacksLastRecords);
+  await runtime.stopRole();
+  const view = runtime.view();
+  view.contact = { ...view.contact, time: env.clock.now(), head: last, sealed: true };
 }
 
 /**
@@ -136,7 +175,7 @@ function whoStops(runtime: Runtime): string | undefined {
   return TEXT.promotedBeside(labelOf(serving), lossText(outlookOf({ ...facts, serving })));
 }
 
-function authorityOf(reign: Reign): Authority {
+function authorityOf(reign: Pick<Reign, 'authority' | 'server'>): Authority {
   return { authority: loadCertificate(reign.authority), server: loadCertificate(reign.server) };
 }
 

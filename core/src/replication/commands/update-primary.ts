@@ -59,7 +59,12 @@ export function updatePrimary(runtime: Runtime, options: UpdatePrimaryOptions): 
 }
 
 /** Greets the primary behind `link`. */
-async function greet(runtime: Runtime, row: SecondaryRow, link: Link, addresses?: readonly string[]) {
+async function greet(
+  runtime: Runtime,
+  row: Pick<SecondaryRow, 'setId'>,
+  link: Link,
+  addresses?: readonly string[],
+) {
   const { env, network, barrier } = runtime.deps;
   const identity = runtime.identity(row.setId);
   const hello = proven(barrier, helloOf(env, identity, link.secondaryId, 'follow', barrier.ledger));
@@ -69,7 +74,11 @@ async function greet(runtime: Runtime, row: SecondaryRow, link: Link, addresses?
   return dialled;
 }
 
-async function linkThatAnswers(runtime: Runtime, row: SecondaryRow, link: Link): Promise<Link> {
+export async function linkThatAnswers(
+  runtime: Runtime,
+  row: Pick<SecondaryRow, 'setId'>,
+  link: Link,
+): Promise<Link> {
   let welcome: Welcome;
   try {
     ({ welcome } = await greet(runtime, row, link));
@@ -86,7 +95,11 @@ async function linkThatAnswers(runtime: Runtime, row: SecondaryRow, link: Link):
   });
   if (way === 'stranger') throw badRequest(TEXT.stranger);
   if (way === 'outdated') throw badRequest(TEXT.outdated);
-  return { ...withAddressesOf(link, welcome), primaryClusterId: welcome.clusterId };
+  return {
+    ...withAddressesOf(link, welcome),
+    primaryClusterId: welcome.clusterId,
+    primaryClusterName: welcome.clusterName,
+  };
 }
 
 /** The first of `addresses` that answers as the primary of this secondary becomes its address. */
@@ -119,7 +132,7 @@ function forgetPrimary(view: SecondaryView): void {
   Object.assign(view, { contact, fresh, heardMonotonic, primaryClusterId, primaryClusterName });
 }
 
-async function recordLink(runtime: Runtime, row: SecondaryRow, link: Link | undefined): Promise<void> {
+export async function recordLink(runtime: Runtime, row: SecondaryRow, link: Link | undefined): Promise<void> {
   const { barrier } = runtime.deps;
   const next: RoleRow = {
     ...row,

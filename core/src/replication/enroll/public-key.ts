@@ -18,6 +18,16 @@ export async function generateKeyPair(store: Store, crypto: Crypto): Promise<str
   await store.transact(async (tx) => {
     putJson(tx, PUBLIC_KEY_KEY, storeKeyPair(pair));
   });
+  return encoded(pair);
+}
+
+/** The key that waits for its activation token, or a new one. */
+export async function publicKeyOf(store: Store, crypto: Crypto): Promise<string> {
+  const pair = await store.read(loadKeyPair);
+  return pair === undefined ? generateKeyPair(store, crypto) : encoded(pair);
+}
+
+function encoded(pair: KeyPair): string {
   return toBase64(concat(Uint8Array.of(VERSION), pair.publicKey));
 }
 

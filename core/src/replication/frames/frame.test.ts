@@ -28,6 +28,7 @@ const RECORD = { index: 7, hash: hash('5'), bytes: Uint8Array.of(1, 2, 3) };
 const WHO = { apiAddress: 'https://a:8200', clusterAddresses: ['a:8201', 'b:8201'] };
 
 const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[] } = {
+  errand: [{ kind: 'errand', salt: new Uint8Array(16), sealed: Uint8Array.of(1, 2, 3) }],
   hello: [
     {
       kind: 'hello',
@@ -160,6 +161,7 @@ test('every frame reads back as it was written', () => {
 test('the numbers of the kinds are those that other releases use', () => {
   const numbers: Record<Frame['kind'], number> = {
     hello: 1,
+    errand: 32,
     welcome: 2,
     refuse: 3,
     'bootstrap-request': 4,

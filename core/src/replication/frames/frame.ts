@@ -12,6 +12,7 @@ import {
   writeBootstrapRequest,
 } from './bootstrap.ts';
 import { withChecksum, withoutChecksum } from './checksum.ts';
+import { type ErrandFrame, readErrand, writeErrand } from './errand.ts';
 import * as follow from './follow.ts';
 import { type Ping, type Pong, readPing, readPong, writePing, writePong } from './heartbeat.ts';
 import { type Hello, readHello, writeHello } from './hello.ts';
@@ -29,6 +30,7 @@ export type Frame =
   | Hello
   | Welcome
   | Refuse
+  | ErrandFrame
   | BootstrapRequest
   | BootstrapPackage
   | follow.Follow
@@ -85,6 +87,7 @@ const CODECS: { readonly [K in FrameKind]: Codec<K> } = {
   'hash-request': { number: 22, write: sync.writeHashRequest, read: sync.readHashRequest },
   'hash-answer': { number: 23, write: sync.writeHashAnswer, read: sync.readHashAnswer },
   'scan-request': { number: 24, write: sync.writeScanRequest, read: sync.readScanRequest },
+  errand: { number: 32, write: writeErrand, read: readErrand },
 };
 
 const BY_NUMBER: ReadonlyMap<number, (from: FrameReader) => Frame> = new Map(

@@ -25,6 +25,7 @@ import { isProven } from '../proof.ts';
 import { loadCertificate, type Peer, type PrimaryRow, type Succession } from '../rows.ts';
 import { createScope, type Scope } from '../scope.ts';
 import { hashAt } from '../sync/fork.ts';
+import type { ErrandDesk } from '../verbs/errand.ts';
 import { judge } from './judge.ts';
 import { type Follower, followerOf } from './retention.ts';
 import { seekSuccessor } from './seek-successor.ts';
@@ -58,6 +59,11 @@ export type PrimaryDeps = {
   readonly answered: (id: string) => void;
   /** A secondary with this cluster id is here: whoever looks for it may stop. */
   readonly joined: (clusterId: string) => void;
+  /** Hears the hello of a member of the lineage before that one is welcomed. */
+  readonly greeted: (hello: Hello) => Promise<void>;
+  /** `sessions` has a new entry. */
+  readonly connected: () => void;
+  readonly desk: ErrandDesk;
   /** How it answers a predecessor that seeks it; undefined when it has none to tell. */
   readonly sought: Sought | undefined;
   /** While this cluster is fenced: a promoted one, which holds the keys of the lineage, has spoken again. */
@@ -151,7 +157,9 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
 
   const greet = async (channel: Channel): Promise<Session | undefined> => {
     const answer = (frame: Frame) => channel.sendWithin(frame, CONNECT_MS_MAX);
-    const hello = expectFrame(await channel.receiveWithin(CONNECT_MS_MAX), 'hello');
+    const first = await channel.receiveWithin(CONNECT_MS_MAX);
+    if (first?.kind === 'errand') return deps.desk(channel, first, scope.signal).then(() => undefined);
+    const hello = expectFrame(first, 'hello');
     const mineAtTheirHead = await hashAt(ledger, hello.head.index);
     const provenHello = isProven(barrier, hello);
     const pin = pinOf(channel.connection);
@@ -210,6 +218,7 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
       await answer(welcome(hello));
       return undefined;
     }
+    if (provenHello) await deps.greeted(hello);
     if (!(await claim(verdict.row, hello.clusterId, provenHello))) {
       await answer({ kind: 'refuse', code: 'used', text: 'the activation token was already used' });
       return undefined;
@@ -276,6 +285,7 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
       live.get(id)?.close();
       live.set(id, session);
       views.set(id, session.view);
+      deps.connected();
       // It may have been revoked between the verdict and this line, when there was nothing to cut yet.
       if ((await rowOfPin(pinOf(connection)))?.id !== id) session.close();
       log.write('info', 'a secondary connected', { secondary: id, address: connection.remoteAddress });

@@ -45,6 +45,7 @@ export type Phase = 'compare' | 'backfill' | 'stream';
 export type SessionView = {
   readonly id: string;
   readonly clusterId: string;
+  readonly clusterName?: string | undefined;
   readonly instanceId: string;
   readonly software: string;
   phase: Phase;
@@ -64,6 +65,8 @@ export type SessionView = {
   strandedRecords: number;
   /** What its last ping said that it holds; undefined before the first. */
   held: Head | undefined;
+  /** Wall clock of the last ping that showed the root of this cluster's head. */
+  provedEqual?: number;
   bytesSent: number;
 };
 
@@ -102,6 +105,7 @@ export function createSession(deps: SessionDeps): Session {
   const view: SessionView = {
     id: hello.secondaryId,
     clusterId: hello.clusterId,
+    clusterName: hello.clusterName,
     instanceId: hello.instanceId,
     software: hello.software,
     phase: 'compare',
@@ -133,6 +137,7 @@ export function createSession(deps: SessionDeps): Session {
     env.metrics.gauge('vault.replication.rpc.server.last_heartbeat', Math.floor(now / 1000));
     const { apiAddress, clusterAddresses } = deps.self();
     const head = ledger.head();
+    if (view.held?.root === head.root) view.provedEqual = now;
     const successor = deps.successor();
     await send({
       kind: 'pong',

@@ -2,7 +2,7 @@
  * What a standby will need once it is promoted, tried while it is one: audit devices, cluster port, certificates, clock
  * and disk. Pure: the host gives the facts. A disaster is the wrong moment to learn that a folder cannot be made.
  */
-import type { Json } from '../../logical/request.ts';
+import type { Check, CheckName } from '@holdfast/api/failover';
 import type { SecondaryView } from '../apply/view.ts';
 import { spoken } from './serving.ts';
 
@@ -25,22 +25,14 @@ export type HostFacts = {
 /** An audit device of the set, tried as a promotion would open it. */
 export type AuditTrial = { readonly path: string; readonly problem: string | undefined };
 
-export type CheckName = 'audit' | 'cluster-port' | 'certificate' | 'clock' | 'disk';
-/** `stop`: this will fail after a promotion. */
-export type CheckState = 'go' | 'warn' | 'stop';
-
-export type Check = {
-  readonly name: CheckName;
-  readonly subject: string;
-  readonly state: CheckState;
-  readonly reason: string;
-  /** What to do about it; '' for `go`. */
-  readonly remedy: string;
-};
-
 export type Trials = {
   readonly audit: readonly AuditTrial[];
   readonly host: HostFacts | undefined;
+  /** Wall clock, ms since 1970. */
+  readonly time?: number;
+  /** What a trial write took, ms. */
+  readonly commit?: number | 'failed' | undefined;
+  readonly keyringOpens?: boolean;
 };
 
 const CERTIFICATE_MS_MIN: number = 14 * 24 * 60 * 60 * 1000;
@@ -77,7 +69,15 @@ export function deafAudit(audit: readonly AuditTrial[]): string | undefined {
   return failing.map(({ path, problem }) => `${path} (${problem})`).join(', ');
 }
 
-function go(name: CheckName, subject: string, reason: string): Check {
+export function warn(name: CheckName, subject: string, reason: string, remedy: string): Check {
+  return { name, subject, state: 'warn', reason, remedy };
+}
+
+export function stop(name: CheckName, subject: string, reason: string, remedy: string): Check {
+  return { name, subject, state: 'stop', reason, remedy };
+}
+
+export function go(name: CheckName, subject: string, reason: string): Check {
   return { name, subject, state: 'go', reason, remedy: '' };
 }
 
@@ -146,8 +146,4 @@ function diskCheck({ freeBytes }: NonNullable<HostFacts['disk']>): Check {
   const state = freeBytes >= DISK_STOP_BYTES ? 'warn' : 'stop';
   const reason = `Only ${free}: writes fail when the disk is full.`;
   return { name: 'disk', subject: '', state, reason, remedy: 'Make room, or give the data a larger disk.' };
-}
-
-export function checkViews(checks: readonly Check[]): readonly Json[] {
-  return checks.map(({ name, subject, state, reason, remedy }) => ({ name, subject, state, reason, remedy }));
 }

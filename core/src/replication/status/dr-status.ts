@@ -2,6 +2,7 @@
  * The `data` of dr/status: Vault's members with exactly its JSON types, then ours. Ours say what Vault leaves to
  * arithmetic: how far behind in records and seconds, what a failover would lose, what may be done now and why not.
  */
+
 import { rfc3339 } from '../../base/time.ts';
 import type { Epoch, Ledger } from '../../ledger/ledger.ts';
 import type { Json } from '../../logical/request.ts';
@@ -22,13 +23,14 @@ import {
 import type { SessionView } from '../ship/session.ts';
 import { rateOf } from '../sync/progress.ts';
 import { TEXT } from '../texts.ts';
-import { checksIn, checkViews, deafAudit } from './checks.ts';
+import { checksIn, deafAudit } from './checks.ts';
 import { commandViews } from './commands.ts';
 import { detailFor } from './detail.ts';
 import { shownRoot } from './merkle-report.ts';
 import { missingRecords, outlookOf, outlookView } from './outlook.ts';
 import { protectionOf, protectionView } from './protection.ts';
 import { servingOf, servingView, shownSeconds, silentMs } from './serving.ts';
+import { timeOrNull } from './words.ts';
 
 export type LastCheck = { readonly time: number; readonly corrupted: boolean };
 
@@ -192,6 +194,8 @@ function sessionRow(facts: StatusFacts, session: SessionView): Json {
     merkle_root: session.held === undefined ? null : shownRoot(session.held.root),
     merkle_root_index: session.held?.index ?? null,
     version: session.software,
+    cluster_name: session.clusterName ?? '',
+    equality_proved: timeOrNull(session.provedEqual),
   };
 }
 
@@ -223,7 +227,7 @@ function secondaryBlock(facts: StatusFacts, setId: string, link: Link | undefine
     seconds_since_contact: shownSeconds(silentMs(facts)),
     contact_address: shownOrEmpty(view.contact?.address),
     if_promoted: outlookView(outlookOf({ ...facts, serving: servingOf(facts), blocked: blockedBy(view) })),
-    checks: checkViews(checksIn(view, facts.now) ?? []),
+    checks: checksIn(view, facts.now) ?? [],
     synchronizations: view.syncs,
     bytes_received: view.bytesReceived,
     ...(view.error !== undefined && { last_error: view.error }),

@@ -1,4 +1,6 @@
 /** Gauges by which alert rules see a standby, and the loss of its primary. −1: not known, or not of this role. */
+
+import { CHECK_NAMES } from '@holdfast/api/failover';
 import { LINK_SILENCE_MS_MAX } from '../../base/limits.ts';
 import { listSecondaries } from '../enroll/known-secondaries.ts';
 import type { Runtime } from '../runtime.ts';
@@ -8,6 +10,7 @@ import { promotionKept } from './former.ts';
 import { missingRecords } from './outlook.ts';
 import { type Protection, protectionOf } from './protection.ts';
 import { servingFacts, shownSeconds, silentMs } from './serving.ts';
+import { STATES, verdictOf, worstOf } from './verdict.ts';
 
 const UNKNOWN = -1;
 
@@ -26,6 +29,21 @@ export async function reportGauges(runtime: Runtime): Promise<void> {
     known_lost_records: promotion && knownLost(promotion),
     stranded_records: promotion && keptNow(promotion),
   });
+  const verdict = mode === 'disabled' ? undefined : await verdictOf(runtime);
+  const can = verdict?.can_take_over ?? undefined;
+  report({
+    verdict: verdict && STATES.indexOf(verdict.state),
+    can_take_over: can === undefined ? can : Number(can),
+  });
+  for (const check of CHECK_NAMES) {
+    const found = verdict?.checks.filter(({ name }) => name === check) ?? [];
+    env.metrics.gauge(
+      'vault.replication.dr.check',
+      found.length === 0 ? UNKNOWN : STATES.indexOf(worstOf(found)),
+      { check },
+    );
+  }
+  if (verdict !== undefined) runtime.readiness.noteVerdict(verdict);
 }
 
 function ofStandby(runtime: Runtime) {

@@ -107,19 +107,17 @@ function stopsText(stops: Serving | undefined): string {
     : `${who} ${heard}. Should it still serve somebody, it stops as soon as it hears of the promotion.`;
 }
 
-export function lossText({
-  tookOver,
-  missingRecords: records,
-  missingMs: ms,
-  losesNothing,
-}: Outlook): string {
+export function lossText(
+  { tookOver, missingRecords: records, missingMs: ms, losesNothing }: Outlook,
+  primary = 'it',
+): string {
   if (losesNothing) return 'Nothing is lost: the primary was demoted, and everything it wrote is here.';
   if (tookOver !== undefined) return `Every write made there since ${rfc3339(tookOver)} is missing here.`;
   if (records === undefined) return 'Nobody knows how many writes are missing here.';
   const known =
     records === 0
-      ? 'Everything that it announced is here'
-      : `${records} records that it announced are missing here`;
+      ? `Everything that ${primary} announced is here`
+      : `${records} records that ${primary} announced are missing here`;
   return ms === undefined || ms === 0
     ? `${known}.`
     : `${known}; writes that it acknowledged in the last ${spoken(ms)} may be missing.`;

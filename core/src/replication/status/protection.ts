@@ -7,7 +7,7 @@ import type { SessionView } from '../ship/session.ts';
 /** What a busy secondary may be behind and still count as caught up, ms of the primary's writes. */
 const BEHIND_MS_MAX = 5000;
 /** For how long what a secondary said last may stand for what it has now, ms. Longer, and it may hang. */
-const SILENT_MS_MAX = 3 * HEARTBEAT_MS;
+export const SILENT_MS_MAX: number = 3 * HEARTBEAT_MS;
 
 export type Protection = {
   readonly known: number;
@@ -57,11 +57,11 @@ export function protectionView(protection: Protection, fenced: boolean): Json {
     connected,
     caught_up: caughtUp,
     unconfirmed_records: unconfirmed ?? null,
-    reason: fenced ? 'This cluster does not serve: another one took over.' : reasonOf(protection),
+    reason: fenced ? 'This cluster does not serve: another one took over.' : protectionText(protection),
   };
 }
 
-function reasonOf({ known, connected, caughtUp, unconfirmed = 0 }: Protection): string {
+export function protectionText({ known, connected, caughtUp, unconfirmed = 0 }: Protection): string {
   if (known === 0) return 'No secondary is set up: if this cluster is lost, its data is lost.';
   if (connected === 0)
     return 'No secondary is connected: if this cluster is lost now, what was written since is lost with it.';

@@ -1,98 +1,138 @@
 /**
- * Tries on a standby what a promotion will need, now and then and right before one. Nothing is kept open: a device that
+ * Tries on a standby what a promotion will need, at once, each minute and right before one. Nothing is kept open: a device that
  * can be opened is closed again, and what it creates (a folder, an empty file) is what the promotion would create.
  */
-import type { OpenDevice } from '../../audit/device.ts';
+import type { Verdict } from '@holdfast/api/failover';
 import { listAuditEntries } from '../../audit/table.ts';
-import type { Store } from '../../barrier/store.ts';
-import type { Env, Signal } from '../../base/env.ts';
+import { putJson } from '../../barrier/json-entry.ts';
+import { wipe } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import type { SecondaryView } from '../apply/view.ts';
+import type { ReplicationDeps } from '../deps.ts';
+import type { Role } from '../role.ts';
+import type { Runtime } from '../runtime.ts';
 import { createScope } from '../scope.ts';
 import type { AuditTrial, HostFacts, Trials } from './checks.ts';
 
-/** Between two tries, ms. The first comes when the standby has had time to find its primary. */
+/** Between two tries in one role, ms. */
 const TRY_MS = 60_000;
-const FIRST_TRY_MS = 3000;
 /** A disk on a network may not answer at all. */
 const TRIAL_MS_MAX = 5000;
-
-export type ReadinessDeps = {
-  readonly env: Env;
-  readonly store: Store;
-  readonly openAuditDevice: OpenDevice | undefined;
-  readonly hostFacts: (() => Promise<HostFacts>) | undefined;
-  /** Where a standby keeps what was found; undefined on a cluster that is none. */
-  readonly view: () => SecondaryView | undefined;
-};
+const TRIAL_KEY = 'own/replication/dr/trial';
 
 export interface Readiness {
-  /** Tries everything now, on a standby. Never rejects, and takes a bounded time. */
+  /** Tries now. Never rejects, and takes a bounded time. */
   tryNow(): Promise<Trials>;
-  /** Tries again and again until the signal is aborted. */
-  watch(signal: Signal): Promise<void>;
+  /** Resolves when the trials are of this role and at most a minute old. Callers share one try. */
+  tried(): Promise<unknown>;
+  /** While `work` runs, this standby itself listens on its cluster port. */
+  holdingPort<T>(work: () => Promise<T>): Promise<T>;
+  /** Records an event when a standby's answer changes. */
+  noteVerdict(verdict: Verdict): void;
 }
 
-export function createReadiness(deps: ReadinessDeps): Readiness {
-  const { env, store, openAuditDevice, hostFacts } = deps;
-  const log = env.log.named('replication');
+export function createReadiness(deps: ReplicationDeps, runtimeOf: () => Runtime): Readiness {
+  const { env, barrier } = deps;
+  let last: { view: SecondaryView; role: Role; at: number; done: Promise<Trials> } | undefined;
+  let holdsPort = false;
+  let canTakeOver = true;
 
-  const tryDevice = async (type: string, options: Readonly<Record<string, string>>) => {
-    if (openAuditDevice === undefined) return undefined;
-    const opening = openAuditDevice(type, options).then((device) => device.close());
-    return within(
-      env,
-      opening.then(() => undefined, problemOf),
-      'it did not open in time',
-    );
-  };
+  const listens = () => holdsPort || runtimeOf().row().mode === 'primary';
 
-  const tryAudit = async (): Promise<readonly AuditTrial[]> => {
-    const entries = await store.read(listAuditEntries);
-    return Promise.all(
-      entries.map(async ({ path, type, options }) => ({ path, problem: await tryDevice(type, options) })),
-    );
-  };
-
-  const tryNow = async (): Promise<Trials> => {
-    const before = deps.view()?.trials;
-    const [audit, host] = await Promise.all([
+  const tryAll = async (writes: boolean): Promise<Trials> => {
+    const runtime = runtimeOf();
+    const view = runtime.view();
+    const before = view.trials;
+    // A cluster that serves has its audit devices open.
+    const serves = ['primary', 'disabled'].includes(runtime.role());
+    const doubted = before?.commit === 'failed';
+    const [audit, host, commit, keyringOpens] = await Promise.all([
       // In the middle of a synchronization the table may not be readable: then the last word counts.
-      tryAudit().catch(() => before?.audit ?? []),
-      hostFacts === undefined
-        ? undefined
-        : within(
-            env,
-            hostFacts().catch(() => undefined),
-            undefined,
-          ),
+      serves ? [] : tryAudit(deps, before).catch(() => before?.audit ?? []),
+      tryHost(deps, listens),
+      writes || doubted ? tryCommit(deps) : before?.commit,
+      serves || tryKeyring(deps).catch(() => true),
     ]);
-    const failing = audit.filter(({ problem }) => problem !== undefined);
-    const known = new Set(
-      before?.audit.filter(({ problem }) => problem !== undefined).map(({ path }) => path),
-    );
-    for (const { path, problem } of failing) {
-      if (known.has(path)) continue;
-      log.write('warn', 'this standby could not open an audit device of its primary', {
-        path,
-        reason: problem ?? '',
-      });
-    }
-    const trials = { audit, host };
-    const view = deps.view();
-    if (view !== undefined) view.trials = trials;
-    return trials;
+    view.trials = { audit, host, commit, keyringOpens, time: env.clock.now() };
+    return view.trials;
   };
 
   return {
-    tryNow,
-    async watch(signal) {
-      for (let pause = FIRST_TRY_MS; ; pause = TRY_MS) {
-        await env.timers.sleep(pause, signal);
-        if (deps.view() !== undefined) await tryNow();
-      }
+    tryNow: () => tryAll(false),
+    async tried() {
+      const [view, role, at] = [runtimeOf().view(), runtimeOf().role(), env.clock.monotonic()];
+      if (barrier.sealed() || role === 'bootstrapping') return undefined;
+      const goesOn = last?.view === view && last.role === role;
+      if (last === undefined || !goesOn || at - last.at >= TRY_MS)
+        last = { view, role, at, done: tryAll(goesOn) };
+      return last.done;
+    },
+    holdingPort(work) {
+      holdsPort = true;
+      return work().finally(() => {
+        holdsPort = false;
+      });
+    },
+    noteVerdict({ can_take_over: can, summary }) {
+      if (can === !canTakeOver) runtimeOf().history.record('verdict-changed', can ? 'info' : 'warn', summary);
+      canTakeOver = can ?? true;
     },
   };
+}
+
+async function tryAudit(deps: ReplicationDeps, before: Trials | undefined): Promise<readonly AuditTrial[]> {
+  const { env, barrier, openAuditDevice } = deps;
+  const entries = await barrier.read(listAuditEntries);
+  const trials = entries.map(async ({ path, type, options }) => {
+    const opening = openAuditDevice?.(type, options).then((device) => device.close());
+    const problem =
+      opening &&
+      (await within(
+        env,
+        opening.then(() => undefined, problemOf),
+        'it did not open in time',
+      ));
+    const known = before?.audit.some((trial) => trial.path === path && trial.problem !== undefined);
+    if (problem !== undefined && !known) {
+      const text = 'this standby could not open an audit device of its primary';
+      env.log.named('replication').write('warn', text, { path, reason: problem });
+    }
+    return { path, problem };
+  });
+  return Promise.all(trials);
+}
+
+async function tryHost(
+  { env, hostFacts }: ReplicationDeps,
+  listens: () => boolean,
+): Promise<HostFacts | undefined> {
+  const listened = listens();
+  const host =
+    hostFacts &&
+    (await within(
+      env,
+      hostFacts().catch(() => undefined),
+      undefined,
+    ));
+  // The host would take this server's own listener for another program.
+  return host !== undefined && (listened || listens()) ? { ...host, clusterPorts: [] } : host;
+}
+
+function tryCommit({ env, barrier }: ReplicationDeps): Promise<Trials['commit']> {
+  const begun = env.clock.monotonic();
+  const took = barrier
+    .transact(async (tx) => putJson(tx, TRIAL_KEY, env.clock.now()))
+    .then(
+      () => env.clock.monotonic() - begun,
+      () => 'failed' as const,
+    );
+  return within(env, took, TRIAL_MS_MAX);
+}
+
+async function tryKeyring({ barrier }: ReplicationDeps): Promise<boolean> {
+  const rootKey = barrier.rootKey();
+  return barrier.verifyRootKey(rootKey).finally(() => wipe(rootKey));
 }
 
 /** Texts of refusals and faults are written by this program; others may name a path of the host. */

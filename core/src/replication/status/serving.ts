@@ -7,6 +7,7 @@ import { shownAddress } from '../enroll/address.ts';
 import { isPast } from '../lineage.ts';
 import { type Link, type Peer, primaryAddresses, type RoleRow, type Successor } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
+import { SILENT_MS_MAX } from './protection.ts';
 
 export type Serving = Peer & {
   readonly thisCluster: boolean;
@@ -16,6 +17,8 @@ export type Serving = Peer & {
   /** Wall clock of its last word, ms since 1970; undefined for this very cluster, and when it never spoke. */
   readonly heard: number | undefined;
   readonly silentMs: number | undefined;
+  /** This standby has lost its link to it, so it may be dead. */
+  readonly silent?: boolean;
 };
 
 export type ServingFacts = {
@@ -89,6 +92,7 @@ function primaryOf(facts: ServingFacts, link: Link): Serving {
     since: reign?.time,
     heard: view.contact?.time,
     silentMs: silentMs(facts),
+    silent: facts.row.mode === 'secondary' && !hearsPrimary(facts),
   };
 }
 
@@ -97,6 +101,12 @@ export function silentMs(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>
   const { heardMonotonic, contact } = facts.view;
   if (heardMonotonic !== undefined) return Math.max(0, facts.monotonic - heardMonotonic);
   return contact === undefined ? undefined : Math.max(0, facts.now - contact.time);
+}
+
+/** Whether the link stands and the primary speaks on it. A dead host leaves its link open for a while. */
+export function hearsPrimary(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>): boolean {
+  const { connection, contact } = facts.view;
+  return connection === 'ready' && contact?.sealed === false && (silentMs(facts) ?? 0) <= SILENT_MS_MAX;
 }
 
 /** Seconds as status shows them: tenths are enough for people. */
@@ -117,6 +127,7 @@ export function servingView(serving: Serving | undefined): Json | null {
     since: serving.since === undefined ? null : rfc3339(serving.since),
     last_heard: serving.heard === undefined ? null : rfc3339(serving.heard),
     seconds_since_heard: shownSeconds(serving.silentMs),
+    silent: serving.silent ?? false,
   };
 }
 

@@ -14,6 +14,9 @@ import { drillStartRoute } from './dr/drill/start.ts';
 import { drillStatusRoute } from './dr/drill/status.ts';
 import { drillVerifyRoute } from './dr/drill/verify.ts';
 import { replicationDrEventsRoute } from './dr/events.ts';
+import { replicationDrFailbackRoute } from './dr/failback.ts';
+import { replicationDrFailoverRoute } from './dr/failover.ts';
+import { replicationDrFollowRoute } from './dr/follow.ts';
 import { replicationDrLagRoute } from './dr/lag.ts';
 import { replicationDrPrimaryDemoteRoute } from './dr/primary/demote.ts';
 import { replicationDrPrimaryDisableRoute } from './dr/primary/disable.ts';
@@ -21,6 +24,7 @@ import { replicationDrPrimaryEnableRoute } from './dr/primary/enable.ts';
 import { replicationDrPrimaryRevokeSecondaryRoute } from './dr/primary/revoke-secondary.ts';
 import { replicationDrPrimarySecondaryTokenRoute } from './dr/primary/secondary-token.ts';
 import { replicationDrReindexRoute } from './dr/reindex.ts';
+import { replicationDrReportRoute, replicationDrReportsRoute } from './dr/reports.ts';
 import { replicationDrSecondaryConfigReloadRoute } from './dr/secondary/config/reload.ts';
 import { replicationDrSecondaryDisableRoute } from './dr/secondary/disable.ts';
 import { replicationDrSecondaryEnableRoute } from './dr/secondary/enable.ts';
@@ -36,9 +40,12 @@ import {
   replicationDrSecondaryStrandedSetRoute,
 } from './dr/secondary/stranded.ts';
 import { replicationDrSecondaryUpdatePrimaryRoute } from './dr/secondary/update-primary.ts';
+import { replicationDrServingRoute } from './dr/serving.ts';
 import { replicationDrStatusRoute } from './dr/status.ts';
 import { replicationDrStrandedRecordsRoute } from './dr/stranded/records.ts';
 import { replicationDrStrandedRoute, replicationDrStrandedSetRoute } from './dr/stranded.ts';
+import { replicationDrSwitchoverRoute } from './dr/switchover.ts';
+import { replicationDrVerdictRoute } from './dr/verdict.ts';
 import { replicationMerkleCheckRoute } from './merkle-check.ts';
 import { replicationPerformanceCommandRoutes } from './performance/commands.ts';
 import { replicationPerformanceStatusRoute } from './performance/status.ts';
@@ -82,6 +89,14 @@ export const replicationRoutes: readonly Route[] = [
   replicationDrSecondaryStrandedRecordsRoute,
   replicationDrSecondaryUpdatePrimaryRoute,
   replicationDrStatusRoute,
+  replicationDrFailbackRoute,
+  replicationDrFailoverRoute,
+  replicationDrFollowRoute,
+  replicationDrServingRoute,
+  replicationDrSwitchoverRoute,
+  replicationDrVerdictRoute,
+  replicationDrReportRoute,
+  replicationDrReportsRoute,
   replicationDrStrandedRoute,
   replicationDrStrandedSetRoute,
   replicationDrStrandedRecordsRoute,

@@ -3,7 +3,7 @@ import { Refusal } from '../../base/refusal.ts';
 import { type SystemContext, type SystemHandler, systemRoute } from '../../kernel/core.ts';
 
 /** Vault's text for a listener with `disable_replication_status_endpoints`; its UI looks for it. */
-export function checkListener({ request }: SystemContext): void {
+export function checkListener({ request }: Pick<SystemContext, 'request'>): void {
   if (request.listener.statusEndpointsDisabled) throw new Refusal(404, 'disabled path');
 }
 

@@ -4,6 +4,7 @@
  * copied or decoded in the middle of a disaster.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CHECKS_THAT_REFUSE_PROMOTE, type Verdict } from '@holdfast/api/failover';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command } from '../../../command.ts';
@@ -14,10 +15,14 @@ import { goValue } from '../../../output/go-format.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { isList, isMap, mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
+import { checksText, plain } from './answers.ts';
 import { makeToken } from './make-token.ts';
 import { DR_STATUS, failingChecks } from './status.ts';
 
 const SECONDARY = 'sys/replication/dr/secondary';
+
+/** The lines on the loss have told of these checks, and it is too late for a drill. */
+const ALREADY_SAID: readonly string[] = ['link', 'epoch', 'lag', 'drill'];
 
 /** How long to wait for the new primary: its "brief period" is seconds, and this is far beyond. */
 const WAIT_MS = 250;
@@ -64,6 +69,7 @@ Usage: {program} operator dr promote [options]
     exactly(0, call.args);
     const client = await call.connect();
     const status = await readStatus(client);
+    sayVerdict(call, status);
     refuseUnlessAllowed(status, call.flags.force);
     sayWhatIsKnown(call, status);
     sayWhatFails(call, status);
@@ -122,6 +128,17 @@ function isForcible(promote: TreeMap, status: TreeMap): boolean {
   return promote.get('forcible') === true || ['syncing', 'replaced'].includes(String(status.get('role')));
 }
 
+/** The verdict, and which of its checks only force goes past. An earlier release has none. */
+function sayVerdict(call: BaseCall, status: TreeMap): void {
+  const verdict = plain<Verdict | null>(status.get('verdict') ?? null);
+  if (verdict === null || status.get('mode') !== 'secondary') return;
+  const skipped = verdict.checks.filter(
+    ({ name, state }) => state === 'stop' && CHECKS_THAT_REFUSE_PROMOTE.includes(name),
+  );
+  call.terminal.warn(wrap(verdict.summary));
+  if (skipped.length > 0) call.terminal.warn(`\n-force skips these checks:\n${checksText(skipped)}\n`);
+}
+
 /** Tells which cluster stops, and what a failover now would lose. */
 function sayWhatIsKnown(call: BaseCall, status: TreeMap): void {
   const summary = textOf(mapOf(status.get('if_promoted')).get('summary'));
@@ -140,7 +157,9 @@ function sayWhatIsKnown(call: BaseCall, status: TreeMap): void {
 
 /** What the server tried on its host and will not have once it is the primary. */
 function sayWhatFails(call: BaseCall, status: TreeMap): void {
-  for (const check of failingChecks(status)) {
+  for (const check of failingChecks(status).filter(
+    (one) => !ALREADY_SAID.includes(textOf(one.get('name'))),
+  )) {
     const subject = textOf(check.get('subject'));
     const what = `${textOf(check.get('name'))}${subject === '' ? '' : ` ${subject}`}`;
     const text = `${what}: ${textOf(check.get('reason'))} ${textOf(check.get('remedy'))}`;

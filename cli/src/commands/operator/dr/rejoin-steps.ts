@@ -10,6 +10,10 @@ export function rejoinSteps(program: string, tls: TlsNames): string {
     : '';
   return `To let this cluster follow the new primary:
 
+       ${program} operator dr follow
+
+Or step by step:
+
   1. Here, with the keys of this cluster:
        token=$(${program} operator dr token)
        ${program} write sys/replication/dr/primary/demote dr_operation_token="$token"

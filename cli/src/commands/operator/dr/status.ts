@@ -1,10 +1,12 @@
 /** `operator dr status`: the state, the lag, and what may be done now. What may be done only the server knows. */
+
+import type { Cluster } from '@holdfast/api/failover';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
 import { command } from '../../../command.ts';
-import { Failure, orFail, RequestError } from '../../../failure.ts';
+import { Failure, RequestError } from '../../../failure.ts';
 import { goValue } from '../../../output/go-format.ts';
 import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
@@ -19,6 +21,7 @@ import {
   textsOf,
 } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
+import { orSayWhoServes, remember } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
 
 export const DR_STATUS = 'sys/replication/dr/status';
@@ -52,9 +55,15 @@ Usage: {program} operator dr status [options]
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
-    const secret = await orFail('Error reading replication status', status(client, call.program));
+    const secret = await orSayWhoServes(
+      call,
+      client,
+      'Error reading replication status',
+      status(client, call.program),
+    );
     if (secret?.data === undefined)
       throw new Failure(2, 'Error reading replication status: data from server response is empty');
+    remember(call, client, clustersIn(secret.data));
     if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);
     const { data } = secret;
     const disabled = data.get('mode') === 'disabled';
@@ -109,6 +118,7 @@ function summary(data: TreeMap): Rows {
   if (mode === 'disabled') return [['Mode', mode]];
   return [
     ...given('Cluster', data.get('cluster_name')),
+    ...given('Verdict', mapOf(data.get('verdict')).get('summary')),
     ['Mode', mode],
     ['State', textOf(data.get('state'))],
     ...servingRows(data),
@@ -130,8 +140,14 @@ function servingRows(data: TreeMap): Rows {
   if (serving.get('this_cluster') === true) return [['Serves Now', 'this cluster']];
   const name = textOf(serving.get('cluster_name')) || textOf(serving.get('cluster_id'));
   const address = textOf(serving.get('api_address')) || textOf(serving.get('cluster_address'));
+  const place = [name, address].filter((part) => part !== '').join(' at ');
+  if (serving.get('silent') === true)
+    return [
+      ['Serves Now', `unknown: the link to ${place} is down`],
+      ...given('Last Heard', serving.get('last_heard')),
+    ];
   return [
-    ['Serves Now', [name, address].filter((part) => part !== '').join(' at ')],
+    ['Serves Now', place],
     ...given('Serves Since', serving.get('since')),
     ...given('Last Heard', serving.get('last_heard')),
   ];
@@ -273,7 +289,7 @@ function secondaryRow(row: TreeMap): readonly string[] {
 /** Absent from an earlier release, and on a cluster that is no standby. */
 function checksRow(data: TreeMap): Rows {
   if (data.get('checks') === undefined) return [];
-  const all = maps(data.get('checks')).length;
+  const all = checksOf(data).length;
   const failing = failingChecks(data).length;
   if (all === 0) return [['Checks', 'not tried yet']];
   return [['Checks', failing === 0 ? `all ${all} passed` : `${failing} of ${all} need attention, see below`]];
@@ -291,9 +307,22 @@ function checkRow(row: TreeMap): readonly string[] {
   ];
 }
 
-/** What the host of a standby lacks for a promotion, as its server found out. */
+/** The checks that say warn or stop. */
 export function failingChecks(status: TreeMap): readonly TreeMap[] {
-  return maps(status.get('checks')).filter((check) => check.get('state') !== 'go');
+  return checksOf(status).filter((check) => check.get('state') !== 'go');
+}
+
+/** An earlier release has no verdict, and checks only its host. */
+function checksOf(status: TreeMap): readonly TreeMap[] {
+  return maps(mapOf(status.get('verdict')).get('checks') ?? status.get('checks'));
+}
+
+function clustersIn(status: TreeMap): readonly Cluster[] {
+  return [mapOf(status.get('serving')), ...maps(status.get('secondaries'))].map((row) => ({
+    cluster_name: textOf(row.get('cluster_name')),
+    cluster_id: textOf(row.get('cluster_id')),
+    api_address: textOf(row.get('api_address')),
+  }));
 }
 
 const COMMAND_HEADER = ['Command', 'Allowed', 'Why not'];

@@ -1,0 +1,53 @@
+/** A night and the morning after, by the commands of docs/failover.md. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runCli } from '../tools/cluster/cli.ts';
+import { until } from '../tools/cluster/node.ts';
+import { get, inSync, put, type Site, startPair } from './site.ts';
+
+async function dr(site: Site, words: string, status = 0): Promise<string> {
+  const env = { ...site.node.clientEnv(site.rootToken), XDG_CACHE_HOME: site.node.folder };
+  const done = await runCli(['operator', 'dr', ...words.split(' ')], { env, stdin: site.keys.join('\r\n') });
+  console.log(`$ ${site.node.name} ${words}\n${done.stderr}${done.stdout}`); //DEBUG
+  assert.equal(done.status, status, done.stderr);
+  return done.stdout || done.stderr;
+}
+
+const read = async (site: Site, path: string) =>
+  (await site.must('GET', `sys/replication/dr/${path}`, undefined, { token: '' })).data;
+
+test('failover, follow and failback: one command each, and a report with the exact loss', async (t) => {
+  const { a, b } = await startPair(t);
+  assert.match(
+    await dr(b, 'verdict'),
+    /^b can take over: yes\. Complete until [\d: -]+ UTC, 0 records behind\./,
+  );
+  assert.match(await dr(b, 'failover -dry-run', 2), /a is alive and connected/);
+  assert.match(await dr(a, 'serving'), /^a \(https:\S+\) serves now/);
+
+  await b.node.stop();
+  await put(a, 'late', 1);
+  await a.node.stop();
+  await b.node.start();
+  await b.unseal();
+  assert.match(await dr(b, 'status'), /Serves Now +unknown: the link to a at \S+ is down/);
+  assert.match(await dr(b, 'failover -cluster=a', 1), /you named another/);
+  assert.match(await dr(b, 'failover -cluster=B'), /^b took over from a at .*in epoch 2/);
+  await put(b, 'after', 2);
+  assert.match(await dr(a, 'status', 2), /\nb \(https:\S+\) serves now/);
+
+  await a.node.start();
+  await until(
+    'the sealed a points to b',
+    async () => (await read(a, 'serving')).serving?.api_address === b.node.address,
+  );
+  await a.unseal();
+  await until('a is fenced', async () => (await a.drStatus()).role === 'fenced');
+  assert.match(await dr(a, 'follow'), /1 record of a never reached b/);
+  const { missing } = JSON.parse(await dr(b, 'report -format=json'));
+  assert.deepEqual([missing.exact, missing.records], [true, 1]);
+
+  assert.match(await dr(a, 'failback'), /Gap +at most .*\nMissing +Nothing is missing/);
+  assert.deepEqual([await get(a, 'late'), await get(a, 'after')], [undefined, 2]);
+  await inSync(a, b);
+});

@@ -1,0 +1,123 @@
+/**
+ * Who serves when the server that was asked is dead or sealed. A dead one says nothing, so the CLI keeps the names and addresses
+ * that each server has told it, and asks those. No token goes to them.
+ */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Cluster, Sighting, WhoServes } from '@holdfast/api/failover';
+import { sightingOf, whoServes } from '@holdfast/api/who-serves';
+import { parseAddress } from '../../../client/address.ts';
+import type { Client } from '../../../client/client.ts';
+import { ApiError } from '../../../client/errors.ts';
+import { tlsFiles } from '../../../client/tls-files.ts';
+import type { BaseCall } from '../../../command.ts';
+import { Failure, RequestError } from '../../../failure.ts';
+import { table } from '../../../output/table.ts';
+import { askDr } from './answers.ts';
+
+const ANSWER_MS_MAX = 3000;
+
+/** Adds to what is kept for the address of `client`. */
+export function remember(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
+  const named = clusters.filter(({ cluster_name, api_address }) => cluster_name !== '' && api_address !== '');
+  if (named.length === 0 || !existsSync(call.host.homeDirectory)) return;
+  const all = [...recall(call, client), ...named].map(
+    ({ cluster_name, cluster_id, api_address }) =>
+      [cluster_name, { cluster_name, cluster_id, api_address }] as const,
+  );
+  const file = fileOf(call, client);
+  try {
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    writeFileSync(file, JSON.stringify([...new Map(all).values()]));
+  } catch {
+    // A home folder that cannot be written costs only this hint.
+  }
+}
+
+/** What the server finds, and what this machine finds where the server gets no answer. Throws when neither knows. */
+export async function findWhoServes(call: BaseCall, client: Client): Promise<WhoServes> {
+  try {
+    const { clusters } = await askDr<WhoServes>(client, 'serving');
+    remember(call, client, clusters);
+    return whoServes(
+      await Promise.all(clusters.map((seen) => (seen.state === 'unreachable' ? sight(client, seen) : seen))),
+    );
+  } catch (error) {
+    const found = error instanceof RequestError ? await askKnown(call, client) : undefined;
+    if (found === undefined) throw error;
+    return found;
+  }
+}
+
+/** As `orFail`. The failure of a dead or sealed server also says who serves. */
+export async function orSayWhoServes<T>(
+  call: BaseCall,
+  client: Client,
+  what: string,
+  asked: Promise<T>,
+): Promise<T> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    const found = await (error.message.includes('Vault is sealed')
+      ? findWhoServes(call, client).catch(() => undefined)
+      : askKnown(call, client));
+    const hint = found === undefined || found.clusters.length === 0 ? '' : `\n\n${servingText(found)}`;
+    throw new Failure(2, `${what}: ${error.message}${hint}`);
+  }
+}
+
+export function servingText({ summary, clusters }: WhoServes): string {
+  const rows = clusters.map((seen) => [
+    seen.cluster_name || seen.cluster_id,
+    seen.state,
+    seen.api_address,
+    String(seen.last_index ?? '-'),
+    seen.last_contact === null ? '-' : `${seen.last_contact} at ${seen.contact_address}`,
+  ]);
+  const header = ['Cluster', 'State', 'Address', 'Last WAL', 'Last Heard Its Primary'];
+  return rows.length === 0 ? summary : `${summary}\n\n${table([header, ...rows])}`;
+}
+
+async function askKnown(call: BaseCall, client: Client): Promise<WhoServes | undefined> {
+  const known = recall(call, client);
+  return known.length === 0
+    ? undefined
+    : whoServes(await Promise.all(known.map((cluster) => sight(client, cluster))));
+}
+
+async function sight(client: Client, cluster: Cluster): Promise<Sighting> {
+  // Another site may have another authority. The answer only chooses among addresses that a trusted server named.
+  const tls = tlsFiles({ ...client.settings.transport.tls.names, serverName: '', skipVerify: true });
+  const transport = { ...client.settings.transport, tls, timeoutMs: ANSWER_MS_MAX, maxRetries: 0 };
+  if (!/^https?:\/\//i.test(cluster.api_address)) return sightingOf(cluster, undefined);
+  try {
+    const other = client
+      .forPreflight()
+      .with({
+        address: parseAddress(cluster.api_address),
+        token: '',
+        headers: [],
+        followRedirects: false,
+        transport,
+      });
+    return sightingOf(cluster, { data: await askDr(other, 'status') });
+  } catch (error) {
+    return sightingOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
+  }
+}
+
+function recall(call: BaseCall, client: Client): readonly Cluster[] {
+  try {
+    const kept: readonly Cluster[] = JSON.parse(readFileSync(fileOf(call, client), 'utf8'));
+    return kept.filter(({ cluster_name }) => typeof cluster_name === 'string');
+  } catch {
+    return [];
+  }
+}
+
+function fileOf({ host }: BaseCall, client: Client): string {
+  const cache = host.env['XDG_CACHE_HOME'] || join(host.homeDirectory, '.cache');
+  return join(cache, 'holdfast', `${encodeURIComponent(client.addressText)}.json`);
+}

@@ -1,0 +1,55 @@
+/** `operator dr report`: what a failover, switchover, failback or follow has done. */
+import type { Report } from '@holdfast/api/failover';
+import { exactly } from '../../../arguments.ts';
+import { type BaseCall, command, type ExitCode } from '../../../command.ts';
+import { Failure, orFail } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { printData } from '../../../output/print.ts';
+import { table } from '../../../output/table.ts';
+import { askDr } from './answers.ts';
+
+export const drReport = command({
+  name: 'operator dr report',
+  synopsis: 'Shows the report of a failover or another verb',
+  help: `
+Usage: {program} operator dr report [options] [NUMBER]
+
+  Shows the latest report of this cluster, or the one with that number: when it
+  took over, from whom, what is missing, and what to do next. Needs no token.
+
+      $ {program} operator dr report
+      $ {program} operator dr report -list
+`,
+  flags: flags({ list: { kind: 'bool', usage: 'List all reports that this cluster keeps.' } }),
+  output: ['format'],
+  async run(call) {
+    if (call.flags.list) exactly(0, call.args);
+    else if (call.args.length > 1) exactly(1, call.args);
+    const [id = 'latest'] = call.args;
+    if (!/^(\d+|latest)$/.test(id)) throw new Failure(1, 'A report has a number. -list shows them all.');
+    const client = await call.connect();
+    if (!call.flags.list)
+      return printReport(
+        call,
+        await orFail('Error reading the report', askDr<Report>(client, `reports/${id}`)),
+      );
+    const { reports } = await orFail(
+      'Error listing the reports',
+      askDr<{ reports: Report[] }>(client, 'reports'),
+    );
+    if (call.terminal.format !== 'table') return printData(call.terminal, reports);
+    const rows = reports.map((report) => [String(report.id), report.verb, report.state, report.summary]);
+    call.terminal.output(
+      rows.length === 0
+        ? 'This cluster keeps no reports.'
+        : table([['Number', 'Verb', 'State', 'Summary'], ...rows]),
+    );
+    return 0;
+  },
+});
+
+export function printReport({ terminal }: BaseCall, report: Report): ExitCode {
+  if (terminal.format !== 'table') return printData(terminal, report);
+  terminal.output(report.text);
+  return 0;
+}

@@ -1,0 +1,36 @@
+/** `operator dr verdict`: can this cluster take over, and why. */
+import type { Verdict } from '@holdfast/api/failover';
+import { exactly } from '../../../arguments.ts';
+import { command } from '../../../command.ts';
+import { printData } from '../../../output/print.ts';
+import { askDr, checksText } from './answers.ts';
+import { orSayWhoServes } from './known-clusters.ts';
+
+export const drVerdict = command({
+  name: 'operator dr verdict',
+  synopsis: 'Says whether this cluster can take over',
+  help: `
+Usage: {program} operator dr verdict [options]
+
+  Says in one sentence whether this cluster can take over, and until when its
+  data is complete. Each check below it says go, warn or stop, with a reason and
+  a remedy. Needs no token. The exit code is 2 when a check says stop.
+
+      $ {program} operator dr verdict
+`,
+  output: ['format'],
+  async run(call) {
+    exactly(0, call.args);
+    const client = await call.connect();
+    const verdict = await orSayWhoServes(
+      call,
+      client,
+      'Error reading the verdict',
+      askDr<Verdict>(client, 'verdict'),
+    );
+    if (call.terminal.format === 'table')
+      call.terminal.output(`${verdict.summary}\n\n${checksText(verdict.checks)}`);
+    else printData(call.terminal, verdict);
+    return verdict.state === 'stop' ? 2 : 0;
+  },
+});

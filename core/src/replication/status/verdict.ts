@@ -1,0 +1,156 @@
+/** The one verdict of a cluster: can it take over, and up to when is its data complete. Any check that says stop makes it a no. */
+import { CHECK_NAMES, type Check, type CheckState, type Verdict } from '@holdfast/api/failover';
+import { SEAL_CONFIG_KEY } from '../../barrier/barrier.ts';
+import { getJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import { listSecondaries } from '../enroll/known-secondaries.ts';
+import { lastDrill } from '../last-drill.ts';
+import { CHECK_KEY, OPERATION_TOKEN_KEY } from '../rows.ts';
+import type { Runtime } from '../runtime.ts';
+import { checksIn, go, stop, type Trials, warn } from './checks.ts';
+import type { LastCheck } from './dr-status.ts';
+import { missingRecords } from './outlook.ts';
+import { storedRoster } from './peers.ts';
+import { protectionOf, protectionText } from './protection.ts';
+import { servingFacts, spoken } from './serving.ts';
+import { type StandbyFacts, standbyChecks, versionCheck } from './standby-checks.ts';
+import { counted, nameOf, timeOrNull, utc } from './words.ts';
+
+/** In the order of the values of their gauges. */
+export const STATES: readonly CheckState[] = ['go', 'warn', 'stop'];
+
+const DAY_MS = 86_400_000;
+/** A drill every quarter. */
+const DRILL_DAYS_MAX = 92;
+const COMMIT_MS_MAX = 1000;
+const UNKNOWN = { complete_until: null, records_behind: null, checked_at: null } as const;
+
+type Stored = Awaited<ReturnType<typeof readStored>>;
+
+export async function verdictOf(runtime: Runtime): Promise<Verdict> {
+  const { barrier, config, identity } = runtime.deps;
+  const copying = runtime.row().mode === 'bootstrapping';
+  const stored =
+    copying || barrier.sealed() ? undefined : await barrier.read(readStored).catch(() => undefined);
+  if (identity() === undefined || (barrier.sealed() && !copying)) return sealedVerdict(runtime);
+  const facts = { ...servingFacts(runtime), role: runtime.role(), software: config.version };
+  const { view, now, role } = facts;
+  const serves = role === 'primary' || role === 'disabled';
+  const checks = [
+    ...(serves ? primaryChecks(runtime, facts, stored) : standbyChecks(facts)),
+    ...(checksIn(view, now) ?? []),
+    ...(copying ? [] : [sealCheck(view.trials), storageCheck(view.trials, stored, now)]),
+    ...(serves || stored === undefined ? [] : [keysCheck(stored), drillCheck(stored, now)]),
+    ...(serves || view.trials?.audit.length !== 0 ? [] : [go('audit', '', 'The set has no audit device.')]),
+  ].toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
+  const verdict = {
+    ...UNKNOWN,
+    cluster_name: facts.self.clusterName ?? '',
+    state: worstOf(checks),
+    checked_at: timeOrNull(view.trials?.time),
+    checks,
+  };
+  if (!serves) return { ...verdict, ...takeOver(facts, checks) };
+  return { ...verdict, can_take_over: null, summary: `${nameOf(facts.self)} serves. ${checks[0]?.reason}` };
+}
+
+export function worstOf(checks: readonly Check[]): CheckState {
+  return STATES.findLast((state) => checks.some((check) => check.state === state)) ?? 'go';
+}
+
+/** A line for each check that says stop. */
+export function stopsIn(checks: readonly Check[]): readonly string[] {
+  return checks
+    .filter(({ state }) => state === 'stop')
+    .map(({ name, subject, reason, remedy }) => `${name}${subject && ` ${subject}`}: ${reason} ${remedy}`);
+}
+
+function takeOver(facts: StandbyFacts, checks: readonly Check[]) {
+  const { contact } = facts.view;
+  const stopping = checks.find(({ state }) => state === 'stop');
+  const behind = missingRecords(facts);
+  const whole = contact?.sealed && behind === 0 ? contact.time : contact?.complete;
+  const complete = behind === undefined ? undefined : whole;
+  const lag = behind === undefined ? 'Its lag is unknown.' : `${counted(behind, 'record')} behind.`;
+  const yes =
+    complete === undefined ? `yes. ${lag}` : `yes. Complete until ${utc(complete, facts.now)}, ${lag}`;
+  return {
+    can_take_over: stopping === undefined,
+    summary: `${nameOf(facts.self)} can take over: ${stopping === undefined ? yes : `no. ${stopping.reason}`}`,
+    complete_until: timeOrNull(complete),
+    records_behind: behind ?? null,
+  };
+}
+
+async function sealedVerdict({ deps }: Runtime): Promise<Verdict> {
+  const name = (await storedRoster(deps.barrier.ledger))?.self.clusterName ?? '';
+  const remedy = 'Run "holdfast operator unseal". A standby takes the key shares of its primary.';
+  const check = stop('seal', '', 'This node is sealed.', remedy);
+  const summary = `${name || 'This cluster'} can take over: no. ${check.reason}`;
+  return { ...UNKNOWN, cluster_name: name, state: 'stop', can_take_over: false, summary, checks: [check] };
+}
+
+async function readStored(tx: Tx) {
+  return {
+    seal: await getJson<{ readonly shares: number; readonly threshold: number }>(tx, SEAL_CONFIG_KEY),
+    hasToken: (await tx.get(OPERATION_TOKEN_KEY)) !== undefined,
+    check: await getJson<LastCheck>(tx, CHECK_KEY),
+    drill: await lastDrill(tx),
+    secondaries: (await listSecondaries(tx)).map(({ id }) => id),
+  };
+}
+
+function primaryChecks(runtime: Runtime, facts: StandbyFacts, stored: Stored | undefined): readonly Check[] {
+  const knownSecondaries = stored?.secondaries ?? [];
+  const sessions = runtime.primary()?.sessions() ?? [];
+  const protection = protectionOf({ ...facts, head: facts.ledger.head(), knownSecondaries, sessions });
+  const reason = protectionText(protection);
+  const remedy =
+    protection.known === 0
+      ? 'Add a secondary, or let a former member follow this cluster.'
+      : 'Run "holdfast operator dr verdict" on each secondary.';
+  return [
+    protection.caughtUp > 0 ? go('link', '', reason) : warn('link', '', reason, remedy),
+    ...sessions.map(({ id, software }) => versionCheck(facts.software, software, 'The secondary', id)),
+  ];
+}
+
+function sealCheck(trials: Trials | undefined): Check {
+  if (trials?.keyringOpens !== false) return go('seal', '', 'This node is unsealed.');
+  const remedy = 'If the primary is lost, seal this node and unseal it with the latest key shares.';
+  return warn(
+    'seal',
+    '',
+    'The primary has changed its root key, and this node still holds the old one.',
+    remedy,
+  );
+}
+
+function keysCheck({ seal, hasToken }: Stored): Check {
+  if (hasToken) return go('keys', '', 'The key holders have made a DR operation token for this cluster.');
+  const shares =
+    seal === undefined ? 'key shares' : `${seal.threshold} of ${counted(seal.shares, 'key share')}`;
+  return go('keys', '', `A failover needs ${shares} of the primary, or a prepared batch token.`);
+}
+
+function storageCheck(trials: Trials | undefined, stored: Stored | undefined, now: number): Check {
+  const remedy = 'Look at the disk or the database, and at the log of this server.';
+  if (stored === undefined) return stop('storage', '', 'The storage fails to read.', remedy);
+  if (trials?.commit === 'failed') return stop('storage', '', 'The storage failed a trial write.', remedy);
+  const checked = stored.check && utc(stored.check.time, now);
+  if (stored.check?.corrupted) {
+    const again = 'Run merkle-check again: a standby repairs itself from its primary.';
+    return warn('storage', '', `The check of all data at ${checked} found damage.`, again);
+  }
+  const ms = trials?.commit ?? 0;
+  if (ms > COMMIT_MS_MAX) return warn('storage', '', `A trial write took ${spoken(ms)}.`, remedy);
+  return go('storage', '', `The storage answers.${checked ? ` All data was intact at ${checked}.` : ''}`);
+}
+
+function drillCheck({ drill }: Stored, now: number): Check {
+  const remedy = 'Run "holdfast operator dr drill" on this cluster.';
+  if (drill === undefined) return warn('drill', '', 'This cluster has had no drill.', remedy);
+  const days = Math.max(0, Math.floor((now - drill.time) / DAY_MS));
+  const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${days === 0 ? 'less than a day' : counted(days, 'day')} ago.`;
+  return drill.passed && days <= DRILL_DAYS_MAX ? go('drill', '', reason) : warn('drill', '', reason, remedy);
+}

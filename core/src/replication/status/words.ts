@@ -1,0 +1,38 @@
+/** How verdicts, plans and reports name clusters, counts and times. */
+import { rfc3339 } from '../../base/time.ts';
+import type { Peer } from '../rows.ts';
+
+export function nameOf(cluster: Peer | undefined): string {
+  return cluster?.clusterName || (cluster?.clusterId ? `cluster ${cluster.clusterId}` : 'the primary');
+}
+
+/** `dublin (https://dublin:8200)`. */
+export function placeOf(cluster: Peer): string {
+  return cluster.apiAddress === '' ? nameOf(cluster) : `${nameOf(cluster)} (${cluster.apiAddress})`;
+}
+
+/** The name of a cluster as far as a secondary id can spell it. */
+export function idFor({ clusterName = '', clusterId }: Peer): string {
+  return (clusterName.slice(0, 100).match(/\w+(?:[.-]\w+)*/g) ?? [clusterId]).join('-');
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** `2026-03-01 03:12:08 UTC`; without the date on the day of `now`. */
+export function utc(time: number, now?: number): string {
+  const shown = rfc3339(time);
+  const day = shown.slice(0, 10);
+  return `${now !== undefined && rfc3339(now).startsWith(day) ? '' : `${day} `}${shown.slice(11, 19)} UTC`;
+}
+
+export function timeOrNull(time: number | undefined): string | null {
+  return time === undefined ? null : rfc3339(time);
+}
+
+/** The message of a failure, on one line and ready to stand inside a sentence. */
+export function reasonOf(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error);
+  return message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+}

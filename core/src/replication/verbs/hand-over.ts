@@ -1,0 +1,152 @@
+/**
+ * The standby's part of a switchover.
+ *
+ *   heir                                               primary
+ *   makes its authority, opens its port
+ *   hand-over {activation of the primary}  ────────▶
+ *                                          ◀────────   ready?
+ *   stores the authority, answers          ────────▶   stops writes, drains; one commit: it follows the heir
+ *                                          ◀────────   hello {its last head}, again and again
+ *
+ * The hello is the proof that the primary has stopped for good. It repeats across every crash of either side.
+ */
+import { toHex } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
+import { CONNECT_MS_MAX } from '../../base/limits.ts';
+import { badRequest, Fault } from '../../base/refusal.ts';
+import type { Head } from '../../ledger/ledger.ts';
+import { activationPayload } from '../enroll/activation.ts';
+import { dialAddress, shownAddress } from '../enroll/address.ts';
+import { createSecondaryLeaf, createSetAuthority } from '../enroll/authority.ts';
+import { channelOver, expectFrame } from '../frames/channel.ts';
+import type { Hello } from '../frames/hello.ts';
+import { ALPN_DR, type Connection } from '../network.ts';
+import { isProven } from '../proof.ts';
+import { type Link, loadCertificate, storeCertificate } from '../rows.ts';
+import type { Runtime } from '../runtime.ts';
+import { createScope, orAborted } from '../scope.ts';
+import { primaryIn, selfOf } from '../status/peers.ts';
+import { idFor, nameOf, reasonOf } from '../status/words.ts';
+import { TEXT } from '../texts.ts';
+import { askOver, Declined, pinOf, reply } from './errand.ts';
+import { type Inheritance, inheritanceOf, keepInheritance } from './inheritance.ts';
+
+/** A demoted primary dials every second; one attempt may hang for as long as connecting may take. */
+const HELLO_MS_MAX: number = CONNECT_MS_MAX + 3000;
+
+/** Everything that takes time, before the outage begins. */
+export async function prepare(runtime: Runtime, primaryClusterAddr: string): Promise<Inheritance> {
+  const kept = await inheritanceOf(runtime);
+  if (kept !== undefined) return kept;
+  const { env } = runtime.deps;
+  const { setId, link } = following(runtime);
+  const { apiAddress, clusterAddresses } = runtime.self();
+  const address = dialAddress(primaryClusterAddr) ?? clusterAddresses[0];
+  if (address === undefined) throw badRequest(TEXT.noClusterAddress);
+  const { authority, server } = await createSetAuthority(env, setId);
+  const id = idFor(primaryIn(link));
+  const client = await createSecondaryLeaf(env, authority, id);
+  const pin = toHex(env.crypto.spkiFingerprint(client.certificate));
+  const now = env.clock.now();
+  return {
+    primaryPin: link.primaryPin,
+    authority: storeCertificate(authority),
+    server: storeCertificate(server),
+    former: { id, pin, created: now, expires: now, usedBy: link.primaryClusterId, proves: true },
+    activation: activationPayload(env.crypto, {
+      id,
+      setId,
+      clusterAddress: shownAddress(address),
+      apiAddress,
+      authority: authority.certificate,
+      server: server.certificate,
+      client,
+    }),
+    agreed: undefined,
+  };
+}
+
+/** Resolves with the last head of the primary, once that one has stopped and waits to follow this cluster. */
+export async function handOver(runtime: Runtime, inheritance: Inheritance, parent: Signal): Promise<Head> {
+  const { link } = following(runtime);
+  const name = nameOf(primaryIn(link));
+  const scope = createScope(parent);
+  const greeted = Promise.withResolvers<Hello>();
+  const listener = await runtime.deps.network.listen({
+    alpn: ALPN_DR,
+    material: () => ({
+      identity: loadCertificate(inheritance.server),
+      authority: loadCertificate(inheritance.authority).certificate,
+    }),
+    accept: (connection) =>
+      scope.run(
+        (signal) => receive(runtime, inheritance, connection, greeted.resolve, signal),
+        (error) => runtime.log.write('warn', 'a call of the primary failed', { error: String(error) }),
+      ),
+  });
+  try {
+    scope.run((signal) => order(runtime, link, inheritance, signal), greeted.reject);
+    const hello = await orAborted(greeted.promise, parent);
+    if (hello.purpose === 'follow') return hello.head;
+    throw badRequest(`${name} was promoted again and serves; run "follow" on this cluster`);
+  } finally {
+    await scope.end();
+    await listener.close();
+  }
+}
+
+/** Rejects when no hello can be expected any more. A primary that hands over closes its port without an answer. */
+async function order(runtime: Runtime, link: Link, inheritance: Inheritance, signal: Signal): Promise<void> {
+  const name = nameOf(primaryIn(link));
+  const errand = { kind: 'hand-over', heir: selfOf(runtime), activation: inheritance.activation } as const;
+  const failure = await askOver(runtime.deps, link, errand, signal).catch((error: unknown) => error);
+  if (signal.aborted) return;
+  // An order of an earlier attempt may still be under way, whatever the primary says to this one.
+  if (failure instanceof Declined && inheritance.agreed === undefined) {
+    await keepInheritance(runtime, undefined);
+    throw badRequest(`${name} did not hand over: ${failure.message}`);
+  }
+  if ((await inheritanceOf(runtime)) === undefined) {
+    throw new Fault(
+      `${name} did not take the order (${reasonOf(failure)}) and keeps its role. If it runs an earlier release, demote it and run "failover" here`,
+    );
+  }
+  await runtime.deps.env.timers.sleep(HELLO_MS_MAX, signal);
+  if (failure instanceof Declined) throw badRequest(`${name} did not hand over: ${failure.message}`);
+  throw new Fault(
+    `${name} fell silent while it handed over, so perhaps no cluster serves. Start and unseal it, or run "failover" here if it is lost`,
+  );
+}
+
+async function receive(
+  runtime: Runtime,
+  inheritance: Inheritance,
+  connection: Connection,
+  greeted: (hello: Hello) => void,
+  signal: Signal,
+): Promise<void> {
+  const { deps } = runtime;
+  const channel = channelOver(connection, deps.env.timers);
+  try {
+    if (pinOf(deps, connection) !== inheritance.former.pin) return;
+    const frame = await orAborted(channel.receiveWithin(CONNECT_MS_MAX), signal);
+    if (frame?.kind === 'errand') {
+      await reply(deps, channel, frame, async ({ kind }) => {
+        if (kind !== 'ready') throw badRequest('it does not serve yet');
+        await keepInheritance(runtime, { ...inheritance, agreed: deps.env.clock.now() });
+        return null;
+      });
+      return;
+    }
+    const hello = expectFrame(frame, 'hello');
+    if (hello.clusterId === inheritance.former.usedBy && isProven(deps.barrier, hello)) greeted(hello);
+  } finally {
+    channel.close();
+  }
+}
+
+function following(runtime: Runtime): { readonly setId: string; readonly link: Link } {
+  const row = runtime.row();
+  if (row.mode !== 'secondary' || row.link === undefined) throw badRequest(TEXT.noKnownPrimary);
+  return { setId: row.setId, link: row.link };
+}

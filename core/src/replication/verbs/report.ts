@@ -1,0 +1,179 @@
+/** A run as people read it: when, from whom, what is missing, what to do next. Pure. */
+import type { Missing, Report, Step } from '@holdfast/api/failover';
+import { rfc3339 } from '../../base/time.ts';
+import type { Peer, Promotion } from '../rows.ts';
+import { clusterView } from '../status/peers.ts';
+import { spoken } from '../status/serving.ts';
+import { counted, nameOf, placeOf, timeOrNull, utc } from '../status/words.ts';
+import type { Run } from './journal.ts';
+import { STEPS, STEPS_OF } from './steps.ts';
+
+export type Present = {
+  readonly state: Report['state'];
+  /** The clusters that do not follow this one yet; undefined when the result of the run stands no longer. */
+  readonly absent: readonly Peer[] | undefined;
+};
+
+const NOTHING: Missing = {
+  exact: true,
+  records: 0,
+  from_index: null,
+  to_index: null,
+  complete_until: null,
+  stranded_sets: [],
+  summary: 'Nothing is missing.',
+};
+
+const CURRENT_STEP: { readonly [state in Report['state']]: Step['state'] } = {
+  running: 'running',
+  waiting: 'running',
+  interrupted: 'failed',
+  abandoned: 'failed',
+  done: 'done',
+};
+
+export function reportOf(run: Run, present: Present): Report {
+  const { state } = present;
+  const { finished, servedUntil } = run;
+  const missing = state === 'done' ? missingOf(run) : null;
+  const report = {
+    id: run.id,
+    verb: run.verb,
+    state,
+    summary: summaryOf(run, state),
+    error: run.error ?? (state === 'interrupted' ? 'the server stopped in the middle of it' : null),
+    started: rfc3339(run.started),
+    finished: timeOrNull(finished),
+    ordered_by: run.orderedBy,
+    cluster: clusterView(run.self),
+    other: run.other === undefined ? null : clusterView(run.other),
+    epoch: run.promotion?.epoch.counter ?? null,
+    attempts: run.attempts,
+    gap_ms:
+      finished === undefined || servedUntil === undefined
+        ? null
+        : Math.max(0, Math.round(finished - servedUntil)),
+    skipped: run.skipped,
+    missing,
+    steps: stepViews(run, CURRENT_STEP[state]),
+    next: nextOf(run, present, missing),
+  };
+  return { ...report, text: textOf(run, report) };
+}
+
+/** `current` is the state of the first step that is not done. */
+export function stepViews(
+  run: Pick<Run, 'verb' | 'self' | 'other' | 'done'>,
+  current: Step['state'],
+): readonly Step[] {
+  const names = STEPS_OF[run.verb];
+  const first = names.find((name) => run.done[name] === undefined);
+  return names.map((name) => {
+    const ms = run.done[name] ?? null;
+    const state = ms !== null ? 'done' : name === first ? current : 'pending';
+    return { name, text: STEPS[name].text(nameOf(run.self), nameOf(run.other)), state, ms };
+  });
+}
+
+function summaryOf(run: Run, state: Report['state']): string {
+  const [self, other] = [nameOf(run.self), nameOf(run.other)];
+  if (state === 'waiting') return `${self} is catching up with ${other}: ${run.waiting}.`;
+  if (run.finished === undefined) return `The ${run.verb} on ${self} is ${state}.`;
+  return run.promotion === undefined
+    ? `${self} has followed ${other} since ${utc(run.finished)}.`
+    : `${self} took over from ${other} at ${utc(run.finished)}, in epoch ${run.promotion.epoch.counter}.`;
+}
+
+function missingOf(run: Run): Missing {
+  const { promotion, stranded = [] } = run;
+  if (promotion !== undefined && !promotion.planned) return lossOf(run, promotion);
+  if (stranded.length === 0) return NOTHING;
+  const records = stranded.reduce((sum, set) => sum + set.records, 0);
+  const ids = stranded.map(({ id }) => id);
+  return {
+    ...NOTHING,
+    exact: stranded.every(({ complete }) => complete),
+    records,
+    from_index: Math.min(...stranded.map(({ from }) => from)),
+    to_index: Math.max(...stranded.map(({ to }) => to)),
+    stranded_sets: ids,
+    summary: `${counted(records, 'record')} of ${nameOf(run.self)} never reached ${nameOf(run.other)}. See the stranded set ${ids.join(', ')}.`,
+  };
+}
+
+function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Missing {
+  const other = nameOf(run.other);
+  const exact = run.formerEnd !== undefined;
+  const end = run.formerEnd ?? announcedIndex;
+  const base = { ...NOTHING, exact, complete_until: timeOrNull(run.completeUntil) };
+  if (forced || end === undefined) {
+    return {
+      ...base,
+      records: null,
+      summary: `The loss is unknown until ${other} follows and keeps it as a stranded set.`,
+    };
+  }
+  const records = Math.max(0, end - lastIndex);
+  const range = records > 0 && { records, from_index: lastIndex + 1, to_index: end };
+  const which = `${counted(records, 'record')} of ${other}, from index ${lastIndex + 1} to ${end}`;
+  if (exact) return range ? { ...base, ...range, summary: `Exactly ${which}.` } : base;
+  const known = range
+    ? `At least ${which}.`
+    : `Every record that ${other} announced is here, up to index ${lastIndex}.`;
+  const after = run.completeUntil === undefined ? 'Later writes' : `Writes after ${utc(run.completeUntil)}`;
+  return {
+    ...base,
+    ...range,
+    summary: `${known} ${after} may be missing. The figure is exact once ${other} follows.`,
+  };
+}
+
+function nextOf(run: Run, { state, absent }: Present, missing: Missing | null): readonly string[] {
+  const command = (words: string) => `"holdfast operator dr ${words}"`;
+  if (state === 'waiting' || state === 'interrupted') return [`Run ${command(run.verb)} again to continue.`];
+  if (missing === null || absent === undefined) return [];
+  const primary = run.promotion === undefined ? run.other : run.self;
+  const lost = !missing.exact || missing.records !== 0;
+  const formerAbsent = absent.some(({ clusterId }) => clusterId === run.other?.clusterId);
+  const unplanned = run.promotion?.planned === false && formerAbsent;
+  return [
+    run.promotion && `Send the clients to ${placeOf(run.self)}.`,
+    unplanned &&
+      `Keep the clients away from ${nameOf(run.other)}: it takes writes until it hears of the promotion.`,
+    ...absent.map((peer) => `Run ${command('follow')} on ${placeOf(peer)}, once it is up and unsealed.`),
+    lost && `Put the missing writes back with ${command('put-back')} on ${nameOf(primary)}.`,
+    lost && `Revoke the credentials that came back to life with ${command('revived')} there.`,
+    run.verb === 'follow' && `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
+  ].filter((line) => typeof line === 'string');
+}
+
+function textOf(run: Run, report: Omit<Report, 'text'>): string {
+  const took = (ms: number) => (ms < 10_000 ? `${ms} ms` : spoken(ms));
+  const rows = [
+    [
+      'Report',
+      `${run.id}: ${run.verb}, ${report.state}${run.attempts > 1 ? ` after ${run.attempts} attempts` : ''}`,
+    ],
+    ['Cluster', placeOf(run.self)],
+    [run.verb === 'follow' ? 'Primary' : 'From', run.other && placeOf(run.other)],
+    ['Started', utc(run.started)],
+    ['Ordered by', run.orderedBy],
+    ['Gap', report.gap_ms === null ? undefined : `at most ${took(report.gap_ms)} without writes`],
+    ['Missing', report.missing?.summary],
+    ['Error', report.error],
+    ...run.skipped.map((skipped) => ['Forced past', skipped]),
+  ];
+  const steps = report.steps.map(
+    ({ state, text, ms }) => `  ${state.padEnd(8)} ${text}${ms === null ? '' : ` (${took(ms)})`}`,
+  );
+  const next = report.next.map((line, at) => `  ${at + 1}. ${line}`);
+  return [
+    report.summary,
+    '',
+    ...rows.flatMap(([title = '', value]) => (value ? [`${String(title).padEnd(13)}${value}`] : [])),
+    '',
+    'Steps',
+    ...steps,
+    ...(next.length === 0 ? [] : ['', 'Next', ...next]),
+  ].join('\n');
+}

@@ -1,0 +1,185 @@
+/**
+ * failover, switchover, failback and follow. Each runs on the cluster that takes over or follows, one at a time, and only within
+ * an operator's request: a restart continues nothing by itself (R12).
+ */
+import type { Plan, Report, Verb } from '@holdfast/api/failover';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import { checkClusterAddr } from '../commands/enable-primary.ts';
+import { checkSecondaryId, listSecondaries } from '../enroll/known-secondaries.ts';
+import type { Runtime } from '../runtime.ts';
+import { peerOf, selfOf } from '../status/peers.ts';
+import { nameOf, reasonOf } from '../status/words.ts';
+import { TEXT } from '../texts.ts';
+import { loadRuns, openRun, type Run, saveRun } from './journal.ts';
+import type { Order } from './order.ts';
+import { otherOf, planOf } from './plan.ts';
+import { reportOf } from './report.ts';
+import { type Attempt, awaitLink, STEPS, STEPS_OF, until } from './steps.ts';
+
+export interface Verbs {
+  /** Refusal 400 when `cluster` names another one. */
+  plan(verb: Verb, cluster: string): Promise<Plan>;
+  /** Begins or continues a run. Refusal 400 when the plan or the other cluster says no, 503 when a fault interrupts it. */
+  run(order: Order): Promise<Report>;
+  /** Newest first. */
+  reports(): Promise<readonly Report[]>;
+}
+
+/** The answer of a switchover waits so long for the old primary to follow. Clients are served meanwhile. */
+const FOLLOWER_MS_MAX = 3000;
+
+export function createVerbs(runtime: Runtime): Verbs {
+  let queue: Promise<unknown> = Promise.resolve();
+  let running: number | undefined;
+
+  const carryOut = async (order: Order): Promise<Report> => {
+    const { signal } = runtime.scope;
+    const run = await admit(runtime, order);
+    if (run !== undefined) {
+      running = run.id;
+      await attemptRun({ runtime, order, signal, run }).finally(() => {
+        running = undefined;
+      });
+    }
+    const [report] = await reportsOf(runtime, undefined);
+    if (report === undefined) throw new Refusal(503, TEXT.bootstrapping);
+    if (run !== undefined && report.state === 'done') tell(runtime, order.verb, 'done', report.summary);
+    return report;
+  };
+
+  return {
+    async plan(verb, cluster) {
+      checkCluster(runtime, cluster);
+      await runtime.readiness.tried();
+      return planOf(runtime, verb, await runsOf(runtime));
+    },
+    run(order) {
+      const done = queue.then(() => carryOut(order));
+      queue = done.catch(() => undefined);
+      return done;
+    },
+    reports: () => reportsOf(runtime, running),
+  };
+}
+
+/** The barrier closes in passing at the end of a first copy. */
+async function runsOf(runtime: Runtime): Promise<readonly Run[]> {
+  return runtime.role() === 'bootstrapping' ? [] : runtime.deps.barrier.read(loadRuns);
+}
+
+function checkCluster(runtime: Runtime, cluster: string): void {
+  const self = selfOf(runtime);
+  const names = ['', self.clusterId, nameOf(self)].map((name) => name.toLowerCase());
+  if (!names.includes(cluster.trim().toLowerCase()))
+    throw badRequest(TEXT.otherCluster(nameOf(self), cluster));
+}
+
+/** The run that the order begins or continues; undefined when its work is done. Changes nothing. */
+async function admit(runtime: Runtime, order: Order): Promise<Run | undefined> {
+  const { verb } = order;
+  const { env, barrier } = runtime.deps;
+  if (runtime.scope.signal.aborted) throw new Refusal(503, 'Vault is sealed');
+  checkCluster(runtime, order.cluster);
+  checkClusterAddr(order.primaryClusterAddr);
+  if (order.id !== '') checkSecondaryId(order.id);
+  if (verb !== 'failover') await awaitLink(runtime, verb, runtime.scope.signal);
+  await runtime.readiness.tryNow();
+  const runs = await runsOf(runtime);
+  const plan = await planOf(runtime, verb, runs);
+  if (plan.possible === 'done') return undefined;
+  if (plan.possible === 'no') throw badRequest(plan.summary);
+  if (plan.possible === 'force' && !order.force) throw badRequest(TEXT.needsForce(plan.obstacles));
+  if (plan.needs.includes('primary_token') && order.primaryToken === '' && !order.connect.token)
+    throw badRequest(TEXT.noPrimaryToken);
+  await order.authorize();
+  const before = runs.find(({ id }) => id === plan.resumes);
+  const other = otherOf(runtime);
+  return {
+    id: (runs[0]?.id ?? 0) + 1,
+    verb,
+    started: env.clock.now(),
+    done: {},
+    ...before,
+    from: barrier.ledger.head().epoch,
+    self: selfOf(runtime),
+    other: other && peerOf(other),
+    orderedBy: order.orderedBy,
+    attempts: (before?.attempts ?? 0) + (before?.waiting === undefined ? 1 : 0),
+    skipped: plan.obstacles.length > 0 ? plan.obstacles : (before?.skipped ?? []),
+    error: undefined,
+    waiting: undefined,
+  };
+}
+
+async function attemptRun(attempt: Attempt): Promise<void> {
+  const { runtime, order, signal } = attempt;
+  await note(attempt, {});
+  if (Object.keys(attempt.run.done).length === 0)
+    tell(runtime, order.verb, 'begun', `An operator began a ${order.verb} on ${nameOf(attempt.run.self)}.`);
+  try {
+    await takeSteps(attempt);
+  } catch (failure) {
+    const error = signal.aborted ? 'this node was sealed or stepped down' : reasonOf(failure);
+    tell(runtime, order.verb, 'interrupted', `The ${order.verb} stopped: ${error}.`);
+    // Without its error the journal still says that the run is interrupted.
+    await note(attempt, { error }).catch(() => undefined);
+    throw new Refusal(failure instanceof Refusal ? failure.status : 503, TEXT.interrupted(order.verb, error));
+  }
+  if (attempt.lastHead === undefined) return;
+  const followed = () =>
+    runtime
+      .primary()
+      ?.sessions()
+      .some(({ phase }) => phase === 'stream') === true;
+  await until(runtime, FOLLOWER_MS_MAX, followed, signal);
+}
+
+async function takeSteps(attempt: Attempt): Promise<void> {
+  const { runtime, order } = attempt;
+  const { clock } = runtime.deps.env;
+  const names = STEPS_OF[order.verb];
+  for (const name of names) {
+    runtime.log.write('debug', `${order.verb}: ${name}`);
+    const begun = clock.monotonic();
+    await STEPS[name].act(attempt);
+    const { done, waiting } = attempt.run;
+    if (waiting !== undefined) return note(attempt, {});
+    await note(attempt, {
+      done: { ...done, [name]: (done[name] ?? 0) + Math.round(clock.monotonic() - begun) },
+      ...(name === names.at(-1) && { finished: clock.now() }),
+    });
+  }
+}
+
+async function note(attempt: Attempt, change: Partial<Run>): Promise<void> {
+  const run = { ...attempt.run, ...change };
+  await attempt.runtime.deps.barrier.transact((tx) => saveRun(tx, run));
+  attempt.run = run;
+}
+
+function tell(runtime: Runtime, verb: Verb, what: 'begun' | 'done' | 'interrupted', text: string): void {
+  const level = what === 'interrupted' ? 'warn' : 'info';
+  runtime.log.write(level, text);
+  runtime.history.record(`${verb}-${what}`, level, text);
+}
+
+async function reportsOf(runtime: Runtime, running: number | undefined): Promise<readonly Report[]> {
+  const runs = await runsOf(runtime);
+  const open = openRun(runtime, runs);
+  const stateOf = (run: Run): Report['state'] => {
+    if (run.finished !== undefined) return 'done';
+    if (run.id === running) return 'running';
+    if (run !== open) return 'abandoned';
+    return run.waiting === undefined ? 'interrupted' : 'waiting';
+  };
+  const absent = runs[0] && (await absentAfter(runtime, runs[0]));
+  return runs.map((run, at) => reportOf(run, { state: stateOf(run), absent: at === 0 ? absent : undefined }));
+}
+
+async function absentAfter(runtime: Runtime, { promotion }: Run) {
+  const { barrier } = runtime.deps;
+  if (promotion === undefined) return runtime.role() === 'secondary' ? [] : undefined;
+  if (runtime.role() !== 'primary' || barrier.ledger.head().epoch.id !== promotion.epoch.id) return undefined;
+  const enrolled = (await barrier.read(listSecondaries)).map(({ usedBy }) => usedBy);
+  return runtime.peers.known().filter(({ clusterId }) => !enrolled.includes(clusterId));
+}

@@ -1,0 +1,10 @@
+import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-failover';
+import { systemRoute } from '../../../kernel/core.ts';
+import { checkListener } from '../status.ts';
+
+export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
+  async read(context) {
+    checkListener(context);
+    return { data: await context.core.replication.whoServes() };
+  },
+});

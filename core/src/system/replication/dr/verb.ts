@@ -1,0 +1,55 @@
+/** The handlers that the four verbs share. */
+import type { sysReplicationDrFailback } from '@holdfast/api/endpoints/sys-replication-failover';
+import type { Verb } from '@holdfast/api/failover';
+import type { SystemContext } from '../../../kernel/core.ts';
+import { checkListener } from '../status.ts';
+import { connectOptions } from './secondary/connect-options.ts';
+
+/** A failback has the fields of all verbs. */
+type Fields = SystemContext<typeof sysReplicationDrFailback>['fields'];
+type Call = Pick<SystemContext, 'core' | 'request' | 'caller'> & { readonly fields: Partial<Fields> };
+
+const UNSET = {
+  cluster: '',
+  force: false,
+  primary_cluster_addr: '',
+  primary_token: '',
+  id: '',
+  primary_api_addr: '',
+  ca_file: '',
+  ca_path: '',
+  ca_cert: '',
+  client_cert_pem: '',
+  client_key_pem: '',
+};
+
+export function verbHandlers(verb: Verb) {
+  const plan = async ({ core, fields }: Call) => ({
+    data: await core.replication.verbs.plan(verb, fields.cluster ?? ''),
+  });
+  return {
+    async read(call: Call) {
+      checkListener(call);
+      return plan(call);
+    },
+    update: async (call: Call) => (call.fields.dry_run ? plan(call) : { data: await run(verb, call) }),
+  };
+}
+
+function run(verb: Verb, call: Call) {
+  const { core, request, caller } = call;
+  const fields = { ...UNSET, ...call.fields };
+  const { token, path, body, remoteAddress } = request;
+  return core.replication.verbs.run({
+    verb,
+    cluster: fields.cluster,
+    force: fields.force,
+    primaryClusterAddr: fields.primary_cluster_addr,
+    primaryToken: fields.primary_token,
+    connect: connectOptions(fields, fields.token),
+    id: fields.id,
+    // Anybody may read a report: the local record has the caller under this id.
+    orderedBy: `${caller === undefined ? 'the DR operation token' : `a ${caller.token.type} token`}, in request ${request.id}`,
+    authorize: () => core.replication.authorizeDrOperation(token, path, body, { remoteAddress }),
+  });
+}

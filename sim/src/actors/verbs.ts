@@ -1,0 +1,168 @@
+/** The four verbs with a crash at a chosen step, and crash failovers whose reports are held against what really happened. */
+import type { Report, Verb } from '@holdfast/api/failover';
+import type { Head } from '@holdfast/core/ledger/ledger';
+import { PLANS, type PlanName } from '@holdfast/core/replication/plan';
+import { STEPS_OF } from '@holdfast/core/replication/verbs/steps';
+import { frameIn } from '../checkers/frames.ts';
+import { dataOf, shown } from '../world/api.ts';
+import type { Machine } from '../world/machine.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { inSync, modeOf, orderDr, until } from './operator.ts';
+import { cut, three, two } from './story.ts';
+
+/** A line of the log or a frame, and the how-manieth of its kind. */
+type Moment = { readonly event: string; readonly nth: number };
+type Crash = Moment & { readonly victim: 'self' | 'other' | 'both' };
+
+const ATTEMPTS_MAX = 5;
+
+/** The changes of role that a verb goes through, on either side, and the frames of its errands. */
+const PARTS: { readonly [verb in Verb]: { readonly plans: readonly PlanName[]; readonly frames: number } } = {
+  failover: { plans: ['promote'], frames: 0 },
+  switchover: { plans: ['demote', 'promote'], frames: 3 },
+  failback: { plans: ['demote', 'demote', 'promote'], frames: 7 },
+  follow: { plans: ['demote', 'update-primary'], frames: 4 },
+};
+
+/** Every step with every party. The seeds of the verb's profile go through them in turn. */
+export function crashesOf(verb: Verb): readonly Crash[] {
+  const { plans, frames } = PARTS[verb];
+  const events = [
+    ...STEPS_OF[verb].map((step) => `${verb}: ${step}`),
+    ...plans.flatMap((plan) => PLANS[plan].map(({ name }) => `${plan}: ${name}`)),
+    ...Array<string>(frames).fill('errand'),
+  ];
+  const victims = verb === 'failover' ? (['self'] as const) : (['self', 'other', 'both'] as const);
+  return events.flatMap((event, at) => {
+    const nth = events.slice(0, at + 1).filter((each) => each === event).length;
+    return victims.map((victim) => ({ event, nth, victim }));
+  });
+}
+
+export async function crashedVerb(world: World, random: Random, verb: Verb): Promise<void> {
+  const [a, b] = two(world);
+  const crashes = crashesOf(verb);
+  // The remainder is below the length.
+  const crash = crashes[world.scenario.seed % crashes.length] as Crash;
+  await world.scheduler.sleep(random.between(1500, 3000));
+  if (verb !== 'switchover') await losePrimary(world, random);
+  const returns = verb === 'follow' || verb === 'failback';
+  if (returns) {
+    await insist(world, 'failover', b);
+    await bringBack(world);
+  }
+  // A left-over standby follows by update-primary, a replaced primary by its demotion.
+  const follower = crash.event.startsWith('update-primary') ? three(world)[2] : a;
+  const [self, other] = returns ? [follower, b] : [b, a];
+  const reign = headOf(world, other).epoch;
+  const victims = { self: [self], other: [other], both: [self, other] }[crash.victim];
+  const struck = crashAt(world, random, crash, victims);
+  const report = await insist(world, verb, self, verb === 'failover' ? undefined : other);
+  if (!(await until(world, 20_000, struck))) world.violate('sim', `${crash.event} #${crash.nth} never came`);
+  if (verb === 'failover' || report === undefined) return;
+  const [primary, standby] = verb === 'follow' ? [other, self] : [self, other];
+  if (!(await until(world, 30_000, () => modeOf(primary) === 'primary' && inSync(world, primary, standby))))
+    world.violate('R16', `${standby.name} does not follow ${primary.name} after the ${verb}`);
+  const head = headOf(world, primary);
+  const lost = world.history.facts.find(
+    (fact) => fact.record.epoch.id === reign.id && !world.history.holds(head, fact),
+  );
+  if (lost !== undefined) world.violate('R11', `the ${verb} lost record ${lost.index}`);
+  if (head.epoch.counter !== reign.counter + (verb === 'follow' ? 0 : 1))
+    world.violate('R12', `the ${verb} led from epoch ${reign.counter} to ${head.epoch.counter}`);
+  if (verb === 'switchover' && !(report.missing?.exact && report.missing.records === 0))
+    world.violate('R13', `the switchover reports: ${report.missing?.summary}`);
+}
+
+/** R13 compares the stranded set with the lost records, change by change. Here both reports have to name exactly that set. */
+export async function crashFailover(world: World, random: Random): Promise<void> {
+  const [a, b] = two(world);
+  await world.scheduler.sleep(random.between(200, 1500));
+  await losePrimary(world, random);
+  const first = (await insist(world, 'failover', b))?.missing;
+  await bringBack(world);
+  const last = headOf(world, a);
+  const fork = world.history.fork(last, headOf(world, b));
+  const records = last.index - fork;
+  const kept = (await insist(world, 'follow', a, b))?.missing;
+  const final = (await b.vault?.core.replication.verbs.reports())?.[0]?.missing;
+  if (records > 0) world.count('failover with a loss');
+  if (first?.exact !== false || (first.records ?? 0) > records)
+    world.violate('R13', `${records} records are lost, and the first report says: ${first?.summary}`);
+  const truth = String(records === 0 ? [true, 0, null, null] : [true, records, fork + 1, last.index]);
+  for (const missing of [kept, final]) {
+    const told = String([missing?.exact, missing?.records, missing?.from_index, missing?.to_index]);
+    if (told !== truth) world.violate('R13', `the loss is ${truth}, and a report says ${told}`);
+  }
+}
+
+async function losePrimary(world: World, random: Random): Promise<void> {
+  const [a, b] = two(world);
+  if (random.chance(0.7)) {
+    cut(world, a, b, false);
+    await world.scheduler.sleep(random.between(50, 1000));
+  }
+  a.crash(random.chance(0.5));
+  // Somebody may start it again at any time, and then it writes on its own.
+  cut(world, a, b, false);
+}
+
+async function bringBack(world: World): Promise<void> {
+  const [a, b] = two(world);
+  cut(world, a, b, true);
+  await a.boot();
+  await until(world, 10_000, () => modeOf(a) === 'fenced');
+}
+
+/** The operator knows one thing: send the same command again. */
+async function insist(world: World, verb: Verb, self: Machine, other?: Machine): Promise<Report | undefined> {
+  let said = '';
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    await until(world, 10_000, () => self.serving && other?.serving !== false);
+    world.links.delete(self.name);
+    if (other !== undefined && verb !== 'follow') world.order('demote', other).ended = world.now;
+    const body = STEPS_OF[verb].includes('join') ? { primary_token: other?.rootTokens[0] } : {};
+    const { reply = { kind: 'lost' } } = await orderDr(world, verb, self, `sys/replication/dr/${verb}`, body);
+    // The answer of a verb is a report.
+    const report = dataOf(reply) as Report;
+    if (report.state === 'done') return report;
+    said = shown(reply);
+    await world.scheduler.sleep(1500);
+  }
+  world.violate('R9', `${ATTEMPTS_MAX} attempts did not end the ${verb} of ${self.name}: ${said}`);
+  return undefined;
+}
+
+/** Kills the victims in the step, before or after its commit, and starts them again. Tells whether that is over. */
+function crashAt(world: World, random: Random, moment: Moment, victims: readonly Machine[]): () => boolean {
+  let seen = 0;
+  let over = false;
+  const strike = async () => {
+    await world.scheduler.sleep(random.pick([0, random.between(0, 2 * world.scenario.commitMs)]));
+    world.note('fault', `crash at ${moment.event} #${moment.nth}`);
+    for (const victim of victims) victim.crash(random.chance(0.5));
+    await Promise.all(
+      victims.map((victim) => world.scheduler.sleep(random.between(50, 4000)).then(() => victim.boot())),
+    );
+    over = true;
+  };
+  const see = (event: string | undefined) => {
+    if (event === moment.event && ++seen === moment.nth) void strike();
+  };
+  world.watch([
+    {
+      watch: () => ({
+        logged: (_machine, _level, message) => see(message),
+        sent: (_from, _to, _connection, frame) => see(frameIn(frame)?.kind),
+      }),
+    },
+  ]);
+  return () => over;
+}
+
+function headOf(world: World, machine: Machine): Head {
+  const standing = world.history.standing(machine.name);
+  if (standing === undefined) throw new Error(`${machine.name} has no data`);
+  return standing.head;
+}
