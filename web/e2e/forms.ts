@@ -97,6 +97,12 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   },
   'tokens/role.tsx': { screens: ['token-role'] },
   'tokens/token-facts.tsx': { screens: ['token-renew-dialog'], unguarded: 'a dialog' },
+  'ssh/authority.tsx': { screens: ['ssh-authority'] },
+  'ssh/create.tsx': { screens: ['ssh-create'], valid: { Name: 'other' } },
+  'ssh/credentials.tsx': { screens: ['ssh-credentials'] },
+  'ssh/role.tsx': { screens: ['ssh-role'] },
+  'totp/create.tsx': { screens: ['totp-create'], valid: { Name: 'other' } },
+  'totp/key.tsx': { screens: ['totp-key'] },
   'transit/action-form.tsx': {
     screens: ['transit-sign', 'transit-hash'],
     valid: { 'Key version': '1' },

@@ -187,6 +187,18 @@ export class Scene implements AsyncDisposable {
       creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,
       default_ttl: '1h',
     });
+    for (const type of ['ssh', 'totp']) await site.must('POST', `sys/mounts/${type}`, { type });
+    await site.must('POST', 'ssh/issuers/import/first', { key_type: 'ed25519' });
+    await site.must('POST', 'ssh/roles/admins', {
+      key_type: 'ca',
+      allow_user_certificates: true,
+      allowed_users: 'ann',
+    });
+    await site.must('POST', 'totp/keys/admins', {
+      generate: true,
+      issuer: 'Shop',
+      account_name: 'admins@example.com',
+    });
     await site.must('POST', 'sys/mounts/transit', {
       type: 'transit',
       description: 'Card numbers and receipts',

@@ -3,7 +3,7 @@
  * declared. Lists, forms and logins follow from the declarations. A type that has no line here goes by its own name and
  * can still be enabled and tuned.
  */
-import { databasePlace, folderPlace, transitPlace } from './places.ts';
+import { databasePlace, folderPlace, sshPlace, totpPlace, transitPlace } from './places.ts';
 
 export type MountType = {
   readonly label: string;
@@ -44,6 +44,12 @@ const TYPES: Readonly<Record<string, MountType>> = {
     declared: () => import('@holdfast/api/endpoints/transit-keys'),
     contents: transitPlace,
   },
+  ssh: {
+    label: 'SSH',
+    text: 'Gives certificates and one-time passwords for logins at hosts.',
+    contents: sshPlace,
+  },
+  totp: { label: 'TOTP', text: 'Gives and validates the codes of authenticator apps.', contents: totpPlace },
   userpass: {
     label: 'Username and password',
     text: 'People log in with a name and a password that this server keeps.',

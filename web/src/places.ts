@@ -87,6 +87,22 @@ export function keyUsePlace(mount: string, name: string, action: string): string
   return `${transitPlace(mount)}/use/${segmentInUrl(name)}/${action}`;
 }
 
+export function sshPlace(mount: string): string {
+  return `/secrets/ssh/${mountInUrl(mount)}`;
+}
+
+export function sshRolePlace(mount: string, name: string): string {
+  return `${sshPlace(mount)}/role/${segmentInUrl(name)}`;
+}
+
+export function totpPlace(mount: string): string {
+  return `/secrets/totp/${mountInUrl(mount)}`;
+}
+
+export function totpKeyPlace(mount: string, name: string): string {
+  return `${totpPlace(mount)}/key/${segmentInUrl(name)}`;
+}
+
 /**
  * @param mount below auth/, with its slash.
  * @param tab a list of the method, `config` or `settings`; the first one when absent.

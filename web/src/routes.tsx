@@ -138,6 +138,38 @@ export const ROUTES: readonly RouteEntry[] = [
     screen: 'app',
     page: fetched(() => import('./pages/database/entry.tsx')),
   },
+  { path: '/secrets/ssh/:mount', screen: 'app', page: fetched(() => import('./pages/ssh/roles.tsx')) },
+  {
+    path: '/secrets/ssh/:mount/authority',
+    screen: 'app',
+    page: fetched(() => import('./pages/ssh/authority.tsx')),
+  },
+  {
+    path: '/secrets/ssh/:mount/create',
+    screen: 'app',
+    page: fetched(() => import('./pages/ssh/create.tsx')),
+  },
+  {
+    path: '/secrets/ssh/:mount/role/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/ssh/credentials.tsx')),
+  },
+  {
+    path: '/secrets/ssh/:mount/role/:name/settings',
+    screen: 'app',
+    page: fetched(() => import('./pages/ssh/role.tsx')),
+  },
+  { path: '/secrets/totp/:mount', screen: 'app', page: fetched(() => import('./pages/totp/keys.tsx')) },
+  {
+    path: '/secrets/totp/:mount/create',
+    screen: 'app',
+    page: fetched(() => import('./pages/totp/create.tsx')),
+  },
+  {
+    path: '/secrets/totp/:mount/key/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/totp/key.tsx')),
+  },
   { path: '/secrets/transit/:mount', screen: 'app', page: fetched(() => import('./pages/transit/keys.tsx')) },
   {
     path: '/secrets/transit/:mount/tools/:tab',

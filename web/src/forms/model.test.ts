@@ -88,7 +88,7 @@ test('durations stand in the largest unit that leaves no rest', () => {
     [120, '2m'],
     [3_600, '1h'],
     [2_764_800, '768h'],
-    [0, ''],
+    [0, '0'],
   ] as const) {
     assert.equal(initialTyped(fields, { ttl: seconds })['ttl'], shown);
   }

@@ -44,6 +44,8 @@ export function initialTyped(
 
 function shownValue(value: unknown, field: Field): string {
   if (value === undefined || value === null) return '';
+  // Left empty, it would come back as the default.
+  if (value === 0 && Number.parseInt(String(field.default), 10) > 0) return '0';
   // 0 is how declarations and answers say "nothing given" for numbers.
   if (value === 0 && field.type === 'int') return '';
   if ((value === 0 || value === '0s') && field.type === 'duration') return '';
@@ -67,7 +69,8 @@ function shownDuration(seconds: number): string {
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }
 
-const TOKEN = /(?:^|_)(?:token|key|otp|nonce|jwt|secret_id)$/;
+/** The halves of a key pair are PEM or lines of SSH, which hold blanks. */
+const TOKEN = /(?:^|(?<!^public|^private)_)(?:token|key|otp|nonce|jwt|secret_id)$/;
 
 /** What a field holds after something was typed or pasted into it: a token or key without what came along with it. */
 export function takenText(name: string, text: string): string {
@@ -154,7 +157,7 @@ export function typedValues(
     if (value === undefined) continue;
     const untouched = value === initial[name];
     if (typeof value === 'boolean') {
-      if (value || !untouched) values[name] = value;
+      if (value || !untouched || field.default === true) values[name] = value;
     } else if (value.trim() !== '' || (!untouched && initial[name] !== '')) {
       values[name] = sentValue(value, field);
     }
@@ -179,6 +182,7 @@ function sentValue(text: string, field: Field): unknown {
         lines(text).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
       );
     case 'map':
+      return JSON.parse(text || '{}') as unknown;
     case 'any':
       return JSON.parse(text) as unknown;
     default:

@@ -7,7 +7,10 @@ import { Card, ErrorNotice, Loading, Notice, Warnings } from '../../components/p
 import { EndpointForm, type EndpointFormProps } from '../../forms/endpoint-form.tsx';
 import { useSettled } from '../../leaving/use-settled.ts';
 
-export type SettingsForm = Pick<EndpointFormProps, 'fields' | 'initial' | 'labels' | 'help' | 'more'>;
+export type SettingsForm = Pick<
+  EndpointFormProps,
+  'fields' | 'initial' | 'labels' | 'help' | 'more' | 'values'
+>;
 
 export function SettingsCard({
   title,

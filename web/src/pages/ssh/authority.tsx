@@ -1,0 +1,108 @@
+/** The keys with which an SSH engine signs. */
+import { sshConfigIssuers, sshIssuer, sshIssuers, sshIssuersImport } from '@holdfast/api/endpoints/ssh';
+import { useState } from 'react';
+import { call, type Json } from '../../api/call.ts';
+import { ServerError } from '../../api/server-error.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { ActionRow } from '../../components/action-row.tsx';
+import { SecretValue } from '../../components/copy.tsx';
+import { DeleteAction } from '../../components/delete-action.tsx';
+import { ActionButton } from '../../components/dialog.tsx';
+import { RadioCards } from '../../components/field.tsx';
+import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { usePlace } from '../../use-place.ts';
+import { EngineHeader } from './headers.tsx';
+
+type Changing = { readonly mount: string; readonly onChange: () => void };
+
+const SOURCES = [
+  { value: 'new', label: 'A new key', text: 'The server makes it, and keeps its private half.' },
+  { value: 'own', label: 'An existing key', text: 'Your hosts trust it already.' },
+];
+const HALVES = ['private_key', 'public_key'];
+
+export default function Authority() {
+  const { mount } = usePlace();
+  const { answer, error, loading, again } = useRead(sshIssuers, {}, { mount, operation: 'list' });
+  const isEmpty = error instanceof ServerError && error.status === 404;
+  const issuers = isEmpty ? [] : Object.entries<Json>(Object(answer?.data['key_info']));
+  return (
+    <>
+      <EngineHeader mount={mount} />
+      {!isEmpty && <ErrorNotice error={error} title="The keys cannot be shown" />}
+      {issuers.map(([id, facts]) => (
+        <Issuer key={id} mount={mount} id={id} facts={facts} onChange={again} />
+      ))}
+      {loading ? (
+        <Loading what="Reading the keys" />
+      ) : (
+        <NewIssuer key={issuers.length} mount={mount} onChange={again} />
+      )}
+    </>
+  );
+}
+
+function Issuer({ mount, id, facts, onChange }: Changing & { readonly id: string; readonly facts: Json }) {
+  const name = String(facts['issuer_name'] || id.slice(0, 8));
+  const isDefault = facts['is_default'] === true;
+  const whyNot = useWhyNotMay([`${mount}config/issuers`, `${mount}issuer/${id}`]);
+  return (
+    <Card title={`Key ${name}`} actions={isDefault && <Tag tone="success">Default</Tag>}>
+      <SecretValue label="Public key" value={String(facts['public_key'])} startShown />
+      <p>
+        A host trusts it in the file that <code>TrustedUserCAKeys</code> names.
+      </p>
+      <div className="actions-list">
+        {!isDefault && (
+          <ActionRow title="Default" text="The default key signs for every role that names no other.">
+            <ActionButton
+              label="Make default"
+              kind="secondary"
+              title={`Sign with ${name} from now on?`}
+              confirm="Make default"
+              why={whyNot(`${mount}config/issuers`, 'update')}
+              act={() => call(sshConfigIssuers, 'update', { default: id }, { mount }).then(onChange)}
+            >
+              <p>Hosts refuse new certificates until they trust this key.</p>
+            </ActionButton>
+          </ActionRow>
+        )}
+        <DeleteAction
+          what="key"
+          name={name}
+          text="Its roles stop signing."
+          why={whyNot(`${mount}issuer/${id}`, 'delete')}
+          act={() => call(sshIssuer, 'delete', { issuer_ref: id }, { mount }).then(onChange)}
+        >
+          The private key is gone for good. Its certificates stay valid while hosts trust the public key.
+        </DeleteAction>
+      </div>
+    </Card>
+  );
+}
+
+function NewIssuer({ mount, onChange }: Changing) {
+  const [source, setSource] = useState('new');
+  const path = `${mount}issuers/import`;
+  const whyNot = useWhyNotMay([path]);
+  return (
+    <Card title="Add a key">
+      <RadioCards label="Where it comes from" value={source} onChange={setSource} options={SOURCES} />
+      <EndpointForm
+        key={source}
+        endpoint={sshIssuersImport}
+        operation="update"
+        options={{ mount }}
+        initial={{ key_type: 'ed25519' }}
+        fields={['issuer_name', ...(source === 'new' ? ['key_type', 'key_bits'] : HALVES)]}
+        required={HALVES}
+        labels={{ issuer_name: 'Name' }}
+        submit="Add key"
+        why={whyNot(path, 'update')}
+        onDone={onChange}
+      />
+    </Card>
+  );
+}

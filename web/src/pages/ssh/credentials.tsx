@@ -1,0 +1,120 @@
+/** A certificate or a one-time password of a role. */
+import { sshCreds, sshIssue, sshRole, sshSign } from '@holdfast/api/endpoints/ssh';
+import { useState } from 'react';
+import type { Answer } from '../../api/call.ts';
+import { useRead } from '../../api/use-read.ts';
+import { Button } from '../../components/button.tsx';
+import { downloadText, SecretValue } from '../../components/copy.tsx';
+import { RadioCards } from '../../components/field.tsx';
+import { Card, Loading, Rows, Warnings } from '../../components/page.tsx';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { usePlace } from '../../use-place.ts';
+import { RoleHeader } from './headers.tsx';
+
+const more = ['key_bits', 'key_id', 'critical_options', 'extensions'];
+
+const WAYS = [
+  {
+    type: 'ca',
+    value: 'sign',
+    label: 'Your own key',
+    text: 'The server signs its public half.',
+    form: { endpoint: sshSign, submit: 'Sign key', required: ['public_key'], more },
+  },
+  {
+    type: 'ca',
+    value: 'issue',
+    label: 'A new key',
+    text: 'The server makes and signs it, and keeps no copy.',
+    form: { endpoint: sshIssue, submit: 'Make key', more },
+  },
+  {
+    type: 'otp',
+    value: 'creds',
+    label: 'A one-time password',
+    text: 'It logs one user in at one host.',
+    form: { endpoint: sshCreds, submit: 'Make password', required: ['ip'] },
+  },
+];
+
+export default function CredentialsPage() {
+  const { mount, name } = usePlace();
+  return (
+    <>
+      <RoleHeader mount={mount} name={name} />
+      <Credentials key={mount + name} mount={mount} role={name} />
+    </>
+  );
+}
+
+function Credentials({ mount, role }: { readonly mount: string; readonly role: string }) {
+  const { answer: settings, loading } = useRead(sshRole, { role }, { mount });
+  const [chosen, setChosen] = useState('');
+  const [made, setMade] = useState<Answer>();
+  // Many may use a role that they may not read, and they get every way.
+  const ways = WAYS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
+  const way = ways.find(({ value }) => value === chosen) ?? ways[0];
+  if (loading || way === undefined) return <Loading what="Reading the role" />;
+  return (
+    <>
+      <Card title="New credential">
+        {ways.length > 1 && (
+          <RadioCards label="Log in with" value={way.value} onChange={setChosen} options={ways} />
+        )}
+        <EndpointForm
+          key={way.value}
+          {...way.form}
+          operation="update"
+          values={{ role }}
+          options={{ mount }}
+          initial={{
+            key_type: 'ed25519',
+            cert_type: settings?.data['allow_user_certificates'] === false ? 'host' : 'user',
+          }}
+          labels={{ ip: 'IP address', cert_type: 'Certificate type' }}
+          before={async () => setMade(undefined)}
+          onDone={setMade}
+        />
+      </Card>
+      <div aria-live="polite">{made !== undefined && <Made answer={made} file={`id_${role}`} />}</div>
+    </>
+  );
+}
+
+function Made({ answer: { data, warnings }, file }: { readonly answer: Answer; readonly file: string }) {
+  const text = (name: string): string => String(data[name] ?? '');
+  if (text('key') !== '') {
+    return (
+      <Card title="One-time password">
+        <SecretValue label="Password" value={text('key')} />
+        <Rows
+          rows={[
+            { term: 'Login', value: `${text('username')}@${text('ip')}` },
+            { term: 'Port', value: text('port') },
+          ]}
+        />
+      </Card>
+    );
+  }
+  const privateKey = text('private_key');
+  return (
+    <Card title="Signed">
+      <Warnings lines={warnings} />
+      {privateKey !== '' && <SecretValue label="Private key" value={privateKey} />}
+      <SecretValue label="Certificate" value={text('signed_key')} startShown />
+      <Rows rows={[{ term: 'Serial number', value: text('serial_number') }]} />
+      <p>
+        ssh finds a certificate beside its private key, under the same name with <code>-cert.pub</code> at the
+        end.
+      </p>
+      <div className="form-actions">
+        {privateKey !== '' && (
+          <Button onClick={() => downloadText(file, privateKey)}>Download private key</Button>
+        )}
+        <Button onClick={() => downloadText(`${file}-cert.pub`, text('signed_key'))}>
+          Download certificate
+        </Button>
+      </div>
+    </Card>
+  );
+}

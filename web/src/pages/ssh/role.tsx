@@ -1,0 +1,53 @@
+/** One role of an SSH engine: change and delete. */
+import { sshRole } from '@holdfast/api/endpoints/ssh';
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { DeleteAction } from '../../components/delete-action.tsx';
+import { Card } from '../../components/page.tsx';
+import { useGo } from '../../leaving/use-go.ts';
+import { sshPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+import { SettingsCard } from '../secrets/settings-card.tsx';
+import { RoleHeader } from './headers.tsx';
+import { roleForm } from './role-form.ts';
+
+export default function Role() {
+  const { mount, name: role } = usePlace();
+  const go = useGo();
+  const path = `${mount}roles/${role}`;
+  const whyNot = useWhyNotMay([path]);
+  return (
+    <>
+      <RoleHeader mount={mount} name={role} />
+      <SettingsCard
+        key={path}
+        title="Settings"
+        endpoint={sshRole}
+        values={{ role }}
+        options={{ mount }}
+        why={whyNot(path, 'update')}
+        form={(settings) => ({
+          ...roleForm(settings['key_type']),
+          initial: settings,
+          values: { role, key_type: settings['key_type'] },
+        })}
+      />
+      <Card title="Role as a whole">
+        <div className="actions-list">
+          <DeleteAction
+            what="role"
+            name={role}
+            text="The role gives no more credentials."
+            why={whyNot(path, 'delete')}
+            act={async () => {
+              await call(sshRole, 'delete', { role }, { mount });
+              go(sshPlace(mount));
+            }}
+          >
+            Its certificates and passwords stay valid until they expire.
+          </DeleteAction>
+        </div>
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,42 @@
+/** The roles of an SSH engine. */
+import { sshRoles } from '@holdfast/api/endpoints/ssh';
+import { useNames } from '../../api/use-names.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { NameList } from '../../components/name-list.tsx';
+import { Card, Empty } from '../../components/page.tsx';
+import { sshPlace, sshRolePlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+import { EngineHeader } from './headers.tsx';
+
+const NAMES_PER_PAGE = 500;
+
+export default function Roles() {
+  const { mount } = usePlace();
+  const list = useNames(sshRoles, {}, { mount, pageSize: NAMES_PER_PAGE });
+  const create = (
+    <ButtonLink
+      to={`${sshPlace(mount)}/create`}
+      kind="primary"
+      needs={{ path: `${mount}roles/`, change: true }}
+    >
+      Create role
+    </ButtonLink>
+  );
+  return (
+    <>
+      <EngineHeader mount={mount} />
+      <Card title="Roles" actions={list.names.length > 0 && create}>
+        <NameList
+          label="Roles"
+          list={list}
+          to={(name) => sshRolePlace(mount, name)}
+          empty={
+            <Empty title="There are no roles yet" action={create}>
+              A role names the users and hosts of its logins. Certificates also need a key under Authority.
+            </Empty>
+          }
+        />
+      </Card>
+    </>
+  );
+}

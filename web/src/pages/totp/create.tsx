@@ -1,0 +1,109 @@
+/** A new key of a TOTP engine. A generated one shows its QR code, once. */
+import { totpKey } from '@holdfast/api/endpoints/totp';
+import { useState } from 'react';
+import type { Json } from '../../api/call.ts';
+import { isThere } from '../../api/is-there.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import { SecretValue } from '../../components/copy.tsx';
+import { RadioCards, TextField } from '../../components/field.tsx';
+import { Card, PageHeader } from '../../components/page.tsx';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { useGo } from '../../leaving/use-go.ts';
+import { member, useTyped } from '../../leaving/use-typed.ts';
+import { totpKeyPlace, totpPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+
+const SOURCES = [
+  {
+    value: 'new',
+    label: 'A new key',
+    text: 'An app scans its QR code, and this server validates the codes.',
+  },
+  {
+    value: 'other',
+    label: 'Another service',
+    text: 'This server takes the place of the app, and gives the codes.',
+  },
+];
+const ACCOUNT = ['issuer', 'account_name'];
+const MORE = ['period', 'digits', 'algorithm', 'skew'];
+const QR_PIXELS = 256;
+
+type Made = { readonly name: string; readonly data: Json };
+
+export default function CreateKey() {
+  const { mount } = usePlace();
+  const go = useGo();
+  const [made, setMade] = useState<Made>();
+  const open = ({ name }: Made) => go(totpKeyPlace(mount, name));
+  return (
+    <>
+      <PageHeader
+        title="Create a key"
+        crumbs={[
+          { to: '/secrets', label: 'Secrets' },
+          { to: totpPlace(mount), label: mount },
+        ]}
+      />
+      {made === undefined ? (
+        <NewKey mount={mount} onDone={(key) => (key.data['url'] ? setMade(key) : open(key))} />
+      ) : (
+        <Card title="Scan it with the app">
+          <p role="status">The server shows this key only now.</p>
+          <div>
+            <canvas
+              role="img"
+              aria-label="QR code of the key"
+              width={QR_PIXELS}
+              height={QR_PIXELS}
+              ref={(canvas) => void paint(canvas, String(made.data['barcode']))}
+            />
+          </div>
+          <SecretValue label="URL" value={String(made.data['url'])} />
+          <div className="form-actions">
+            <Button kind="primary" onClick={() => open(made)}>
+              Done
+            </Button>
+          </div>
+        </Card>
+      )}
+    </>
+  );
+}
+
+function NewKey({ mount, onDone }: { readonly mount: string; readonly onDone: (made: Made) => void }) {
+  const typed = useTyped('key', { name: '', source: 'new' });
+  const name = typed.value.name.trim();
+  const generate = typed.value.source === 'new';
+  return (
+    <Card title="New key">
+      <EndpointForm
+        key={typed.value.source}
+        endpoint={totpKey}
+        operation="update"
+        values={{ name, generate, qr_size: QR_PIXELS }}
+        options={{ mount }}
+        fields={[...(generate ? [] : ['url', 'key']), ...ACCOUNT, ...MORE]}
+        required={generate ? ACCOUNT : []}
+        more={MORE}
+        submit="Create key"
+        why={name === '' ? 'Enter a name.' : undefined}
+        before={async () => {
+          if (await isThere(totpKey, { name }, { mount }))
+            throw new Error(`There is a key "${name}" already.`);
+        }}
+        onDone={({ data }) => onDone({ name, data })}
+        cancel={<ButtonLink to={totpPlace(mount)}>Cancel</ButtonLink>}
+      >
+        <RadioCards label="Where it comes from" {...member(typed, 'source')} options={SOURCES} />
+        <TextField label="Name" {...member(typed, 'name')} help="Letters, digits, “_”, “-”, “.” and “@”." />
+      </EndpointForm>
+    </Card>
+  );
+}
+
+/** On a canvas, because the content security policy allows pictures from the server's own files only. */
+async function paint(canvas: HTMLCanvasElement | null, png: string): Promise<void> {
+  const bytes = Uint8Array.from(atob(png), (letter) => letter.charCodeAt(0));
+  canvas?.getContext('2d')?.drawImage(await createImageBitmap(new Blob([bytes])), 0, 0);
+}

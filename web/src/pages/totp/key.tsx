@@ -1,0 +1,126 @@
+/** One key of a TOTP engine: its present code, the validation of one, and its deletion. */
+import { totpCode, totpKey } from '@holdfast/api/endpoints/totp';
+import { useState } from 'react';
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { Button } from '../../components/button.tsx';
+import { SecretValue } from '../../components/copy.tsx';
+import { DeleteAction } from '../../components/delete-action.tsx';
+import { Card, ErrorNotice, Notice, PageHeader, Rows } from '../../components/page.tsx';
+import { useNow } from '../../components/use-now.ts';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { fieldLabel } from '../../forms/labels.ts';
+import { useGo } from '../../leaving/use-go.ts';
+import { totpPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+
+type Named = { readonly mount: string; readonly name: string };
+
+const USUAL_PERIOD_S = 30;
+/** The page knows the server's clock to within a few seconds, so it reads again after them. */
+const CLOCK_DOUBT_S = 4;
+
+export default function KeyPage() {
+  const { mount, name } = usePlace();
+  return <Key key={mount + name} mount={mount} name={name} />;
+}
+
+function Key({ mount, name }: Named) {
+  const go = useGo();
+  const { answer, error } = useRead(totpKey, { name }, { mount });
+  const whyNot = useWhyNotMay([`${mount}keys/${name}`, `${mount}code/${name}`]);
+  // Each read of a code stands in the audit log, so the page reads none unasked.
+  const [isShown, setShown] = useState(false);
+  return (
+    <>
+      <PageHeader
+        title={name}
+        crumbs={[
+          { to: '/secrets', label: 'Secrets' },
+          { to: totpPlace(mount), label: mount },
+        ]}
+      />
+      <Card
+        title="Present code"
+        actions={<Button onClick={() => setShown(!isShown)}>{isShown ? 'Stop' : 'Get code'}</Button>}
+      >
+        {isShown ? (
+          <Countdown mount={mount} name={name} period={Number(answer?.data['period'] ?? USUAL_PERIOD_S)} />
+        ) : (
+          <p className="muted">The server gives the same code as an app with this key.</p>
+        )}
+      </Card>
+      <Validation mount={mount} name={name} why={whyNot(`${mount}code/${name}`, 'update')} />
+      <Card title="Key">
+        <ErrorNotice error={error} title="The settings cannot be shown" />
+        {answer && (
+          <Rows
+            rows={Object.entries(answer.data).map(([field, value]) => ({
+              term: fieldLabel(field),
+              value: `${value}${field === 'period' ? ' s' : ''}`,
+            }))}
+          />
+        )}
+        <div className="actions-list">
+          <DeleteAction
+            what="key"
+            name={name}
+            text="The server gives and validates no more of its codes."
+            why={whyNot(`${mount}keys/${name}`, 'delete')}
+            act={async () => {
+              await call(totpKey, 'delete', { name }, { mount });
+              go(totpPlace(mount));
+            }}
+          >
+            An account that asks for these codes needs another second factor first.
+          </DeleteAction>
+        </div>
+      </Card>
+    </>
+  );
+}
+
+function Countdown({ mount, name, period }: Named & { readonly period: number }) {
+  const passed = Math.floor(useNow() / 1000) % period;
+  const isChanging = passed < CLOCK_DOUBT_S;
+  const { answer, error } = useRead(
+    totpCode,
+    { name },
+    { mount, everyMs: 1000 * (isChanging ? Math.min(period, CLOCK_DOUBT_S) : period) },
+  );
+  if (answer === undefined || error !== undefined)
+    return <ErrorNotice error={error} title="The code cannot be read" />;
+  return (
+    <>
+      <SecretValue label="Present code" value={String(answer.data['code'])} startShown />
+      <p className="muted">The next one comes in {period - passed} s.</p>
+    </>
+  );
+}
+
+function Validation({ mount, name, why }: Named & { readonly why: string | undefined }) {
+  const [isValid, setValid] = useState<boolean>();
+  return (
+    <Card title="Validate a code">
+      <EndpointForm
+        endpoint={totpCode}
+        operation="update"
+        values={{ name }}
+        options={{ mount }}
+        required={['code']}
+        submit="Validate"
+        why={why}
+        before={async () => setValid(undefined)}
+        onDone={({ data }) => setValid(data['valid'] === true)}
+      />
+      {isValid !== undefined && (
+        <Notice
+          tone={isValid ? 'success' : 'warning'}
+          live
+          title={isValid ? 'The code is valid, and spent now.' : 'The code is wrong or too old.'}
+        />
+      )}
+    </Card>
+  );
+}

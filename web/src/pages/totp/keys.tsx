@@ -1,0 +1,47 @@
+/** The keys of a TOTP engine. */
+import { totpKeys } from '@holdfast/api/endpoints/totp';
+import { useNames } from '../../api/use-names.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { NameList } from '../../components/name-list.tsx';
+import { Card, Empty, PageHeader } from '../../components/page.tsx';
+import { mountPlace, totpKeyPlace, totpPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+
+const NAMES_PER_PAGE = 500;
+
+export default function Keys() {
+  const { mount } = usePlace();
+  const list = useNames(totpKeys, {}, { mount, pageSize: NAMES_PER_PAGE });
+  const create = (
+    <ButtonLink
+      to={`${totpPlace(mount)}/create`}
+      kind="primary"
+      needs={{ path: `${mount}keys/`, change: true }}
+    >
+      Create key
+    </ButtonLink>
+  );
+  return (
+    <>
+      <PageHeader
+        title={mount}
+        crumbs={[{ to: '/secrets', label: 'Secrets' }]}
+        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+      >
+        The server gives the codes of shared accounts, and validates the codes of authenticator apps.
+      </PageHeader>
+      <Card title="Keys" actions={list.names.length > 0 && create}>
+        <NameList
+          label="Keys"
+          list={list}
+          to={(name) => totpKeyPlace(mount, name)}
+          empty={
+            <Empty title="There are no keys yet" action={create}>
+              Each account gets a key of its own.
+            </Empty>
+          }
+        />
+      </Card>
+    </>
+  );
+}
