@@ -120,6 +120,13 @@ test('what is written while a snapshot is taken is in it, up to its head', async
   assert.equal(record?.hash, staged.head().hash);
 });
 
+test('entries that leave the order of their keys come back too', async () => {
+  const ledger = await filled(700);
+  const messages = await messagesOf(await saved(ledger));
+  messages.splice(600, 0, ...messages.splice(5, 1));
+  assert.deepEqual((await restored(joined(messages))).staged.head(), ledger.head());
+});
+
 test('a state that is cut off, changed, foreign, empty or of another version is refused with the cause', async () => {
   const bytes = await saved(await filled(50));
   const messages = await messagesOf(bytes);

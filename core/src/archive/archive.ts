@@ -3,7 +3,8 @@
  * it again (`server/src/snapshot`).
  */
 import type { Bytes } from '../base/bytes.ts';
-import type { Head } from '../ledger/ledger.ts';
+import type { Head, SealedRecord } from '../ledger/ledger.ts';
+import type { Entry } from '../storage/engine.ts';
 
 /** What a file says of the snapshot in it. */
 export type ArchiveSummary = {
@@ -35,6 +36,15 @@ export interface ArchiveFile {
 }
 
 export type ArchiveRead<T> = { readonly taken: T; readonly sums: Bytes; readonly sealedSums: Bytes };
+
+/** Takes a state in the order of its file. Throws Divergence for what does not fit. */
+export type StateSink = {
+  /** The name of the first message. */
+  readonly begin: string;
+  entries(entries: readonly Entry[]): Promise<void>;
+  records(records: readonly SealedRecord[]): Promise<void>;
+  end(head: Head): Promise<void>;
+};
 
 /** The first message of the state. */
 export type ArchiveBegin = { readonly format: 1; readonly software: string };

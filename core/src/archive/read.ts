@@ -4,7 +4,15 @@ import { type Bytes, text, toHex } from '../base/bytes.ts';
 import { badRequest, Fault } from '../base/refusal.ts';
 import { Divergence, type Head, type Ledger, type SealedRecord } from '../ledger/ledger.ts';
 import type { Entry } from '../storage/engine.ts';
-import { ARCHIVE_FORMAT, BEGIN_NAME, END_NAME, INCREMENT_NAME, LOG_PREFIX, OWN_PREFIX } from './archive.ts';
+import {
+  ARCHIVE_FORMAT,
+  END_NAME,
+  INCREMENT_NAME,
+  LOG_PREFIX,
+  OWN_PREFIX,
+  type StateSink,
+} from './archive.ts';
+import { Load } from './load.ts';
 import { type Message, messagesIn } from './message.ts';
 
 export type StateRead = {
@@ -14,17 +22,9 @@ export type StateRead = {
   readonly own: readonly Entry[];
 };
 
-/** Takes a state in the order of its file. Throws Divergence for what does not fit. */
-export type StateSink = {
-  /** The name of the first message. */
-  readonly begin: string;
-  entries(entries: readonly Entry[]): Promise<void>;
-  records(records: readonly SealedRecord[]): Promise<void>;
-  end(head: Head): Promise<void>;
-};
-
 /** Of one durable commit: small, so that it holds no request up. */
-const BATCH_MESSAGES_MAX = 64;
+const BATCH_RECORDS_MAX = 64;
+const BATCH_ENTRIES_MAX = 512;
 const BATCH_BYTES_MAX = 256 * 1024;
 
 const DAMAGED = 'the snapshot is damaged: its data is not what it says it is';
@@ -39,12 +39,7 @@ export async function readState(
   state: AsyncIterable<Bytes>,
 ): Promise<StateRead> {
   await staged.beginRepair();
-  return readMessages(state, sha256, {
-    begin: BEGIN_NAME,
-    entries: (entries) => staged.patch(entries),
-    records: (records) => staged.patchRecords(records),
-    end: (head) => staged.settle(head),
-  });
+  return readMessages(state, sha256, new Load(staged));
 }
 
 /** Hands the state of a snapshot or an increment to `sink`. Refusal 400 with the cause for a damaged one. */
@@ -156,7 +151,9 @@ class Batch {
     const isRecord = name.startsWith(LOG_PREFIX);
     const other = isRecord ? this.#entries : this.#records;
     const full =
-      this.#bytes >= BATCH_BYTES_MAX || this.#entries.length + this.#records.length >= BATCH_MESSAGES_MAX;
+      this.#bytes >= BATCH_BYTES_MAX ||
+      this.#entries.length >= BATCH_ENTRIES_MAX ||
+      this.#records.length >= BATCH_RECORDS_MAX;
     if (full || other.length > 0) await this.write();
     this.#bytes += name.length + value.length;
     if (isRecord) {

@@ -8,8 +8,7 @@ import type { Bytes } from '../base/bytes.ts';
 import { Divergence, type Head, type Ledger, type SealedRecord } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/record.ts';
 import type { Key } from '../storage/engine.ts';
-import { INCREMENT_NAME } from './archive.ts';
-import type { StateSink } from './read.ts';
+import { INCREMENT_NAME, type StateSink } from './archive.ts';
 
 const UNDONE_AT_ONCE_MAX = 64;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { throttleOf } from './throttle.ts';
 
-/** Seconds of rest in a pretended copy of 128 MiB, whose pages take 5 ms each. */
+/** Seconds of rest in a pretended copy, whose 1024 pages take 5 ms each. */
 async function restBeside(writesPerSecond: number): Promise<number> {
   let [worked, rested] = [0, 0];
   const now = () => worked + rested;
@@ -11,7 +11,7 @@ async function restBeside(writesPerSecond: number): Promise<number> {
   };
   const head = () => ({ index: (now() * writesPerSecond) / 1000 });
   const throttle = throttleOf({ clock: { now, monotonic: now }, timers: { sleep } }, { head });
-  for (; worked < 5 * 1024; worked += 5) await throttle(128 * 1024);
+  for (; worked < 5 * 1024; worked += 5) await throttle(5);
   return rested / 1000;
 }
 

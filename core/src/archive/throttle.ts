@@ -4,17 +4,17 @@ import { paceOf } from '../base/pace.ts';
 
 /** From this many records a second on, the load counts as full. */
 const FULL_LOAD_PER_SECOND = 500;
-/** The speed under full load. `npm run bench -- snapshot` shows what it costs the writers. */
-const BYTES_PER_MS = 1024;
-/** Small data is done before a rest could help anybody. */
-const FREE_BYTES = 1024 * 1024;
+/** Under full load the work gets a twenty-fifth of the time. `npm run bench -- snapshot` shows what that costs. */
+const REST_PER_WORK = 24;
 /** The load is measured over at least this time, which is longer than a slow sync of the disk. */
-const WINDOW_MS = 250;
+const WINDOW_MS = 100;
 /** Shorter rests are added up. */
 const REST_MS_MIN = 10;
+/** A step that took long by accident must not let the log run away. */
+const REST_MS_MAX = 1000;
 
-/** To be awaited after each step, with the bytes of that step. Rejects when the signal is aborted. */
-export type Throttle = (bytes: number) => Promise<void>;
+/** To be awaited after each step, with the time that it cost. Rejects when the signal is aborted. */
+export type Throttle = (workMs: number) => Promise<void>;
 
 export function throttleOf(
   env: Pick<Env, 'clock' | 'timers'>,
@@ -25,21 +25,18 @@ export function throttleOf(
   const look = () => ({ time: env.clock.monotonic(), index: ledger.head().index });
   let before = look();
   let load = 0;
-  let done = 0;
   let owedMs = 0;
-  return async (bytes) => {
+  return async (workMs) => {
     if (signal?.aborted) throw signal.reason;
-    done += bytes;
-    if (done <= FREE_BYTES) return;
     const now = look();
     if (now.time - before.time >= WINDOW_MS) {
       const perSecond = ((now.index - before.index) * 1000) / (now.time - before.time);
       load = Math.min(1, Math.max(0, perSecond) / FULL_LOAD_PER_SECOND);
       before = now;
     }
-    owedMs += (load * bytes) / BYTES_PER_MS;
+    owedMs += load * workMs * REST_PER_WORK;
     if (owedMs < REST_MS_MIN) return pace();
-    const restMs = owedMs;
+    const restMs = Math.min(owedMs, REST_MS_MAX);
     owedMs = 0;
     await env.timers.sleep(restMs, signal);
   };

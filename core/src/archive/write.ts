@@ -31,6 +31,8 @@ const PIECE_BYTES = 256 * 1024;
 const INDEX_DIGITS = 16;
 /** Entries and records are read in pages of this size: requests wait a few milliseconds for each. */
 const PAGE_BYTES = 128 * 1024;
+/** To read, check, pack and store a page costs about this many times its check, which alone can be timed. */
+const WORK_PER_CHECK = 3;
 
 export type StateFacts = {
   readonly software: string;
@@ -38,8 +40,8 @@ export type StateFacts = {
   readonly own: () => Promise<readonly Entry[]>;
   /** Gets the head of the snapshot while it is still the head of the ledger. */
   readonly ended: (head: Head) => void;
-  /** Awaited after each page, with its bytes and the share of the work that is done. May rest, or throw to stop. */
-  readonly paged?: (bytes: number, share: number) => Promise<void>;
+  /** Awaited after each page, with the share that is done and about what its entries cost. May rest, or throw to stop. */
+  readonly paged?: (share: number, workMs: number) => Promise<void>;
 };
 
 /** Refusal 503 while the data is being replaced by that of a primary, Fault when an entry or the log is damaged. */
@@ -71,12 +73,12 @@ export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGener
       watch.check();
       yield* follow(page.index);
       if (page.entries.length === 0) break;
-      const bytes = pieces.add(page.entries.map(entryMessage));
+      pieces.add(page.entries.map(entryMessage));
       after = page.entries.at(-1)?.key ?? after;
       entries += page.entries.length;
       left -= page.entries.length;
       yield* pieces.full();
-      await facts.paged?.(bytes, entries / (entries + left));
+      await facts.paged?.(entries / (entries + left), WORK_PER_CHECK * page.checkMs);
     }
     if (left !== 0)
       throw new Fault(`the stored data is damaged: ${left} entries of the sync index are missing`);
@@ -105,10 +107,10 @@ export async function* writeIncrement(
   try {
     pieces.add([beginMessage(INCREMENT_NAME, facts.software)]);
     for await (const page of logPages(ledger, after, head.index, watch.check)) {
-      const bytes = pieces.add(page.map(recordMessage));
+      pieces.add(page.map(recordMessage));
       records += page.length;
       yield* pieces.full();
-      await facts.paged?.(bytes, records / (head.index - after));
+      await facts.paged?.(records / (head.index - after), 0);
     }
     pieces.add([...(await facts.own()).map(entryMessage), endMessage({ head, entries: 0, records })]);
     facts.ended(head);
@@ -193,12 +195,9 @@ class Pieces {
   #messages: Message[] = [];
   #length = 0;
 
-  /** Gives about how many bytes the messages take. */
-  add(messages: readonly Message[]): number {
-    const bytes = messages.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
+  add(messages: readonly Message[]): void {
     this.#messages.push(...messages);
-    this.#length += bytes;
-    return bytes;
+    for (const { name, value } of messages) this.#length += name.length + value.length;
   }
 
   *full(): Generator<Bytes> {

@@ -94,9 +94,9 @@ export class Archiver {
     const throttle = throttleOf(env, barrier.ledger, this.#signal);
     let end: Promise<Omit<FileFacts, 'lineage'>> | undefined;
     const archive = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
-      paged(bytes, share) {
+      paged(share, workMs) {
         progress(share);
-        return throttle(bytes);
+        return throttle(workMs);
       },
       ended: (head) => {
         const time = env.clock.now();
@@ -130,7 +130,7 @@ export class Archiver {
           this.#deps,
           (facts) => writeIncrement(barrier.ledger, indexOf(from), head, facts),
           {
-            paged(_bytes, share) {
+            paged(share) {
               progress?.(share);
               return pace();
             },

@@ -12,8 +12,11 @@ import { createRootToken } from '../tokens/create.ts';
 import { type BackupDeps, type Copy, edgeOf } from './deps.ts';
 import { isolationOf } from './isolation.ts';
 
+/** About how fast a scratch server takes in rows, or checks them. */
+const ROW_BYTES_PER_MS = 8 * 1024;
+
 export type Scratch = {
-  /** Empty at first. */
+  /** Empty at first, and to be filled before `open`. */
   readonly ledger: Ledger;
   /** Starts a vault over the ledger, and unseals it with the root key of this cluster. */
   open(): Promise<Copy>;
@@ -41,19 +44,21 @@ export async function withScratch<T>(
   let isOver = false;
   const engine = watched(storage.engine, async (used) => {
     if (isOver || signal.aborted) throw new Error('the scratch server was stopped');
-    if (copy === undefined) await throttle(used);
+    if (copy === undefined) await throttle(used / ROW_BYTES_PER_MS);
   });
   try {
     const opened = await openLedger(engine, await engine.acquire(), isolation.env);
     ledger = opened;
+    const staged = await opened.stage();
     const open = async () => {
+      await opened.adopt(staged);
       copy = await deps.createCopy(opened, isolation);
       const rootKey = deps.barrier.rootKey();
       await copy.reopen(rootKey).finally(() => wipe(rootKey));
       if (copy.core.barrier.sealed()) throw new Fault('the root key of this cluster does not open the copy');
       return copy;
     };
-    return await work({ ledger, open });
+    return await work({ ledger: staged, open });
   } finally {
     // A seal forgets the keys even when it fails, and the rest of the copy is worth nothing.
     await copy?.close().catch(() => undefined);
@@ -80,7 +85,7 @@ export async function mustServe(deps: BackupDeps, copy: Copy): Promise<void> {
   if (!(await ask('GET')).includes(value)) throw new Fault('the copy lost a secret that it had acknowledged');
 }
 
-function watched(engine: StorageEngine, uses: Throttle): StorageEngine {
+function watched(engine: StorageEngine, uses: (bytes: number) => Promise<void>): StorageEngine {
   const sizeOf = (rows: readonly Write[]) =>
     rows.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
   return {

@@ -6,6 +6,7 @@ import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
+import type { CheckedPage } from './ledger.ts';
 import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
 import { lookup } from './trie.ts';
@@ -33,22 +34,20 @@ export async function scanEntries(journal: Journal, after: Key, bytesMax: number
 }
 
 /** As `Ledger.checkedScan`. Writers wait for the read alone: the tries of that moment never change. */
-export async function checkedScan(
-  journal: Journal,
-  after: Key,
-  bytesMax: number,
-): Promise<{ entries: readonly Entry[]; index: number }> {
+export async function checkedScan(journal: Journal, after: Key, bytesMax: number): Promise<CheckedPage> {
   const { entries, content } = await journal.exclusive(async () => ({
     entries: await scanEntries(journal, after, bytesMax),
     content: journal.content,
   }));
+  const { clock } = journal.env;
+  const begun = clock.monotonic();
   for (const { key, value } of entries) {
     const keyHash = journal.sha256(briefUtf8(key));
     const indexed = lookup(key.startsWith('shared/') ? content.shared : content.local, keyHash);
     if (indexed === undefined || !equalConstantTime(indexed, journal.sha256(value)))
       throw damaged(toHex(keyHash));
   }
-  return { entries, index: content.head.index };
+  return { entries, index: content.head.index, checkMs: clock.monotonic() - begun };
 }
 
 function damaged(keyHash: string): Fault {

@@ -122,6 +122,14 @@ export interface Filling {
   readonly isFull: boolean;
 }
 
+export type CheckedPage = {
+  readonly entries: readonly Entry[];
+  /** The entries are as they are behind this record. */
+  readonly index: number;
+  /** How long their check kept the thread busy. */
+  readonly checkMs: number;
+};
+
 export interface Ledger {
   head(): Head;
   /** Reigns, oldest first; the last one is current. Kept in `shared/core/epochs`. */
@@ -167,8 +175,8 @@ export interface Ledger {
   indexed(): Promise<void>;
   /** One page of replicated entries behind the key `after`, in key order, as they are stored. Empty at the end. */
   scan(after: Key, bytesMax: number): Promise<readonly Entry[]>;
-  /** The same page exactly as it is behind the record `index`. Fault when an entry differs from the sync index. */
-  checkedScan(after: Key, bytesMax: number): Promise<{ entries: readonly Entry[]; index: number }>;
+  /** The same page at an exact place in the log. Fault when an entry differs from the sync index. */
+  checkedScan(after: Key, bytesMax: number): Promise<CheckedPage>;
   /** The node at `path` of a class's trie, from memory; undefined when nothing is there. Only after `indexed`. */
   node(keyClass: 'shared' | 'local', path: string): TrieNode | undefined;
   /** Entries by hex hash of their key, with the position they are a snapshot of or later. */

@@ -13,6 +13,7 @@ import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
 import {
+  type CheckedPage,
   type CommitResult,
   Conflict,
   type Epoch,
@@ -229,7 +230,7 @@ class EngineLedger implements FollowingLedger {
     return scanEntries(this.#journal, after, bytesMax);
   }
 
-  checkedScan(after: Key, bytesMax: number): ReturnType<Ledger['checkedScan']> {
+  checkedScan(after: Key, bytesMax: number): Promise<CheckedPage> {
     return checkedScan(this.#journal, after, bytesMax);
   }
 

@@ -159,9 +159,9 @@ export class Drill {
     const { env, barrier } = this.#deps;
     const throttle = throttleOf(env, barrier.ledger, this.#scope.signal);
     const { state } = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
-      paged: (bytes, share) => {
+      paged: (share, workMs) => {
         this.share = share;
-        return throttle(bytes);
+        return throttle(workMs);
       },
     });
     const { head, own } = await readState(ledger, (message) => env.crypto.sha256(message), state);

@@ -10,8 +10,9 @@ import { restoreFrom } from './restore-from.ts';
 export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
   read: async ({ core }) => {
     const { barrier, env } = core;
+    const throttle = throttleOf(env, barrier.ledger);
     const archive = archiveOf(core, (facts) => writeState(barrier.ledger, facts), {
-      paged: throttleOf(env, barrier.ledger),
+      paged: (_share, workMs) => throttle(workMs),
       ended: ({ index }) => env.log.named('storage.raft').write('info', 'took a snapshot', { index }),
     });
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
