@@ -2,6 +2,7 @@
  * The whole, wired by hand in one function, in order. Everything that is decided is decided below; everything
  * that acts comes in through `VaultDeps`.
  */
+
 import type { NodeState, OperationName } from '@holdfast/api';
 import type { AuditDevice, OpenDevice } from './audit/device.ts';
 import { createAuditBroker, type MustLog } from './audit/devices.ts';
@@ -42,6 +43,7 @@ import type { Place } from './node/place.ts';
 import { forgetPolicies } from './policy/load.ts';
 import { createDefaultPolicies } from './policy/policies.ts';
 import type { UnwrapAtPrimary } from './replication/deps.ts';
+import type { Prober } from './replication/doctor/prober.ts';
 import { ensureMaterial, readMaterial } from './replication/enroll/node-material.ts';
 import type { ReplicationNetwork, TlsMaterial } from './replication/network.ts';
 import { createReplication } from './replication/replication.ts';
@@ -62,6 +64,8 @@ export type VaultDeps = {
   readonly config: CoreConfig;
   readonly network: ReplicationNetwork;
   readonly unwrapAtPrimary: UnwrapAtPrimary;
+  /** For the doctor. Absent where there is no real network. */
+  readonly prober?: Prober;
   readonly outside: Outside;
   /** Every type of engine and auth method, when there are others than this program's own. */
   readonly backends?: readonly Backend[];
@@ -257,6 +261,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
       tokens: tokenDeps(core),
       epochs: core.epochs,
       backends: core.backends,
+      mayWrite: () => replication.guard.mayWrite(),
     });
     if (deps.backupEdge !== undefined) await backups.start();
   }
@@ -405,6 +410,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     unwrapAtPrimary: deps.unwrapAtPrimary,
     outside: deps.outside,
     relay: createRelay({ env, audit }, (request) => pipeline(request)),
+    prober: deps.prober,
     changeRole,
     config,
     identity: () => identity,

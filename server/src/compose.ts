@@ -20,7 +20,7 @@ export { DATABASE_FOLDER } from './storage/open-storage.ts';
 
 export type VaultEdges = Pick<
   VaultDeps,
-  'network' | 'unwrapAtPrimary' | 'outside' | 'openAuditDevice' | 'openLocalRecord' | 'backupEdge'
+  'network' | 'unwrapAtPrimary' | 'prober' | 'outside' | 'openAuditDevice' | 'openLocalRecord' | 'backupEdge'
 >;
 
 export type OpenVault = {
@@ -116,6 +116,7 @@ function coreConfig(current: () => ServerConfig, release: Release): CoreConfig {
     },
     rawStorageEndpoint: start.rawStorageEndpoint,
     userLockout: start.userLockout,
+    safety: start.replication.safety,
     syncBytesPerSecond: start.replication.syncBytesPerSecond,
     ...(start.replication.logRetainedBytesMax !== undefined && {
       logRetainedBytesMax: start.replication.logRetainedBytesMax,

@@ -1,10 +1,12 @@
 /** The vault's doors to the world outside of this process: cluster port, other clusters' APIs, audit files. */
+
 import { join, resolve } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { openFileDevice } from './audit/file.ts';
 import { auditDevices } from './audit/open-device.ts';
 import { backupEdge } from './backup/edge.ts';
 import { type ClusterPort, clusterPort } from './cluster/port.ts';
+import { networkProber } from './cluster/prober.ts';
 import { tlsNetwork } from './cluster/tls-network.ts';
 import { unwrapOverHttp } from './cluster/unwrap.ts';
 import { DATABASE_FOLDER, type VaultEdges } from './compose.ts';
@@ -48,6 +50,7 @@ export function edges(env: Env, config: ServerConfig): Edges {
     clusterPort: port,
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port),
     unwrapAtPrimary: unwrapOverHttp(log),
+    prober: networkProber(),
     outside: { ...httpOutside, databases: createDatabases() },
     openAuditDevice: auditDevices({ forbidden: ownPaths(config) }),
     backupEdge: backupEdge(env, storage),

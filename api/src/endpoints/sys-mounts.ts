@@ -8,7 +8,7 @@ export const MOUNT_FIELDS = {
   config: {
     type: 'map',
     description:
-      'Settings: default_lease_ttl, max_lease_ttl, force_no_cache, listing_visibility, audit_non_hmac_request_keys, audit_non_hmac_response_keys, passthrough_request_headers, allowed_response_headers, token_type, plugin_version.',
+      'Settings: default_lease_ttl, max_lease_ttl, force_no_cache, listing_visibility, audit_non_hmac_request_keys, audit_non_hmac_response_keys, passthrough_request_headers, allowed_response_headers, token_type, plugin_version, durability.',
   },
   local: {
     type: 'bool',
@@ -47,6 +47,11 @@ export const TUNE_FIELDS = {
   audit_non_hmac_response_keys: {
     type: 'list',
     description: 'Response members that audit devices show in clear.',
+  },
+  durability: {
+    type: 'string',
+    description:
+      'With "remote:k" a write is acknowledged once k DR secondaries have it on disk. "local" waits for none; "system" follows the server.',
   },
   listing_visibility: {
     type: 'string',

@@ -9,8 +9,8 @@ export const STATUS = {
   outsideTransaction: true,
   states: UNSEALED,
 } as const;
-const CONTROL = { access: 'token', outsideTransaction: true } as const;
-const SUDO_CONTROL = { access: 'sudo', outsideTransaction: true } as const;
+export const CONTROL = { access: 'token', outsideTransaction: true } as const;
+export const SUDO_CONTROL = { access: 'sudo', outsideTransaction: true } as const;
 /** Ways out of being a primary. Key holders have them on a fenced cluster, too. */
 const LEAVING = { ...CONTROL, states: ['active', 'fenced'], onFenced: 'dr-operation' } as const;
 export const DR_OPERATION = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
@@ -256,7 +256,7 @@ export const sysReplicationDrStrandedSet = declare({
   },
 });
 
-const STRANDED_RECORDS_HELP = `For putting lost writes back by hand. A write to a key-value mount comes with its request path and,
+const STRANDED_RECORDS_HELP = `For reading lost values; replication/dr/put-back writes them back. A write to a key-value mount comes with its request path and,
 where it was written, with its value as the mount stored it; of everything else (tokens, policies, mounts, keys)
 only the storage key is shown. Entries that were kept because the log did not reach back far enough come last,
 without an index.`;

@@ -222,11 +222,14 @@ class AesGcmBarrier implements BarrierControl {
     return new AesGcmBarrier(ledger, this.#env);
   }
 
-  transact<T>(work: (tx: Tx) => Promise<T>, beforeEffect?: () => Promise<void> | undefined): Promise<T> {
+  transact<T>(
+    work: (tx: Tx) => Promise<T>,
+    beforeEffect?: (writes: boolean) => Promise<void> | undefined,
+  ): Promise<T> {
     return this.#retry(async (pass) => {
       const attempt = await this.#run(() => this.#open(), true, work);
       if (attempt.tx.writes.size > 0 || attempt.tx.effects.length > 0) {
-        await beforeEffect?.();
+        await beforeEffect?.(attempt.tx.writes.size > 0);
       } else if (this.#cache.enabled) {
         await this.#confirm(attempt);
         return attempt.result;

@@ -41,7 +41,10 @@ export interface Store {
    * sealed or frozen, Refusal 413 for a record over a limit. Work that has written something, or has asked for
    * `afterCommit`, waits for `beforeEffect` and fails with it.
    */
-  transact<T>(work: (tx: Tx) => Promise<T>, beforeEffect?: () => Promise<void> | undefined): Promise<T>;
+  transact<T>(
+    work: (tx: Tx) => Promise<T>,
+    beforeEffect?: (writes: boolean) => Promise<void> | undefined,
+  ): Promise<T>;
   /** Like `transact` for work that only reads; a write in it is a bug and throws AssertionError. */
   read<T>(work: (tx: Tx) => Promise<T>): Promise<T>;
 }

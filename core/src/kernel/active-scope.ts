@@ -33,6 +33,8 @@ export type ActiveDeps = {
   readonly tokens: TokenDeps;
   readonly epochs: () => readonly Epoch[];
   readonly backends: readonly Backend[];
+  /** False while the write lease has lapsed. */
+  readonly mayWrite: () => boolean;
 };
 
 export interface ActiveScope {
@@ -101,6 +103,9 @@ export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
       (signal) => repeat(env, what, signal, () => step(signal)),
       (failure) => env.log.write('error', `${what} stopped after an error`, { reason: String(failure) }),
     );
+  // A promoted cluster may have renewed a lease or rotated a password: a primary that is cut off must not undo that.
+  const leasedJob: typeof job = (what, step) =>
+    job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)));
   const reach = createReach({ env, store, outside, role: scope.signal, epochs: deps.epochs });
   const revoker = createSecretRevoker({
     env,
@@ -115,10 +120,10 @@ export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
       ),
   });
   const expire = createExpiry(store, tokens, revoker);
-  job('lease expiry', async () => ((await expire()) > 0 ? 0 : EXPIRY_INTERVAL_MS));
+  leasedJob('lease expiry', async () => ((await expire()) > 0 ? 0 : EXPIRY_INTERVAL_MS));
   job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   for (const { what, step } of backends.flatMap(({ jobs }) => jobs ?? [])) {
-    job(what, (signal) => step(store, env, signal, outside, reach));
+    leasedJob(what, (signal) => step(store, env, signal, outside, reach));
   }
   const counting = (what: string, gauge: typeof gaugeUsage) => {
     let settled = false;

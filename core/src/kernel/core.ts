@@ -2,6 +2,7 @@
  * What the system endpoints (sys/*) may ask of the whole. `vault.ts` wires one; tests make their own.
  * State that lives in memory (keyring, ceremonies, links) is behind these interfaces and nowhere else.
  */
+
 import type { Endpoint, NodeState } from '@holdfast/api';
 import type { AuditBroker } from '../audit/broker.ts';
 import type { Lockout } from '../auth/lockout/lockout.ts';
@@ -18,6 +19,7 @@ import type { Reach } from '../logical/reach.ts';
 import type { Response } from '../logical/request.ts';
 import type { Place } from '../node/place.ts';
 import type { ReplicationControl } from '../replication/control.ts';
+import type { SafetySettings } from '../replication/safety/settings.ts';
 import type { Ceremonies } from '../seal/ceremonies.ts';
 import type { SealControl } from '../seal/control.ts';
 import type { InFlight } from './in-flight.ts';
@@ -48,6 +50,8 @@ export type CoreConfig = {
   readonly logRetainedBytesMax?: number;
   /** Bytes per second that a sync may fetch; 0 or absent is no limit. */
   readonly syncBytesPerSecond?: number;
+  /** Write lease, synchronous mode and the grace of leases; absent takes the defaults. */
+  readonly safety?: SafetySettings;
   /** Config file as sys/config/state/sanitized shows it. */
   readonly sanitized: Readonly<Record<string, unknown>>;
 };

@@ -45,6 +45,7 @@ export type Step =
   | 'compose'
   | 'wrap'
   | 'wrapLate'
+  | 'awaitSecondaries'
   | 'auditResponse'
   | 'recordLocally';
 
@@ -77,7 +78,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'compose',
       'wrap',
     ],
-    after: ['auditResponse'],
+    after: ['awaitSecondaries', 'auditResponse'],
   },
   token: {
     before: [],
@@ -94,7 +95,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'compose',
       'wrap',
     ],
-    after: ['auditResponse'],
+    after: ['awaitSecondaries', 'auditResponse'],
   },
   control: {
     before: [],
@@ -106,7 +107,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
     before: [],
     ahead: [],
     inside: ['authenticate', 'spendUse', 'validate', 'auditRequest', 'handle', 'compose'],
-    after: ['auditResponse'],
+    after: ['awaitSecondaries', 'auditResponse'],
   },
   standby: {
     before: [],

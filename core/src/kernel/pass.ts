@@ -47,6 +47,9 @@ export type Pass = {
   done: boolean;
   /** Its transaction has writes, and has gone to the storage with them. */
   commits: boolean;
+  /** The write guard has let it write, and how durable that has become. */
+  admitted: boolean;
+  durability: string | undefined;
   response: Response | undefined;
   auth: AuthBlock | undefined;
   leaseId: string;
@@ -79,6 +82,8 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     made: false,
     done: false,
     commits: false,
+    admitted: false,
+    durability: undefined,
     response: undefined,
     auth: undefined,
     leaseId: '',

@@ -1,4 +1,5 @@
 /** Runs a request through the matrix. Every failure becomes an answer; nothing here knows a single endpoint. */
+
 import { accessIn, type NodeState } from '@holdfast/api';
 import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
 import type { Tx } from '../barrier/store.ts';
@@ -13,10 +14,12 @@ import type { Request } from '../logical/request.ts';
 import { type MountEntry, mountPrefix, mountRequestPath } from '../mounts/mount.ts';
 import { backendOf, findMount } from '../mounts/table.ts';
 import { NotActive } from '../node/place.ts';
+import { Uncovered } from '../replication/safety/write-guard.ts';
 import { FencedError } from '../storage/engine.ts';
 import { consumeUse } from '../tokens/use.ts';
 import type { HttpAnswer } from './answer.ts';
 import { type Core, clusterState } from './core.ts';
+import { awaitSecondaries, beforeCommit, coveredWorld, DURABILITY_HEADER } from './cover.ts';
 import type { Gate } from './gate.ts';
 import { asksForHelp, type HelpDeps, helpTarget } from './help.ts';
 import type { Work } from './in-flight.ts';
@@ -147,11 +150,15 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
     await confirmMount(pass, tx);
     await runSteps(pass, steps);
   };
-  await (ahead.makes === undefined ? core.store.read(look) : core.store.transact(look));
+  await (ahead.makes === undefined
+    ? core.store.read(look)
+    : core.store.transact(look, (writes) => beforeCommit(pass, writes)));
   pass.tx = undefined;
   pass.done = true;
+  // The secondaries know of a secret before it is made, so that a failover cannot forget it.
+  if (pass.admitted) await awaitSecondaries(pass);
   pass.finding = await stepAside(() =>
-    core.reach(mountPrefix(target.mount), (world) => ahead.reach(pass.question, world)),
+    core.reach(mountPrefix(target.mount), (world) => ahead.reach(pass.question, coveredWorld(pass, world))),
   );
   pass.made = true;
   admit(core, core.nodeState(), target.declaration.states ?? ['active']);
@@ -179,9 +186,9 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
     await confirmMount(pass, tx);
     await runSteps(pass, steps);
   };
-  await pass.core.store.transact(work, () => {
+  await pass.core.store.transact(work, (writes) => {
     pass.commits = true;
-    return pass.requestLine;
+    return beforeCommit(pass, writes);
   });
   pass.tx = undefined;
 }
@@ -221,8 +228,9 @@ function redacted({ request }: Pass, bare: object): object {
 }
 
 async function answerOf(pass: Pass): Promise<HttpAnswer> {
-  const { core, response, envelope } = pass;
-  const headers = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
+  const { core, response, envelope, durability } = pass;
+  const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
+  const headers = durability === undefined ? given : { ...given, [DURABILITY_HEADER]: durability };
   if (response?.raw !== undefined) {
     const { contentType, bytes, archive, feed } = response.raw;
     return {
@@ -273,7 +281,8 @@ async function settleRefused(pass: Pass, refusal: Refusal): Promise<Refusal> {
   // A node that was sealed while the request reached outside has no audit devices any more.
   if (pass.state !== 'active' || core.nodeState() !== 'active' || target.declaration.unaudited)
     return refusal;
-  const spends = rowOf(pass).inside.includes('spendUse');
+  // An uncovered write has stored its use already, or may store nothing.
+  const spends = rowOf(pass).inside.includes('spendUse') && !(refusal instanceof Uncovered);
   if (caller !== undefined && spends && caller.token.numUses > 0) {
     await core.store.transact((tx) => consumeUse(tx, tokenDeps(core), caller.token)).catch(() => undefined);
   }

@@ -25,6 +25,7 @@ import { consumeUse } from '../tokens/use.ts';
 import { jwtTokenText } from '../wrapping/jwt.ts';
 import { wrapResponse } from '../wrapping/wrap.ts';
 import { clusterState } from './core.ts';
+import { awaitSecondaries } from './cover.ts';
 import { envelope, wrappedEnvelope } from './envelope.ts';
 import { meantPath, type Validated, validateFields } from './fields.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
@@ -391,6 +392,7 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   compose,
   wrap,
   wrapLate,
+  awaitSecondaries,
   auditResponse,
   recordLocally,
 };

@@ -2,12 +2,15 @@
  * The expiry job, in bounded steps. The order of leases by their end is an index in the store, so a new primary reads
  * its first rows and scans nothing. It runs on the primary alone: followers learn the ends from the records.
  */
+
 import { getJson } from '../barrier/json-entry.ts';
 import type { Store, Tx } from '../barrier/store.ts';
 import { REVOCATION_OF_MANY_ROWS_MAX, REVOCATION_ROWS_MAX } from '../base/limits.ts';
+import { paceOf } from '../base/pace.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_EXPIRES_PREFIX, leaseKey } from '../tokens/keys.ts';
 import { cleanRevoked, closeRevoked, revokedTokens, revokeTree } from '../tokens/revoke.ts';
+import { graceAt, graceEndOf } from './grace.ts';
 import type { LeaseRow } from './lease.ts';
 import { revokeLeasesOfToken } from './revoke.ts';
 import { prefixJobsPending, stepPrefixJobs } from './revoke-prefix.ts';
@@ -22,6 +25,13 @@ const PAGES_PER_STEP_MAX = 25;
 
 export type DueLease = { readonly id: string; readonly expireTime: number; readonly key: string };
 
+/** What a key of the index says. */
+export function dueLeaseAt(key: string): DueLease {
+  const row = key.slice(LEASE_EXPIRES_PREFIX.length);
+  const slash = row.indexOf('/');
+  return { id: row.slice(slash + 1), expireTime: Number(row.slice(0, slash)), key };
+}
+
 /** Leases whose end is at or before `now`, earliest first, behind the key `after`. */
 export async function dueLeases(
   tx: Tx,
@@ -31,11 +41,9 @@ export async function dueLeases(
 ): Promise<readonly DueLease[]> {
   const due: DueLease[] = [];
   for (const key of await tx.scan(LEASE_EXPIRES_PREFIX, limit, after)) {
-    const row = key.slice(LEASE_EXPIRES_PREFIX.length);
-    const slash = row.indexOf('/');
-    const expireTime = Number(row.slice(0, slash));
-    if (expireTime > now) break;
-    due.push({ id: row.slice(slash + 1), expireTime, key });
+    const lease = dueLeaseAt(key);
+    if (lease.expireTime > now) break;
+    due.push(lease);
   }
   return due;
 }
@@ -76,9 +84,27 @@ export function createExpiry(store: Store, deps: TokenDeps, revoker: SecretRevok
     const due = await store.read(look);
     const tokens = due.filter(({ id }) => OF_TOKEN.test(id));
     if (tokens.length > 0) await endTokens(store, deps, tokens);
-    const begun = due.filter((lease) => !OF_TOKEN.test(lease.id) && revoker.begin(lease));
+    const secrets = due.filter(({ id }) => !OF_TOKEN.test(id));
+    const begun = (await withoutGrace(store, deps, secrets)).filter((lease) => revoker.begin(lease));
     return cleaned + tokens.length + begun.length;
   };
+}
+
+/** Leases that have a grace stay in the index, and a later step comes back to them. */
+async function withoutGrace(
+  store: Store,
+  { env }: TokenDeps,
+  due: readonly DueLease[],
+): Promise<readonly DueLease[]> {
+  const now = env.clock.now();
+  if (due.length === 0 || (await store.read((tx) => graceAt(tx, now))) === undefined) return due;
+  const pace = paceOf(env);
+  const over: DueLease[] = [];
+  for (const lease of due) {
+    if ((await store.read((tx) => graceEndOf(tx, lease.id, now))) === undefined) over.push(lease);
+    await pace();
+  }
+  return over;
 }
 
 async function cleanStep(tx: Tx, deps: TokenDeps): Promise<number> {

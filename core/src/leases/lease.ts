@@ -96,12 +96,12 @@ function authLeaseOf(id: string, token: TokenEntry): AuthLease | undefined {
 }
 
 /** Whether a lease can be renewed now; Vault's reason when not. */
-export function renewalRefusal(lease: Lease | undefined, now: number): string | undefined {
+export function renewalRefusal(lease: Lease | undefined, now: number, graceEnd?: number): string | undefined {
   if (lease === undefined) return 'lease not found';
   if (lease.kind === 'secret' && lease.irrevocable) {
     return 'lease is expired and has failed previous revocation attempts';
   }
-  if (lease.expireTime <= now) return 'lease expired';
+  if ((graceEnd ?? lease.expireTime) <= now) return 'lease expired';
   return lease.renewable ? undefined : 'lease is not renewable';
 }
 

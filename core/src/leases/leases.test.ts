@@ -375,12 +375,12 @@ test('a secret that got another end since the job looked is not revoked', async 
     read: async (work) => {
       looks += 1;
       // The first looks find it due; the last is that of its revocation.
-      if (looks === 3) await world.store.transact(async (tx) => putSecretLease(tx, renewed, lease));
+      if (looks === 4) await world.store.transact(async (tx) => putSecretLease(tx, renewed, lease));
       return world.store.read(work);
     },
   };
   await expireDue(overtaken, world.deps);
-  assert.equal(looks, 3);
+  assert.equal(looks, 4);
   assert.deepEqual(world.revoked, []);
   assert.equal((await world.lease(lease.id))?.expireTime, renewed.expireTime);
 });

@@ -1,4 +1,5 @@
 /** Renewing tokens and leases. Nothing here ever moves an end behind the start plus the maximum (R26). */
+
 import { putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
@@ -8,6 +9,7 @@ import { authLeaseId, leaseExpiryKey, tokenKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { calculateTtl, type TtlLimits } from '../tokens/ttl.ts';
+import { graceEnd } from './grace.ts';
 import { getLease, putSecretLease, renewalRefusal, type SecretLease } from './lease.ts';
 
 export type TokenRenewal = {
@@ -70,7 +72,7 @@ export async function renewedLease(
 }> {
   const now = deps.env.clock.now();
   const lease = await getLease(tx, deps, id);
-  const refusal = renewalRefusal(lease, now);
+  const refusal = renewalRefusal(lease, now, await graceEnd(tx, lease, now));
   if (lease === undefined || refusal !== undefined) throw badRequest(refusal ?? 'lease not found');
   if (lease.kind === 'auth') throw badRequest('tokens cannot be renewed through this endpoint');
   // Its token was revoked and the job has not come to it yet.

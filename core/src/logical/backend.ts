@@ -1,4 +1,5 @@
 /** What the house knows of a type of secrets engine or auth method. Each has one record, in its own folder. */
+
 import type { Store, Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
@@ -6,6 +7,7 @@ import type { Plugin } from '../mounts/catalog.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Context, Route } from './context.ts';
+import type { FindRevived, PutBack } from './lost-writes.ts';
 import type { Reach, World } from './reach.ts';
 import type { Json } from './request.ts';
 
@@ -82,4 +84,7 @@ export type Backend = Plugin & {
   };
   /** Engines of secrets that people typed: the place of a key below the mount's storage, undefined for others. */
   readonly placeOf?: (mount: MountEntry, key: string) => StoredPlace | undefined;
+  /** After a crash failover: how its stranded writes are put back, and which of them ended a credential. */
+  readonly putBack?: PutBack;
+  readonly revived?: FindRevived;
 };

@@ -141,6 +141,8 @@ export type Response = {
   readonly headers?: Readonly<Record<string, string>>;
   /** An unwrapped answer: envelope members given whole (sys/wrapping/unwrap). */
   readonly envelope?: Json;
+  /** The path of the request that made that answer. */
+  readonly wrappedAt?: string;
 };
 
 /** 204. */

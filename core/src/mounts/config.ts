@@ -1,6 +1,8 @@
 /** The `config` object of a mount request, and lease TTLs as mounts narrow them. */
+
 import { badRequest } from '../base/refusal.ts';
 import { parseDuration } from '../base/time.ts';
+import { mountDurability } from './durability.ts';
 import type { MountConfig, MountEntry } from './mount.ts';
 import { DEFAULT_CONFIG, type MountTable } from './table.ts';
 
@@ -79,8 +81,10 @@ export function parseMountConfig(config: ConfigMap, table: MountTable, maxLeaseT
       `given default lease TTL greater than system max lease TTL of ${Math.trunc(maxLeaseTtlMs / 1000)}`,
     );
   }
+  const durability = mountDurability(textOf(config, 'durability', table));
   return {
     ...DEFAULT_CONFIG,
+    ...(durability !== undefined && { durability }),
     defaultLeaseTtlMs: defaultTtl,
     maxLeaseTtlMs: maxTtl,
     forceNoCache,

@@ -20,6 +20,8 @@ export type MountConfig = {
   readonly tokenType: 'default-service' | 'default-batch' | 'service' | 'batch';
   /** Absent: never tuned. */
   readonly userLockout?: LockoutOptions;
+  /** Secondaries that hold a write before it is acknowledged. Absent: as the server's configuration says. */
+  readonly durability?: number | undefined;
 };
 
 export type MountEntry = {

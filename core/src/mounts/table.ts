@@ -4,6 +4,7 @@
  * Mounts never nest, so at most one fits a request path, and it is the last one that is sorted at or before that path.
  * Every look-up here is a search; walk.ts goes through all mounts, and stored-table.ts knows how they are stored.
  */
+
 import type { Tx } from '../barrier/store.ts';
 import { toHex } from '../base/bytes.ts';
 import type { Entropy, Env } from '../base/env.ts';
@@ -11,6 +12,7 @@ import { uuid } from '../base/ids.ts';
 import { UNPACED } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { CORE_PLUGIN_VERSION } from './catalog.ts';
+import { indexDurability } from './durability.ts';
 import type { MountConfig, MountEntry } from './mount.ts';
 import { EVERY_MOUNT, keyOf, type Selection } from './orders.ts';
 import { changePart, itemsBehind, mountUpTo, type Part, type Writing } from './stored-table.ts';
@@ -137,7 +139,9 @@ export async function storeMount(
   entry: MountEntry,
   writing: Writing = { pace: UNPACED },
 ): Promise<void> {
-  await changePart(tx, entry, { before: await mountByUuid(tx, entry, entry.uuid), after: entry }, writing);
+  const before = await mountByUuid(tx, entry, entry.uuid);
+  indexDurability(tx, before, entry);
+  await changePart(tx, entry, { before, after: entry }, writing);
 }
 
 /** Takes `entry`, as it was read in `tx`, out of its table. */
@@ -146,6 +150,7 @@ export async function dropMount(
   entry: MountEntry,
   writing: Writing = { pace: UNPACED },
 ): Promise<void> {
+  indexDurability(tx, entry);
   await changePart(tx, entry, { before: entry }, writing);
 }
 

@@ -1,10 +1,12 @@
 /** Changing the settings of a mount in place (`sys/mounts/<path>/tune`, `sys/auth/<path>/tune`). */
+
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { badRequest } from '../base/refusal.ts';
 import { parseDuration } from '../base/time.ts';
 import { type Catalog, findPlugin } from './catalog.ts';
 import { parseListingVisibility, parseTokenType } from './config.ts';
+import { mountDurability } from './durability.ts';
 import type { LockoutOptions, MountConfig, MountEntry } from './mount.ts';
 import { quoted } from './mount-path.ts';
 import { writingOf } from './stored-table.ts';
@@ -22,6 +24,7 @@ export type MountTuning = {
   readonly passthroughRequestHeaders?: readonly string[] | undefined;
   readonly allowedResponseHeaders?: readonly string[] | undefined;
   readonly tokenType?: string | undefined;
+  readonly durability?: string | undefined;
   readonly pluginVersion?: string | undefined;
   readonly options?: Readonly<Record<string, string>> | undefined;
   /** Members as Vault names them: `lockout_threshold`, `lockout_duration` … */
@@ -41,6 +44,7 @@ const FIELD_NAMES: { readonly [name in keyof MountTuning]-?: string } = {
   passthroughRequestHeaders: 'passthrough_request_headers',
   allowedResponseHeaders: 'allowed_response_headers',
   tokenType: 'token_type',
+  durability: 'durability',
   pluginVersion: 'plugin_version',
   options: 'options',
   userLockout: 'user_lockout_config',
@@ -124,6 +128,7 @@ function tunedConfig(mount: MountEntry, catalog: Catalog, tuning: MountTuning): 
   return {
     ...config,
     ...(userLockout && { userLockout }),
+    ...(tuning.durability !== undefined && { durability: mountDurability(tuning.durability) }),
     defaultLeaseTtlMs,
     maxLeaseTtlMs,
     auditNonHmacRequestKeys: tuning.auditNonHmacRequestKeys ?? config.auditNonHmacRequestKeys,

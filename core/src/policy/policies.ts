@@ -7,7 +7,7 @@ import { CONTROL_GROUP_POLICY, DEFAULT_POLICY, RESPONSE_WRAPPING_POLICY } from '
 import { IMMUTABLE_POLICIES, NON_ASSIGNABLE_POLICIES, policyName } from './names.ts';
 import { parsedPolicy } from './parsed.ts';
 
-const PREFIX = 'shared/core/policy/acl/';
+export const POLICY_PREFIX = 'shared/core/policy/acl/';
 /** Keys read at a time; only a matter of memory. */
 const SCAN_PAGE = 1000;
 
@@ -18,7 +18,7 @@ export type StoredPolicy = {
 };
 
 function keyOf(name: string): string {
-  return PREFIX + policyName(name);
+  return POLICY_PREFIX + policyName(name);
 }
 
 /** The policy `name`; `root` has no text. Undefined when there is none. */
@@ -60,8 +60,8 @@ export async function listPolicies(tx: Tx): Promise<readonly string[]> {
   let page: readonly string[];
   do {
     const last = names.at(-1);
-    page = await tx.scan(PREFIX, SCAN_PAGE, last === undefined ? undefined : PREFIX + last);
-    names.push(...page.map((key) => key.slice(PREFIX.length)));
+    page = await tx.scan(POLICY_PREFIX, SCAN_PAGE, last === undefined ? undefined : POLICY_PREFIX + last);
+    names.push(...page.map((key) => key.slice(POLICY_PREFIX.length)));
   } while (page.length === SCAN_PAGE);
   return [...names.filter((name) => !NON_ASSIGNABLE_POLICIES.has(name)), 'root'];
 }

@@ -7,14 +7,19 @@ import type { Caller } from '../logical/context.ts';
 import type { Response } from '../logical/request.ts';
 import type { Entry } from '../storage/engine.ts';
 import type { RestoreOptions } from './commands/restore.ts';
+import type { DoctorOptions } from './doctor/doctor.ts';
 import type { ClusterHistory } from './history/history.ts';
+import type { WriteGuard } from './safety/write-guard.ts';
 import type { StrandedChange, StrandedRecord, StrandedSet } from './sync/stranded.ts';
+import type { StrandedSurvey } from './sync/stranded-survey.ts';
 import type { Verbs } from './verbs/verbs.ts';
 
 export type DrMode = 'disabled' | 'primary' | 'secondary' | 'bootstrapping';
 
 export interface ReplicationControl {
   readonly history: ClusterHistory;
+  /** The write lease and synchronous mode. */
+  readonly guard: WriteGuard;
   drMode(): DrMode;
   /** Learnt of a higher or forked epoch of its own set and stopped acknowledging (R8). */
   fenced(): boolean;
@@ -53,6 +58,7 @@ export interface ReplicationControl {
       readonly force: boolean;
     },
   ): Promise<Response>;
+  doctor(options: DoctorOptions): Promise<Response>;
   recover(): Promise<Response>;
   reindex(options: {
     readonly diff: boolean;
@@ -93,6 +99,8 @@ export interface ReplicationControl {
     page: { readonly from: number; readonly limit: number },
     wanted: (key: string) => boolean,
   ): Promise<{ readonly records: readonly StrandedRecord[] | undefined; readonly next: number | undefined }>;
+  /** The sets of this cluster and of its connected secondaries. */
+  surveyStranded(): Promise<StrandedSurvey>;
   /** Drops a set for good. Whether there was one. */
   dropStranded(id: string): Promise<boolean>;
   /** Stores a new operation token (hash only), replacing the last. */

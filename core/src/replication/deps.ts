@@ -1,11 +1,14 @@
 /** What replication takes from the whole. `vault.ts` gives it, tests make their own. */
+
 import type { OpenDevice } from '../audit/device.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Env } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import type { Json } from '../logical/request.ts';
 import type { ConnectOptions } from './control.ts';
+import type { Prober } from './doctor/prober.ts';
 import type { ReplicationNetwork } from './network.ts';
+import type { SafetySettings } from './safety/settings.ts';
 import type { Follower } from './ship/retention.ts';
 import type { HostFacts } from './status/checks.ts';
 
@@ -56,6 +59,7 @@ export type ReplicationConfig = {
   readonly syncBytesPerSecond?: number;
   /** Bound of the log that is kept for secondaries, bytes. */
   readonly logRetainedBytesMax?: number;
+  readonly safety?: SafetySettings;
 };
 
 export type ReplicationDeps = {
@@ -63,6 +67,7 @@ export type ReplicationDeps = {
   readonly barrier: BarrierControl;
   readonly network: ReplicationNetwork;
   readonly unwrapAtPrimary: UnwrapAtPrimary;
+  readonly prober?: Prober | undefined;
   readonly config: ReplicationConfig;
   /** Absent where replication runs without a kernel. */
   readonly relay?: Relay;

@@ -1,4 +1,5 @@
 /** Disaster-recovery replication of one cluster, wired. DESIGN.md tells how the parts fit. */
+
 import { pastedText } from '@holdfast/api/text';
 import { getJson } from '../barrier/json-entry.ts';
 import { badRequest, permissionDenied } from '../base/refusal.ts';
@@ -14,6 +15,7 @@ import { secondaryToken } from './commands/secondary-token.ts';
 import { updatePrimary } from './commands/update-primary.ts';
 import type { DrMode, ReplicationControl, ReplicationRuntime } from './control.ts';
 import type { ReplicationDeps } from './deps.ts';
+import { doctor } from './doctor/doctor.ts';
 import { listSecondaries } from './enroll/known-secondaries.ts';
 import { generateKeyPair } from './enroll/public-key.ts';
 import { fencedText } from './fence.ts';
@@ -26,11 +28,13 @@ import {
 import { mustAllow } from './role.ts';
 import { fenceIn, PROMOTION_KEY, type Promotion } from './rows.ts';
 import { createRuntime, type Runtime } from './runtime.ts';
+import { safetyStatus } from './safety/status.ts';
 import { ownEntries } from './snapshot.ts';
 import { canaryAgeMs, drStatus, type StatusFacts } from './status/dr-status.ts';
 import { verdictOf } from './status/verdict.ts';
 import { createWhoServes } from './status/who-serves.ts';
 import { dropStranded, exportStranded, listStranded, readStranded } from './sync/stranded.ts';
+import { surveyStranded } from './sync/stranded-survey.ts';
 import { TEXT } from './texts.ts';
 import { createVerbs } from './verbs/verbs.ts';
 
@@ -45,6 +49,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const { barrier, env } = deps;
   return {
     history: runtime.history,
+    guard: runtime.guard,
     observe: () => runtime.observe(),
     async start(options) {
       await runtime.start(options);
@@ -78,6 +83,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     enableSecondary: (options) => enableSecondary(runtime, options),
     promote: (options) => promote(runtime, options),
     updatePrimary: (options) => updatePrimary(runtime, options),
+    doctor: (options) => doctor(runtime, options),
     recover: () => recover(runtime),
     reindex: () => reindex(runtime),
     merkleCheck: () => merkleCheck(runtime),
@@ -105,6 +111,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     strandedSets: () => barrier.read(listStranded),
     strandedChanges: (id, from, limit) => barrier.read((tx) => readStranded(tx, id, from, limit)),
     exportStranded: (id, page, wanted) => exportStranded(barrier, id, page, wanted),
+    surveyStranded: () => surveyStranded(runtime),
     async dropStranded(id) {
       const dropped = await dropStranded(barrier, id);
       const left = await barrier.read(listStranded);
@@ -131,6 +138,7 @@ async function status(runtime: Runtime): Promise<Readonly<Record<string, unknown
       }));
   const check = swapping ? undefined : await lastCheck(runtime);
   const verdict = await verdictOf(runtime);
+  const safety = await safetyStatus(runtime);
   // The old mode beside the new role would show a replaced primary as one that serves.
   if (runtime.row().mode !== row.mode) return status(runtime);
   const known = stored.secondaries.map((secondary) => secondary.id);
@@ -150,7 +158,7 @@ async function status(runtime: Runtime): Promise<Readonly<Record<string, unknown
     strandedSets: runtime.strandedSets(),
     self: { ...runtime.identity(''), ...runtime.self() },
   };
-  return { ...drStatus(facts), verdict };
+  return { ...drStatus(facts), ...safety, verdict };
 }
 
 /** Members that sys/health adds. On a DR secondary they tell of the link to its primary. */

@@ -122,6 +122,9 @@ export type Reign = {
   readonly copied?: boolean | undefined;
 };
 
+/** A primary writes without its secondaries until they have caught up. A promotion suspends synchronous mode alone. */
+export type Suspension = { readonly reason: 'operator' | 'promotion'; readonly time: number };
+
 export type RoleRow =
   | { readonly mode: 'disabled' }
   | {
@@ -132,6 +135,7 @@ export type RoleRow =
       readonly authority: StoredCertificate;
       readonly server: StoredCertificate;
       readonly fence: Fence | undefined;
+      readonly suspension?: Suspension | undefined;
       /** The link to the primary this cluster was promoted from, until that one follows it (R8). */
       readonly announceTo: Link | undefined;
       /** Secondaries of an earlier reign: they may bring news of another primary, and nothing else. */
@@ -154,6 +158,8 @@ export type RoleRow =
       /** The link to a former primary that does not know yet what this cluster has opened since, for the next promotion. */
       readonly announceTo?: Link | undefined;
       readonly reign?: Reign | undefined;
+      /** Length of the write lease that it grants its primary, ms. */
+      readonly grantsLeaseMs?: number | undefined;
       /** Another secondary of its primary was promoted, which this one does not follow yet. */
       readonly succession?: Succession | undefined;
     }

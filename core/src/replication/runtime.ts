@@ -34,6 +34,10 @@ import {
   type RoleRow,
   saveRole,
 } from './rows.ts';
+import { LeaseGrantor } from './safety/lease-grantor.ts';
+import { SAFETY_DEFAULTS } from './safety/settings.ts';
+import { reportSafety } from './safety/status.ts';
+import { WriteGuard } from './safety/write-guard.ts';
 import { createScope, type Scope } from './scope.ts';
 import { createPrimarySide, type PrimarySide } from './ship/primary.ts';
 import { createRollCall, type RollCall } from './ship/roll-call.ts';
@@ -57,6 +61,8 @@ const CONTACT_SAVE_MS = 30_000;
 export interface Runtime {
   readonly deps: ReplicationDeps;
   readonly log: Log;
+  readonly guard: WriteGuard;
+  readonly grantor: LeaseGrantor;
   readonly reindex: Reindex;
   readonly history: ClusterHistory;
   readonly readiness: Readiness;
@@ -211,6 +217,19 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     },
     amend,
   };
+  const settings = config.safety ?? SAFETY_DEFAULTS;
+  const guard = new WriteGuard({
+    env,
+    barrier,
+    settings,
+    role,
+    sessions: () => primary?.sessions() ?? [],
+    tell(kind, level, text) {
+      log.write(level, text);
+      runtime.history.record(kind, level, text);
+    },
+  });
+  const grantor = new LeaseGrantor(env, role);
   const copy = createCopyStart({ deps, role, identityIn });
   const succession = createSuccession({
     deps,
@@ -235,6 +254,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
   };
 
   const startPrimary = async (current: PrimaryRow) => {
+    await guard.recount();
     const identity = identityIn(current.setId);
     resume();
     if (current.fence !== undefined) await barrier.ledger.freeze(fencedRefusal(current.fence));
@@ -259,6 +279,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
       barrier,
       network: deps.network,
       row: current,
+      guard,
       clusterId: identity.clusterId,
       clusterName: identity.clusterName,
       instanceId,
@@ -316,6 +337,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
           link,
           view,
           syncBytesPerSecond: config.syncBytesPerSecond ?? 0,
+          grantor,
           saveLink,
           saveContact,
           succeeded: succession.succeeded,
@@ -497,6 +519,8 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     env.metrics.gauge('vault.replication.wal.last_wal', head);
     env.metrics.gauge('vault.replication.wal.last_dr_wal', head);
     env.metrics.gauge('vault.replication.merkle.commit_index', head);
+    await guard.review();
+    await reportSafety(runtime, env.metrics);
     await reportGauges(runtime);
     const followers = (await primary?.followers()) ?? [];
     const readers = deps.logReaders === undefined ? followers : [...followers, ...(await deps.logReaders())];
@@ -519,6 +543,8 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
   const runtime: Runtime = {
     deps,
     log,
+    guard,
+    grantor,
     reindex,
     history,
     readiness,
@@ -561,6 +587,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
         secondaries: await listSecondaries(tx),
       }));
       row = loaded.row;
+      grantor.started();
       // A copy that has not served yet asks its original, whichever of its nodes begins.
       if (continues && !(row.mode === 'primary' && row.copyOf !== undefined)) {
         standstill = createStandstill(env.clock);

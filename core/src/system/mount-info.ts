@@ -1,5 +1,7 @@
 /** A mount as sys/mounts, sys/auth and sys/internal/ui/mounts show it. */
+
 import type { Json } from '../logical/request.ts';
+import { durabilityText } from '../mounts/durability.ts';
 import type { MountConfig, MountEntry } from '../mounts/mount.ts';
 
 function seconds(ms: number): number {
@@ -15,6 +17,7 @@ export function configLists(config: MountConfig): Json {
     ...(config.auditNonHmacResponseKeys.length > 0 && {
       audit_non_hmac_response_keys: config.auditNonHmacResponseKeys,
     }),
+    ...(config.durability !== undefined && { durability: durabilityText(config.durability) }),
     ...(config.listingVisibility !== '' && { listing_visibility: config.listingVisibility }),
     ...(config.passthroughRequestHeaders.length > 0 && {
       passthrough_request_headers: config.passthroughRequestHeaders,

@@ -12,7 +12,7 @@ import { FrameSocket } from './frame-socket.ts';
 import type { ClusterPort, Service } from './port.ts';
 
 /** Whom the caller wants to meet. */
-const PRIMARY_NAME = 'primary.replication.holdfast.internal';
+export const PRIMARY_NAME = 'primary.replication.holdfast.internal';
 const SUCCESSOR_NAME = 'successor.replication.holdfast.internal';
 
 export function tlsNetwork(port: ClusterPort): ReplicationNetwork {
@@ -87,7 +87,7 @@ function dial(
   });
 }
 
-function splitAddress(address: string): { host: string; port: number } {
+export function splitAddress(address: string): { host: string; port: number } {
   const at = address.lastIndexOf(':');
   return { host: address.slice(0, at).replace(/^\[|\]$/g, ''), port: Number(address.slice(at + 1)) };
 }

@@ -8,9 +8,11 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { type IncomingMessage, request as requestPlain, STATUS_CODES } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { join } from 'node:path';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/deps';
+import type { ApiAccess } from '@holdfast/core/replication/doctor/prober';
 import { checkedLookup, hostOf } from '../outside/addresses.ts';
 import { trustingMachine } from '../outside/authorities.ts';
 
@@ -19,46 +21,61 @@ const ANSWER_BYTES_MAX = 1024 * 1024;
 const CA_FILE_BYTES_MAX = 1024 * 1024;
 const CA_FILES_MAX = 200;
 
-type Call = Parameters<UnwrapAtPrimary>[0];
+type Answer = Pick<IncomingMessage, 'headers'> & { readonly status: number; readonly body: string };
 
 export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
   return async (call) => {
-    const url = parseAddress(call.apiAddress);
+    const url = apiUrl(call.apiAddress);
+    if (url === undefined)
+      throw badRequest('invalid primary_api_addr: it must be a URL like https://host:8200');
     if (url.protocol === 'http:') {
       log.write(
         'warn',
         "the primary's API address is plain http: the activation token can be read on the way",
       );
     }
-    const answer = await put(url, call, await authorities(call));
+    const answer = await callApi(url, call, {
+      method: 'PUT',
+      path: 'sys/wrapping/unwrap',
+      token: call.token,
+    });
     const status = answer.status;
     if (status !== 200) throw new UnwrapRefused(status, STATUS_CODES[status] ?? '');
     return dataOf(answer.body);
   };
 }
 
-/** Refusal 400 for what is no address of an API. */
-function parseAddress(address: string): URL {
-  let url: URL;
+/** Undefined for what is no address of an API. */
+export function apiUrl(address: string): URL | undefined {
+  const url = URL.parse(address);
+  if (url === null || (url.protocol !== 'https:' && url.protocol !== 'http:')) return undefined;
+  return url.pathname === '/' && url.search + url.hash + url.username + url.password === '' ? url : undefined;
+}
+
+export function portOf(url: URL): number {
+  return url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : Number(url.port);
+}
+
+/** Whom a call trusts and what it shows; undefined for plain HTTP. Refusal 400 for certificates that cannot be used. */
+export async function trustOf(
+  url: URL,
+  call: ApiAccess,
+): Promise<{ readonly secureContext: SecureContext } | undefined> {
+  const ca = await authorities(call);
+  if (url.protocol !== 'https:') return undefined;
+  const client = call.clientCertPem === '' ? {} : { cert: call.clientCertPem, key: call.clientKeyPem };
   try {
-    url = new URL(address);
+    return {
+      secureContext:
+        ca === undefined ? await trustingMachine(client) : createSecureContext({ ...client, ca: [...ca] }),
+    };
   } catch {
-    throw badRequest('invalid primary_api_addr: it must be a URL like https://host:8200');
+    throw badRequest('client_cert_pem and client_key_pem must be a certificate and its key in PEM');
   }
-  const plain =
-    url.pathname === '/' &&
-    url.search === '' &&
-    url.hash === '' &&
-    url.username === '' &&
-    url.password === '';
-  if ((url.protocol !== 'https:' && url.protocol !== 'http:') || !plain) {
-    throw badRequest('invalid primary_api_addr: it must be a URL like https://host:8200');
-  }
-  return url;
 }
 
 /** PEM certificates that may sign the primary's; undefined leaves it to the system's. */
-async function authorities(call: Call): Promise<readonly string[] | undefined> {
+async function authorities(call: ApiAccess): Promise<readonly string[] | undefined> {
   const found: string[] = [];
   if (call.caCert !== '') found.push(call.caCert);
   if (call.caFile !== '') found.push(await readPem(call.caFile, 'ca_file'));
@@ -89,23 +106,29 @@ async function readPem(file: string, field: string): Promise<string> {
   throw badRequest(`error loading CA certificates: ${field} cannot be read`);
 }
 
-async function put(
+/** One call without a body. Fault when no answer came. */
+export async function callApi(
   url: URL,
-  call: Call,
-  ca: readonly string[] | undefined,
-): Promise<{ readonly status: number; readonly body: string }> {
+  access: ApiAccess,
+  {
+    method,
+    path,
+    token,
+  }: { readonly method: 'GET' | 'PUT'; readonly path: string; readonly token: string | undefined },
+): Promise<Answer> {
+  const trust = await trustOf(url, access);
   const hostname = hostOf(url);
-  const client = call.clientCertPem === '' ? {} : { cert: call.clientCertPem, key: call.clientKeyPem };
-  const trust =
-    url.protocol === 'https:' &&
-    (ca === undefined ? { secureContext: await trustingMachine(client) } : { ...client, ca: [...ca] });
   return new Promise((resolve, reject) => {
     const options = {
-      method: 'PUT',
+      method,
       hostname,
-      port: url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : Number(url.port),
-      path: '/v1/sys/wrapping/unwrap',
-      headers: { 'x-vault-token': call.token, 'x-vault-request': 'true', 'content-length': '0' },
+      port: portOf(url),
+      path: `/v1/${path}`,
+      headers: {
+        ...(token !== undefined && { 'x-vault-token': token }),
+        'x-vault-request': 'true',
+        'content-length': '0',
+      },
       timeout: TIMEOUT_MS,
       agent: false as const,
       lookup: checkedLookup,
@@ -124,13 +147,18 @@ async function put(
     sent.on('timeout', () => sent.destroy(new Error('timed out')));
     sent.on('close', () => clearTimeout(timer));
     sent.on('error', (error) =>
-      reject(new Fault(`Put "${url.origin}/v1/sys/wrapping/unwrap": ${reasonOf(error)}`, error)),
+      reject(
+        new Fault(
+          `${method === 'PUT' ? 'Put' : 'Get'} "${url.origin}/v1/${path}": ${reasonOf(error)}`,
+          error,
+        ),
+      ),
     );
     sent.end();
   });
 }
 
-function collect(response: IncomingMessage): Promise<{ status: number; body: string }> {
+function collect(response: IncomingMessage): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
@@ -140,7 +168,11 @@ function collect(response: IncomingMessage): Promise<{ status: number; body: str
       else chunks.push(chunk);
     });
     response.on('end', () =>
-      resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }),
+      resolve({
+        status: response.statusCode ?? 0,
+        headers: response.headers,
+        body: Buffer.concat(chunks).toString('utf8'),
+      }),
     );
     response.on('error', () => reject(new Fault('the answer of the primary was cut')));
   });

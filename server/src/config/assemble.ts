@@ -8,7 +8,7 @@ import { parseBool } from './block-reader.ts';
 import { databaseOf } from './database-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
 import { type Findings, type Place, type Placed, placeText } from './place.ts';
-import { REPLICATION_DEFAULTS } from './replication-stanza.ts';
+import { REPLICATION_DEFAULTS, withFence } from './replication-stanza.ts';
 import { sanitizedState } from './sanitized.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
 import { type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
@@ -86,7 +86,7 @@ export function assemble(
     responseHeaderRaftNodeId: settings.responseHeaderRaftNodeId?.value ?? false,
     unauthenticatedAccess: settings.unauthenticatedAccess?.value ?? UNAUTHENTICATED_GROUPS,
     telemetry: settings.telemetry ?? TELEMETRY_DEFAULTS,
-    replication: settings.replication ?? REPLICATION_DEFAULTS,
+    replication: withFence(settings.replication ?? REPLICATION_DEFAULTS, settings.fence),
     userLockout: { stanzas: settings.userLockout ?? {}, disabled: lockoutDisabled },
     warnings: findings.warnings,
   };

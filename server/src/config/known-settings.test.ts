@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SAFETY_DEFAULTS } from '@holdfast/core/replication/safety/settings';
 import { withOwnNames } from './assemble.ts';
 import { parseConfig } from './load.ts';
 import type { ServerConfig } from './server-config.ts';
@@ -52,7 +53,7 @@ test('every setting without a value has its default', () => {
     responseHeaderRaftNodeId: false,
     unauthenticatedAccess: ['generate-root', 'rekey', 'generate-operation-token'],
     telemetry: { prometheusRetentionMs: 24 * HOUR, prefix: 'vault', disableHostname: false },
-    replication: { logRetainedBytesMax: undefined, syncBytesPerSecond: 0 },
+    replication: { logRetainedBytesMax: undefined, syncBytesPerSecond: 0, safety: SAFETY_DEFAULTS },
     userLockout: { stanzas: {}, disabled: undefined },
     warnings: [],
   });
@@ -116,6 +117,17 @@ test('every setting at the top of the file is taken', () => {
       (c) => c.userLockout.stanzas,
       { userpass: { durationMs: 300_000, counterResetMs: 60_000 } },
     ],
+    ['replication { durability = " Remote:2" }', (c) => c.replication.safety.durability, 2],
+    ['replication { durability_timeout = "750ms" }', (c) => c.replication.safety.durabilityTimeoutMs, 750],
+    ['replication { suspend_on_promotion = false }', (c) => c.replication.safety.suspendOnPromotion, false],
+    ['replication { lease_grace = 0 }', (c) => c.replication.safety.leaseGraceMs, 0],
+    ['replication { fence { } }', (c) => c.replication.safety.writeLease, { secondaries: 1, ttlMs: 10_000 }],
+    [
+      'fence { require_secondaries = 2, ttl = "30s" }',
+      (c) => c.replication.safety.writeLease,
+      { secondaries: 2, ttlMs: 30_000 },
+    ],
+    ['fence { require_secondaries = 0 }', (c) => c.replication.safety.writeLease, undefined],
     ['replication { sync_bytes_per_second = "1MiB" }', (c) => c.replication.syncBytesPerSecond, 1_048_576],
   ];
   for (const [line, get, wanted] of rows) assert.deepEqual(get(withLine(line)), wanted, line);

@@ -1,16 +1,25 @@
 /** The `replication` stanza. */
+
+import {
+  SAFETY_DEFAULTS,
+  type SafetySettings,
+  type WriteLeaseSettings,
+} from '@holdfast/core/replication/safety/settings';
 import type { BlockReader } from './block-reader.ts';
+import { readSafety } from './safety-settings.ts';
 
 export type ReplicationConfig = {
   /** Bound of the log that a primary keeps for secondaries that are behind, bytes; undefined is the built-in one. */
   readonly logRetainedBytesMax: number | undefined;
   /** Bytes per second that a sync may fetch; 0 is no limit. Our own setting. */
   readonly syncBytesPerSecond: number;
+  readonly safety: SafetySettings;
 };
 
 export const REPLICATION_DEFAULTS: ReplicationConfig = {
   logRetainedBytesMax: undefined,
   syncBytesPerSecond: 0,
+  safety: SAFETY_DEFAULTS,
 };
 
 const IGNORED: Readonly<Record<string, string>> = {
@@ -28,8 +37,17 @@ export function readReplication(reader: BlockReader): ReplicationConfig {
     logRetainedBytesMax: reader.size('logshipper_buffer_size')?.value || undefined,
     syncBytesPerSecond:
       reader.size('sync_bytes_per_second')?.value ?? REPLICATION_DEFAULTS.syncBytesPerSecond,
+    safety: readSafety(reader),
   };
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
   reader.finish();
   return config;
+}
+
+/** A `fence` block counts at the top of a file too. The one inside of `replication` comes first. */
+export function withFence(
+  config: ReplicationConfig,
+  fence: WriteLeaseSettings | undefined,
+): ReplicationConfig {
+  return { ...config, safety: { ...config.safety, writeLease: config.safety.writeLease ?? fence } };
 }

@@ -5,6 +5,7 @@ import type { LogLevel } from '@holdfast/core/base/env';
 import type { HclObject } from '@holdfast/core/base/hcl/ast';
 import { member } from '@holdfast/core/base/hcl/blocks';
 import { didYouMean } from '@holdfast/core/base/suggest';
+import type { WriteLeaseSettings } from '@holdfast/core/replication/safety/settings';
 import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { fillAddressTemplate } from './address.ts';
 import { BlockReader, parseBool } from './block-reader.ts';
@@ -12,6 +13,7 @@ import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
 import type { Findings, Placed } from './place.ts';
 import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
+import { readFence } from './safety-settings.ts';
 import { readStorage, type StorageStanza } from './storage-stanza.ts';
 import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
 
@@ -45,6 +47,7 @@ export type Settings = {
   readonly pluginDirectory?: Placed<string> | undefined;
   readonly telemetry?: TelemetryConfig | undefined;
   readonly replication?: ReplicationConfig | undefined;
+  readonly fence?: WriteLeaseSettings | undefined;
   readonly userLockout?: LockoutStanzas | undefined;
 };
 
@@ -142,6 +145,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     pluginDirectory: reader.string('plugin_directory'),
     telemetry: optional(reader.block('telemetry'), readTelemetry),
     replication: optional(reader.block('replication'), readReplication),
+    fence: optional(reader.block('fence'), readFence),
     userLockout: readLockouts(reader, findings),
   };
   readSeals(reader, findings);

@@ -1,8 +1,10 @@
 /** Logins of machines with a role id and a secret id. */
+
 import type { Backend } from '../../logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { expireSecretIds } from './expiry.ts';
 import { approleRenewal } from './renewal.ts';
+import { approleRevived } from './revived.ts';
 import { approleRoutes } from './routes.ts';
 
 /** How often secret ids that ended are looked for, ms. They open nothing any more. */
@@ -13,6 +15,7 @@ export const approleBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: approleRoutes,
+  revived: approleRevived,
   renewedTimes: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),
   jobs: [

@@ -71,7 +71,12 @@ export async function findByAccessor(
   return hash === undefined ? undefined : findByHash(ids, env, role, hash);
 }
 
-async function findByHash(ids: Tx, env: Env, role: Role, hash: string): Promise<FoundSecretId | undefined> {
+export async function findByHash(
+  ids: Tx,
+  env: Env,
+  role: Pick<Role, 'uuid'>,
+  hash: string,
+): Promise<FoundSecretId | undefined> {
   const secretId = await getJson<SecretId>(ids, idKey(role.uuid, hash));
   if (secretId === undefined || (secretId.expirationTime ?? Number.POSITIVE_INFINITY) <= env.clock.now()) {
     return undefined;

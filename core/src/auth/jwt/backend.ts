@@ -1,8 +1,10 @@
 /** Logins with the tokens of an issuer. Vault has the same under two names: `jwt`, and `oidc` for people with browsers. */
+
 import type { Backend } from '../../logical/backend.ts';
+import { deletedRows, namedRows } from '../../logical/lost-writes.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
-import { getRole } from './role.ts';
+import { getRole, ROLES } from './role.ts';
 import { jwtRoutes } from './routes.ts';
 
 export const jwtBackend: Backend = {
@@ -10,6 +12,8 @@ export const jwtBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: jwtRoutes,
+  putBack: namedRows('role', ROLES, 'role/'),
+  revived: deletedRows('role', ROLES),
   renewedTimes: renewalByRole(getRole),
 };
 

@@ -23,7 +23,7 @@ export type Place = { readonly view: Tx; readonly mount: MountEntry };
 
 export const METADATA = 'metadata/';
 
-function versionKey(path: string, number: number): string {
+export function versionKey(path: string, number: number): string {
   return `versions/${path}/${number}`;
 }
 

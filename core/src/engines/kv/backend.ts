@@ -1,14 +1,17 @@
 /** Key-value secrets, in both versions. */
+
 import type { Backend, StoredPlace } from '../../logical/backend.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
 import { kvV2Routes } from '../kv-v2/routes.ts';
+import { kvPutBack } from './put-back.ts';
 
 export const kvBackend: Backend = {
   name: 'kv',
   kind: 'secret',
   version: 'v0.20.0+builtin',
   routes: [...kvV1Routes, ...kvV2Routes],
+  putBack: kvPutBack,
   placeOf,
 };
 

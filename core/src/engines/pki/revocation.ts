@@ -9,7 +9,14 @@ import { isSignedBy } from '../../x509/signature.ts';
 import { authorityOf, getCatalog, type Issuer, issuerCertificate, type Place, shortHash } from './catalog.ts';
 import { crlConfig, outdateLists } from './crl-store.ts';
 import { serialHex, withColons } from './encoding.ts';
-import { CERTIFICATE_PREFIX, getRevocation, listedKey, REVOKED_PREFIX, shownRevocation } from './stored.ts';
+import {
+  CERTIFICATE_PREFIX,
+  getRevocation,
+  listedKey,
+  REVOKED_PREFIX,
+  type Revocation,
+  shownRevocation,
+} from './stored.ts';
 
 /** The issuer of this mount that signed a certificate. */
 export async function signerOf({ view, env }: Place, certificate: Certificate): Promise<Issuer | undefined> {
@@ -48,11 +55,16 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
       notAfter: certificate.notAfter,
       list: signer ? authorityOf(signer) : shortHash(env, certificate.issuer),
     };
-    putJson(view, REVOKED_PREFIX + serial, revocation);
-    view.put(listedKey(serial, revocation), EMPTY);
-    if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(place);
+    await recordRevocation(place, serial, revocation);
   }
   return { data: { ...shownRevocation(revocation.time), state: 'revoked' } };
+}
+
+export async function recordRevocation(place: Place, serial: string, revocation: Revocation): Promise<void> {
+  const { view } = place;
+  putJson(view, REVOKED_PREFIX + serial, revocation);
+  view.put(listedKey(serial, revocation), EMPTY);
+  if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(place);
 }
 
 /** An imported issuer may have the serial number of another certificate here, which stays as it is. */

@@ -1,7 +1,9 @@
 /** Encryption as a service: keys that never leave the server. */
+
 import type { Backend } from '../../logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { rotateDueKeys } from './auto-rotate.ts';
+import { transitPutBack } from './put-back.ts';
 import { transitRoutes } from './routes.ts';
 
 /** How often keys are looked for whose latest version is too old, ms. The shortest period is an hour. */
@@ -12,6 +14,7 @@ export const transitBackend: Backend = {
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   routes: transitRoutes,
+  putBack: transitPutBack,
   jobs: [
     {
       what: 'rotation of transit keys',

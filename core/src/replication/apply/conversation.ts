@@ -1,4 +1,5 @@
 /** A link to the primary while it lasts: one reader, one pinger, questions, and the stream of records. */
+
 import type { Env, Signal } from '../../base/env.ts';
 import {
   CONNECT_MS_MAX,
@@ -13,6 +14,7 @@ import type { Frame, FrameOf } from '../frames/frame.ts';
 import type { Ping } from '../frames/heartbeat.ts';
 import { MalformedFrame } from '../frames/wire.ts';
 import { createScope, orAborted, type Scope } from '../scope.ts';
+import type { StrandedRows } from '../sync/stranded-rows.ts';
 import { RefusedByPrimary } from './dial.ts';
 import { createQuestions, type Questions } from './questions.ts';
 
@@ -31,6 +33,9 @@ export type ConversationDeps = {
   /** Makes the records durable; the reader waits for it, so TCP slows the primary down (R20). */
   readonly onRecords: (frame: FrameOf<'records'>) => Promise<void>;
   readonly onSealed: (frame: FrameOf<'sealed'>) => Promise<void>;
+  /** Whether this secondary grants the write lease that a pong may ask for. Absent during the first copy. */
+  readonly grants?: (leaseMs: number | undefined) => Promise<boolean>;
+  readonly strandedRows?: StrandedRows;
 };
 
 export interface Conversation {
@@ -63,7 +68,13 @@ export function converse(deps: ConversationDeps, parent: Signal): Conversation {
         const sent = pings.get(frame.sequence);
         if (sent === undefined) return;
         pings.delete(frame.sequence);
-        return deps.onPong(frame, env.clock.monotonic() - sent);
+        await deps.onPong(frame, env.clock.monotonic() - sent);
+        if (await deps.grants?.(frame.leaseMs)) await send({ kind: 'grant', sequence: frame.sequence });
+        return;
+      }
+      case 'stranded-request': {
+        const rows = (await deps.strandedRows?.(frame.prefix, frame.after)) ?? [];
+        return send({ kind: 'stranded-answer', rows });
       }
       case 'records':
         await deps.onRecords(frame);

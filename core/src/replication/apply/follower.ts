@@ -3,6 +3,7 @@
  * the link ends. One loop owns all of it, so there is one state and it is always somebody's turn: no link waits for
  * an event that nobody sends.
  */
+
 import { type BarrierControl, KEYRING_KEY } from '../../barrier/barrier.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../base/limits.ts';
@@ -15,12 +16,14 @@ import type { SaidSuccessor } from '../frames/successor.ts';
 import type { ReplicationNetwork } from '../network.ts';
 import { proven } from '../proof.ts';
 import { type Link, loadPair } from '../rows.ts';
+import type { LeaseGrantor } from '../safety/lease-grantor.ts';
 import { createScope, orAborted, type Scope, ScopeEnded } from '../scope.ts';
 import { decideCatchUp } from '../sync/decide.ts';
 import { findFork } from '../sync/fork.ts';
 import { newProgress } from '../sync/progress.ts';
 import { NotConverging, runSync } from '../sync/run.ts';
 import { keepReplaced, keepStranded, type StrandedSet } from '../sync/stranded.ts';
+import { ownStrandedRows } from '../sync/stranded-rows.ts';
 import { TEXT } from '../texts.ts';
 import { type Conversation, converse } from './conversation.ts';
 import { type Dialled, dialPrimary, RefusedByPrimary, withAddressesOf } from './dial.ts';
@@ -63,6 +66,7 @@ export type FollowerDeps = {
   readonly link: Link;
   readonly view: SecondaryView;
   readonly syncBytesPerSecond: number;
+  readonly grantor: LeaseGrantor;
   /** Makes what changed in the link durable. */
   readonly saveLink: (link: Link) => Promise<void>;
   readonly saveContact: () => Promise<void>;
@@ -187,9 +191,16 @@ export function createFollower(deps: FollowerDeps): Follower {
     toldTheEnd = true;
     heard(frame.head);
     await deps.saveContact();
+    await deps.grantor.release();
     log.write('info', 'the primary was demoted; this secondary has all its writes', {
       index: frame.head.index,
     });
+  };
+
+  const grants = async (leaseMs: number | undefined) => {
+    if (toldTheEnd) return false;
+    await deps.grantor.grant(leaseMs);
+    return leaseMs !== undefined;
   };
 
   /** Addresses and identity of the primary are kept, and written only when they change. */
@@ -380,6 +391,8 @@ export function createFollower(deps: FollowerDeps): Follower {
           }
         },
         onSealed,
+        grants,
+        strandedRows: ownStrandedRows(barrier),
       },
       signal,
     );

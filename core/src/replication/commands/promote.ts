@@ -4,6 +4,7 @@ import { CHECKS_THAT_REFUSE_PROMOTE } from '@holdfast/api/failover';
 import { putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
+import { beginGrace } from '../../leases/grace.ts';
 import type { Head } from '../../ledger/ledger.ts';
 import type { Response } from '../../logical/request.ts';
 import { type Authority, createSetAuthority } from '../enroll/authority.ts';
@@ -26,6 +27,7 @@ import {
   untoldBy,
 } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
+import { SAFETY_TEXT } from '../safety/texts.ts';
 import { deafAudit } from '../status/checks.ts';
 import { detailOf } from '../status/detail.ts';
 import { knownLost } from '../status/dr-status.ts';
@@ -70,6 +72,7 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
       ...primaryRow(current.setId, options.primaryClusterAddr, made),
       announceTo: untoldBy(current, contact?.sealed === true),
       formerly: current.link,
+      suspension: await runtime.guard.suspensionAtPromotion(),
       ...(reign !== undefined && { witnesses: reign.secondaries, copied: reign.copied }),
     };
     const forced = barrier.ledger.repairing();
@@ -79,7 +82,10 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
       execute(
         'promote',
         {
-          'leave primary': () => runtime.stopRole(),
+          'leave primary': async () => {
+            await runtime.stopRole();
+            await runtime.grantor.outwait(runtime.scope.signal);
+          },
           'accept data': async () => {
             if (forced) await acceptMixture(runtime, contact?.head);
           },
@@ -97,6 +103,14 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
                 tx.delete(OPERATION_TOKEN_KEY);
                 tx.delete(CONTACT_KEY);
                 putJson(tx, PROMOTION_KEY, facts);
+                if (!facts.planned && contact !== undefined) {
+                  await beginGrace(
+                    tx,
+                    contact.complete ?? head.time,
+                    facts.time,
+                    runtime.guard.settings.leaseGraceMs,
+                  );
+                }
                 saveRole(tx, row);
                 return facts;
               },
@@ -131,6 +145,7 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
         ? TEXT.promotedBehind(lost, promotion?.lastIndex ?? 0, promotion?.announcedIndex ?? 0)
         : undefined,
       warning,
+      row.suspension && SAFETY_TEXT.suspendedByPromotion,
       ...failing,
     );
   });

@@ -12,6 +12,7 @@ export function revokeSecondary(runtime: Runtime, options: { readonly id: string
     await runtime.deps.barrier.transact((tx) => removeSecondary(tx, options.id));
     runtime.primary()?.cut(options.id);
     runtime.peers.forget(known?.usedBy);
+    await runtime.guard.recount();
     runtime.log.write('info', 'revoked a secondary', { secondary: options.id });
     return NO_CONTENT;
   });

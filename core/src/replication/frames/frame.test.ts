@@ -93,6 +93,9 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
     { kind: 'records', records: [RECORD, RECORD], head: HEAD },
   ],
   ack: [{ kind: 'ack', index: Number.MAX_SAFE_INTEGER }],
+  grant: [{ kind: 'grant', sequence: 7 }],
+  'stranded-request': [{ kind: 'stranded-request', prefix: '9-ab/record/', after: '' }],
+  'stranded-answer': [{ kind: 'stranded-answer', rows: [{ key: '9-ab/set', value: new Uint8Array(3) }] }],
   sealed: [{ kind: 'sealed', head: HEAD }],
   ping: [
     {
@@ -180,6 +183,9 @@ test('the numbers of the kinds are those that other releases use', () => {
     'fetch-request': 17,
     'range-request': 18,
     'scan-request': 24,
+    grant: 25,
+    'stranded-request': 26,
+    'stranded-answer': 27,
     'entries-answer': 19,
     'log-request': 20,
     'log-answer': 21,

@@ -2,6 +2,7 @@
  * All frames of a replication link, by number. A number is never reused; a frame of an unknown number ends the
  * link (R27: halt, never skip). New fields are appended to a frame and read only when `more` says so.
  */
+
 import type { Bytes } from '../../base/bytes.ts';
 import {
   type BootstrapPackage,
@@ -14,17 +15,30 @@ import {
 import { withChecksum, withoutChecksum } from './checksum.ts';
 import { type ErrandFrame, readErrand, writeErrand } from './errand.ts';
 import * as follow from './follow.ts';
-import { type Ping, type Pong, readPing, readPong, writePing, writePong } from './heartbeat.ts';
+import {
+  type Grant,
+  type Ping,
+  type Pong,
+  readGrant,
+  readPing,
+  readPong,
+  writeGrant,
+  writePing,
+  writePong,
+} from './heartbeat.ts';
 import { type Hello, readHello, writeHello } from './hello.ts';
+import * as stranded from './stranded.ts';
 import * as sync from './sync.ts';
 import { type Refuse, readRefuse, readWelcome, type Welcome, writeRefuse, writeWelcome } from './welcome.ts';
 import { FrameReader, FrameWriter, MalformedFrame } from './wire.ts';
 
 /** Level of this protocol. N and N-1 understand each other. */
-export const PROTOCOL_VERSION = 2;
+export const PROTOCOL_VERSION = 3;
 export const PROTOCOL_VERSION_MIN = 1;
 /** From this level on a primary answers a scan-request. */
 export const SCAN_VERSION = 2;
+/** From this level on a secondary answers a stranded-request. */
+export const STRANDED_VERSION = 3;
 
 export type Frame =
   | Hello
@@ -40,6 +54,9 @@ export type Frame =
   | follow.Sealed
   | Ping
   | Pong
+  | Grant
+  | stranded.StrandedRequest
+  | stranded.StrandedAnswer
   | sync.HeadRequest
   | sync.HeadAnswer
   | sync.NodesRequest
@@ -87,6 +104,13 @@ const CODECS: { readonly [K in FrameKind]: Codec<K> } = {
   'hash-request': { number: 22, write: sync.writeHashRequest, read: sync.readHashRequest },
   'hash-answer': { number: 23, write: sync.writeHashAnswer, read: sync.readHashAnswer },
   'scan-request': { number: 24, write: sync.writeScanRequest, read: sync.readScanRequest },
+  grant: { number: 25, write: writeGrant, read: readGrant },
+  'stranded-request': {
+    number: 26,
+    write: stranded.writeStrandedRequest,
+    read: stranded.readStrandedRequest,
+  },
+  'stranded-answer': { number: 27, write: stranded.writeStrandedAnswer, read: stranded.readStrandedAnswer },
   errand: { number: 32, write: writeErrand, read: readErrand },
 };
 

@@ -2,10 +2,12 @@
  * Heartbeats. The secondary pings, the primary answers at once; so both directions are never silent, the
  * primary's head, root and time arrive at least every second (R5, R29), and both know round trip and skew.
  */
+
 import { SECONDARY_ADDRESSES_MAX } from '../../base/limits.ts';
 import type { Head } from '../../ledger/ledger.ts';
+import { WRITE_LEASE_MS_MAX } from '../safety/settings.ts';
 import { readSuccessor, type SaidSuccessor, writeSuccessor } from './successor.ts';
-import { type FrameReader, type FrameWriter, readHead, writeHead } from './wire.ts';
+import { type FrameReader, type FrameWriter, MalformedFrame, readHead, writeHead } from './wire.ts';
 
 export type Ping = {
   readonly kind: 'ping';
@@ -36,7 +38,12 @@ export type Pong = {
   readonly successorsAt?: readonly string[];
   /** The sender is fenced, and knows who serves in its place. */
   readonly successor?: SaidSuccessor;
+  /** The sender asks for a write lease of this length, ms. */
+  readonly leaseMs?: number;
 };
+
+/** The secondary grants the write lease that the pong with this number asked for. */
+export type Grant = { readonly kind: 'grant'; readonly sequence: number };
 
 /** Most addresses of other secondaries that a secondary is told. */
 export const SIBLING_ADDRESSES_MAX = 32;
@@ -76,6 +83,7 @@ export function writePong(to: FrameWriter, frame: Pong): void {
     .list(frame.clusterAddresses, (address) => to.text(address))
     .list(frame.successorsAt ?? [], (address) => to.text(address));
   writeSuccessor(to, frame.successor);
+  to.number(frame.leaseMs ?? 0);
 }
 
 export function readPong(from: FrameReader): Pong {
@@ -88,5 +96,20 @@ export function readPong(from: FrameReader): Pong {
     clusterAddresses: from.list(SECONDARY_ADDRESSES_MAX, () => from.text()),
     ...(from.more && { successorsAt: from.list(SIBLING_ADDRESSES_MAX, () => from.text()) }),
     ...readSuccessor(from),
+    ...readLease(from),
   };
+}
+
+export function writeGrant(to: FrameWriter, frame: Grant): void {
+  to.number(frame.sequence);
+}
+
+export function readGrant(from: FrameReader): Grant {
+  return { kind: 'grant', sequence: from.number() };
+}
+
+function readLease(from: FrameReader): { readonly leaseMs?: number } {
+  const leaseMs = from.more ? from.number() : 0;
+  if (leaseMs > WRITE_LEASE_MS_MAX) throw new MalformedFrame('write lease too long');
+  return leaseMs === 0 ? {} : { leaseMs };
 }

@@ -1,8 +1,10 @@
 /** The primary's side while it is one: listener and sessions. Ends with the role. */
+
 import type { BarrierControl } from '../../barrier/barrier.ts';
 import { toBase64, toHex, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { CONNECT_MS_MAX, HEARTBEAT_MS, LINKS_MAX, LINKS_PER_CERTIFICATE_MAX } from '../../base/limits.ts';
+import { Fault } from '../../base/refusal.ts';
 import type { Head } from '../../ledger/ledger.ts';
 import { rowOfCopy } from '../copy.ts';
 import { dialAddress } from '../enroll/address.ts';
@@ -23,8 +25,10 @@ import type { Threat } from '../lineage.ts';
 import { ALPN_DR, type Connection, type Listener, type ReplicationNetwork, type Sought } from '../network.ts';
 import { isProven } from '../proof.ts';
 import { loadCertificate, type Peer, type PrimaryRow, type Succession } from '../rows.ts';
+import type { WriteGuard } from '../safety/write-guard.ts';
 import { createScope, type Scope } from '../scope.ts';
 import { hashAt } from '../sync/fork.ts';
+import type { StrandedRows } from '../sync/stranded-rows.ts';
 import type { ErrandDesk } from '../verbs/errand.ts';
 import { judge } from './judge.ts';
 import { type Follower, followerOf } from './retention.ts';
@@ -44,6 +48,7 @@ export type PrimaryDeps = {
   readonly barrier: BarrierControl;
   readonly network: ReplicationNetwork;
   readonly row: PrimaryRow;
+  readonly guard: WriteGuard;
   readonly clusterId: string;
   readonly clusterName: string | undefined;
   /** Of this very process: a copy shows the key of its original, so it could take its own call for that one's. */
@@ -79,6 +84,8 @@ export interface PrimarySide {
   sessions(): readonly SessionView[];
   /** What every known secondary still needs of the log. */
   followers(): Promise<readonly Follower[]>;
+  /** Reads the stranded sets that a secondary keeps. Fault when it cannot be asked. */
+  strandedRows(id: string): StrandedRows;
   /** Closes every link, greeted or not. Secondaries dial again. */
   hangUp(): void;
   /** Cuts the link of a secondary that is no longer known. */
@@ -226,6 +233,7 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
     // What came over a link that was hung up meanwhile was said before the roll was called.
     if (provenHello && channels.has(channel)) deps.answered(verdict.row.id);
     deps.joined(hello.clusterId);
+    await deps.guard.recount();
     await answer(welcome(hello));
     if (hello.software !== deps.software) {
       log.write('warn', 'a secondary runs another release', {
@@ -238,6 +246,8 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
       ledger,
       channel,
       hello,
+      leaseMs: deps.guard.settings.writeLease?.ttlMs,
+      confirmed: () => deps.guard.wake(),
       self: deps.self,
       successorsAt: () => successorsAt(hello.secondaryId),
       successor: deps.successor,
@@ -284,6 +294,8 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
       const { id } = session.view;
       live.get(id)?.close();
       live.set(id, session);
+      // A grant outlives its link.
+      session.view.leaseAsked = views.get(id)?.leaseAsked;
       views.set(id, session.view);
       deps.connected();
       // It may have been revoked between the verdict and this line, when there was nothing to cut yet.
@@ -373,6 +385,12 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
       const known = await barrier.read((tx) => listSecondaries(tx));
       const now = env.clock.monotonic();
       return known.map(({ id }) => followerOf(views.get(id), started, now));
+    },
+    strandedRows(id) {
+      const session = live.get(id);
+      if (session === undefined) throw new Fault('it is not connected');
+      if (session.strandedRows === undefined) throw new Fault('it runs an earlier release');
+      return session.strandedRows;
     },
     hangUp() {
       for (const channel of channels) channel.close();

@@ -45,6 +45,8 @@ test('the log is kept from the first question of a comparison on, however often 
   const session = createSession({
     env: a.env,
     ledger: a.ledger,
+    leaseMs: undefined,
+    confirmed: () => undefined,
     channel,
     hello: {
       kind: 'hello',

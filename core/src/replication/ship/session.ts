@@ -3,6 +3,7 @@
  * acknowledgements, the shipper sends records at the link's own pace, and silence or deafness ends it. What waits in
  * memory is one batch: a slow secondary lags, it never makes the primary hold its records (R20).
  */
+
 import type { Env, Signal } from '../../base/env.ts';
 import {
   DEMOTE_DRAIN_MS_MAX,
@@ -14,14 +15,17 @@ import { Fault } from '../../base/refusal.ts';
 import type { Head, Ledger } from '../../ledger/ledger.ts';
 import type { Channel } from '../frames/channel.ts';
 import type { Frame, FrameKind, FrameOf } from '../frames/frame.ts';
+import { STRANDED_VERSION } from '../frames/frame.ts';
 import type { Ping } from '../frames/heartbeat.ts';
 import type { Hello } from '../frames/hello.ts';
 import type { SaidSuccessor } from '../frames/successor.ts';
 import { MalformedFrame } from '../frames/wire.ts';
 import { createScope, orAborted, type Scope } from '../scope.ts';
 import { hashAt } from '../sync/fork.ts';
+import type { StrandedRows } from '../sync/stranded-rows.ts';
 import { TEXT } from '../texts.ts';
 import { answer } from './answer.ts';
+import { strandedQuestions } from './ask-stranded.ts';
 
 /** Vault's names of the calls that our questions stand for. */
 const SERVED: { readonly [kind in FrameKind]?: string } = {
@@ -41,6 +45,12 @@ const SERVED: { readonly [kind in FrameKind]?: string } = {
  *   stream    it has everything and gets records as they are written
  */
 export type Phase = 'compare' | 'backfill' | 'stream';
+
+/** By both clocks of the primary. */
+type Moment = { readonly time: number; readonly monotonic: number };
+
+/** Requests for the write lease that may be under way: one a heartbeat, for longer than a link lives without a word. */
+const LEASE_REQUESTS_MAX = 20;
 
 export type SessionView = {
   readonly id: string;
@@ -68,10 +78,14 @@ export type SessionView = {
   /** Wall clock of the last ping that showed the root of this cluster's head. */
   provedEqual?: number;
   bytesSent: number;
+  /** When the primary asked for the write lease that this secondary granted last. */
+  leaseAsked?: Moment | undefined;
 };
 
 export interface Session {
   readonly view: SessionView;
+  /** Undefined for a secondary of an earlier release. */
+  readonly strandedRows: StrandedRows | undefined;
   /** Serves until the link ends. Never rejects for what the other side does. */
   run(): Promise<void>;
   /** Waits, bounded, until the secondary holds `head`. Whether it does. */
@@ -86,6 +100,10 @@ export type SessionDeps = {
   readonly ledger: Ledger;
   readonly channel: Channel;
   readonly hello: Hello;
+  /** Length of the write lease to ask for, ms. */
+  readonly leaseMs: number | undefined;
+  /** The secondary has confirmed records or granted the lease. */
+  readonly confirmed: () => void;
   readonly self: () => { readonly apiAddress: string; readonly clusterAddresses: readonly string[] };
   /** Where the other secondaries of this primary listen once they are promoted. */
   readonly successorsAt: () => readonly string[];
@@ -101,6 +119,8 @@ export function createSession(deps: SessionDeps): Session {
   /** One that asks and never reads would be waited for without end, and hold its place and its answer. */
   const send = (frame: Frame) => channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
   const waiters = new Set<() => void>();
+  const stranded = strandedQuestions(send, env.timers, scope.signal);
+  let leaseRequests: readonly (Moment & { readonly sequence: number })[] = [];
   let acknowledgements = 0;
   const view: SessionView = {
     id: hello.secondaryId,
@@ -122,6 +142,18 @@ export function createSession(deps: SessionDeps): Session {
     strandedRecords: 0,
     held: undefined,
     bytesSent: 0,
+  };
+
+  const askForLease = (sequence: number) => {
+    if (deps.leaseMs === undefined) return {};
+    const request = { sequence, time: env.clock.now(), monotonic: env.clock.monotonic() };
+    leaseRequests = [...leaseRequests, request].slice(-LEASE_REQUESTS_MAX);
+    return { leaseMs: deps.leaseMs };
+  };
+
+  const granted = (sequence: number) => {
+    view.leaseAsked = leaseRequests.find((request) => request.sequence === sequence) ?? view.leaseAsked;
+    deps.confirmed();
   };
 
   const pong = async (ping: Ping) => {
@@ -148,6 +180,7 @@ export function createSession(deps: SessionDeps): Session {
       clusterAddresses,
       successorsAt: deps.successorsAt(),
       ...(successor !== undefined && { successor }),
+      ...askForLease(ping.sequence),
     });
   };
 
@@ -165,6 +198,7 @@ export function createSession(deps: SessionDeps): Session {
     if (result !== 'following') return;
     view.applied = asked.index;
     view.phase = asked.index === head.index ? 'stream' : 'backfill';
+    deps.confirmed();
     scope.run(
       (signal) => ship(asked.index + 1, signal),
       () => channel.close(),
@@ -194,6 +228,7 @@ export function createSession(deps: SessionDeps): Session {
     }
     view.applied = index;
     acknowledgements += 1;
+    deps.confirmed();
     for (const wake of waiters) wake();
   };
 
@@ -224,6 +259,12 @@ export function createSession(deps: SessionDeps): Session {
         break;
       case 'ack':
         acknowledge(frame.index);
+        break;
+      case 'grant':
+        granted(frame.sequence);
+        break;
+      case 'stranded-answer':
+        stranded.deliver(frame.rows);
         break;
       case 'follow':
         await follow(frame);
@@ -264,6 +305,7 @@ export function createSession(deps: SessionDeps): Session {
   const log = env.log.named('replication');
   return {
     view,
+    strandedRows: hello.version >= STRANDED_VERSION ? stranded.ask : undefined,
     async run() {
       try {
         await read();

@@ -9,6 +9,7 @@ import type { Json } from '../../logical/request.ts';
 import type { SecondaryView } from '../apply/view.ts';
 import { shownAddress } from '../enroll/address.ts';
 import { fencedText } from '../fence.ts';
+import { PROTOCOL_VERSION } from '../frames/frame.ts';
 import type { Role } from '../role.ts';
 import {
   type Fence,
@@ -162,6 +163,7 @@ function primaryBlock(facts: StatusFacts, row: PrimaryRow): Json {
     state: row.fence === undefined ? 'running' : 'idle',
     cluster_id: row.setId,
     primary_cluster_addr: row.primaryClusterAddr,
+    protocol_version: PROTOCOL_VERSION,
     known_secondaries: facts.knownSecondaries,
     secondaries: facts.sessions.map((session) => sessionRow(facts, session)),
     last_wal: head.index,

@@ -1,9 +1,11 @@
 /** sys/leases/lookup, and LIST below a prefix. */
+
 import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
+import { graceEnd } from '../../leases/grace.ts';
 import { getLease, renewalRefusal } from '../../leases/lease.ts';
 import { listLeases } from '../../leases/list.ts';
 import type { Response } from '../../logical/request.ts';
@@ -14,6 +16,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
   const lease = await getLease(context.tx, tokenDeps(context.core), id);
   if (lease === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
+  const grace = await graceEnd(context.tx, lease, now);
   const error = lease.kind === 'secret' ? lease.revokeError : undefined;
   return {
     data: {
@@ -21,9 +24,10 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
       issue_time: rfc3339(lease.issueTime),
       expire_time: rfc3339(lease.expireTime),
       last_renewal: lease.lastRenewal === undefined ? null : rfc3339(lease.lastRenewal),
-      renewable: renewalRefusal(lease, now) === undefined,
+      renewable: renewalRefusal(lease, now, grace) === undefined,
       ttl: Math.round((lease.expireTime - now) / 1000),
       path: lease.path,
+      ...(grace !== undefined && { grace_until: rfc3339(grace) }),
       ...(error !== undefined && { revoke_error: error }),
     },
   };

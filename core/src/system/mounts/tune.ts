@@ -48,6 +48,7 @@ export async function tune(
     auditNonHmacRequestKeys: fields.audit_non_hmac_request_keys,
     auditNonHmacResponseKeys: fields.audit_non_hmac_response_keys,
     listingVisibility: fields.listing_visibility,
+    durability: fields.durability,
     passthroughRequestHeaders: fields.passthrough_request_headers,
     allowedResponseHeaders: fields.allowed_response_headers,
     tokenType: fields.token_type,

@@ -7,6 +7,7 @@ import { backupRestoreRoute } from './dr/backup/restore.ts';
 import { backupRunRoute } from './dr/backup/run.ts';
 import { backupStatusRoute } from './dr/backup/status.ts';
 import { backupVerifyRoute } from './dr/backup/verify.ts';
+import { replicationDrDoctorRoute } from './dr/doctor.ts';
 import { drillFinishRoute } from './dr/drill/finish.ts';
 import { drillRecordRoute } from './dr/drill/record.ts';
 import { drillRequestRoute } from './dr/drill/request.ts';
@@ -17,14 +18,21 @@ import { replicationDrEventsRoute } from './dr/events.ts';
 import { replicationDrFailbackRoute } from './dr/failback.ts';
 import { replicationDrFailoverRoute } from './dr/failover.ts';
 import { replicationDrFollowRoute } from './dr/follow.ts';
+import { replicationDrGraceRoute } from './dr/grace.ts';
 import { replicationDrLagRoute } from './dr/lag.ts';
 import { replicationDrPrimaryDemoteRoute } from './dr/primary/demote.ts';
 import { replicationDrPrimaryDisableRoute } from './dr/primary/disable.ts';
 import { replicationDrPrimaryEnableRoute } from './dr/primary/enable.ts';
 import { replicationDrPrimaryRevokeSecondaryRoute } from './dr/primary/revoke-secondary.ts';
 import { replicationDrPrimarySecondaryTokenRoute } from './dr/primary/secondary-token.ts';
+import { replicationDrPutBackRoute, replicationDrPutBackSetRoute } from './dr/put-back.ts';
 import { replicationDrReindexRoute } from './dr/reindex.ts';
 import { replicationDrReportRoute, replicationDrReportsRoute } from './dr/reports.ts';
+import { replicationDrRevivedRevokeRoute } from './dr/revived/revoke.ts';
+import { replicationDrRevivedRoute } from './dr/revived.ts';
+import { replicationDrSafetyResumeRoute } from './dr/safety/resume.ts';
+import { replicationDrSafetySuspendRoute } from './dr/safety/suspend.ts';
+import { replicationDrSafetyRoute } from './dr/safety.ts';
 import { replicationDrSecondaryConfigReloadRoute } from './dr/secondary/config/reload.ts';
 import { replicationDrSecondaryDisableRoute } from './dr/secondary/disable.ts';
 import { replicationDrSecondaryEnableRoute } from './dr/secondary/enable.ts';
@@ -74,6 +82,15 @@ export const replicationRoutes: readonly Route[] = [
   replicationDrPrimaryEnableRoute,
   replicationDrPrimaryRevokeSecondaryRoute,
   replicationDrPrimarySecondaryTokenRoute,
+  replicationDrDoctorRoute,
+  replicationDrGraceRoute,
+  replicationDrPutBackRoute,
+  replicationDrPutBackSetRoute,
+  replicationDrRevivedRoute,
+  replicationDrRevivedRevokeRoute,
+  replicationDrSafetyRoute,
+  replicationDrSafetyResumeRoute,
+  replicationDrSafetySuspendRoute,
   replicationDrReindexRoute,
   replicationDrSecondaryConfigReloadRoute,
   replicationDrSecondaryDisableRoute,

@@ -2,6 +2,7 @@
  * A node for tests of the endpoints about the node itself: real barrier, seal, ceremonies, tokens and request
  * pipeline over a ledger in memory. Only the role comes from the test, so that no second cluster is needed.
  */
+
 import type { NodeState, OperationName } from '@holdfast/api';
 import { createLockout } from '../../auth/lockout/lockout.ts';
 import { BACKENDS } from '../../backends.ts';
@@ -25,6 +26,9 @@ import type { Feed, Json, Request } from '../../logical/request.ts';
 import { createDefaultMounts } from '../../mounts/table.ts';
 import { createDefaultPolicies, putPolicy } from '../../policy/policies.ts';
 import { fencedText } from '../../replication/fence.ts';
+import { DISABLED } from '../../replication/rows.ts';
+import { SAFETY_DEFAULTS } from '../../replication/safety/settings.ts';
+import { WriteGuard } from '../../replication/safety/write-guard.ts';
 import { createScope } from '../../replication/scope.ts';
 import { createCeremonies } from '../../seal/ceremonies/token-ceremonies.ts';
 import { createSeal } from '../../seal/control.ts';
@@ -128,6 +132,14 @@ export async function systemNode(
     sealing: async () => undefined,
   });
   const replication: Partial<Core['replication']> = {
+    guard: new WriteGuard({
+      env,
+      barrier,
+      settings: SAFETY_DEFAULTS,
+      role: { row: () => DISABLED, amend: async () => false },
+      sessions: () => [],
+      tell: () => undefined,
+    }),
     fenced: () => role === 'fenced',
     fencedText: () => fencedText(undefined),
     drMode: () => (role === 'dr-secondary' ? 'secondary' : 'disabled'),

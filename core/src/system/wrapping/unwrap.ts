@@ -2,11 +2,20 @@
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
-import { unwrap } from '../../wrapping/wrap.ts';
+import { lookupWrapping, unwrap } from '../../wrapping/wrap.ts';
 import { presentedToken } from './presented.ts';
 
 export const wrappingUnwrapRoute = systemRoute(sysWrappingUnwrap, {
   async update(context) {
-    return { envelope: await unwrap(context.tx, tokenDeps(context.core), presentedToken(context)) };
+    const { tx, core } = context;
+    const token = presentedToken(context);
+    // Only the write guard asks where an answer was wrapped.
+    const record = core.replication.guard.guardsAll
+      ? await lookupWrapping(tx, tokenDeps(core), token)
+      : undefined;
+    return {
+      envelope: await unwrap(tx, tokenDeps(core), token),
+      ...(record && { wrappedAt: record.creation_path }),
+    };
   },
 });

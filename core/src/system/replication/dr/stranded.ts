@@ -5,7 +5,8 @@ import {
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
-import { NO_CONTENT, type Response } from '../../../logical/request.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
+import type { StrandedSet } from '../../../replication/sync/stranded.ts';
 import { NO_PLACE, storedPlaces } from './stranded/stored-places.ts';
 
 const CHANGES_MAX = 10_000;
@@ -13,22 +14,22 @@ const CHANGES_MAX = 10_000;
 /** All sets, oldest first. */
 export async function listSets(core: Core): Promise<Response> {
   const sets = await core.replication.strandedSets();
+  return { data: { sets: sets.map(setJson) } };
+}
+
+export function setJson(set: StrandedSet): Json {
   return {
-    data: {
-      sets: sets.map((set) => ({
-        id: set.id,
-        kept_time: rfc3339(set.kept),
-        cluster_id: set.setId,
-        epoch: set.epoch?.counter ?? null,
-        first_index: set.from,
-        last_index: set.to,
-        records: set.records,
-        operations: set.operations,
-        first_time: set.records === 0 ? null : rfc3339(set.firstTime),
-        last_time: set.records === 0 ? null : rfc3339(set.lastTime),
-        complete: set.complete,
-      })),
-    },
+    id: set.id,
+    kept_time: rfc3339(set.kept),
+    cluster_id: set.setId,
+    epoch: set.epoch?.counter ?? null,
+    first_index: set.from,
+    last_index: set.to,
+    records: set.records,
+    operations: set.operations,
+    first_time: set.records === 0 ? null : rfc3339(set.firstTime),
+    last_time: set.records === 0 ? null : rfc3339(set.lastTime),
+    complete: set.complete,
   };
 }
 

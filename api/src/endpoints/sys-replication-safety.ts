@@ -1,0 +1,130 @@
+/** sys/replication/dr/*: what limits the loss of a failover, what mends it afterwards, and the check before an enable. */
+import { declare } from '../endpoint.ts';
+import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
+import { CONNECT, CONTROL, SUDO_CONTROL } from './sys-replication.ts';
+
+export const sysReplicationDrSafety = declare({
+  backend: 'sys',
+  path: 'replication/dr/safety',
+  synopsis: 'Shows the write lease and synchronous mode.',
+  description: `The state of both options, and the mounts whose writes wait for secondaries. An option that is off is null.`,
+  fields: {},
+  operations: { read: { summary: 'Show the write lease and synchronous mode.', ...CONTROL } },
+});
+
+export const sysReplicationDrSafetySuspend = declare({
+  backend: 'sys',
+  path: 'replication/dr/safety/suspend',
+  synopsis: 'Lets this primary write without its secondaries.',
+  description: `Suspends the write lease and synchronous mode until the missing secondaries have caught up. Response headers,
+status and metrics show it meanwhile. Make sure first that no secondary was promoted.`,
+  fields: {},
+  operations: { update: { summary: 'Suspend the write lease and synchronous mode.', ...SUDO_CONTROL } },
+});
+
+export const sysReplicationDrSafetyResume = declare({
+  backend: 'sys',
+  path: 'replication/dr/safety/resume',
+  synopsis: 'Ends a suspension of the write lease and synchronous mode.',
+  description: `Writes depend on the secondaries again at once, whether those are back or not.`,
+  fields: {},
+  operations: { update: { summary: 'End the suspension.', ...SUDO_CONTROL } },
+});
+
+export const sysReplicationDrPutBack = declare({
+  backend: 'sys',
+  path: 'replication/dr/put-back',
+  synopsis: 'Lists the stranded sets whose writes can be put back here.',
+  description: `The sets of this cluster and of its connected secondaries. A former primary shows its set once it follows this cluster.`,
+  fields: {},
+  operations: { read: { summary: 'List the sets.', ...SUDO_CONTROL } },
+});
+
+export const sysReplicationDrPutBackSet = declare({
+  backend: 'sys',
+  path: 'replication/dr/put-back/{id}',
+  synopsis: 'Compares the writes of a stranded set with this cluster, or puts chosen ones back.',
+  description: `A write is "ready" when this cluster has not changed its path since the failover, a "conflict" when it has, and
+"same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
+"cas" that the list shows for it. Values are never shown.`,
+  fields: {
+    id: { type: 'string', in: 'path', description: 'Id of the set, or its first letters.' },
+    prefix: { type: 'string', default: '', description: 'Only paths that begin with this.' },
+    paths: { type: 'list', description: 'Paths to put back, as the list shows them.' },
+    all: { type: 'bool', default: false, description: 'Put back every write that is ready.' },
+    cas: {
+      type: 'kvpairs',
+      description: 'By path, the "cas" of the list: the write replaces exactly that state.',
+    },
+  },
+  operations: {
+    read: { summary: 'Compare the writes of a set.', ...SUDO_CONTROL },
+    update: { summary: 'Put writes back.', ...SUDO_CONTROL },
+  },
+});
+
+export const sysReplicationDrRevived = declare({
+  backend: 'sys',
+  path: 'replication/dr/revived',
+  synopsis: 'Lists credentials that a crash failover brought back to life.',
+  description: `They work on this cluster, although a former primary revoked them or used them up. Only that cluster knows
+which they are: "complete" is false until it follows this one.`,
+  fields: {},
+  operations: { read: { summary: 'List revived credentials.', ...SUDO_CONTROL } },
+});
+
+export const sysReplicationDrRevivedRevoke = declare({
+  backend: 'sys',
+  path: 'replication/dr/revived/revoke',
+  synopsis: 'Revokes revived credentials again.',
+  description: `Repeats the lost revocations on this cluster, all or chosen ones.`,
+  fields: {
+    ids: { type: 'list', description: 'Ids from the list.' },
+    all: { type: 'bool', default: false, description: 'Revoke every revived credential.' },
+  },
+  operations: { update: { summary: 'Revoke revived credentials.', ...SUDO_CONTROL } },
+});
+
+export const sysReplicationDrGrace = declare({
+  backend: 'sys',
+  path: 'replication/dr/grace',
+  synopsis: 'Shows or ends the grace of leases after a crash failover.',
+  description: `A lease that looks expired may have been renewed in the loss window. During its grace its secret stays, and its
+holder can renew it. No secret outlives its lease by more than the outage. Tokens get no grace.`,
+  fields: {},
+  operations: {
+    read: { summary: 'List the leases that have a grace.', ...SUDO_CONTROL },
+    delete: { summary: 'End the grace now.', status: 204, access: 'sudo' },
+  },
+});
+
+export const sysReplicationDrDoctor = declare({
+  backend: 'sys',
+  path: 'replication/dr/doctor',
+  synopsis: 'Tries the way from this server to a primary, and names the hop that is wrong.',
+  description: `Takes what secondary/enable takes, spends no token and changes nothing. It tries address, DNS, route, TLS,
+certificate, ALPN, proxies, clock and version. Without fields a DR secondary tries the way to its own primary.`,
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    token: {
+      type: 'string',
+      pasted: true,
+      sensitive: true,
+      description: 'Activation token from the primary. It stays valid.',
+    },
+    ...CONNECT,
+    primary_cluster_addr: {
+      type: 'string',
+      default: '',
+      description: 'Cluster address (host:8201) to try in place of the one that the primary names.',
+    },
+  },
+  operations: {
+    update: {
+      summary: 'Try the way to a primary.',
+      ...SUDO_CONTROL,
+      states: ['active', 'dr-secondary'],
+      onDrSecondary: 'dr-operation',
+    },
+  },
+});

@@ -1,0 +1,60 @@
+/** The write lease and synchronous mode in status and metrics. An option that is off has no member. */
+import type { Metrics } from '../../base/env.ts';
+import { rfc3339 } from '../../base/time.ts';
+import type { Json } from '../../logical/request.ts';
+import { durabilityText } from '../../mounts/durability.ts';
+import type { Runtime } from '../runtime.ts';
+import type { WriteGuard, WriteLease } from './write-guard.ts';
+
+export async function safetyStatus({ guard, grantor, row }: Runtime): Promise<Json> {
+  if (row().mode === 'primary') return guardStatus(guard);
+  const waitMs = grantor.promotionWaitMs();
+  return waitMs === undefined ? {} : { promotion_wait_ms: waitMs };
+}
+
+export async function guardStatus(guard: WriteGuard): Promise<Json> {
+  const required = await guard.mostWanted();
+  const lease = guard.lease();
+  const suspension = guard.suspension();
+  return {
+    ...(lease && { write_lease: leaseStatus(lease) }),
+    ...(required > 0 && { durability: durabilityStatus(guard, required) }),
+    ...(suspension && { safety_suspended: { reason: suspension.reason, time: rfc3339(suspension.time) } }),
+  };
+}
+
+/** −1: the option is off, or this cluster is no primary. */
+export async function reportSafety({ guard, row }: Runtime, metrics: Metrics): Promise<void> {
+  const required = row().mode === 'primary' ? await guard.mostWanted() : 0;
+  const lease = guard.lease();
+  const gauges = {
+    write_lease_held: lease === undefined ? -1 : Number(lease.grants.length >= lease.required),
+    durability_required: required === 0 ? -1 : required,
+    durability_following: required === 0 ? -1 : guard.following().length,
+    safety_suspended: Number(guard.suspension() !== undefined),
+  };
+  for (const [name, value] of Object.entries(gauges)) metrics.gauge(`vault.replication.dr.${name}`, value);
+}
+
+function leaseStatus(lease: WriteLease): Json {
+  return {
+    state: lease.state,
+    require_secondaries: lease.secondaries,
+    ttl_ms: lease.ttlMs,
+    remaining_ms: Math.floor(lease.grants[lease.required - 1]?.remainingMs ?? 0),
+    granted_by: lease.grants.map(({ id }) => id).sort(),
+    exclusive: lease.exclusive,
+  };
+}
+
+function durabilityStatus(guard: WriteGuard, required: number): Json {
+  const following = guard.following().map(({ id }) => id);
+  const byLinks = following.length >= required ? 'ok' : 'blocked';
+  return {
+    state: guard.suspension() === undefined ? byLinks : 'suspended',
+    default: durabilityText(guard.settings.durability),
+    required_secondaries: required,
+    following: following.sort(),
+    timeout_ms: guard.settings.durabilityTimeoutMs,
+  };
+}

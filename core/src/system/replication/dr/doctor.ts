@@ -1,0 +1,11 @@
+import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
+import { systemRoute } from '../../../kernel/core.ts';
+import { connectOptions } from './secondary/connect-options.ts';
+
+export const replicationDrDoctorRoute = systemRoute(sysReplicationDrDoctor, {
+  update: ({ core, fields }) =>
+    core.replication.doctor({
+      ...connectOptions(fields, fields.token),
+      primaryClusterAddr: fields.primary_cluster_addr,
+    }),
+});

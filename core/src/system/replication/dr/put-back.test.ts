@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Json } from '../../../logical/request.ts';
+import { DR, type Site, Sites } from '../../../testing/sites.ts';
+
+type Act = (site: Site) => Promise<unknown>;
+
+const put = (site: Site, name: string, v: unknown) => site.write(`kv/data/${name}`, { data: { v } });
+const got = async (site: Site, name: string) => (await site.read(`kv/data/${name}`)).at('data.data.v');
+
+/** A crash failover from a to b, after which a has rejoined. */
+async function failover(story: { readonly before?: Act; readonly lost: Act; readonly since?: Act }) {
+  const { sites, a, b, clock } = await Sites.pair();
+  await story.before?.(a);
+  await sites.part(a, b);
+  await story.lost(a);
+  await sites.settle(b.operate('promote'));
+  await story.since?.(b);
+  await sites.rejoin(b, a);
+  const set = `${DR}/put-back/${(await b.read(`${DR}/put-back`)).text('data.sets.0.id')}`;
+  const list = async (...fields: string[]) => (await b.read(set)).rows('data.writes', ...fields);
+  const putBack = async (body: Json) => (await b.write(set, body)).rows('data.results', 'result');
+  const listedCas = async () => Object.fromEntries((await list('path', 'cas')).map((row) => row.split(' ')));
+  return { sites, a, b, clock, set, list, putBack, listedCas };
+}
+
+test('chosen writes come back with their versions, once, and a mistake in the choice changes nothing', async () => {
+  const { sites, a, b, set, list, putBack } = await failover({
+    async before(a) {
+      await a.write('sys/mounts/old', { type: 'kv' });
+      for (const name of ['app', 'deleted', 'removed']) await put(a, name, 1);
+    },
+    async lost(a) {
+      await put(a, 'app', 2);
+      await a.write('sys/rotate');
+      await put(a, 'app', 3);
+      await put(a, 'a,b/ü', 1);
+      await a.write('old/plain', { v: 1 });
+      await a.send('delete', 'kv/data/deleted');
+      await a.send('delete', 'kv/metadata/removed');
+      await a.write('sys/policies/acl/app', { policy: 'path "kv/*" { capabilities = ["read"] }' });
+      await put(a, 'passing', 1);
+      await a.send('delete', 'kv/metadata/passing');
+    },
+  });
+  assert.deepEqual(await list('path', 'action', 'state'), [
+    'kv/data/app write ready',
+    'kv/data/a,b/ü write ready',
+    'old/plain write ready',
+    'kv/data/deleted delete ready',
+    'kv/data/removed destroy ready',
+    'sys/policies/acl/app write ready',
+  ]);
+  for (const body of [{}, { all: true, paths: ['old/plain'] }, { paths: ['kv/data/app', 'kv/app'] }]) {
+    assert.equal((await b.send('update', set, body)).status, 400);
+  }
+  assert.equal(await got(b, 'app'), 1);
+  assert.deepEqual(await putBack({ paths: ['kv/data/app', 'kv/data/a,b/ü'] }), ['put-back', 'put-back']);
+  assert.deepEqual([await got(b, 'app'), await got(b, 'deleted')], [3, 1]);
+  assert.equal((await b.read('kv/metadata/app')).at('data.current_version'), 3);
+  assert.deepEqual(await putBack({ all: true }), ['same', 'same', ...Array(4).fill('put-back')]);
+  assert.deepEqual([await got(b, 'deleted'), (await b.read('kv/metadata/removed')).status], [undefined, 404]);
+  assert.equal((await b.read('sys/policies/acl/app')).status, 200);
+
+  await sites.part(b, a);
+  assert.deepEqual((await b.read(`${DR}/put-back`)).rows('data.unreachable', 'reason'), [
+    'it is not connected',
+  ]);
+  assert.equal((await b.read(set)).status, 404);
+});
+
+test('a conflict is overwritten only with the cas of its present state, and as a new version', async () => {
+  const { b, list, putBack, listedCas } = await failover({
+    before: (a) => put(a, 'db', 'old'),
+    lost: (a) => put(a, 'db', 'lost'),
+    since: (b) => put(b, 'db', 'newer'),
+  });
+  assert.deepEqual(await putBack({ all: true }), ['conflict']);
+  const stale = await listedCas();
+  await put(b, 'db', 'newest');
+  assert.deepEqual(await putBack({ all: true, cas: stale }), ['conflict']);
+  assert.equal(await got(b, 'db'), 'newest');
+  const cas = await listedCas();
+  const twice = await Promise.all([putBack({ all: true, cas }), putBack({ all: true, cas })]);
+  assert.deepEqual(twice.flat().sort(), ['put-back', 'same']);
+  assert.deepEqual([await got(b, 'db'), await list('state')], ['lost', ['same']]);
+  assert.equal((await b.read('kv/metadata/db')).at('data.current_version'), 4);
+});
+
+test('a set of many pages, with a record in several pieces, comes over whole', async () => {
+  const large = 'x'.repeat(700_000);
+  const { sites, b, putBack } = await failover({
+    lost: (a) => Promise.all(Array.from({ length: 150 }, (_, n) => put(a, `n${n}`, n === 127 ? large : n))),
+  });
+  assert.deepEqual(await sites.settle(putBack({ all: true })), Array(150).fill('put-back'));
+  assert.deepEqual([await got(b, 'n149'), await got(b, 'n127')], [149, large]);
+});
+
+test('a lost transit key decrypts again, and one that both sides rotated is never overwritten', async () => {
+  let ciphertext: unknown;
+  const { b, putBack, listedCas } = await failover({
+    async before(a) {
+      await a.write('sys/mounts/transit', { type: 'transit' });
+      await a.write('transit/keys/both');
+    },
+    async lost(a) {
+      ciphertext = (await a.write('transit/encrypt/new', { plaintext: 'aGk=' })).at('data.ciphertext');
+      await a.write('transit/keys/both/rotate');
+    },
+    since: (b) => b.write('transit/keys/both/rotate'),
+  });
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back', 'failed']);
+  assert.equal((await b.write('transit/decrypt/new', { ciphertext })).at('data.plaintext'), 'aGk=');
+});
+
+test('an account that was made in the loss window gets its lease back, and ends with it', async () => {
+  const { sites, clock, list, putBack } = await failover({ lost: (a) => a.read('accounts/creds/app') });
+  assert.deepEqual(await list('kind', 'state'), ['lease ready']);
+  await putBack({ all: true });
+  assert.equal(sites.accounts.accounts.size, 1);
+  await clock.advance(65_000);
+  assert.equal(sites.accounts.accounts.size, 0);
+});

@@ -1,0 +1,98 @@
+import {
+  sysReplicationDrPutBack,
+  sysReplicationDrPutBackSet,
+} from '@holdfast/api/endpoints/sys-replication-safety';
+import type { Tx } from '../../../barrier/store.ts';
+import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Core, type SystemContext, systemRoute } from '../../../kernel/core.ts';
+import type { Json, Response } from '../../../logical/request.ts';
+import type { KeptSet } from '../../../replication/sync/stranded-survey.ts';
+import { type ComparedWrite, compareSet, type LostWrite, planOf } from './put-back/lost-writes.ts';
+import { mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
+import { setJson, wholeId } from './stranded.ts';
+
+type Call = SystemContext<typeof sysReplicationDrPutBackSet>;
+
+async function findSet(core: Core, given: string): Promise<KeptSet> {
+  const { sets } = await core.replication.surveyStranded();
+  const id = wholeId(
+    sets.map(({ set }) => set.id),
+    given.trim().toLowerCase(),
+  );
+  const kept = sets.find(({ set }) => set.id === id);
+  if (kept === undefined)
+    throw new Refusal(
+      404,
+      `neither this cluster nor a connected secondary keeps the stranded set "${given}"`,
+    );
+  return kept;
+}
+
+function writeJson({ path, how, action, state, cas, changes }: ComparedWrite): Json {
+  const time = changes.reduce((latest, change) => Math.max(latest, change.time ?? 0), 0);
+  return { path, kind: how.kind, action, time: time === 0 ? null : rfc3339(time), state, cas };
+}
+
+async function read({ core, fields }: Call): Promise<Response> {
+  const kept = await findSet(core, fields.id);
+  const { writes, others } = await compareSet(core, kept, (path) => path.startsWith(fields.prefix));
+  const shown = await mapInTurns(writes, paceOf(core.env), writeJson);
+  return { data: { id: kept.set.id, kept_by: kept.keeper, writes: shown, other_changes: others } };
+}
+
+async function checkAndSet(core: Core, tx: Tx, write: LostWrite, cas: string | undefined): Promise<Outcome> {
+  const plan = await planOf(core, tx, write);
+  if (plan === undefined) return { result: 'failed', reason: 'its mount was removed' };
+  if (plan.state === 'same') return { result: 'same', reason: '' };
+  if (cas === undefined ? plan.state === 'conflict' : cas.trim().toLowerCase() !== plan.cas) {
+    const since = cas === undefined ? 'the failover' : 'the list that this cas is from';
+    return { result: 'conflict', reason: `this cluster has changed it since ${since}` };
+  }
+  await plan.apply();
+  tx.afterCommit(() =>
+    core.env.log.named('replication').write('info', 'a stranded write was put back', { path: write.path }),
+  );
+  return { result: 'put-back', reason: '' };
+}
+
+async function update({ core, fields }: Call): Promise<Response> {
+  const paths = new Set(fields.paths);
+  const cas = new Map(Object.entries(fields.cas ?? {}));
+  mustChoose('paths', paths.size, fields.all);
+  const kept = await findSet(core, fields.id);
+  const { writes } = await compareSet(
+    core,
+    kept,
+    (path) => path.startsWith(fields.prefix) && (fields.all || paths.has(path)),
+  );
+  const unknown = new Set([...paths, ...cas.keys()]);
+  for (const { path } of writes) unknown.delete(path);
+  const [stranger] = unknown;
+  if (stranger !== undefined)
+    throw badRequest(
+      `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them`,
+    );
+  const { outcomes, headers } = await mendEach(core, writes, (tx, write) =>
+    checkAndSet(core, tx, write, cas.get(write.path)),
+  );
+  const count = outcomes.filter(({ result }) => result === 'put-back').length;
+  if (count > 0)
+    core.replication.history.record('put-back', 'info', `An operator put back stranded writes: ${count}.`);
+  const results = await mapInTurns(outcomes, paceOf(core.env), ({ item, ...outcome }) => ({
+    path: item.path,
+    ...outcome,
+  }));
+  return { data: { results, put_back: count }, headers };
+}
+
+export const replicationDrPutBackRoute = systemRoute(sysReplicationDrPutBack, {
+  async read({ core }) {
+    const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
+    const shown = sets.map(({ set, keeper }) => ({ ...setJson(set), kept_by: keeper }));
+    return { data: { sets: shown, unreachable, awaits_former_primary: awaitsFormerPrimary } };
+  },
+});
+
+export const replicationDrPutBackSetRoute = systemRoute(sysReplicationDrPutBackSet, { read, update });

@@ -1,0 +1,96 @@
+/** Credentials that work here although a stranded set ends them (R21). The list is computed, so a revocation empties it. */
+import { sysReplicationDrRevived } from '@holdfast/api/endpoints/sys-replication-safety';
+import type { Tx } from '../../../barrier/store.ts';
+import { toHex, utf8 } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Core, systemRoute } from '../../../kernel/core.ts';
+import { tokenDeps } from '../../../kernel/steps.ts';
+import { SYSTEM_MOUNT } from '../../../kernel/system-mount.ts';
+import type { RevivedCredential } from '../../../logical/lost-writes.ts';
+import type { Json } from '../../../logical/request.ts';
+import { mountRequestPath } from '../../../mounts/mount.ts';
+import type { KeptSet } from '../../../replication/sync/stranded-survey.ts';
+import { Endings } from './revived/endings.ts';
+import { type LostChange, lostChanges, mendingOf, type Owner } from './stranded/lost-changes.ts';
+
+export type Revived = {
+  readonly owner: Owner;
+  readonly shown: Json;
+  /** Undefined once it has ended here too. */
+  readonly findIn: (tx: Tx) => Promise<RevivedCredential | undefined>;
+};
+
+/** By id, and why there may be more. */
+type Findings = { readonly revived: Map<string, Revived>; readonly gaps: string[] };
+
+const ID_DIGITS = 12;
+
+export async function findRevived(core: Core): Promise<Findings> {
+  const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
+  const gaps = unreachable.map(
+    ({ secondary, reason }) => `The secondary ${secondary} could not be asked: ${reason}.`,
+  );
+  if (awaitsFormerPrimary)
+    gaps.unshift(
+      'The former primary does not follow this cluster yet, and only it knows what it revoked last.',
+    );
+  const findings: Findings = { revived: new Map(), gaps };
+  for (const kept of sets) {
+    await searchSet(core, kept, findings).catch((error: unknown) => {
+      if (!(error instanceof Refusal)) throw error;
+      gaps.push(`A set was left out: ${error.message}.`);
+    });
+  }
+  return findings;
+}
+
+export function completeness({ gaps }: Findings): Json {
+  return { complete: gaps.length === 0, reason: gaps.join(' ') };
+}
+
+async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings): Promise<void> {
+  const endings = new Endings(tokenDeps(core));
+  const changes = await lostChanges(core, kept, {
+    wants: (owner, key) =>
+      owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : owner?.backend?.revived !== undefined,
+    sees: (record) => endings.see(record),
+  });
+  const pace = paceOf(core.env);
+  for (const change of changes) {
+    const { owner, key, time } = change;
+    const findIn = (tx: Tx) =>
+      owner.mount === SYSTEM_MOUNT ? endings.revived(tx, change) : ofMount(core, tx, change);
+    const credential = await core.store.read(findIn);
+    await pace();
+    if (credential === undefined) continue;
+    const { kind, name, path = mountRequestPath(owner.mount) } = credential;
+    const id = toHex(core.env.crypto.sha256(utf8(owner.prefix + key))).slice(0, ID_DIGITS);
+    const shown = {
+      id,
+      kind,
+      name,
+      path,
+      revoked_time: time === undefined ? null : rfc3339(time),
+      set: kept.set.id,
+    };
+    revived.set(id, { owner, shown, findIn });
+  }
+  if (!kept.set.complete) gaps.push(`The log of the set ${kept.set.id} does not reach back to the failover.`);
+  if (endings.unfinishedPrefix)
+    gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
+}
+
+async function ofMount(core: Core, tx: Tx, change: LostChange): Promise<RevivedCredential | undefined> {
+  const at = await mendingOf(core, tx, change.owner, [change]);
+  return at && change.owner.backend?.revived?.(at, change.key, change.value);
+}
+
+export const replicationDrRevivedRoute = systemRoute(sysReplicationDrRevived, {
+  async read({ core }) {
+    const findings = await findRevived(core);
+    const credentials = [...findings.revived.values()].map(({ shown }) => shown);
+    return { data: { credentials, ...completeness(findings) } };
+  },
+});

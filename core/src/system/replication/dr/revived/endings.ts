@@ -1,0 +1,101 @@
+/**
+ * How tokens and leases ended on a former primary. One that ran on while it was cut off has let many expire that their
+ * holders renewed here: those were never revoked. The index of lease ends tells the two apart, by its keys alone.
+ */
+import { getJson } from '../../../../barrier/json-entry.ts';
+import type { Tx } from '../../../../barrier/store.ts';
+import { TOKEN_DEPTH_MAX } from '../../../../base/limits.ts';
+import { dueLeaseAt } from '../../../../leases/expiry.ts';
+import type { LeaseRow } from '../../../../leases/lease.ts';
+import { revokeLease } from '../../../../leases/revoke.ts';
+import type { LogRecord } from '../../../../ledger/ledger.ts';
+import type { RevivedCredential } from '../../../../logical/lost-writes.ts';
+import type { TokenDeps } from '../../../../tokens/deps.ts';
+import {
+  authLeaseId,
+  LEASE_EXPIRES_PREFIX,
+  LEASE_PREFIX,
+  leaseKey,
+  PARENT_PREFIX,
+  REVOKED_PREFIXES_KEY,
+  TOKEN_PREFIX,
+  tokenKey,
+} from '../../../../tokens/keys.ts';
+import { lookupTokenById } from '../../../../tokens/lookup.ts';
+import { revokeOrphan, revokeTree } from '../../../../tokens/revoke.ts';
+import type { TokenEntry } from '../../../../tokens/token.ts';
+import { isWrappingToken } from '../../../../wrapping/wrap.ts';
+import type { LostChange } from '../stranded/lost-changes.ts';
+
+type Ending = { readonly time: number; readonly how: 'expired' | 'revoked' };
+
+export class Endings {
+  /** The former primary stopped in the middle of revoking a prefix. */
+  unfinishedPrefix = false;
+  readonly #deps: TokenDeps;
+  readonly #byLease = new Map<string, Ending>();
+  /** Tokens that were revoked without their children. */
+  readonly #orphaning = new Set<string>();
+
+  constructor(deps: TokenDeps) {
+    this.#deps = deps;
+  }
+
+  concern(key: string): boolean {
+    return key.startsWith(TOKEN_PREFIX) || key.startsWith(LEASE_PREFIX);
+  }
+
+  see({ ops, time }: LogRecord): void {
+    const written = new Set(ops.filter(({ value }) => value !== undefined).map(({ key }) => key));
+    const newEnds = [...written].filter((key) => key.startsWith(LEASE_EXPIRES_PREFIX)).map(dueLeaseAt);
+    const renewed = new Set(newEnds.filter(({ expireTime }) => expireTime > time).map(({ id }) => id));
+    for (const { key } of ops) {
+      if (key === REVOKED_PREFIXES_KEY) this.unfinishedPrefix = written.has(key);
+      if (written.has(key)) continue;
+      if (key.startsWith(PARENT_PREFIX)) {
+        const [parent = '', child = ''] = key.slice(PARENT_PREFIX.length).split('/');
+        if (written.has(tokenKey(child))) this.#orphaning.add(parent);
+      } else if (key.startsWith(LEASE_EXPIRES_PREFIX)) {
+        const { id, expireTime } = dueLeaseAt(key);
+        if (!renewed.has(id) && !this.#byLease.has(id))
+          this.#byLease.set(id, { time, how: expireTime > time ? 'revoked' : 'expired' });
+      }
+    }
+  }
+
+  async revived(tx: Tx, { key, value, time }: LostChange): Promise<RevivedCredential | undefined> {
+    if (key.startsWith(LEASE_PREFIX)) return this.#lease(tx, key.slice(LEASE_PREFIX.length));
+    return value === undefined && time !== undefined
+      ? this.#token(tx, key.slice(TOKEN_PREFIX.length), time)
+      : undefined;
+  }
+
+  async #token(tx: Tx, id: string, time: number): Promise<RevivedCredential | undefined> {
+    const token = await lookupTokenById(tx, this.#deps, id);
+    if (token === undefined || (await this.#hadExpired(tx, id, time))) return undefined;
+    const revoke = this.#orphaning.has(id) ? revokeOrphan : revokeTree;
+    const kind = isWrappingToken(token) ? 'wrapping-token' : 'token';
+    return { kind, name: token.accessor, path: token.path, revoke: () => revoke(tx, this.#deps, id) };
+  }
+
+  async #lease(tx: Tx, id: string): Promise<RevivedCredential | undefined> {
+    const ending = this.#byLease.get(id);
+    if (ending?.how !== 'revoked') return undefined;
+    const lease = await getJson<LeaseRow>(tx, leaseKey(id));
+    if (lease?.kind !== 'secret' || lease.attempts !== undefined || lease.cancelled) return undefined;
+    if (await this.#hadExpired(tx, lease.tokenId, ending.time)) return undefined;
+    return { kind: 'lease', name: id, path: lease.path, revoke: () => revokeLease(tx, this.#deps, id) };
+  }
+
+  /** Whether a token, or one above it, had expired there by `time`. */
+  async #hadExpired(tx: Tx, tokenId: string, time: number): Promise<boolean> {
+    for (let id = tokenId, depth = 0; id !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
+      const token = await getJson<TokenEntry>(tx, tokenKey(id));
+      if (token === undefined) break;
+      const ending = this.#byLease.get(authLeaseId(token));
+      if (ending?.how === 'expired' && ending.time <= time) return true;
+      id = token.parent;
+    }
+    return false;
+  }
+}

@@ -1,0 +1,34 @@
+import { sysReplicationDrRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-safety';
+import { mapInTurns, paceOf } from '../../../../base/pace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { systemRoute } from '../../../../kernel/core.ts';
+import { completeness, findRevived } from '../revived.ts';
+import { mendEach, mustChoose } from '../stranded/mend.ts';
+
+export const replicationDrRevivedRevokeRoute = systemRoute(sysReplicationDrRevivedRevoke, {
+  async update({ core, fields }) {
+    const ids = new Set(fields.ids?.map((id) => id.trim().toLowerCase()));
+    mustChoose('ids', ids.size, fields.all);
+    const findings = await findRevived(core);
+    // The message leaves the id out: it may be a token that was pasted by mistake.
+    if ([...ids].some((id) => !findings.revived.has(id)))
+      throw badRequest('one of the ids is not in the list of revived credentials; nothing was revoked');
+    const chosen = [...findings.revived].filter(([id]) => fields.all || ids.has(id)).map(([, one]) => one);
+    const { outcomes, headers } = await mendEach(core, chosen, async (tx, { findIn }) => {
+      await (await findIn(tx))?.revoke();
+      return { result: 'revoked', reason: '' };
+    });
+    const revoked = outcomes.filter(({ result }) => result === 'revoked').length;
+    if (revoked > 0)
+      core.replication.history.record(
+        'revived-revoked',
+        'info',
+        `An operator revoked revived credentials: ${revoked}.`,
+      );
+    const results = await mapInTurns(outcomes, paceOf(core.env), ({ item, ...outcome }) => ({
+      ...item.shown,
+      ...outcome,
+    }));
+    return { data: { results, revoked, ...completeness(findings) }, headers };
+  },
+});

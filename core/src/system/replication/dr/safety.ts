@@ -1,0 +1,28 @@
+import { sysReplicationDrSafety } from '@holdfast/api/endpoints/sys-replication-safety';
+import { type Core, systemRoute } from '../../../kernel/core.ts';
+import type { Response } from '../../../logical/request.ts';
+import { durabilityText, synchronousMounts } from '../../../mounts/durability.ts';
+import { guardStatus } from '../../../replication/safety/status.ts';
+
+const MOUNTS_MAX = 1000;
+
+export async function showSafety({ store, replication }: Core): Promise<Response> {
+  const mounts = await store.read((tx) => synchronousMounts(tx, MOUNTS_MAX + 1));
+  return {
+    data: {
+      write_lease: null,
+      durability: null,
+      safety_suspended: null,
+      ...(await guardStatus(replication.guard)),
+      mounts: mounts
+        .slice(0, MOUNTS_MAX)
+        .map(({ path, secondaries }) => ({ path, durability: durabilityText(secondaries) })),
+    },
+    warnings:
+      mounts.length > MOUNTS_MAX ? [`The list ends after ${MOUNTS_MAX} mounts; sys/mounts shows all.`] : [],
+  };
+}
+
+export const replicationDrSafetyRoute = systemRoute(sysReplicationDrSafety, {
+  read: ({ core }) => showSafety(core),
+});

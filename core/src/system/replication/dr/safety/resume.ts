@@ -1,0 +1,10 @@
+import { sysReplicationDrSafetyResume } from '@holdfast/api/endpoints/sys-replication-safety';
+import { systemRoute } from '../../../../kernel/core.ts';
+import { showSafety } from '../safety.ts';
+
+export const replicationDrSafetyResumeRoute = systemRoute(sysReplicationDrSafetyResume, {
+  async update({ core }) {
+    await core.replication.guard.resume();
+    return showSafety(core);
+  },
+});

@@ -1,0 +1,136 @@
+/** A stranded set, folded: what each key was before the lost writes, and what they left of it. */
+import type { Tx } from '../../../../barrier/store.ts';
+import { viewOf } from '../../../../barrier/view.ts';
+import { type Bytes, toHex } from '../../../../base/bytes.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import { Fault, Refusal } from '../../../../base/refusal.ts';
+import type { Core } from '../../../../kernel/core.ts';
+import { SYSTEM_MOUNT } from '../../../../kernel/system-mount.ts';
+import type { LogRecord, Op } from '../../../../ledger/ledger.ts';
+import type { Backend } from '../../../../logical/backend.ts';
+import type { Mending } from '../../../../logical/lost-writes.ts';
+import type { MountEntry } from '../../../../mounts/mount.ts';
+import { mountByUuid } from '../../../../mounts/table.ts';
+import { keyringIn, recordsIn, replacedIn } from '../../../../replication/sync/stranded-rows.ts';
+import type { KeptSet } from '../../../../replication/sync/stranded-survey.ts';
+
+/** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`. */
+export type Owner = {
+  readonly mount: MountEntry;
+  readonly backend: Backend | undefined;
+  readonly prefix: string;
+};
+
+export type LostChange = {
+  readonly owner: Owner;
+  /** Below the owner's prefix. */
+  readonly key: string;
+  /** Hash of the stored value before the first lost write; '' when there was none, undefined when the log no longer told. */
+  readonly was: string | undefined;
+  /** Plaintext; undefined when it was deleted. */
+  readonly value: Bytes | undefined;
+  readonly time: number | undefined;
+};
+
+export type Fold = {
+  /** `owner` is undefined for a key of a mount that this cluster lacks. */
+  readonly wants: (owner: Owner | undefined, key: string) => boolean;
+  readonly sees?: (record: LogRecord) => void;
+};
+
+/** What one request may hold in memory, and what a change costs beside its key and value. */
+const FOLDED_BYTES_MAX = 256 * 1024 * 1024;
+const CHANGE_BYTES = 512;
+
+const SYSTEM: Owner = { mount: SYSTEM_MOUNT, backend: undefined, prefix: '' };
+
+/** Refusal 503 when the keeper fails meanwhile, 413 when more is wanted than fits in memory. */
+export async function lostChanges(core: Core, kept: KeptSet, fold: Fold): Promise<Iterable<LostChange>> {
+  try {
+    return await folded(core, kept, fold);
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error;
+    throw new Refusal(503, `the stranded set ${kept.set.id} could not be read: ${error.message}`);
+  }
+}
+
+/** Hash of what is stored at `key` now, '' when nothing is. `tx` runs again when that changes before its commit. */
+export async function storedHash({ barrier, env }: Core, tx: Tx, key: string): Promise<string> {
+  await tx.get(key);
+  const stored = await barrier.ledger.begin().get(key);
+  return stored === undefined ? '' : toHex(env.crypto.sha256(stored));
+}
+
+/** Where `changes` of one owner are mended in `tx`; undefined when the mount has gone meanwhile. */
+export async function mendingOf(
+  core: Core,
+  tx: Tx,
+  owner: Owner,
+  changes: readonly LostChange[],
+): Promise<Mending | undefined> {
+  const mount = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(tx, owner.mount, owner.mount.uuid);
+  let untouched = true;
+  for (const { key, was } of changes) untouched &&= was === (await storedHash(core, tx, owner.prefix + key));
+  return mount && { env: core.env, tx, view: viewOf(tx, owner.prefix), mount, untouched };
+}
+
+async function folded(
+  core: Core,
+  { set, rows }: KeptSet,
+  { wants, sees }: Fold,
+): Promise<Iterable<LostChange>> {
+  const keyring = await keyringIn(rows, set);
+  const open = keyring && core.barrier.openerOf(keyring);
+  const ownerOf = owners(core);
+  const pace = paceOf(core.env);
+  const changes = new Map<string, LostChange>();
+  let bytes = 0;
+  const take = async (op: Pick<Op, 'key' | 'value'>, replaced: string | undefined, time?: number) => {
+    await pace();
+    const owner = await ownerOf(op.key);
+    const key = op.key.slice(owner?.prefix.length);
+    if (!wants(owner, key) || owner === undefined) return;
+    const value = op.value && open?.(op.key, op.value);
+    if (op.value !== undefined && value === undefined)
+      throw new Fault('the keys of this cluster do not open it');
+    const before = changes.get(op.key);
+    const was = before?.was ?? replaced;
+    if (was === '' && value === undefined) changes.delete(op.key);
+    else changes.set(op.key, { owner, key, was, value, time });
+    bytes += sizeOf(changes.get(op.key)) - sizeOf(before);
+    if (bytes > FOLDED_BYTES_MAX)
+      throw new Refusal(
+        413,
+        `the stranded set ${set.id} is too large to compare at once: narrow it with "prefix"`,
+      );
+  };
+  for await (const record of recordsIn(rows, set)) {
+    sees?.(record);
+    for (const op of record.ops) await take(op, op.was === undefined ? '' : toHex(op.was), record.time);
+  }
+  for await (const entry of replacedIn(rows, set)) if (!changes.has(entry.key)) await take(entry, undefined);
+  return changes.values();
+}
+
+function sizeOf(change: LostChange | undefined): number {
+  return change === undefined ? 0 : CHANGE_BYTES + change.key.length + (change.value?.length ?? 0);
+}
+
+function owners({ store, backends }: Core): (key: string) => Promise<Owner | undefined> {
+  const known = new Map<string, Owner | undefined>();
+  return async (key) => {
+    const [prefix, area, uuid = ''] = /^\w+\/(logical|auth)\/([^/]+)\//.exec(key) ?? [];
+    if (prefix === undefined) return SYSTEM;
+    if (known.has(prefix)) return known.get(prefix);
+    const [table, kind] = area === 'auth' ? (['auth', 'auth'] as const) : (['mounts', 'secret'] as const);
+    // A shared mount may keep rows below `local/` too.
+    const mount = await store.read(
+      async (tx) =>
+        (await mountByUuid(tx, { table, local: false }, uuid)) ??
+        mountByUuid(tx, { table, local: true }, uuid),
+    );
+    const backend = backends.find((one) => one.kind === kind && one.name === mount?.type);
+    known.set(prefix, mount && { mount, backend, prefix });
+    return known.get(prefix);
+  };
+}

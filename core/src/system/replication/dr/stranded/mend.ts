@@ -1,0 +1,47 @@
+/** Mending many lost changes: a transaction each, so that one conflict stops no other, and as durable as a client's write. */
+import type { Tx } from '../../../../barrier/store.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import { badRequest, Refusal } from '../../../../base/refusal.ts';
+import type { Core } from '../../../../kernel/core.ts';
+import { DURABILITY_HEADER } from '../../../../kernel/cover.ts';
+import type { Response } from '../../../../logical/request.ts';
+import type { Owner } from './lost-changes.ts';
+
+export type Outcome = { readonly result: string; readonly reason: string };
+
+/** Transactions that share a commit. */
+const TOGETHER = 16;
+
+/** Refusal 400 unless a request names some things or asks for all. */
+export function mustChoose(field: string, named: number, all: boolean): void {
+  if (named > 0 === all) throw badRequest(`give either "${field}" or all=true`);
+}
+
+export async function mendEach<T extends { readonly owner: Owner }>(
+  { env, store, replication: { guard } }: Core,
+  items: readonly T[],
+  mend: (tx: Tx, item: T) => Promise<Outcome>,
+): Promise<{
+  readonly outcomes: readonly (Outcome & { readonly item: T })[];
+  readonly headers: NonNullable<Response['headers']>;
+}> {
+  const wanted = items.reduce(
+    (most, { owner }) => Math.max(most, guard.wanted(owner.mount.config.durability)),
+    0,
+  );
+  await guard.admit(wanted);
+  const pace = paceOf(env);
+  const outcomes: (Outcome & { readonly item: T })[] = [];
+  const one = async (item: T) => ({ item, ...(await store.transact((tx) => mend(tx, item)).catch(failed)) });
+  for (let at = 0; at < items.length; at += TOGETHER) {
+    outcomes.push(...(await Promise.all(items.slice(at, at + TOGETHER).map(one))));
+    await pace();
+  }
+  const durability = await guard.confirm(wanted);
+  return { outcomes, headers: wanted === 0 ? {} : { [DURABILITY_HEADER]: durability } };
+}
+
+function failed(error: unknown): Outcome {
+  if (!(error instanceof Refusal)) throw error;
+  return { result: 'failed', reason: error.message };
+}

@@ -1,0 +1,176 @@
+/** Whole vaults of one replication set over a network in memory, driven through their API. They share an account server. */
+import assert from 'node:assert/strict';
+import type { OperationName } from '@holdfast/api';
+import { BACKENDS } from '../backends.ts';
+import { text } from '../base/bytes.ts';
+import { Fault } from '../base/refusal.ts';
+import { accountServer, accountsBackend } from '../engines/testing/accounts.ts';
+import { DURABILITY_HEADER } from '../kernel/cover.ts';
+import { openLedger } from '../ledger/open.ts';
+import type { Json } from '../logical/request.ts';
+import { UnwrapRefused } from '../replication/deps.ts';
+import { SAFETY_DEFAULTS, type SafetySettings } from '../replication/safety/settings.ts';
+import { World } from '../replication/testing/world.ts';
+import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
+import { createVault, type Vault } from '../vault.ts';
+import { configOf } from './stage.ts';
+
+export const DR = 'sys/replication/dr';
+
+export type Answer = {
+  readonly status: number;
+  readonly durability: string | undefined;
+  /** The member of the body at a dotted path. */
+  at(path: string): unknown;
+  text(path: string): string;
+  /** The given fields of each row of a list, joined by spaces. */
+  rows(path: string, ...fields: string[]): string[];
+};
+
+const OPERATION_TOKEN = 'hvs.the-operation-token-of-a-test';
+
+export class Sites extends World {
+  readonly accounts = accountServer();
+  readonly #sites = new Map<string, Site>();
+  #ids = 0;
+
+  /** A primary with `kv/` (version 2) and `accounts/`, and its secondary. Both have `safety`. */
+  static async pair(safety: Partial<SafetySettings> = {}) {
+    const sites = new Sites();
+    const a = await sites.add('a', safety);
+    const b = await sites.add('b', safety);
+    await a.write('sys/mounts/kv', { type: 'kv-v2' });
+    await a.write('sys/mounts/accounts', { type: 'accounts' });
+    await a.write(`${DR}/primary/enable`);
+    await sites.enable(a, b);
+    return { sites, a, b, clock: sites.env.clock };
+  }
+
+  async add(name: string, safety: Partial<SafetySettings> = {}): Promise<Site> {
+    const { env } = this;
+    const engine = memoryEngine('inmem', new MemoryDisk());
+    const config = { ...configOf(name), safety: { ...SAFETY_DEFAULTS, ...safety } };
+    const vault = await createVault({
+      env,
+      ledger: await openLedger(engine, await engine.acquire(), env),
+      config,
+      outside: this.accounts,
+      backends: [...BACKENDS, accountsBackend],
+      network: this.network.at(`${name}.test:8201`),
+      unwrapAtPrimary: async ({ apiAddress, token }) => {
+        const answer = await this.#sites.get(apiAddress)?.send('update', 'sys/wrapping/unwrap', {}, token);
+        if (answer?.status !== 200) throw new UnwrapRefused(answer?.status ?? 0, 'refused');
+        return answer.at('data') as Json;
+      },
+      openAuditDevice: () => Promise.reject(new Fault('there is no audit device')),
+      openLocalRecord: undefined,
+      metrics: () => ({ contentType: 'text/plain', text: '' }),
+      hostInfo: async () => ({}),
+    });
+    const site = new Site(name, vault);
+    this.#sites.set(config.apiAddress, site);
+    const made = await site.write('sys/init', { secret_shares: 1, secret_threshold: 1 });
+    site.keys = { unseal: made.text('keys.0'), root: made.text('root_token') };
+    await site.write('sys/unseal', { key: site.keys.unseal });
+    return site;
+  }
+
+  async enable(primary: Site, secondary: Site): Promise<void> {
+    const made = await primary.write(`${DR}/primary/secondary-token`, { id: secondary.name });
+    await this.settle(secondary.write(`${DR}/secondary/enable`, { token: made.text('wrap_info.token') }));
+    secondary.keys = primary.keys;
+    await this.inSync(primary, secondary);
+  }
+
+  /** Until the secondary has everything, and a heartbeat has told both sides so. */
+  async inSync(primary: Site, secondary: Site): Promise<void> {
+    const root = ({ vault }: Site) => vault.core.barrier.ledger.head().root;
+    await this.until(
+      'in sync',
+      async () => root(primary) === root(secondary) && (await secondary.status('state')) === 'stream-wals',
+    );
+    await this.env.clock.advance(1100);
+  }
+
+  /** Cuts the link for good, once the secondary has everything. */
+  async part(primary: Site, secondary: Site): Promise<void> {
+    await this.inSync(primary, secondary);
+    this.network.cut(primary.address, secondary.address);
+    await this.env.clock.advance(1);
+  }
+
+  /** Makes `former` follow `primary` under a new id. */
+  async rejoin(primary: Site, former: Site): Promise<void> {
+    if ((await former.status('mode')) === 'primary') await this.settle(former.write(`${DR}/primary/demote`));
+    this.network.heal(primary.address, former.address);
+    const made = await primary.write(`${DR}/primary/secondary-token`, { id: `${former.name}${++this.#ids}` });
+    await this.settle(former.operate('update-primary', { token: made.text('wrap_info.token') }));
+    await this.inSync(primary, former);
+  }
+}
+
+export class Site {
+  readonly name: string;
+  readonly address: string;
+  readonly vault: Vault;
+  keys = { unseal: '', root: '' };
+
+  constructor(name: string, vault: Vault) {
+    this.name = name;
+    this.address = `${name}.test:8201`;
+    this.vault = vault;
+  }
+
+  /** The clock stands still meanwhile: a call that waits for a time needs `Sites.settle`. */
+  async send(
+    operation: OperationName,
+    path: string,
+    body: Json = {},
+    token = this.keys.root,
+  ): Promise<Answer> {
+    const answer = await this.vault.handle({
+      id: `request ${path}`,
+      operation,
+      path,
+      body,
+      query: {},
+      token,
+      wrapTtlMs: undefined,
+      wrapFormat: 'token',
+      remoteAddress: '127.0.0.1',
+      remotePort: 50_000,
+      headers: {},
+      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+    });
+    const json = JSON.parse(text(answer.body) || '{}');
+    const at = (dotted: string) => dotted.split('.').reduce((value, name) => value?.[name], json);
+    return {
+      status: answer.status,
+      durability: answer.headers[DURABILITY_HEADER],
+      at,
+      text: (dotted) => String(at(dotted)),
+      rows: (dotted, ...fields) => at(dotted).map((row: Json) => fields.map((field) => row[field]).join(' ')),
+    };
+  }
+
+  read(path: string): Promise<Answer> {
+    return this.send('read', path);
+  }
+
+  /** A write that must succeed. */
+  async write(path: string, body: Json = {}, token = this.keys.root): Promise<Answer> {
+    const answer = await this.send('update', path, body, token);
+    assert.ok(answer.status < 300, `${path}: ${answer.status} ${answer.text('errors')}`);
+    return answer;
+  }
+
+  async status(member: string): Promise<unknown> {
+    return (await this.read(`${DR}/status`)).at(`data.${member}`);
+  }
+
+  /** A command of a secondary. */
+  async operate(command: string, body: Json = {}): Promise<Answer> {
+    await this.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
+    return this.write(`${DR}/secondary/${command}`, body, OPERATION_TOKEN);
+  }
+}

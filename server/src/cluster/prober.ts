@@ -1,0 +1,147 @@
+/** The doctor's connections: one hop at a time, each with a deadline, to no address that an enable would refuse. */
+import { createHash } from 'node:crypto';
+import type { LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { isIP, Socket } from 'node:net';
+import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
+import type { Handshake, Prober, Trace, TraceFailure } from '@holdfast/core/replication/doctor/prober';
+import { ALPN_DR } from '@holdfast/core/replication/network';
+import { orAborted } from '@holdfast/core/replication/scope';
+import { checkAddress } from '../outside/addresses.ts';
+import { reasonOf } from './credentials.ts';
+import { PRIMARY_NAME, splitAddress } from './tls-network.ts';
+import { apiUrl, callApi, portOf, trustOf } from './unwrap.ts';
+
+type Resolve = (host: string) => Promise<readonly LookupAddress[]>;
+type Way = { readonly resolve: Resolve; readonly hopMs: number };
+
+const SYSTEM: Way = { resolve: (host) => lookup(host, { all: true }), hopMs: 5000 };
+
+const CAUSES: readonly (readonly [RegExp, TraceFailure['cause']])[] = [
+  [/ECONNREFUSED/, 'refused'],
+  [/ABORT_ERR|TimeoutError|ETIMEDOUT|timed out/, 'silent'],
+  [/ECONNRESET|EPIPE/, 'closed'],
+  [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, 'plain'],
+  [/CERTIFICATE_REQUIRED|ALERT_BAD_CERTIFICATE|ALERT_UNKNOWN_CA/, 'client-certificate'],
+];
+
+export function networkProber(way: Way = SYSTEM): Prober {
+  return {
+    async traceApi(access) {
+      const url = apiUrl(access.apiAddress);
+      if (url === undefined)
+        return {
+          addresses: [],
+          failure: { hop: 'address', cause: 'other', reason: 'it is no URL of a scheme, a host and a port' },
+        };
+      const { host, port } = splitAddress(`${url.hostname}:${portOf(url)}`);
+      const trust = await trustOf(url, access);
+      return trace(
+        way,
+        host,
+        port,
+        trust && { ...trust, host, ...(isIP(host) === 0 && { servername: host }) },
+      );
+    },
+    traceCluster(address) {
+      const { host, port } = splitAddress(address);
+      // HTTP is on offer too, so that a proxy finishes its handshake and shows its certificate.
+      return trace(way, host, port, { servername: PRIMARY_NAME, ALPNProtocols: [ALPN_DR, 'h2', 'http/1.1'] });
+    },
+    async read(access, path, token) {
+      try {
+        const { status, headers, body } = await callApi(new URL(access.apiAddress), access, {
+          method: 'GET',
+          path,
+          token,
+        });
+        return { status, body: objectIn(body), via: shown(headers.via ?? headers['server']) };
+      } catch (error) {
+        return failureOf('tls', error instanceof Error ? (error.cause ?? error) : error);
+      }
+    },
+  };
+}
+
+async function trace(
+  { resolve, hopMs }: Way,
+  host: string,
+  port: number,
+  tls: ConnectionOptions | undefined,
+): Promise<Trace> {
+  const deadline = () => ({ signal: AbortSignal.timeout(hopMs) });
+  // An error that comes after the last look would otherwise end the process.
+  const socket = new Socket().on('error', () => undefined);
+  let secure: TLSSocket | undefined;
+  let hop: TraceFailure['hop'] = 'dns';
+  let found: Trace = { addresses: [] };
+  try {
+    const resolved = await orAborted(resolve(host), deadline().signal);
+    hop = 'address';
+    for (const { address } of resolved) checkAddress(host, address);
+    found = { addresses: resolved.map(({ address }) => address) };
+    hop = 'route';
+    const begun = performance.now();
+    socket.connect({
+      host,
+      port,
+      autoSelectFamily: true,
+      lookup: (_host, _options, done) => done(null, [...resolved]),
+    });
+    await once(socket, 'connect', deadline());
+    found = { ...found, connectMs: performance.now() - begun };
+    if (tls === undefined) return found;
+    hop = 'tls';
+    // The certificate is reported and not trusted: nothing is sent over this connection.
+    secure = connect({ ...tls, socket, rejectUnauthorized: false }).on('error', () => undefined);
+    await once(secure, 'secureConnect', deadline());
+    return { ...found, handshake: handshakeOf(secure) };
+  } catch (error) {
+    return { ...found, failure: failureOf(hop, error) };
+  } finally {
+    secure?.destroy();
+    socket.destroy();
+  }
+}
+
+function handshakeOf(socket: TLSSocket): Handshake {
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) throw new Error('the other side shows no certificate');
+  const commonName = (name = '') => shown(/^CN=(.*)$/m.exec(name)?.[1] ?? name);
+  const misnamed = String(socket.authorizationError).includes('ALTNAME');
+  return {
+    protocol: socket.getProtocol() ?? 'TLS',
+    alpn: socket.alpnProtocol || '',
+    subject: commonName(certificate.subject),
+    issuer: commonName(certificate.issuer),
+    names: shown(certificate.subjectAltName),
+    pin: createHash('sha256')
+      .update(certificate.publicKey.export({ type: 'spki', format: 'der' }))
+      .digest('hex'),
+    notBefore: certificate.validFromDate.getTime(),
+    notAfter: certificate.validToDate.getTime(),
+    distrust: socket.authorized ? undefined : misnamed ? 'name' : 'authority',
+  };
+}
+
+function failureOf(hop: TraceFailure['hop'], thrown: unknown): TraceFailure {
+  const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+  const said = `${'code' in error ? error.code : error.message} ${error.name}`;
+  const cause = CAUSES.find(([pattern]) => pattern.test(said))?.[1] ?? 'other';
+  const reason = cause === 'silent' ? 'no answer in time' : shown(reasonOf(error));
+  return { hop: said.includes('NO_APPLICATION_PROTOCOL') ? 'alpn' : hop, cause, reason };
+}
+
+function objectIn(body: string): Readonly<Record<string, unknown>> {
+  try {
+    return body.trimStart().startsWith('{') ? JSON.parse(body) : {};
+  } catch {
+    return {};
+  }
+}
+
+/** A stranger wrote it, and people read it in a terminal. */
+function shown(text: unknown = ''): string {
+  return String(text).slice(0, 200).replace(/\p{C}/gu, ' ');
+}

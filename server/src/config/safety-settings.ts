@@ -1,0 +1,53 @@
+/** The settings of synchronous mode and of the grace of leases, and the `fence` block of the write lease. */
+import { SECONDARIES_MAX } from '@holdfast/core/base/limits';
+import { goDuration } from '@holdfast/core/base/time';
+import { DURABILITY_FORMS, parseDurability } from '@holdfast/core/mounts/durability';
+import {
+  DURABILITY_TIMEOUT_MS_MAX,
+  SAFETY_DEFAULTS,
+  type SafetySettings,
+  WRITE_LEASE_DEFAULTS,
+  WRITE_LEASE_MS_MAX,
+  WRITE_LEASE_MS_MIN,
+  type WriteLeaseSettings,
+} from '@holdfast/core/replication/safety/settings';
+import type { BlockReader } from './block-reader.ts';
+
+export function readSafety(reader: BlockReader): SafetySettings {
+  const fence = reader.block('fence');
+  const timeoutMs = durationWithin(reader, 'durability_timeout', 1, DURABILITY_TIMEOUT_MS_MAX);
+  return {
+    durability: readDurability(reader) ?? SAFETY_DEFAULTS.durability,
+    durabilityTimeoutMs: timeoutMs ?? SAFETY_DEFAULTS.durabilityTimeoutMs,
+    suspendOnPromotion: reader.bool('suspend_on_promotion')?.value ?? SAFETY_DEFAULTS.suspendOnPromotion,
+    writeLease: fence && readFence(fence),
+    leaseGraceMs: reader.duration('lease_grace')?.value ?? SAFETY_DEFAULTS.leaseGraceMs,
+  };
+}
+
+/** Undefined for a lease that requires no secondary. */
+export function readFence(reader: BlockReader): WriteLeaseSettings | undefined {
+  const secondaries =
+    reader.int('require_secondaries', 0, SECONDARIES_MAX)?.value ?? WRITE_LEASE_DEFAULTS.secondaries;
+  const ttlMs =
+    durationWithin(reader, 'ttl', WRITE_LEASE_MS_MIN, WRITE_LEASE_MS_MAX) ?? WRITE_LEASE_DEFAULTS.ttlMs;
+  reader.finish();
+  return secondaries === 0 ? undefined : { secondaries, ttlMs };
+}
+
+function readDurability(reader: BlockReader): number | undefined {
+  const given = reader.string('durability');
+  if (given === undefined) return undefined;
+  const secondaries = parseDurability(given.value);
+  if (secondaries === undefined)
+    reader.findings.problem(given.place, `"durability" must be ${DURABILITY_FORMS}`);
+  return secondaries;
+}
+
+function durationWithin(reader: BlockReader, name: string, minMs: number, maxMs: number): number | undefined {
+  const given = reader.duration(name);
+  if (given === undefined) return undefined;
+  if (given.value >= minMs && given.value <= maxMs) return Math.round(given.value);
+  reader.findings.problem(given.place, `"${name}" must be from ${goDuration(minMs)} to ${goDuration(maxMs)}`);
+  return undefined;
+}
