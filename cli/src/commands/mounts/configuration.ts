@@ -21,6 +21,11 @@ export const configurationFlags = flags({
     usage: 'Life of leases that ask for none, as "30m"; "system" for the server\'s own.',
   },
   description: { kind: 'string', usage: 'The purpose of the mount, in words.' },
+  durability: {
+    kind: 'string',
+    usage:
+      'DR secondaries that a write waits for: "remote:1", "local" for none, "system" for the server\'s own.',
+  },
   'listing-visibility': {
     kind: 'string',
     usage: 'Whether the UI lists the mount before login: "unauth" or "hidden".',
@@ -58,6 +63,7 @@ export function givenConfiguration(values: Configuration, given: ReadonlySet<str
   for (const name of [
     'audit-non-hmac-request-keys',
     'audit-non-hmac-response-keys',
+    'durability',
     'listing-visibility',
     'passthrough-request-headers',
     'allowed-response-headers',

@@ -23,6 +23,7 @@ import {
 import { wrap } from '../../../output/wrap.ts';
 import { orSayWhoServes, remember } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
+import { safetyRows } from './safety.ts';
 
 export const DR_STATUS = 'sys/replication/dr/status';
 
@@ -68,7 +69,7 @@ Usage: {program} operator dr status [options]
     const { data } = secret;
     const disabled = data.get('mode') === 'disabled';
     const rows = disabled ? [...summary(data), ...(await leftBehind(client))] : summary(data);
-    call.terminal.output(table([['Key', 'Value'], ...rows]));
+    call.terminal.output(table([['Key', 'Value'], ...rows, ...safetyRows(data)]));
     const secondaries = maps(data.get('secondaries'));
     if (secondaries.length > 0)
       call.terminal.output(`\n${table([SECONDARY_HEADER, ...secondaries.map(secondaryRow)])}`);

@@ -25,7 +25,8 @@ Usage: {program} operator dr stranded [options] [ID]
       $ {program} operator dr stranded
       $ {program} operator dr stranded 122-9d10
 
-  Write out the values that were lost, to put them back by hand:
+  "operator dr put-back" on the new primary writes them back. Write out the
+  values that were lost:
 
       $ {program} operator dr stranded export -id=122-9d10 > lost.jsonl
 

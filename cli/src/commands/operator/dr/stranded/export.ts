@@ -16,7 +16,7 @@ export const drStrandedExport = command({
 Usage: {program} operator dr stranded export [options] [ID]
 
   Prints every write of a stranded set, one line of JSON for each, with the
-  values of key-value secrets: to put lost writes back by hand.
+  values of key-value secrets. "operator dr put-back" writes them back.
 
       $ umask 077
       $ {program} operator dr stranded export -id=122-9d10 > lost.jsonl

@@ -1,0 +1,81 @@
+/** `operator dr doctor`: the way from a would-be secondary to its primary, hop by hop. */
+import { command } from '../../../command.ts';
+import { Failure } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { keyValues } from '../../../input/key-values.ts';
+import { type TreeMap, textOf } from '../../../output/tree.ts';
+import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+
+const FIELDS: readonly string[] = [
+  'token',
+  'primary_api_addr',
+  'primary_cluster_addr',
+  'ca_cert',
+  'ca_file',
+  'ca_path',
+  'client_cert_pem',
+  'client_key_pem',
+];
+
+export const drDoctor = command({
+  name: 'operator dr doctor',
+  synopsis: 'Tries the way to a primary and names the hop that is wrong',
+  help: `
+Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
+
+  Run it against a would-be secondary, with sudo, before you enable it. That
+  server tries address, DNS, route, TLS, certificate, ALPN, proxies, clock and
+  version. It changes nothing, and the activation token stays valid.
+
+  It takes the fields of sys/replication/dr/secondary/enable:
+
+      $ {program} operator dr doctor token=@activation.txt ca_cert=@ca.pem
+
+  Without a token, give the primary's API address, or its cluster port alone:
+
+      $ {program} operator dr doctor https://frankfurt:8200 ca_cert=@ca.pem
+      $ {program} operator dr doctor primary_cluster_addr=frankfurt:8201
+
+  A DR secondary tries the way to its own primary:
+
+      $ {program} operator dr doctor -dr-token="$token"
+
+  The exit code is 2 when a hop is wrong.
+`,
+  flags: flags({
+    'dr-token': { kind: 'string', usage: 'DR operation token; needed when the server is a DR secondary.' },
+  }),
+  output: ['format'],
+  async run(call) {
+    const pairs = call.args.map((arg) => (/^[^=]*:/.test(arg) ? `primary_api_addr=${arg}` : arg));
+    const body = await keyValues(call.host.stdin, pairs, 'Failed to parse K=V data');
+    if ([...body.keys()].some((field) => !FIELDS.includes(field)))
+      throw new Failure(1, `The doctor takes only these fields: ${FIELDS.join(', ')}`);
+    const token = call.flags['dr-token'];
+    const client = (await call.connect()).with(token === '' ? {} : { token });
+    const report = await printAnswer(
+      call,
+      'Error running the doctor',
+      client.write('sys/replication/dr/doctor', body),
+      reportText,
+    );
+    return report.get('verdict') === 'stop' ? 2 : 0;
+  },
+});
+
+function reportText(report: TreeMap): readonly string[] {
+  const hops = rowsOf(report.get('hops')).filter((hop) => hop.get('reason') !== '');
+  const port = (name: string, title: string) => {
+    const own = hops.filter((hop) => hop.get('port') === name);
+    const heading = `${title} ${textOf(own[0]?.get('target'))}`.trim();
+    return `${heading}\n${rowsTable(own, { hop: 'Hop', state: 'State', reason: 'Finding' })}`;
+  };
+  const remedies = ['stop', 'warn']
+    .flatMap((state) => hops.filter((hop) => hop.get('state') === state))
+    .map((hop) => `  ${textOf(hop.get('port'))} ${textOf(hop.get('hop'))}: ${textOf(hop.get('remedy'))}`);
+  return [
+    port('api', 'API'),
+    port('cluster', 'Cluster port'),
+    [textOf(report.get('summary')), ...remedies].join('\n'),
+  ];
+}

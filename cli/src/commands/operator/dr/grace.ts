@@ -1,0 +1,49 @@
+/** `operator dr grace`: leases that a crash failover keeps alive for a while. */
+import { exactly } from '../../../arguments.ts';
+import { command } from '../../../command.ts';
+import { orFail } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { type TreeMap, textOf } from '../../../output/tree.ts';
+import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+
+const GRACE = 'sys/replication/dr/grace';
+
+export const drGrace = command({
+  name: 'operator dr grace',
+  synopsis: 'Lists leases that have a grace after a failover',
+  help: `
+Usage: {program} operator dr grace [options]
+
+  After a crash failover a lease may look expired because its renewal was lost.
+  Its secret stays for at most the length of the outage, and can be renewed.
+
+      $ {program} operator dr grace
+
+  Revoke the expired ones now:
+
+      $ {program} operator dr grace -end
+`,
+  flags: flags({ end: { kind: 'bool', usage: 'End the grace now.' } }),
+  output: ['format'],
+  async run(call) {
+    exactly(0, call.args);
+    const client = await call.connect();
+    if (call.flags.end) await orFail('Error ending the grace', client.delete(GRACE));
+    await printAnswer(call, 'Error reading the grace', client.read(GRACE), graceText);
+    return 0;
+  },
+});
+
+function graceText(data: TreeMap): readonly (string | false)[] {
+  if (data.get('active') !== true) return ['No grace is running: every lease ends at its own time.'];
+  const time = (field: string) => textOf(data.get(field));
+  return [
+    `The loss window runs from ${time('window_start')} to ${time('window_end')}.\nThe grace ends by ${time('ends')}.`,
+    rowsTable(rowsOf(data.get('leases')), {
+      lease_id: 'Lease',
+      expire_time: 'Expires',
+      grace_until: 'Grace Until',
+    }) || 'No lease needs it.',
+    data.get('truncated') === true && 'More leases have a grace than this list shows.',
+  ];
+}

@@ -1,0 +1,122 @@
+/** `operator dr put-back`: stranded writes, compared with the serving cluster and written there again. */
+import { sanitizePath } from '../../../client/address.ts';
+import type { Client } from '../../../client/client.ts';
+import { type Call, command, type ExitCode } from '../../../command.ts';
+import { Failure, orFail } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
+import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+
+const SETS = 'sys/replication/dr/put-back';
+const SETS_FAILED = 'Error reading stranded sets';
+
+const FLAGS = flags({
+  all: { kind: 'bool', usage: 'Put back every write that is ready.' },
+  cas: {
+    kind: 'string',
+    usage: 'Overwrite the conflict at PATH, if it still has this CAS value of the list.',
+  },
+  id: { kind: 'string', usage: 'The stranded set, or its first letters; needed when there are several.' },
+  prefix: { kind: 'string', usage: 'Only paths that begin with this.' },
+});
+
+export const drPutBack = command({
+  name: 'operator dr put-back',
+  synopsis: 'Puts back writes that a failover left behind',
+  help: `
+Usage: {program} operator dr put-back [options] [PATH...]
+
+  Run it on the cluster that serves, with sudo, once the former primary follows
+  it. Without PATH it lists the stranded writes and changes nothing:
+
+      $ {program} operator dr put-back
+
+  Put back chosen writes, or all that are ready:
+
+      $ {program} operator dr put-back secret/data/app sys/policies/acl/app
+      $ {program} operator dr put-back -all
+
+  A path that this cluster has changed since the failover is a conflict, and
+  stays as it is. Overwrite it with the CAS value that the list shows:
+
+      $ {program} operator dr put-back -cas=5f1c0e9a7b3d2c48 secret/data/db
+
+  The exit code is 2 when a chosen write was not put back.
+`,
+  flags: FLAGS,
+  output: ['format'],
+  async run(call) {
+    const { all, cas, id } = call.flags;
+    if (all && call.args.length > 0) throw new Failure(1, 'Give either -all or paths');
+    if (cas !== '' && call.args.length !== 1) throw new Failure(1, '-cas needs exactly one path');
+    const act = all || call.args.length > 0 ? putBack : list;
+    const client = await call.connect();
+    if (id !== '') return act(call, client, id);
+    const answer = await orFail(SETS_FAILED, client.read(SETS));
+    const [only, another] = rowsOf(answer?.data?.get('sets'));
+    if (only !== undefined && another === undefined) return act(call, client, textOf(only.get('id')));
+    if (act === putBack) throw new Failure(2, setsText(mapOf(answer?.data)).filter(Boolean).join('\n\n'));
+    await printAnswer(call, SETS_FAILED, Promise.resolve(answer), setsText);
+    return 0;
+  },
+});
+
+function setsText(data: TreeMap): readonly (string | false)[] {
+  const sets = rowsOf(data.get('sets'));
+  return [
+    rowsTable(sets, {
+      id: 'ID',
+      kept_by: 'Kept By',
+      records: 'Records',
+      first_time: 'First',
+      last_time: 'Last',
+    }),
+    sets.length === 0
+      ? 'There are no stranded sets here or on a connected secondary.'
+      : 'Choose a set with -id.',
+    data.get('awaits_former_primary') === true &&
+      'The former primary shows its stranded writes once it follows this cluster.',
+    ...rowsOf(data.get('unreachable')).map(
+      (row) =>
+        `The secondary ${textOf(row.get('secondary'))} could not be asked: ${textOf(row.get('reason'))}.`,
+    ),
+  ];
+}
+
+async function list(call: Call<typeof FLAGS>, client: Client, id: string): Promise<ExitCode> {
+  const { prefix } = call.flags;
+  const answer = client.read(`${SETS}/${id}`, prefix === '' ? {} : { prefix });
+  await printAnswer(call, `Error reading the stranded set ${id}`, answer, (data) => {
+    const writes = rowsOf(data.get('writes'));
+    const count = (state: string) => writes.filter((write) => write.get('state') === state).length;
+    const others = numberOf(data.get('other_changes'));
+    return [
+      `Stranded set ${textOf(data.get('id'))}, kept by ${textOf(data.get('kept_by')) || 'this cluster'}: ${count('ready')} ready, ${count('conflict')} in conflict, ${count('same')} here already.`,
+      rowsTable(writes, { path: 'Path', action: 'Action', time: 'Time', state: 'State', cas: 'CAS' }),
+      count('ready') > 0 && 'Name the paths to put back, or give -all.',
+      others > 0 &&
+        `Other changes (tokens, mounts, settings), which cannot be put back: ${others}.\n"${call.program} operator dr revived" lists the revocations among them.`,
+    ];
+  });
+  return 0;
+}
+
+async function putBack(call: Call<typeof FLAGS>, client: Client, id: string): Promise<ExitCode> {
+  const { all, cas, prefix } = call.flags;
+  const paths = call.args.map(sanitizePath);
+  const body = { all, prefix, paths, cas: new Map(cas === '' ? [] : paths.map((path) => [path, cas])) };
+  const results = (data: TreeMap, ...kinds: string[]) =>
+    rowsOf(data.get('results')).filter((row) => kinds.includes(textOf(row.get('result'))));
+  const done = await printAnswer(
+    call,
+    'Error putting writes back',
+    client.write(`${SETS}/${id}`, body),
+    (data) => [
+      rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
+      `Writes put back: ${numberOf(data.get('put_back'))}.`,
+      results(data, 'conflict').length > 0 &&
+        'To overwrite a conflict, name its path and give -cas with its value from the list.',
+    ],
+  );
+  return results(done, 'conflict', 'failed').length === 0 ? 0 : 2;
+}

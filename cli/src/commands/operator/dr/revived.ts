@@ -1,0 +1,61 @@
+/** `operator dr revived`: credentials whose revocation a crash failover lost. */
+import { command } from '../../../command.ts';
+import { Failure } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
+import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+
+const REVIVED = 'sys/replication/dr/revived';
+const COLUMNS = { id: 'ID', kind: 'Kind', name: 'Name', path: 'Path' };
+
+export const drRevived = command({
+  name: 'operator dr revived',
+  synopsis: 'Lists and revokes credentials that a failover brought back',
+  help: `
+Usage: {program} operator dr revived [options] [ID...]
+
+  A crash failover can lose a revocation: then a token, lease, secret ID, user
+  or certificate works again. Run this on the cluster that serves, with sudo,
+  once the former primary follows it.
+
+      $ {program} operator dr revived
+
+  Revoke all of them, or chosen ones:
+
+      $ {program} operator dr revived -revoke
+      $ {program} operator dr revived -revoke 3fa4c09b17de
+`,
+  flags: flags({
+    revoke: { kind: 'bool', usage: 'Revoke the credentials with these IDs; without IDs, all.' },
+  }),
+  output: ['format'],
+  async run(call) {
+    const { args: ids } = call;
+    if (ids.length > 0 && !call.flags.revoke) throw new Failure(1, 'IDs need -revoke before them');
+    const client = await call.connect();
+    if (!call.flags.revoke) {
+      await printAnswer(call, 'Error listing revived credentials', client.read(REVIVED), (data) => {
+        const credentials = rowsOf(data.get('credentials'));
+        return [
+          rowsTable(credentials, { ...COLUMNS, revoked_time: 'Revoked' }),
+          credentials.length === 0
+            ? 'No revived credential was found.'
+            : `These work again. Revoke them: ${call.program} operator dr revived -revoke`,
+          doubt(data),
+        ];
+      });
+      return 0;
+    }
+    const answer = client.write(`${REVIVED}/revoke`, { ids, all: ids.length === 0 });
+    const done = await printAnswer(call, 'Error revoking revived credentials', answer, (data) => [
+      rowsTable(rowsOf(data.get('results')), { ...COLUMNS, result: 'Result', reason: 'Reason' }),
+      `Credentials revoked: ${numberOf(data.get('revoked'))}.`,
+      doubt(data),
+    ]);
+    return rowsOf(done.get('results')).length === numberOf(done.get('revoked')) ? 0 : 2;
+  },
+});
+
+function doubt(data: TreeMap): string | false {
+  return data.get('complete') !== true && `The list may be incomplete. ${textOf(data.get('reason'))}`;
+}

@@ -1,0 +1,86 @@
+/** `operator dr safety`: the write lease and synchronous mode of a primary. */
+import { exactly } from '../../../arguments.ts';
+import { command } from '../../../command.ts';
+import { Failure } from '../../../failure.ts';
+import { durationText } from '../../../flags/duration.ts';
+import { flags } from '../../../flags/flag.ts';
+import { columns } from '../../../output/table.ts';
+import { isMap, numberOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
+import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+
+const SAFETY = 'sys/replication/dr/safety';
+
+export const drSafety = command({
+  name: 'operator dr safety',
+  synopsis: 'Shows or suspends the write lease and synchronous mode',
+  help: `
+Usage: {program} operator dr safety [options]
+
+  With a write lease or in synchronous mode a primary refuses writes while its
+  secondaries are missing. Show where both stand:
+
+      $ {program} operator dr safety
+
+  Go on without the secondaries until they have caught up. Make sure first that
+  none of them was promoted:
+
+      $ {program} operator dr safety -suspend
+`,
+  flags: flags({
+    resume: { kind: 'bool', usage: 'End a suspension now.' },
+    suspend: { kind: 'bool', usage: 'Take writes without the secondaries until they have caught up.' },
+  }),
+  output: ['format'],
+  async run(call) {
+    exactly(0, call.args);
+    const { resume, suspend } = call.flags;
+    if (resume && suspend) throw new Failure(1, 'Give either -suspend or -resume');
+    const client = await call.connect();
+    const answer =
+      resume || suspend
+        ? client.write(`${SAFETY}/${resume ? 'resume' : 'suspend'}`, null)
+        : client.read(SAFETY);
+    await printAnswer(call, 'Error with the write lease and synchronous mode', answer, (data) => [
+      columns(safetyRows(data)) || 'Neither a write lease nor synchronous mode is in force.',
+      rowsTable(rowsOf(data.get('mounts')), { path: 'Mount', durability: 'Durability' }),
+    ]);
+    return 0;
+  },
+});
+
+/** A row for each option that a status shows. */
+export function safetyRows(status: TreeMap): [string, string][] {
+  const row = (title: string, field: string, text: (member: TreeMap) => string): [string, string][] => {
+    const member = status.get(field);
+    return isMap(member) ? [[title, text(member)]] : [];
+  };
+  const waitMs = numberOf(status.get('promotion_wait_ms'));
+  const rows = [
+    ...row('Write Lease', 'write_lease', leaseText),
+    ...row('Synchronous Mode', 'durability', durabilityText),
+    ...row('Suspended', 'safety_suspended', suspensionText),
+  ];
+  if (waitMs > 0)
+    rows.push(['Write Lease', `granted: a promotion waits ${Math.ceil(waitMs / 1000)}s for its end`]);
+  return rows;
+}
+
+function leaseText(lease: TreeMap): string {
+  const state = textOf(lease.get('state'));
+  if (state === 'unneeded') return 'unneeded: no secondary could be promoted';
+  const by = textsOf(lease.get('granted_by')).join(', ') || 'no secondary';
+  const terms = `${numberOf(lease.get('require_secondaries'))} required, ttl ${durationText(numberOf(lease.get('ttl_ms')))}`;
+  return `${state === 'lapsed' ? 'LAPSED, writes are refused' : state}: granted by ${by} (${terms})`;
+}
+
+function durabilityText(durability: TreeMap): string {
+  const state = textOf(durability.get('state'));
+  const following = textsOf(durability.get('following')).join(', ') || 'no secondary';
+  const terms = `${numberOf(durability.get('required_secondaries'))} required, default ${textOf(durability.get('default'))}`;
+  return `${state === 'blocked' ? 'BLOCKED, synchronous writes are refused' : state}: followed by ${following} (${terms})`;
+}
+
+function suspensionText(suspension: TreeMap): string {
+  const by = suspension.get('reason') === 'promotion' ? 'the promotion' : 'an operator';
+  return `by ${by} at ${textOf(suspension.get('time'))}, until the secondaries have caught up`;
+}
