@@ -415,8 +415,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'promotion-without-leaving',
     file: 'replication/commands/promote.ts',
-    find: `'leave primary': () => runtime.stopRole(),`,
-    replace: `'leave primary': async () => undefined,`,
+    find: 'await runtime.stopRole();',
+    replace: '',
     breaks: 'a promoted cluster goes on following',
     profile: 'demote-and-lag',
   },

@@ -20,6 +20,7 @@ import {
   until,
   updatePrimary,
 } from './actors/operator.ts';
+import { promotionBehindPartition } from './actors/safety.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
 import { crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
 import type { Machine } from './world/machine.ts';
@@ -50,6 +51,20 @@ const NODES: Partial<Scenario> = {
   commitMs: 1,
   latencyMs: 1,
   readDelayChance: 0,
+};
+const SYNCHRONOUS: Partial<Scenario> = {
+  ...QUIET,
+  faults: {
+    crash: 15_000,
+    'power-loss': 20_000,
+    partition: 12_000,
+    'half-open': 10_000,
+    'slow-disk': 10_000,
+    pause: 20_000,
+  },
+  commands: { failover: 2, switchover: 1, rejoin: 6 },
+  thinkMs: 200,
+  operatorMs: 4000,
 };
 const NODE_TROUBLES: NodeTroubles = {
   kill: 5,
@@ -100,6 +115,31 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       for (const old of random.shuffled([a, b])) await rejoin(world, c, old);
       await world.scheduler.sleep(random.between(100, 3000));
     },
+  },
+  synchronous: {
+    about: 'every write waits for a secondary, through crashes, partitions and failovers',
+    scenario: { ...SYNCHRONOUS, safety: { durability: 1, durabilityTimeoutMs: 1000 } },
+  },
+  'synchronous-two': {
+    about: 'the same for two secondaries, and a promotion suspends nothing',
+    scenario: {
+      ...SYNCHRONOUS,
+      clusters: 3,
+      safety: { durability: 2, durabilityTimeoutMs: 1000, suspendOnPromotion: false },
+    },
+  },
+  'write-lease': {
+    about: 'a secondary is promoted while its primary runs on behind a partition, under a write lease',
+    scenario: {
+      faults: {},
+      commands: {},
+      clusters: 2,
+      clients: 3,
+      tenants: 0,
+      thinkMs: 100,
+      safety: { writeLease: { secondaries: 1, ttlMs: 3000 } },
+    },
+    story: promotionBehindPartition,
   },
   'promote-both': {
     about: 'both sides of a partition are primaries and take writes',

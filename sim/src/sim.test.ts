@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { INVARIANTS, NOT_WATCHED } from './checkers/invariants.ts';
+import { INVARIANTS } from './checkers/invariants.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
 import { knownKills } from './mutants/kill.ts';
@@ -66,11 +66,10 @@ test('each verb survives a crash, and a failover reports its exact loss', async 
   for (const profile of ['switchover', 'failback', 'crash-failover']) await mustHold(scenarioOf(24, profile));
 });
 
-test('every invariant from R1 to R32 is watched or has its reason', () => {
+test('every invariant from R1 to R33 is watched', () => {
   const watched = INVARIANTS.map(({ id }) => id);
-  const all = [...watched, ...Object.keys(NOT_WATCHED)];
-  const expected = Array.from({ length: 32 }, (_, i) => `R${i + 1}`);
-  assert.deepEqual([...all].sort(), [...expected].sort());
+  const expected = Array.from({ length: 33 }, (_, i) => `R${i + 1}`);
+  assert.deepEqual(watched, expected);
 });
 
 test('every mutant has a name of its own, a place in core, and a world that notices it', () => {

@@ -1,4 +1,5 @@
-/** All invariants that the simulation watches, and those it does not, each with the reason. */
+/** All invariants that the simulation watches. */
+
 import type { Invariant } from './checker.ts';
 import { R1 } from './r01-an-acknowledged-write-is-durable.ts';
 import { R2 } from './r02-one-request-is-one-record.ts';
@@ -14,6 +15,7 @@ import { R11 } from './r11-a-planned-failover-loses-nothing.ts';
 import { R12 } from './r12-nobody-promotes-itself.ts';
 import { R13 } from './r13-the-loss-is-exact.ts';
 import { R14 } from './r14-nothing-is-wiped-unasked.ts';
+import { R15 } from './r15-a-synchronous-write-is-on-secondaries.ts';
 import { R16 } from './r16-the-set-converges.ts';
 import { R17 } from './r17-a-resync-moves-what-differs.ts';
 import { R18 } from './r18-a-partial-secondary-is-not-promoted.ts';
@@ -31,6 +33,7 @@ import { R29 } from './r29-the-reported-lag-is-true.ts';
 import { R30 } from './r30-no-nonce-is-used-twice.ts';
 import { R31 } from './r31-nothing-made-outside-is-forgotten.ts';
 import { R32 } from './r32-one-node-writes.ts';
+import { R33 } from './r33-a-write-lease-leaves-one-writer.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -47,6 +50,7 @@ export const INVARIANTS: readonly Invariant[] = [
   R12,
   R13,
   R14,
+  R15,
   R16,
   R17,
   R18,
@@ -64,9 +68,5 @@ export const INVARIANTS: readonly Invariant[] = [
   R30,
   R31,
   R32,
+  R33,
 ];
-
-/** Invariants that no checker here watches, and why. */
-export const NOT_WATCHED: Readonly<Record<string, string>> = {
-  R15: 'writes that wait for secondaries (durability=remote:k) do not exist yet',
-};

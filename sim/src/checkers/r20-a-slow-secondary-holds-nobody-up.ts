@@ -6,7 +6,8 @@ const WRITE_MS_MAX = 2500;
 
 export const R20: Invariant = {
   id: 'R20',
-  sentence: 'What waits for a slow secondary is bounded, and no write of the primary waits for it.',
+  sentence:
+    'What waits for a slow secondary is bounded, and no asynchronous write of the primary waits for it.',
   watch: (world) => {
     const waiting = new Map<string, number>();
     const { faults } = world.scenario;
@@ -14,6 +15,7 @@ export const R20: Invariant = {
     const disturbed =
       (['slow-disk', 'pause', 'swizzle'] as const).some((kind) => faults[kind] !== undefined) ||
       world.scenario.profile === 'zombie-primary' ||
+      world.scenario.safety !== undefined ||
       (world.scenario.nodes ?? 1) > 1;
     return {
       sent(from, to, connection) {

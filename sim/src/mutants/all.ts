@@ -1,4 +1,5 @@
 /** All mutants: by the floor that they are in, and those of a judge. */
+
 import { BARRIER_MUTANTS } from '../../mutants/barrier.ts';
 import { BY_HAND_MUTANTS } from '../../mutants/by-hand.ts';
 import { CACHE_MUTANTS } from '../../mutants/caches.ts';
@@ -7,6 +8,7 @@ import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
 import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
+import { SAFETY_MUTANTS } from '../../mutants/safety.ts';
 import { TOKEN_MUTANTS } from '../../mutants/tokens.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -19,5 +21,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...CACHE_MUTANTS,
   ...MOUNT_MUTANTS,
   ...NODE_MUTANTS,
+  ...SAFETY_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];

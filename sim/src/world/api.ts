@@ -1,7 +1,9 @@
 /** Requests and answers as clients and operators see them. */
+
 import type { OperationName } from '@holdfast/api';
 import { text } from '@holdfast/core/base/bytes';
 import type { HttpAnswer } from '@holdfast/core/kernel/answer';
+import { DURABILITY_HEADER } from '@holdfast/core/kernel/cover';
 import type { Json, Request } from '@holdfast/core/logical/request';
 
 /**
@@ -10,7 +12,12 @@ import type { Json, Request } from '@holdfast/core/logical/request';
  *   lost      no answer came: it may have been done, or may be done later
  */
 export type Reply =
-  | { readonly kind: 'answered'; readonly status: number; readonly body: Json }
+  | {
+      readonly kind: 'answered';
+      readonly status: number;
+      readonly body: Json;
+      readonly durability?: string | undefined;
+    }
   | { readonly kind: 'refused' }
   | { readonly kind: 'lost' };
 
@@ -43,7 +50,7 @@ export function apiRequest(
 
 export function replyOf(answer: HttpAnswer): Reply {
   const body = answer.body.length === 0 ? {} : (JSON.parse(text(answer.body)) as Json);
-  return { kind: 'answered', status: answer.status, body };
+  return { kind: 'answered', status: answer.status, body, durability: answer.headers[DURABILITY_HEADER] };
 }
 
 /** `data` of an answer, empty when there is none. */

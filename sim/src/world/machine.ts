@@ -1,4 +1,5 @@
 /** A cluster, here of one node on one machine: its disk and clock, which stay, and its process, which comes and goes. */
+
 import { BACKENDS } from '@holdfast/core/backends';
 import type { Env, Log } from '@holdfast/core/base/env';
 import type { Outside } from '@holdfast/core/base/outside';
@@ -8,6 +9,7 @@ import type { CoreConfig } from '@holdfast/core/kernel/core';
 import { openLedger } from '@holdfast/core/ledger/open';
 import type { Json, Request } from '@holdfast/core/logical/request';
 import { UnwrapRefused } from '@holdfast/core/replication/deps';
+import { SAFETY_DEFAULTS, type SafetySettings } from '@holdfast/core/replication/safety/settings';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
 import { apiRequest, dataOf, type Reply, replyOf, succeeded } from './api.ts';
 import { simCrypto } from './crypto.ts';
@@ -37,6 +39,7 @@ export type MachineOptions = {
   readonly skewMs: number;
   readonly realCrypto: boolean;
   readonly logRetainedBytesMax: number | undefined;
+  readonly safety?: Partial<SafetySettings> | undefined;
   readonly watch: MachineWatch;
   readonly peer: (name: string) => Machine | undefined;
   readonly outside: (process: Process) => Outside;
@@ -308,6 +311,7 @@ export class Machine {
       unauthenticatedAccess: [],
       rawStorageEndpoint: false,
       sanitized: {},
+      safety: { ...SAFETY_DEFAULTS, ...this.options.safety },
       ...(logRetainedBytesMax !== undefined && { logRetainedBytesMax }),
     };
   }

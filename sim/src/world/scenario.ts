@@ -1,4 +1,5 @@
 /** What a world is made of, as data: drawn from a seed, kept with a failure, made smaller when it is shrunk. */
+import type { SafetySettings } from '@holdfast/core/replication/safety/settings';
 import { Random } from './random.ts';
 
 /** Classes of faults; each can be switched off by itself. */
@@ -76,6 +77,8 @@ export type Scenario = {
   readonly nodes?: number;
   /** Whether somebody borrows accounts that an engine makes outside. */
   readonly borrows?: true;
+  /** Synchronous mode and the write lease, on every cluster. */
+  readonly safety?: Partial<SafetySettings>;
 };
 
 /** Mean time between faults when a class is on, ms: the usual and how far it varies. */

@@ -199,6 +199,7 @@ export class World {
         skewMs: Math.round(random.between(-scenario.skewMs, scenario.skewMs)),
         realCrypto: scenario.realCrypto,
         logRetainedBytesMax: scenario.logRetainedBytesMax,
+        safety: scenario.safety,
         peer: (other) => this.machines.find((each) => each.name === other),
         outside: (process) => this.accounts.seenFrom(process),
         watch: {

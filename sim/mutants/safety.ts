@@ -1,0 +1,79 @@
+/** Bugs in synchronous mode and in the write lease. */
+import type { Mutant } from '../src/mutants/mutant.ts';
+
+const GUARD = 'replication/safety/write-guard.ts';
+
+export const SAFETY_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'a-timeout-counts-as-confirmed',
+    file: GUARD,
+    find: 'if (holders() >= wanted) return',
+    replace: 'return',
+    breaks: 'synchronous mode degrades silently behind a silent secondary',
+    profile: 'synchronous',
+  },
+  {
+    name: 'one-secondary-counts-for-all',
+    file: GUARD,
+    find: 'holding(sessions(), index).length',
+    replace: 'holding(sessions(), index).length * wanted',
+    breaks: 'remote:2 is acknowledged by the faster secondary',
+    profile: 'synchronous-two',
+  },
+  {
+    name: 'confirmed-one-record-early',
+    file: 'replication/safety/quorum.ts',
+    find: 'applied >= index',
+    replace: 'applied >= index - 1',
+    breaks: 'the confirmation of the record before counts for a write',
+    profile: 'synchronous',
+  },
+  {
+    name: 'a-suspension-says-remote',
+    file: GUARD,
+    find: 'local; wanted=',
+    replace: '',
+    breaks: 'a promoted cluster without secondaries claims that they have its writes',
+    profile: 'synchronous',
+  },
+  {
+    name: 'a-repeated-deletion-does-not-wait',
+    file: 'kernel/cover.ts',
+    find: '(pass.admitted || vouchesForState(pass))',
+    replace: 'pass.admitted',
+    breaks: 'a deletion that finds nothing to do is acknowledged by the primary alone',
+    profile: 'synchronous',
+  },
+  {
+    name: 'promoted-within-the-lease',
+    file: 'replication/commands/promote.ts',
+    find: 'await runtime.grantor.outwait(runtime.scope.signal);',
+    replace: '',
+    breaks: 'a secondary serves while its primary holds the write lease',
+    profile: 'write-lease',
+  },
+  {
+    name: 'a-restart-forgets-the-grant',
+    file: 'replication/safety/lease-grantor.ts',
+    find: 'this.#bind(this.#stored());',
+    replace: '',
+    breaks: 'a secondary that was restarted is promoted within the lease',
+    profile: 'write-lease',
+  },
+  {
+    name: 'the-lease-counts-from-its-arrival',
+    file: 'replication/ship/session.ts',
+    find: 'leaseRequests.find((request) => request.sequence === sequence)',
+    replace: '({ time: env.clock.now(), monotonic: env.clock.monotonic() })',
+    breaks: 'a grant that was long on its way outlasts the wait of the secondary',
+    profile: 'write-lease',
+  },
+  {
+    name: 'the-lease-is-checked-before-the-commit-only',
+    file: GUARD,
+    find: 'if (!this.mayWrite()) throw',
+    replace: 'if (false) throw',
+    breaks: 'a slow commit is acknowledged after the lease has ended',
+    profile: 'write-lease',
+  },
+];

@@ -1,0 +1,28 @@
+import type { Fact } from '../world/history.ts';
+import type { Invariant } from './checker.ts';
+
+export const R33: Invariant = {
+  id: 'R33',
+  sentence:
+    'Under a write lease that needs every secondary, a primary acknowledges no record that is younger than the promotion of one of them.',
+  watch(world) {
+    if (world.scenario.safety?.writeLease?.secondaries !== world.scenario.clusters - 1) return {};
+    /** The first record of the highest epoch. */
+    let opening: Fact | undefined;
+    const epochOf = (fact: Fact | undefined) => fact?.record.epoch.counter ?? 0;
+    return {
+      committed({ fresh }) {
+        for (const fact of fresh) if (epochOf(fact) > epochOf(opening)) opening = fact;
+      },
+      answered(machine, request) {
+        const { fact, number } = world.operations.of(request) ?? {};
+        if (fact === undefined || opening === undefined || epochOf(fact) >= epochOf(opening)) return;
+        if (fact.time > opening.time)
+          world.violate(
+            'R33',
+            `${machine.name} wrote and acknowledged #${number} after the promotion of ${opening.origin}`,
+          );
+      },
+    };
+  },
+};
