@@ -51,7 +51,7 @@ test('a connection, a role and a static role are made in forms, and their creden
   await visitor.press('Create role');
   await visitor.press('Generate credentials');
   assert.ok(await database.letsIn(await copied()));
-  assert.deepEqual(await violations(page), []);
+  assert.deepEqual(await violations(visitor), []);
   await visitor.press('Done');
 
   await page.getByText('Password or certificate').click();
