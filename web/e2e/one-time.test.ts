@@ -57,7 +57,7 @@ test('an authority and roles are made, and give a certificate and a password', a
   await visitor.press('Make password');
   await visitor.press('Show Password');
   assert.equal(
-    Object((await server.call('POST', 'ssh/verify', { otp: await shown('Password') })).data).username,
+    Object((await server.call('POST', 'ssh/verify', { otp: await shown('Password') }))['data']).username,
     'bob',
   );
 });
@@ -71,12 +71,12 @@ test('saving a role keeps the settings that were left alone', async () => {
     default_extensions: { a: '' },
   };
   await server.call('POST', 'ssh/roles/strict', role);
-  const before = (await server.call('GET', 'ssh/roles/strict')).data;
+  const before = (await server.call('GET', 'ssh/roles/strict'))['data'];
   await visitor.go('/secrets/ssh/ssh/role/strict/settings');
   await visitor.fill(/^Default extensions( |$)(?!template)/, '');
   await visitor.press('Save');
   await visitor.see('Saved');
-  assert.deepEqual((await server.call('GET', 'ssh/roles/strict')).data, {
+  assert.deepEqual((await server.call('GET', 'ssh/roles/strict'))['data'], {
     ...Object(before),
     default_extensions: {},
   });
@@ -88,7 +88,7 @@ test('a TOTP key shows its QR code, gives a code, and validates it once', async 
   for (const label of ['Name', 'Issuer', 'Account name']) await visitor.fill(label, 'shop');
   await visitor.press('Create key');
   await visitor.page.waitForFunction(
-    () => document.querySelector('canvas')?.getContext('2d')?.getImageData(0, 0, 1, 1).data[0] === 255,
+    "document.querySelector('canvas')?.getContext('2d')?.getImageData(0, 0, 1, 1).data[0] === 255",
   );
   await visitor.press('Done');
   await visitor.press('Get code');

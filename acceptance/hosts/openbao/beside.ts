@@ -185,7 +185,10 @@ async function holdfast(t: Cleanup): Promise<Server> {
 }
 
 /** `storage` is the stanza of a configuration; in memory when absent. */
-export async function openBao(t: Cleanup, storage?: (folder: string) => string): Promise<Server> {
+export async function openBao(
+  t: Cleanup,
+  storage?: (folder: string) => string,
+): Promise<Server & { readonly address: string; readonly caFile: string }> {
   const program = needOpenBao();
   const home = mkdtempSync(join(tmpdir(), 'openbao-'));
   const caFile = join(home, 'vault-ca.pem');
@@ -218,6 +221,8 @@ export async function openBao(t: Cleanup, storage?: (folder: string) => string):
   return {
     kept: new Map(),
     rootToken: 'root',
+    address: `https://${address}`,
+    caFile,
     ask({ method, path, body, shows, ...options }) {
       const server = { address: `https://${address}`, caFile };
       return callApi({ ...server, ...options, ...(shows && { shows }) }, method, path, body);

@@ -139,7 +139,6 @@ export const sysImportSecretId = declare({
 const KEY = {
   ...MOUNT,
   ...ID,
-  name: { type: 'string', default: '', description: 'Its name.' },
   private_key: { type: 'string', required: true, sensitive: true, description: 'The private key in PEM.' },
 } as const;
 
@@ -150,7 +149,48 @@ export const sysImportSshIssuer = declare({
   description: 'Roles may name their issuer by its id.',
   fields: {
     ...KEY,
+    name: { type: 'string', default: '', description: 'Its name.' },
     public_key: { type: 'string', required: true, public: true, description: 'The public key.' },
   },
   operations: { update: { summary: 'Store an issuer.', access: 'sudo', status: 204 } },
+});
+
+export const sysImportPkiKey = declare({
+  backend: 'sys',
+  path: 'import/pki-key',
+  synopsis: 'Stores a PKI key with its old id.',
+  description: 'The issuers of this key can sign from then on.',
+  fields: { ...KEY },
+  operations: { update: { summary: 'Store a key.', access: 'sudo', status: 204 } },
+});
+
+const CERTIFICATE = {
+  ...MOUNT,
+  certificate: { type: 'string', required: true, public: true, description: 'The certificate in PEM.' },
+} as const;
+
+export const sysImportPkiIssuer = declare({
+  backend: 'sys',
+  path: 'import/pki-issuer',
+  synopsis: 'Stores a PKI issuer with its old id.',
+  description: 'Roles, policies and the addresses within certificates may name an issuer by its id.',
+  fields: {
+    ...CERTIFICATE,
+    ...ID,
+    crl_number: {
+      type: 'int',
+      default: 0,
+      description: 'Number of its latest CRL. The next one here has a higher number.',
+    },
+  },
+  operations: { update: { summary: 'Store an issuer.', access: 'sudo', status: 204 } },
+});
+
+export const sysImportPkiCertificate = declare({
+  backend: 'sys',
+  path: 'import/pki-certificate',
+  synopsis: 'Stores an issued certificate with its old revocation.',
+  description: 'A certificate that is revoked here stays revoked.',
+  fields: { ...CERTIFICATE, revocation_time: TIME },
+  operations: { update: { summary: 'Store a certificate.', access: 'sudo', status: 204 } },
 });

@@ -26,14 +26,19 @@ import { checkCount, defaultsOf } from './settings.ts';
 
 export type Added<T> = { readonly entry: T; readonly isNew: boolean };
 
-export async function addKey(place: Place, pair: KeyPair, name = ''): Promise<Added<NamedKey>> {
+export async function addKey(
+  place: Place,
+  pair: KeyPair,
+  name = '',
+  id = uuid(place.env.entropy),
+): Promise<Added<NamedKey>> {
   const { view, env } = place;
   const catalog = await getCatalog(view);
   const keyHash = shortHash(env, pair.publicKey);
   const known = catalog.keys.find((key) => key.keyHash === keyHash);
   if (known !== undefined) return { entry: known, isNew: false };
   // Callers made the pair, or read it by keyPairIn.
-  const entry = { ...(keyFactsOf(pair.publicKey) as KeyFacts), id: uuid(env.entropy), name, keyHash };
+  const entry = { ...(keyFactsOf(pair.publicKey) as KeyFacts), id, name, keyHash };
   view.put(`key/${entry.id}`, concat(pair.publicKey, pair.privateKey));
   await changeCatalog(place, {
     keys: checkCount('the list of keys', [...catalog.keys, entry]),
@@ -49,10 +54,10 @@ export async function addIssuer(
   certificate: Certificate,
   name = '',
   algorithm = '',
+  id = uuid(place.env.entropy),
 ): Promise<Added<Issuer>> {
   const { view, env } = place;
   const catalog = await getCatalog(view);
-  const id = uuid(env.entropy);
   const parents = (await isChild(env, certificate, certificate)) ? [id] : [];
   const others: Issuer[] = [];
   const pace = paceOf(env);

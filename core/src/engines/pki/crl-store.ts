@@ -63,6 +63,20 @@ export function getHead(view: Tx, issuer: Issuer, kind: ListKind): Promise<ListH
   return getFrozenJson<ListHead>(view, headKey(issuer, kind));
 }
 
+/** Lets the next list follow the last one of another server, by a head that is out of date. */
+export async function continueLists(view: Tx, issuer: Issuer, number: number): Promise<void> {
+  if (number <= ((await getHead(view, issuer, 'complete'))?.number ?? 0)) return;
+  const head: ListHead = {
+    number,
+    baseNumber: undefined,
+    thisUpdate: 0,
+    nextUpdate: 0,
+    stamp: 'imported',
+    parts: 0,
+  };
+  putJson(view, headKey(issuer, 'complete'), head);
+}
+
 /** Readers need no token: however short the periods are, time alone makes one list in a second. */
 const AGE_MS_MIN = 1000;
 

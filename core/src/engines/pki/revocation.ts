@@ -49,15 +49,23 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
       return {
         warnings: [`certificate with serial ${withColons(serial)} already expired; refusing to add to CRL`],
       };
-    const signer = await signerOf(place, certificate);
-    revocation = {
-      time: now,
-      notAfter: certificate.notAfter,
-      list: signer ? authorityOf(signer) : shortHash(env, certificate.issuer),
-    };
+    revocation = await revocationOf(place, certificate, now);
     await recordRevocation(place, serial, revocation);
   }
   return { data: { ...shownRevocation(revocation.time), state: 'revoked' } };
+}
+
+export async function revocationOf(
+  place: Place,
+  certificate: Certificate,
+  time: number,
+): Promise<Revocation> {
+  const signer = await signerOf(place, certificate);
+  return {
+    time,
+    notAfter: certificate.notAfter,
+    list: signer ? authorityOf(signer) : shortHash(place.env, certificate.issuer),
+  };
 }
 
 export async function recordRevocation(place: Place, serial: string, revocation: Revocation): Promise<void> {

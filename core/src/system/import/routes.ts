@@ -3,6 +3,9 @@ import { accessorRoute } from './accessor.ts';
 import { entityRoute } from './entity.ts';
 import { groupRoute } from './group.ts';
 import { journalRoute } from './journal.ts';
+import { pkiCertificateRoute } from './pki-certificate.ts';
+import { pkiIssuerRoute } from './pki-issuer.ts';
+import { pkiKeyRoute } from './pki-key.ts';
 import { secretRoute } from './secret.ts';
 import { secretIdRoute } from './secret-id.ts';
 import { sshIssuerRoute } from './ssh-issuer.ts';
@@ -12,6 +15,9 @@ export const importRoutes: readonly Route[] = [
   entityRoute,
   groupRoute,
   journalRoute,
+  pkiCertificateRoute,
+  pkiIssuerRoute,
+  pkiKeyRoute,
   secretIdRoute,
   secretRoute,
   sshIssuerRoute,

@@ -3,8 +3,10 @@ import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/ap
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { isSet, only, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
+import { database } from './parts/database.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
 import { cert, jwt, kubernetes, token, userpass } from './parts/logins.ts';
+import { pki } from './parts/pki.ts';
 import { ssh } from './parts/ssh.ts';
 import { totp } from './parts/totp.ts';
 import { transit } from './parts/transit.ts';
@@ -29,7 +31,7 @@ const TABLES: readonly Table[] = [
     prefix: '',
     storage: 'logical/',
     absent: ABSENT_ENGINES,
-    types: { kv: kvVersion1, 'kv-v2': kvVersion2, ssh, totp, transit },
+    types: { kv: kvVersion1, 'kv-v2': kvVersion2, database, pki, ssh, totp, transit },
   },
   {
     folder: 'auth/',

@@ -25,6 +25,9 @@ const USUAL: Readonly<Record<string, Tree>> = {
   not_before_bound: 'permit',
 };
 
+/** Stands in for a hidden secret that a configuration cannot be without. */
+export const HIDDEN = 'left-at-the-old-server';
+
 /** The items of an endpoint such as `roles/{name}`. */
 export function named(place: Place, endpoint: Endpoint, adapt?: Adapt): Section {
   const folder = endpoint.path.replace(/\{.*/, '');
@@ -45,6 +48,16 @@ export function single(place: Place, endpoint: Endpoint, adapt?: Adapt): Section
     load: (name) => itemOf(place, endpoint, '', name, adapt),
     isBuiltIn: () => true,
     remove: async () => endpoint.operations.delete && place.target.delete(place.mount + path),
+  };
+}
+
+/** A setting that names other items. This server changes it as those come and go, so no change of it is a conflict. */
+export function reference(place: Place, endpoint: Endpoint, member: string): Section {
+  const { path } = endpoint;
+  return {
+    ...single(place, endpoint),
+    names: async () => (isSet((await place.source.read(place.mount + path))?.get(member)) ? [path] : []),
+    present: async () => new Map(),
   };
 }
 

@@ -8,7 +8,7 @@ import { userpassUser } from '@holdfast/api/endpoints/userpass';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { only, plus } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, listed, named, single } from '../settings.ts';
+import { bodyOf, HIDDEN, listed, named, single } from '../settings.ts';
 
 export function* token(place: Place): Iterable<Section> {
   // A read leaves these out while they are empty, and a write without them keeps what was.
@@ -36,7 +36,7 @@ export function* jwt(place: Place): Iterable<Section> {
       `${mount}config`,
       'oidc_client_secret is hidden; write the configuration again with it, or give -source-raw',
     );
-    return plus(config, { oidc_client_secret: 'left-at-the-old-server' });
+    return plus(config, { oidc_client_secret: HIDDEN });
   });
   yield named(place, jwtRole);
 }

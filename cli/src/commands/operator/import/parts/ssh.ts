@@ -1,23 +1,18 @@
 /** SSH roles, and from sys/raw the authority of Vault or the issuers of OpenBao. */
 import { sshConfigCa, sshConfigIssuers, sshRole, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
-import { isSet, only, plus } from '../members.ts';
+import { only, plus } from '../members.ts';
 import type { RawStorage } from '../raw-storage.ts';
 import type { Place, Section } from '../section.ts';
-import { named, single } from '../settings.ts';
+import { named, reference, single } from '../settings.ts';
 
 export async function* ssh(place: Place): AsyncIterable<Section> {
   const { source, report, mount, raw } = place;
   yield named(place, sshRole);
-  const unbound = single(place, sshZeroAddress);
-  yield {
-    ...unbound,
-    names: async () =>
-      isSet((await source.read(`${mount}config/zeroaddress`))?.get('roles')) ? unbound.names() : [],
-  };
+  yield reference(place, sshZeroAddress, 'roles');
   const ids = await source.list(`${mount}issuers`);
   if (raw !== undefined) {
     yield issuers(place, raw, ids);
-    yield ids.length > 0 ? single(place, sshConfigIssuers) : authority(place, raw);
+    yield ids.length > 0 ? reference(place, sshConfigIssuers, 'default') : authority(place, raw);
   } else if (ids.length > 0 || (await source.read(`${mount}config/ca`))) {
     report.leave(
       `${mount}config/ca`,

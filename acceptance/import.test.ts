@@ -1,0 +1,66 @@
+/** How `operator import` decides between two servers. The old one is a Holdfast here; hosts/openbao has a real OpenBao. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { runCli } from '../tools/cluster/cli.ts';
+import { get, put, startSite } from './site.ts';
+
+const [old, here] = await Promise.all([startSite({ after }, 'old'), startSite({ after }, 'new')]);
+await old.must('POST', 'sys/mounts/secret', { type: 'kv-v2' });
+
+function moveIn(flags: readonly string[] = [], token = old.rootToken, source = old) {
+  const named = [
+    `-source-address=${source.node.clientEnv()['VAULT_ADDR']}`,
+    `-source-ca-cert=${source.node.tls.caFile}`,
+  ];
+  return runCli(['operator', 'import', ...named, ...flags], {
+    env: { ...here.node.clientEnv(here.rootToken), VAULT_SOURCE_TOKEN: `${token}\r\n` },
+  });
+}
+
+test('a write to the new server outlasts every run without -overwrite', async () => {
+  const names = ['both', 'gone', 'kept', 'theirs', 'ours', 'own'];
+  for (const name of names.slice(0, -1)) await put(old, name, 'first');
+  assert.equal((await moveIn()).status, 0);
+  for (const name of ['both', 'theirs']) await put(old, name, 'theirs');
+  for (const name of ['both', 'kept', 'ours', 'own']) await put(here, name, 'ours');
+  for (const name of ['gone', 'kept']) await old.must('DELETE', `secret/metadata/${name}`);
+  const values = () => Promise.all(names.map((name) => get(here, name)));
+  const { status, stdout } = await moveIn();
+  assert.equal(status, 2);
+  assert.match(
+    stdout,
+    /Failed:\n {2}secret\/metadata\/both\n {2}secret\/metadata\/kept\n +both servers changed it/,
+  );
+  assert.deepEqual(await values(), ['ours', undefined, 'ours', 'theirs', 'ours', 'ours']);
+  assert.equal((await moveIn(['-overwrite'])).status, 0);
+  assert.deepEqual(await values(), ['theirs', undefined, undefined, 'theirs', 'first', 'ours']);
+});
+
+test('a folder that the token may not list does not count as deleted', async () => {
+  await put(old, 'closed/one', 1);
+  await moveIn();
+  const policy =
+    'path "*" { capabilities = ["read", "list", "sudo"] }\npath "secret/metadata/closed*" { capabilities = ["deny"] }';
+  await old.must('POST', 'sys/policies/acl/reader', { policy });
+  const token = (await old.must('POST', 'auth/token/create', { policies: ['reader'] })).auth.client_token;
+  assert.match((await moveIn([], token)).stdout, /permission denied; -skip=secret\/metadata\/closed\//);
+  const { status, stdout } = await moveIn(['-skip=secret/metadata/closed/'], token);
+  assert.equal(status, 0, stdout);
+  assert.equal(await get(here, 'closed/one'), 1);
+});
+
+test('a mount follows its move, and outlasts its removal until -overwrite', async () => {
+  await old.must('POST', 'sys/remount', { from: 'secret', to: 'moved' });
+  assert.equal((await moveIn()).status, 0);
+  await old.must('DELETE', 'sys/mounts/moved');
+  assert.match((await moveIn()).stdout, /the mount is gone from the old server/);
+  await here.must('GET', 'moved/data/own');
+  assert.equal((await moveIn(['-overwrite'])).status, 0);
+  assert.equal((await here.call('GET', 'moved/data/own')).status, 404);
+});
+
+test('a wrong token, a closed sys/raw and one cluster on both sides end the run before it begins', async () => {
+  assert.match((await moveIn([], 'wrong')).stderr, /the old server answers 403/);
+  assert.match((await moveIn(['-source-raw'])).stderr, /raw_storage_endpoint/);
+  assert.match((await moveIn([], here.rootToken, here)).stderr, /the same cluster/);
+});

@@ -1,0 +1,83 @@
+/** Database connections and roles. An import changes no password at any database. */
+import {
+  DATABASE_PLUGINS,
+  databaseConnection,
+  databaseRole,
+  databaseStaticRole,
+} from '@holdfast/api/endpoints/database';
+import { mapOf, textOf } from '../../../../output/tree.ts';
+import { plus, without } from '../members.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { bodyOf, HIDDEN, listed, named } from '../settings.ts';
+
+const ROTATED_TWICE =
+  'both servers rotate this password from now on; end that at the old one when the clients move';
+
+export function* database(place: Place): Iterable<Section> {
+  const lacking = new Set<string>();
+  yield { ...named(place, databaseConnection), load: (name) => connectionOf(place, name, lacking) };
+  yield named(place, databaseRole, (role) => (lacking.has(textOf(role.get('db_name'))) ? undefined : role));
+  yield { ...named(place, databaseStaticRole), load: (name) => staticRoleOf(place, name, lacking) };
+}
+
+/** Adds a connection of an unknown plugin to `lacking`. */
+async function connectionOf(place: Place, name: string, lacking: Set<string>): Promise<Item | undefined> {
+  const { target, report, raw } = place;
+  const path = `${place.mount}config/${name}`;
+  const shown = await listed(place, `config/${name}`);
+  if (shown === undefined) return undefined;
+  if (!DATABASE_PLUGINS.some((plugin) => plugin === shown.get('plugin_name'))) {
+    lacking.add(name);
+    return report.leave(
+      path,
+      `Holdfast lacks ${textOf(shown.get('plugin_name'))}; the connection stays with the old server, and so do its roles`,
+    );
+  }
+  if (raw === undefined)
+    report.leave(path, 'the password is hidden; write it to this path, or give -source-raw');
+  if (shown.get('rotation_period') || shown.get('rotation_schedule')) report.leave(path, ROTATED_TWICE);
+  const details = mapOf(((await raw?.json(`config/${name}`)) ?? shown).get('connection_details'));
+  const settings = without(shown, [
+    'connection_details',
+    'root_credentials_rotate_statements',
+    'plugin_version',
+    'running_plugin_version',
+  ]);
+  const content = plus(new Map([...details, ...bodyOf(place, databaseConnection, path, settings)]), {
+    root_rotation_statements: shown.get('root_credentials_rotate_statements'),
+    verify_connection: false,
+  });
+  return {
+    content,
+    write: (present) => target.write(path, plus(content, { password: raw || present ? undefined : HIDDEN })),
+  };
+}
+
+async function staticRoleOf(
+  place: Place,
+  name: string,
+  lacking: ReadonlySet<string>,
+): Promise<Item | undefined> {
+  const { source, target, report, mount } = place;
+  const path = `${mount}static-roles/${name}`;
+  const role = await listed(place, `static-roles/${name}`);
+  if (role === undefined || lacking.has(textOf(role.get('db_name')))) return undefined;
+  report.leave(path, ROTATED_TWICE);
+  const settings = bodyOf(
+    place,
+    databaseStaticRole,
+    path,
+    without(role, ['last_vault_rotation', 'next_vault_rotation']),
+  );
+  const content = plus(settings, {
+    password: (await source.read(`${mount}static-creds/${name}`))?.get('password'),
+  });
+  return {
+    content,
+    async write() {
+      await target.write(path, plus(content, { skip_import_rotation: true }));
+      // The setting has done its work, and reads as it did.
+      await target.write(path, { skip_import_rotation: role.get('skip_import_rotation') ?? false });
+    },
+  };
+}

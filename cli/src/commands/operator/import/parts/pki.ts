@@ -1,0 +1,159 @@
+/** PKI: issuers under their old ids, certificates with their revocations, roles, settings, and from sys/raw the keys. */
+import { pkiRole } from '@holdfast/api/endpoints/pki';
+import { pkiConfigAcme } from '@holdfast/api/endpoints/pki-acme';
+import {
+  pkiConfigCluster,
+  pkiConfigIssuers,
+  pkiConfigKeys,
+  pkiConfigUrls,
+} from '@holdfast/api/endpoints/pki-issuers';
+import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-revocation';
+import { numberOf, textOf } from '../../../../output/tree.ts';
+import { only, without } from '../members.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { listed, named, reference, single } from '../settings.ts';
+
+/** Members of an issuer that other sections bring about. */
+const DERIVED = ['ca_chain', 'key_id', 'revoked', 'revocation_time', 'revocation_time_rfc3339'];
+/** The OID of the extension "CRL number" in DER, and the tag of its value. */
+const CRL_NUMBER = '0603551d1404';
+
+export async function* pki(place: Place): AsyncIterable<Section> {
+  const { source, target, report, mount } = place;
+  for (const endpoint of [...pkiConfigCluster, ...pkiConfigUrls, ...pkiConfigCrl])
+    yield single(place, endpoint);
+  for (const endpoint of pkiConfigAutoTidy) {
+    // OpenBao shows its second buffer also where nobody chose one.
+    yield single(place, endpoint, (config) =>
+      config.get('revoked_safety_buffer') === config.get('safety_buffer')
+        ? without(config, ['revoked_safety_buffer'])
+        : config,
+    );
+  }
+  yield { folder: 'key/', names: () => source.list(`${mount}keys`), load: (id) => keyOf(place, id) };
+  const issuers = await source.list(`${mount}issuers`);
+  yield {
+    folder: 'issuer/',
+    names: async () => issuers,
+    load: (id) => issuerOf(place, id),
+    present: (id) => target.read(`${mount}issuer/${id}`).then((issuer) => issuer && without(issuer, DERIVED)),
+  };
+  if (issuers.length === 0 && (await source.read(`${mount}config/issuers`)) === undefined) {
+    report.leave(
+      `${mount}config/ca`,
+      'the old server lists no issuers, as Vault before 1.11; upgrade it, or import your copy of the authority',
+    );
+  }
+  for (const endpoint of [...pkiConfigIssuers, ...(place.raw ? pkiConfigKeys : [])]) {
+    yield reference(place, endpoint, 'default');
+  }
+  yield certificates(place);
+  yield revokedIssuers(place, issuers);
+  for (const endpoint of pkiRole) yield named(place, endpoint);
+  for (const endpoint of pkiConfigAcme) {
+    yield single(place, endpoint, (config) => {
+      if (config.get('enabled'))
+        report.leave(`${mount}acme`, 'ACME accounts stay with the old server; clients register again');
+      return config;
+    });
+  }
+}
+
+async function keyOf({ target, report, mount, raw }: Place, id: string): Promise<Item | undefined> {
+  const path = `${mount}key/${id}`;
+  if (raw === undefined)
+    return report.leave(
+      path,
+      'the private key is hidden, so its issuer signs nothing here; write your copy to keys/import, or give -source-raw',
+    );
+  const content = only(await raw.json(`config/key/${id}`), ['name', 'private_key']);
+  if (!textOf(content.get('private_key')).includes('PRIVATE KEY'))
+    return report.leave(path, 'an HSM or a KMS holds the key; make a new issuer here');
+  return {
+    content,
+    async write() {
+      await target.write('sys/import/pki-key', { mount, id, private_key: content.get('private_key') });
+      await target.write(path, { key_name: content.get('name') });
+    },
+  };
+}
+
+async function issuerOf(place: Place, id: string): Promise<Item | undefined> {
+  const { target, mount } = place;
+  const issuer = await listed(place, `issuer/${id}`);
+  if (issuer === undefined) return undefined;
+  const settings = without(issuer, DERIVED);
+  const signsLists = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
+  const number = signsLists ? await crlNumber(place, id) : 0;
+  return {
+    content: [settings, number],
+    async write() {
+      await target.write('sys/import/pki-issuer', {
+        mount,
+        id,
+        certificate: issuer.get('certificate'),
+        crl_number: number,
+      });
+      await target.write(`${mount}issuer/${id}`, settings);
+    },
+  };
+}
+
+/** Relying parties take a list with a lower number for an old one. Complete and delta lists share their numbers. */
+async function crlNumber({ source, mount }: Place, id: string): Promise<number> {
+  let highest = 0;
+  for (const path of ['crl', 'crl/delta']) {
+    const pem = textOf((await source.read(`${mount}issuer/${id}/${path}`))?.get('crl'));
+    const der = Buffer.from(pem.replace(/-----[^-]+-----/g, ''), 'base64');
+    const at = der.lastIndexOf(CRL_NUMBER, undefined, 'hex');
+    // The length of the value and the tag of its INTEGER come first.
+    const [length = 0, ...rest] = at < 0 ? [] : der.subarray(at + CRL_NUMBER.length / 2 + 2);
+    highest = Math.max(
+      highest,
+      rest.slice(0, length).reduce((sum, byte) => sum * 256 + byte, 0),
+    );
+  }
+  return highest;
+}
+
+function certificates(place: Place): Section {
+  const { source, target, mount } = place;
+  return {
+    folder: 'cert/',
+    async names() {
+      const serials = [await source.list(`${mount}certs`), await source.list(`${mount}certs/revoked`)].flat();
+      return [...new Set(serials.map((serial) => serial.replaceAll('-', ':')))];
+    },
+    async load(serial) {
+      const stored = await listed(place, `cert/${serial}`);
+      if (stored === undefined) return undefined;
+      const seconds = numberOf(stored.get('revocation_time'));
+      const content = {
+        certificate: stored.get('certificate'),
+        revocation_time:
+          seconds > 0
+            ? textOf(stored.get('revocation_time_rfc3339')) || new Date(seconds * 1000).toISOString()
+            : '',
+      };
+      return { content, write: () => target.write('sys/import/pki-certificate', { ...content, mount }) };
+    },
+    // An import only adds to these, so nothing conflicts; the tidy of this server clears away expired ones.
+    present: async () => undefined,
+  };
+}
+
+/** After all issuers, so that the CRL of each parent gets them. */
+function revokedIssuers({ source, target, mount }: Place, ids: readonly string[]): Section {
+  return {
+    folder: 'issuer/',
+    kind: 'revoked',
+    names: async () => ids,
+    async load(id) {
+      const path = `${mount}issuer/${id}`;
+      return (await source.read(path))?.get('revoked')
+        ? { content: true, write: () => target.write(`${path}/revoke`, {}) }
+        : undefined;
+    },
+    present: async () => undefined,
+  };
+}

@@ -1,0 +1,25 @@
+/** sys/import/pki-issuer. */
+import { sysImportPkiIssuer } from '@holdfast/api/endpoints/sys-import';
+import { badRequest } from '../../base/refusal.ts';
+import { findIssuer, getCatalog } from '../../engines/pki/catalog.ts';
+import { addIssuer } from '../../engines/pki/catalog-changes.ts';
+import { continueLists } from '../../engines/pki/crl-store.ts';
+import { certificateIn } from '../../engines/pki/encoding.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { NO_CONTENT } from '../../logical/request.ts';
+import { idOf, placeAt } from './given.ts';
+
+export const pkiIssuerRoute = systemRoute(sysImportPkiIssuer, {
+  async update({ tx, env, fields }) {
+    const { view } = await placeAt(tx, fields.mount, 'pki');
+    const id = idOf(fields.id);
+    const certificate = certificateIn(fields.certificate);
+    if (!certificate.isAuthority) throw badRequest('the certificate is of no authority');
+    const holder = findIssuer(await getCatalog(view), id);
+    const { entry, isNew } = await addIssuer({ view, env }, certificate, '', '', id);
+    if (entry.id !== id) throw badRequest(`the mount has this issuer as ${entry.id}`);
+    if (isNew && holder !== undefined) throw badRequest('another issuer has this id');
+    await continueLists(view, entry, fields.crl_number);
+    return NO_CONTENT;
+  },
+});
