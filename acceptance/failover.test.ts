@@ -5,10 +5,11 @@ import { runCli } from '../tools/cluster/cli.ts';
 import { until } from '../tools/cluster/node.ts';
 import { get, inSync, put, type Site, startPair } from './site.ts';
 
+const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
+
 async function dr(site: Site, words: string, status = 0): Promise<string> {
   const env = { ...site.node.clientEnv(site.rootToken), XDG_CACHE_HOME: site.node.folder };
   const done = await runCli(['operator', 'dr', ...words.split(' ')], { env, stdin: site.keys.join('\r\n') });
-  console.log(`$ ${site.node.name} ${words}\n${done.stderr}${done.stdout}`); //DEBUG
   assert.equal(done.status, status, done.stderr);
   return done.stdout || done.stderr;
 }
@@ -47,7 +48,12 @@ test('failover, follow and failback: one command each, and a report with the exa
   const { missing } = JSON.parse(await dr(b, 'report -format=json'));
   assert.deepEqual([missing.exact, missing.records], [true, 1]);
 
-  assert.match(await dr(a, 'failback'), /Gap +at most .*\nMissing +Nothing is missing/);
+  const failback = dr(a, 'failback -key-link');
+  const attempt = () => a.must('GET', `${CEREMONY}/attempt`);
+  await until('the link is made', async () => (await attempt()).started);
+  const { nonce } = await attempt();
+  for (const key of a.keys.slice(1)) await a.must('PUT', `${CEREMONY}/update`, { key, nonce, deliver: true });
+  assert.match(await failback, /Gap +at most .*\nMissing +Nothing is missing/);
   assert.deepEqual([await get(a, 'late'), await get(a, 'after')], [undefined, 2]);
   await inSync(a, b);
 });

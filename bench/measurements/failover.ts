@@ -3,7 +3,7 @@ import { runCli } from '../../tools/cluster/cli.ts';
 import { measurement, type Run } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
-import { enablePrimary, expectEqual, failoverToken, secondaryOf } from '../rig/replication.ts';
+import { enablePrimary, expectEqual, failoverToken, secondaryOf, untilStatus } from '../rig/replication.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
@@ -38,6 +38,10 @@ async function turn(run: Run, secrets: number) {
   await atRest(second.pid, REST_MS_MAX);
   const gapMs: number = (await order('switchover', second, token)).gap_ms;
   await expectEqual(second, first);
+  // A standby that was once a primary has the code for certificates loaded, and a real one has not.
+  await first.node.stop();
+  await first.open();
+  await untilStatus(first, ({ state }) => state === 'stream-wals');
   await atRest(first.pid, REST_MS_MAX);
   await second.node.stop('SIGKILL');
   const cpuUs = watchCpu(first.pid);
@@ -51,7 +55,7 @@ async function turn(run: Run, secrets: number) {
 }
 
 async function order(verb: string, { node }: Server, token: string) {
-  const env = { VAULT_ADDR: node.address, VAULT_CACERT: node.tls.caFile };
+  const env = node.clientEnv();
   const done = await runCli(['operator', 'dr', verb, '-dr-token=-', '-format=json'], { env, stdin: token });
   if (done.status !== 0) throw new Error(`the ${verb} failed: ${done.stderr}`);
   return JSON.parse(done.stdout);

@@ -128,6 +128,7 @@ test('only a token of the new primary lets a cluster follow it', async (t) => {
   );
   assert.equal(nodeOf(a).state, 'fenced');
   assert.equal((await post(a, `${DR}/follow`, { primary_token: b.token }))['state'], 'done');
+  assert.partialDeepStrictEqual(await post(a, `${DR}/follow`), { id: 1, state: 'done' });
   assert.equal((await reportsOf(b))[0]?.missing?.exact, true);
 });
 

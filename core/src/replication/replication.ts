@@ -36,6 +36,7 @@ import { createWhoServes } from './status/who-serves.ts';
 import { dropStranded, exportStranded, listStranded, readStranded } from './sync/stranded.ts';
 import { surveyStranded } from './sync/stranded-survey.ts';
 import { TEXT } from './texts.ts';
+import { follows } from './verbs/steps.ts';
 import { createVerbs } from './verbs/verbs.ts';
 
 export type { ReplicationDeps, UnwrapAtPrimary } from './deps.ts';
@@ -43,6 +44,7 @@ export { UnwrapRefused } from './deps.ts';
 
 /** What a primary is ordered to do, and a fenced one by its own tokens, too. */
 const OF_PRIMARIES = 'sys/replication/dr/primary/';
+const FOLLOW = 'sys/replication/dr/follow';
 
 export function createReplication(deps: ReplicationDeps): ReplicationControl & ReplicationRuntime {
   const runtime = createRuntime(deps);
@@ -94,15 +96,16 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       const fenced = runtime.role() === 'fenced';
       // The one DR operation that a cluster which is no secondary yet has: its own tokens order it.
       const own = mode === 'disabled' && path === 'sys/replication/dr/secondary/generate-public-key';
-      // A primary answers a verb that is sent again, and does nothing.
-      const repeats = runtime.role() === 'primary' && VERB_GRANTS.has(path);
+      // Where a verb has changed the role already, the same request only waits and gets the report.
+      const repeats =
+        runtime.role() === 'primary' ? VERB_GRANTS.has(path) : path === FOLLOW && follows(runtime);
       if (mode !== 'secondary' && mode !== 'bootstrapping' && !own && !fenced && !repeats)
         throw badRequest(TEXT.notSecondary);
       const field = body['dr_operation_token'];
       // Without a secondary's data there is nothing to tell about operation tokens.
       if (own && (token === undefined || token === '')) throw permissionDenied();
       const presented = typeof field === 'string' && field !== '' ? pastedText(field) : token;
-      const leaves = path.startsWith(OF_PRIMARIES) || path === 'sys/replication/dr/follow';
+      const leaves = path.startsWith(OF_PRIMARIES) || path === FOLLOW;
       const serviceTokens = mode === 'bootstrapping' || own || repeats || (fenced && leaves);
       const plain = { operation: 'update', sudo: false, remoteAddress: '' } as const;
       const request = { token: presented, path, body, serviceTokens, repeats, ...plain, ...asked };

@@ -90,6 +90,8 @@ export interface Runtime {
   observe(): Promise<void>;
   /** Waits for word of the secondaries of an earlier reign, as after a start, before this cluster serves anybody. */
   callRoll(): void;
+  /** Asks the other secondaries of this one's primary whether one of them was promoted. Bounded. */
+  askSiblings(): Promise<void>;
   /** Writes down that a snapshot of this primary leaves it: from now on a copy may serve somewhere. */
   noteCopy(): Promise<void>;
   /** Lets writes pass again after a freeze, unless this cluster is fenced or about to be. */
@@ -574,6 +576,7 @@ export function createRuntime(deps: ReplicationDeps): Runtime {
     noteCopy,
     resume,
     callRoll,
+    askSiblings: () => succession.ask(scope.signal),
     stopBootstrap: async () => bootstrapper?.stop(),
     async observe() {
       row = await barrier.read(loadRole);

@@ -4,7 +4,8 @@ import type { Peer } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
 import { lossText, outlookOf } from '../status/outlook.ts';
 import { clusterView, primaryIn, selfOf } from '../status/peers.ts';
-import { servingFacts, servingOf } from '../status/serving.ts';
+import { SILENT_MS_MAX } from '../status/protection.ts';
+import { servingFacts, servingOf, spoken } from '../status/serving.ts';
 import { stopsIn, verdictOf } from '../status/verdict.ts';
 import { nameOf, placeOf } from '../status/words.ts';
 import { openRun, type Run } from './journal.ts';
@@ -63,7 +64,10 @@ export async function planOf(runtime: Runtime, verb: Verb, runs: readonly Run[])
     obstacles,
     loss: lossOf(situation, joins),
     needs: joins ? ['dr_operation_token', 'primary_token'] : ['dr_operation_token'],
-    steps: stepViews({ verb, self, other, done: resumed?.done ?? {} }, 'pending'),
+    steps: stepViews(
+      { verb, self, other, done: { ...(linked && { enroll: 0, join: 0 }), ...resumed?.done } },
+      'pending',
+    ),
   };
 }
 
@@ -112,7 +116,7 @@ function refusalOf(situation: Situation): string | undefined {
 function obstaclesOf({ verb, verdict, linked, other }: Situation): readonly string[] {
   if (verb === 'follow') return [];
   if (verb !== 'failover') return stopsIn(verdict.checks.filter(({ name }) => !OF_THE_DATA.includes(name)));
-  const alive = `link: ${other} is alive and connected. Run "switchover", which loses nothing.`;
+  const alive = `link: ${other} is alive and connected: it spoke within the last ${spoken(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
   return [...(linked ? [alive] : []), ...stopsIn(verdict.checks)];
 }
 

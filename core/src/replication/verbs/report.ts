@@ -115,7 +115,7 @@ function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Mis
   }
   const records = Math.max(0, end - lastIndex);
   const range = records > 0 && { records, from_index: lastIndex + 1, to_index: end };
-  const which = `${counted(records, 'record')} of ${other}, from index ${lastIndex + 1} to ${end}`;
+  const which = `${counted(records, 'record')} of ${other}, ${records === 1 ? 'at index' : `from index ${lastIndex + 1} to`} ${end}`;
   if (exact) return range ? { ...base, ...range, summary: `Exactly ${which}.` } : base;
   const known = range
     ? `At least ${which}.`

@@ -60,6 +60,8 @@ export const STEPS: { readonly [name in StepName]: Step } = {
     async act(attempt) {
       const { runtime, order, signal } = attempt;
       if (follows(runtime) || (await inHandOver(runtime, order.verb))) return;
+      // The link may have ended since the order was admitted with a token that may only wait.
+      await order.authorize();
       attempt.link = await enroll(runtime, order, signal);
       attempt.run = { ...attempt.run, other: primaryIn(attempt.link) };
     },
@@ -101,6 +103,8 @@ export async function inHandOver(runtime: Runtime, verb: Verb): Promise<boolean>
 export async function awaitLink(runtime: Runtime, verb: Verb, signal: Signal): Promise<void> {
   if (!['secondary', 'syncing'].includes(runtime.role()) || (await inHandOver(runtime, verb))) return;
   await until(runtime, RECONNECT_MS, () => follows(runtime), signal);
+  // The primary at the other end may not know yet that it was replaced.
+  await runtime.askSiblings();
 }
 
 /** Whether `holds` came true within `ms`. */

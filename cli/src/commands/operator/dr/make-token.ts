@@ -1,19 +1,22 @@
 /** Makes a DR operation token of key shares that are asked for one after the other, or piped. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { askHidden } from '../../../input/hidden.ts';
-import { numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
+import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { decodeModern, newOtp } from '../operation-token.ts';
 
 const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
+const LOOK_MS = 500;
 
 /** Throws Failure; an attempt that fails is given up, so that the next one can begin. */
-export async function makeToken(call: BaseCall, client: Client): Promise<string> {
+export async function makeToken(call: BaseCall, client: Client, byLink = false): Promise<string> {
   const before = await orFail('Error getting operation token status', client.json('GET', ATTEMPT));
   if (before.get('started') === true) {
     const cancel = `${call.program} operator generate-root -dr-token -cancel`;
@@ -30,13 +33,36 @@ export async function makeToken(call: BaseCall, client: Client): Promise<string>
     client.json('PUT', ATTEMPT, { body: { otp } }),
   );
   try {
-    return decodeModern(await collectShares(call, client, attempt), otp);
+    return decodeModern(await (byLink ? awaitShares : collectShares)(call, client, attempt), otp);
   } catch (error) {
     // Nobody else knows the one-time password, so nobody could finish it.
     const nonce = textOf(attempt.get('nonce'));
     await client.request('DELETE', ATTEMPT, { body: { nonce } }).catch(() => {});
     call.terminal.warn('This attempt is given up. The next one needs every key share again.');
     throw error;
+  }
+}
+
+/** Waits while the key holders give their shares in the Web UI, which delivers the encoded token. */
+async function awaitShares(call: BaseCall, client: Client, attempt: TreeMap): Promise<string> {
+  const nonce = textOf(attempt.get('nonce'));
+  call.terminal.warn(
+    `Send this link to the key holders:\n\n    ${client.addressText}/ui/dr/key?nonce=${nonce}\n`,
+  );
+  for (let shown = ''; ; await sleep(LOOK_MS)) {
+    const now = await orFail('Error getting operation token status', client.json('GET', ATTEMPT));
+    if (now.get('nonce') !== nonce) {
+      const last = mapOf(now.get('last_attempt'));
+      const encoded = textOf(last.get('encoded_token'));
+      if (last.get('nonce') === nonce && encoded !== '') return encoded;
+      throw new Failure(
+        2,
+        'The attempt was canceled, has expired, or got its last share outside of the link.',
+      );
+    }
+    const progress = `Key shares: ${numberOf(now.get('progress'))} of ${numberOf(now.get('required'))}`;
+    if (progress !== shown) call.terminal.warn(progress);
+    shown = progress;
   }
 }
 

@@ -30,6 +30,10 @@ export const VERB_FLAGS = flags({
     kind: 'bool',
     usage: 'Show the plan and change nothing. The exit code is 2 when it would be refused.',
   },
+  'key-link': {
+    kind: 'bool',
+    usage: 'Print a link at which the key holders give their shares, and wait for them.',
+  },
   yes: { kind: 'bool', usage: 'Do not ask for the name of the cluster.' },
 });
 
@@ -123,7 +127,7 @@ async function planText(call: VerbCall, client: Client, plan: Plan): Promise<str
 async function order(call: VerbCall, client: Client, plan: Plan): Promise<Report> {
   const given = await secretOf(call, call.flags['dr-token'], 'DR operation token');
   const fields = await fieldsOf(call, client, plan);
-  const token = given || (await makeToken(call, client.forPreflight()));
+  const token = given || (await makeToken(call, client.forPreflight(), call.flags['key-link']));
   const body = { ...fields, dr_operation_token: token };
   try {
     for (;;) {
