@@ -1,6 +1,7 @@
 /** Every measurement by its name, in groups. */
 import type { Measurement } from './measurement.ts';
 import { catchUp } from './measurements/catch-up.ts';
+import { certificates, storedCertificates } from './measurements/certificates.ts';
 import { etcd } from './measurements/etcd.ts';
 import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
@@ -31,12 +32,13 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     start,
     memory,
     requests,
+    certificates,
     mounts,
     'two-cores': twoCores,
     stalls,
     snapshot,
   },
-  scale: { tokens, policies, secondaries },
+  scale: { 'stored-certs': storedCertificates, tokens, policies, secondaries },
   context: { floors, syncs, etcd },
   parts: { launch, postgresql, ledger, 'first-paint': firstPaint },
 };

@@ -11,6 +11,7 @@ export const SIZES = {
   connections: { means: 'connections of the load', tiny: 4 },
   mounts: { means: 'KV mounts', tiny: 30 },
   tokens: { means: 'tokens with leases', tiny: 100 },
+  certificates: { means: 'stored certificates', tiny: 100 },
   policies: { means: 'policies, each with a token', tiny: 30 },
   secondaries: { means: 'live and dead secondaries', tiny: 2 },
   keys: { means: 'secrets in one LIST', tiny: 100 },

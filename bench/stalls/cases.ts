@@ -33,6 +33,7 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
     ...policyCases(),
     ...bodyCases(),
     ...transitCases(),
+    ...pkiCases(keys),
     // Last, because the server deletes the old data for a long time after a restore.
     {
       name: 'snapshot is saved',
@@ -156,6 +157,35 @@ function transitCases(): readonly Case[] {
             .call('POST', `${['one', 'two', 'three'][n % 3]}/keys/k${n}`, { type: 'rsa-2048' })
             .catch(() => undefined),
         ),
+    },
+  ];
+}
+
+function pkiCases(keys: number): readonly Case[] {
+  const revoked = Math.ceil(keys / 10);
+  const alt_names = Array.from({ length: 999 }, (_, n) => `host-${n}.example.com`);
+  const issue = (client: Client, more = {}) =>
+    client.json('POST', 'pki/issue/web', { common_name: 'web.example.com', ...more });
+  return [
+    {
+      name: 'PKI makes its first root',
+      prepare: (client) => client.call('POST', 'sys/mounts/pki', { type: 'pki' }),
+      run: (client) =>
+        client.call('POST', 'pki/root/generate/internal', { common_name: 'Root CA', key_type: 'ec' }),
+    },
+    {
+      name: 'PKI issues for 1000 names',
+      prepare: (client) =>
+        client.call('POST', 'pki/roles/web', { key_type: 'ec', allow_any_name: true, ttl: '24h' }),
+      run: (client) => issue(client, { alt_names }),
+    },
+    {
+      name: `PKI builds a CRL of ${revoked}`,
+      prepare: (client) =>
+        client.many(revoked, async () =>
+          client.call('POST', 'pki/revoke', { serial_number: (await issue(client)).data.serial_number }),
+        ),
+      run: (client) => client.call('GET', 'pki/crl/pem'),
     },
   ];
 }

@@ -122,6 +122,6 @@ export function wholeNumber(content: Bytes): bigint {
 
 /** The bytes of a BIT STRING without unused bits. Throws Malformed. */
 export function bits(element: Element | undefined): Bytes {
-  if (element?.tag !== 0x03 || element.content[0] === undefined) throw new Malformed('no bit string');
+  if (element?.tag !== 0x03 || (element.content[0] ?? 8) > 7) throw new Malformed('no bit string');
   return element.content.subarray(1);
 }

@@ -68,7 +68,7 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
   const unknown = [
     ...role.key_usage.filter((name) => keyUsagesNamed([name]).length === 0),
     ...role.ext_key_usage.filter((name) => !Object.hasOwn(EXTENDED_KEY_USAGES, name.toLowerCase())),
-  ];
+  ].filter((name) => name !== '');
   return {
     data: shown(role),
     warnings: warningsOf(

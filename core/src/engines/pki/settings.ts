@@ -46,7 +46,10 @@ export function withGiven<D extends Declared>(
     if (!given.has(name)) return (before as Json)[name];
     const value = fields[name];
     if (type === 'duration') checkDuration(name, Number(value));
-    return Array.isArray(value) ? checkCount(name, value).filter((item) => item !== '') : value;
+    // Terraform says [""] for no usages, and wants to read it back.
+    return Array.isArray(value)
+      ? checkCount(name, value).filter((item) => item !== '' || name.endsWith('key_usage'))
+      : value;
   });
 }
 

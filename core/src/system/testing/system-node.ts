@@ -6,7 +6,7 @@
 import type { NodeState, OperationName } from '@holdfast/api';
 import { createLockout } from '../../auth/lockout/lockout.ts';
 import { BACKENDS } from '../../backends.ts';
-import { text } from '../../base/bytes.ts';
+import { text, toBase64 } from '../../base/bytes.ts';
 import type { LogLevel } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
 import { Refusal } from '../../base/refusal.ts';
@@ -117,6 +117,7 @@ export async function systemNode(
   let role: 'active' | 'standby' | 'dr-secondary' | 'fenced' = 'active';
   let initialized = false;
   let stepDowns = 0;
+  let headers: Readonly<Record<string, string>> = {};
   const levels = new Map<string, LogLevel>([
     ['core', 'info'],
     ['replication', 'info'],
@@ -246,7 +247,9 @@ export async function systemNode(
     const answer = await handle(request);
     initialized = await barrier.initialized();
     const contentType = answer.headers['content-type'] ?? '';
-    const sent = text(answer.body);
+    headers = answer.headers;
+    // DER comes in base64.
+    const sent = /pkix-|ocsp-/.test(contentType) ? toBase64(answer.body) : text(answer.body);
     const body = contentType === 'application/json' && sent !== '' ? JSON.parse(sent) : sent;
     return { status: answer.status, body, contentType, ...(answer.feed && { feed: answer.feed }) };
   }
@@ -266,6 +269,8 @@ export async function systemNode(
     ask,
     open,
     operationTokens,
+    /** Of the latest answer. */
+    headers: () => headers,
     stepDowns: () => stepDowns,
     /** Hands a line to everybody who watches the log. Returns how many do. */
     log(line: string) {
