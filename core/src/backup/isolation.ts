@@ -39,6 +39,7 @@ export function isolationOf({ clock, entropy, timers, crypto }: Env, blocked: ()
     outside: {
       podFiles: async () => ({ caPem: undefined, token: undefined }),
       http: refuse,
+      databases: { session: refuse },
     },
     openAuditDevice: async () => ({ write: done, reopen: done, close: done }),
     openLocalRecord: undefined,

@@ -46,6 +46,10 @@ test('a new server restores when every cluster is gone, opens with the old keys 
 
   const b = await world.start('b');
   const order = { path_prefix: world.folder, time };
+  await assert.rejects(
+    restore(b, { ...order, force: true, dryrun: true }),
+    /400 a restore has no parameter dryrun/,
+  );
   await assert.rejects(restore(b, order), /400 the backup has other unseal keys/);
   await assert.rejects(
     restore(b, { ...order, force: true, time: world.pass() }),

@@ -59,7 +59,7 @@ test('a drill runs the checks on a promoted copy, and signs what it found', asyn
   await assert.rejects(order(a, 'start', {}), /400 Not a DR secondary/);
 });
 
-test('the copy reaches no cluster, server, audit device or backup, and replication goes on', async (t) => {
+test('the copy reaches no cluster, server, database, audit device or backup, and replication goes on', async (t) => {
   const world = sites(t);
   const reached: string[] = [];
   const nothing = async () => undefined;
@@ -68,11 +68,16 @@ test('the copy reaches no cluster, server, audit device or backup, and replicati
     { openAuditDevice: async () => device },
     {
       openAuditDevice: async () => ({ ...device, write: async (line) => void reached.push(line) }),
-      outside: { ...nobodyOutside, http: ({ url }) => Promise.reject(reached.push(url)) },
+      outside: {
+        ...nobodyOutside,
+        databases: { session: (lane) => Promise.reject(reached.push(lane)) },
+        http: ({ url }) => Promise.reject(reached.push(url)),
+      },
     },
   );
   await a.call('POST', 'sys/audit/file', { type: 'file', options: { file_path: 'audit.log' } });
   await a.call('POST', 'sys/auth/jwt', { type: 'jwt' });
+  await a.call('POST', 'sys/mounts/database', { type: 'database' });
   await a.configure({ increment_interval: '1h' });
   await a.task('run');
   await inSync();
@@ -91,6 +96,8 @@ test('the copy reaches no cluster, server, audit device or backup, and replicati
   };
   assert.match(await ask('secret/of-the-copy', { value: 1 }), /^204/);
   assert.match(await ask('auth/jwt/config', { jwks_url: 'https://issuer.test/keys' }), /^400/);
+  const database = { plugin_name: 'postgresql-database-plugin', connection_url: 'postgres://a:b@db.test/c' };
+  assert.match(await ask('database/config/app', database), /isolated copy/);
   assert.match(await ask(`${DR}/backup/run/main`, {}), /^404/);
   assert.match(await ask(`${DR}/backup/config/main`, {}), /^400 .*isolated copy/);
   await assert.rejects(order(b, 'start', {}), /is running/);
@@ -99,7 +106,7 @@ test('the copy reaches no cluster, server, audit device or backup, and replicati
   await order(b, 'finish', { id, results: [{ name: 'smoke', passed: true }] });
   const { record } = await recordOf(b, id);
   assert.partialDeepStrictEqual(record, { passed: true, checks: [{ name: 'smoke', by: 'operator' }] });
-  assert.ok(record.blocked_calls >= 2, 'it called the primary and the issuer');
+  assert.ok(record.blocked_calls >= 3, 'it called the primary, the issuer and the database');
   assert.deepEqual([reached, world.files(), a.vault.core.nodeState()], [[], files, 'active']);
   assert.deepEqual(await a.call('LIST', 'secret'), { keys: ['meanwhile'] });
 });

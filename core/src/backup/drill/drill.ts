@@ -1,6 +1,5 @@
 /** One drill: copy the standby, promote the copy, check it, throw it away. The standby itself is only read. */
 import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
-import type { Verdict } from '@holdfast/api/failover';
 import { readState } from '../../archive/read.ts';
 import { throttleOf } from '../../archive/throttle.ts';
 import { entriesIn, writeState } from '../../archive/write.ts';
@@ -139,8 +138,8 @@ export class Drill {
 
   /** Isolation hides the faults of this host, such as an audit device that cannot be opened. The verdict has them. */
   async #noteVerdict(): Promise<void> {
-    const verdict = (await this.#deps.replication.status('dr'))['verdict'] as Verdict | undefined;
-    for (const { name, subject, state, reason } of verdict?.checks ?? []) {
+    const { checks } = await this.#deps.replication.verdict();
+    for (const { name, subject, state, reason } of checks) {
       if (name === 'drill' || state === 'go') continue;
       const what = `${name} ${subject}`.trim();
       if (state === 'warn') this.#warnings.push(`${what}: ${reason}`);

@@ -3,6 +3,7 @@
 import type { BackupRestored } from '@holdfast/api/backup';
 import type { Client } from '../../../../client/client.ts';
 import { type BaseCall, command } from '../../../../command.ts';
+import { Failure } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printTree } from '../../../../output/print.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
@@ -39,6 +40,8 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
   output: ['format'],
   async run(call) {
     const { from, time, file, force, 'dry-run': dry_run } = call.flags;
+    if (call.given.has('time') && time.trim() === '')
+      throw new Failure(1, '-time is empty. Leave it out to restore the newest backup.');
     const client = await call.connect();
     const order = { time, file, force, dry_run, ...(await sourceIn(call, client, from)) };
     const patient = client.with({
