@@ -3,6 +3,7 @@
  * no cluster, database, audit device, backup, log or metric.
  */
 import type { OpenDevice } from '../audit/device.ts';
+import { DatabaseFailure } from '../base/databases.ts';
 import type { Env, Log } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
@@ -39,7 +40,10 @@ export function isolationOf({ clock, entropy, timers, crypto }: Env, blocked: ()
     outside: {
       podFiles: async () => ({ caPem: undefined, token: undefined }),
       http: refuse,
-      databases: { session: refuse },
+      databases: {
+        session: () =>
+          refuse().catch(({ message }) => Promise.reject(new DatabaseFailure('unreached', message))),
+      },
     },
     openAuditDevice: async () => ({ write: done, reopen: done, close: done }),
     openLocalRecord: undefined,
