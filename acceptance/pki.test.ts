@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parsed, serialsOn, WEB } from '@holdfast/core/engines/pki/testing/world';
+import { run } from '../cli/src/run.ts';
+import { pretendedHost } from '../cli/src/testing/pretended-host.ts';
 import { until } from '../tools/cluster/node.ts';
-import { inSync, operationToken, promote, type Site, startPair } from './site.ts';
+import { inSync, operationToken, promote, type Site, startPair, startSite } from './site.ts';
 
 const issue = (site: Site) => site.must('POST', 'pki/issue/web', { common_name: 'a.example.com' });
 const crl = async (site: Site) =>
@@ -44,4 +46,72 @@ test('the promoted cluster issues under the same root, and lists the revocations
     'tidy has removed the expired certificate',
     async () => (await b.must('GET', 'pki/tidy-status')).data.cert_store_deleted_count === 1,
   );
+});
+
+test('the pki commands build a hierarchy, and check it', async (t) => {
+  const site = await startSite(t, 'pki');
+  const pki = async (verb: string, ...args: readonly string[]) => {
+    const host = pretendedHost({ env: site.node.clientEnv(site.rootToken) });
+    const code = await run(host, 'holdfast', ['pki', verb, '-format=json', ...args]);
+    assert.notEqual(host.out(), '', host.err());
+    return { code, json: JSON.parse(host.out()) };
+  };
+  for (const mount of ['pki', 'sub']) await site.must('POST', `sys/mounts/${mount}`, { type: 'pki' });
+  await site.must('POST', 'pki/root/generate/internal', {
+    common_name: 'Root CA',
+    key_type: 'ec',
+    issuer_name: 'root',
+  });
+  const first = await pki(
+    'issue',
+    '-issuer_name=a',
+    'pki/issuer/root',
+    'sub',
+    'common_name=A CA',
+    'key_type=ec',
+    'ou=x,y',
+    'street_address=1 Way',
+    'permitted_ip_ranges=10.0.0.0/9',
+  );
+  const twin = await pki(
+    'reissue',
+    '-issuer_name=twin',
+    '-type=existing',
+    'pki/issuer/root',
+    'sub/issuer/a',
+    'sub',
+  );
+  assert.deepEqual(
+    [parsed(twin.json.data).subject, twin.json.data.key_id],
+    [parsed(first.json.data).subject, first.json.data.key_id],
+  );
+  assert.ok(parsed(twin.json.data).raw.includes('0a000000ff800000', 0, 'hex'));
+  await pki('reissue', '-issuer_name=b', 'sub/issuer/a', 'sub/issuer/a', 'sub', 'common_name=B CA');
+  assert.deepEqual((await pki('verify-sign', 'pki/issuer/root', 'sub/issuer/b')).json, {
+    key_id_match: false,
+    path_match: true,
+    signature_match: false,
+    subject_match: false,
+    trust_match: true,
+  });
+  const listed = await pki('list-intermediates', '-use_names', 'pki/issuer/root');
+  assert.deepEqual([listed.json['sub/issuer/a'], listed.json['sub/issuer/b']], [true, false]);
+
+  await site.must('PUT', 'sys/policies/acl/wide', {
+    policy: 'path "pki/sign*" { capabilities = ["update"] }',
+  });
+  await site.must('POST', 'pki/roles/web', WEB);
+  await issue(site);
+  const { code, json } = await pki('health-check', 'pki');
+  const expected = {
+    ca_validity_period: 'critical',
+    crl_validity_period: 'ok',
+    policy_allow_endpoints: 'critical',
+    root_issued_leaves: 'warning',
+    role_allows_localhost: 'warning',
+    role_allows_glob_wildcards: 'ok',
+    too_many_certs: 'ok',
+  };
+  for (const [name, status] of Object.entries(expected)) assert.equal(json[name][0].status, status, name);
+  assert.deepEqual([code, (await pki('health-check', '-return-indicator=permission', 'pki')).code], [4, 0]);
 });

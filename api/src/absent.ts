@@ -19,7 +19,6 @@ const COUNTS = '"read sys/leases/count" and sys/metrics count tokens and leases'
 const MORE_NODES =
   'nodes that share storage "postgresql" with ha_enabled form a cluster; a second site follows by "write sys/replication/dr/secondary/enable"';
 const NO_LICENSE = 'Holdfast needs no license';
-const CERTIFICATES = 'make certificates with a tool such as step-ca, and keep them in a kv mount';
 
 /** Commands that work on this machine fail with 1 as in Vault, those that ask a server with 2. */
 export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
@@ -42,7 +41,6 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   },
   { name: 'operator usage', code: 2, instead: COUNTS },
   { name: 'operator utilization', code: 2, instead: COUNTS },
-  { name: 'pki', code: 2, instead: CERTIFICATES },
   { name: 'plugin deregister', code: 2, instead: BUILT_IN },
   { name: 'plugin info', code: 2, instead: BUILT_IN },
   { name: 'plugin init', code: 1, instead: BUILT_IN },

@@ -8,8 +8,8 @@ import { detailedFlag, fieldFlag, formatFlag, httpFlags } from './flags/standard
 import type { Host } from './host.ts';
 import type { Terminal } from './terminal.ts';
 
-/** Exit codes: 0 done, 1 the command line or a local file is wrong, 2 the server refused (3 for "transit import"). */
-export type ExitCode = 0 | 1 | 2 | 3;
+/** Exit codes: 0 done, 1 the command line or a local file is wrong, 2 the server refused (3 for "transit import"; "pki health-check" has up to 6). */
+export type ExitCode = 0 | 1 | 2 | 3 | 4 | 6;
 
 export type Output = 'field' | 'format' | 'detailed';
 

@@ -34,6 +34,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'identity/member.tsx': { screens: ['entity', 'group'] },
   'leases/lease.tsx': { screens: ['lease-renew-dialog'], unguarded: 'a dialog' },
   'leases/leases.tsx': { screens: ['leases'], sendsNothing: true },
+  'pki/changes.tsx': { screens: ['pki-issuer'] },
+  'pki/order.tsx': { screens: ['pki-import'] },
   'policies/create.tsx': { screens: ['policy-create'], valid: { Name: 'other' } },
   'policies/editor.tsx': { screens: ['policy'] },
   'policies/policy-form.tsx': { screens: ['policy'] },

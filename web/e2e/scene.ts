@@ -203,6 +203,9 @@ export class Scene implements AsyncDisposable {
       type: 'transit',
       description: 'Card numbers and receipts',
     });
+    await site.must('POST', 'sys/mounts/pki', { type: 'pki', description: 'Certificates of services' });
+    await site.must('POST', 'pki/root/generate/internal', { common_name: 'Example Root', key_type: 'ec' });
+    await site.must('POST', 'pki/roles/web', { key_type: 'ec', ttl: '24h' });
     await site.must('POST', 'transit/keys/orders', { auto_rotate_period: '720h' });
     await site.must('POST', 'transit/keys/orders/rotate');
     const from = { min_decryption_version: 2, min_encryption_version: 2 };

@@ -398,6 +398,52 @@ const FRANKFURT: readonly Screen[] = [
     path: '/secrets/database/database/roles/show/reader',
   },
   {
+    name: 'pki-issuers',
+    route: '/secrets/pki/:mount/:tab',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/issuers',
+  },
+  {
+    name: 'pki-import',
+    route: '/secrets/pki/:mount/new/:tab',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/new/import',
+  },
+  {
+    name: 'pki-issue',
+    route: '/secrets/pki/:mount/new/:tab/:name',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/new/issue/web',
+  },
+  {
+    name: 'pki-issuer',
+    route: '/secrets/pki/:mount/issuer/:name',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/issuer/default',
+  },
+  {
+    name: 'pki-role',
+    route: '/secrets/pki/:mount/role/:name',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/role/web',
+  },
+  {
+    name: 'pki-certificates',
+    route: '/secrets/pki/:mount/:tab',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/certificates',
+  },
+  {
+    name: 'pki-certificate',
+    route: '/secrets/pki/:mount/certificate/:name',
+    at: 'frankfurt',
+    ...STAY,
+    act: async (visitor) => {
+      await visitor.follow('Example Root');
+      await visitor.heading('Example Root');
+    },
+  },
+  {
     name: 'transit-keys',
     route: '/secrets/transit/:mount',
     at: 'frankfurt',

@@ -48,8 +48,8 @@ test('every type that people log in by has a login and something to fill in', as
 });
 
 test('a type that nobody described goes by its own name, behind the known ones', () => {
-  assert.deepEqual(mountType('pki'), { label: 'pki' });
-  assert.deepEqual(inOrder(['pki', 'transit', 'kv']), ['kv', 'transit', 'pki']);
+  assert.deepEqual(mountType('nomad'), { label: 'nomad' });
+  assert.deepEqual(inOrder(['nomad', 'transit', 'kv']), ['kv', 'transit', 'nomad']);
 });
 
 test('fields that belong together stand together, each once, also those that nobody knows yet', () => {

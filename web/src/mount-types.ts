@@ -3,7 +3,7 @@
  * declared. Lists, forms and logins follow from the declarations. A type that has no line here goes by its own name and
  * can still be enabled and tuned.
  */
-import { databasePlace, folderPlace, sshPlace, totpPlace, transitPlace } from './places.ts';
+import { databasePlace, folderPlace, pkiPlace, sshPlace, totpPlace, transitPlace } from './places.ts';
 
 export type MountType = {
   readonly label: string;
@@ -50,6 +50,12 @@ const TYPES: Readonly<Record<string, MountType>> = {
     contents: sshPlace,
   },
   totp: { label: 'TOTP', text: 'Gives and validates the codes of authenticator apps.', contents: totpPlace },
+  pki: {
+    label: 'PKI',
+    text: 'Issues and revokes X.509 certificates, also for ACME clients.',
+    declared: () => import('./pages/pki/settings.ts').then(({ SETTINGS }) => SETTINGS),
+    contents: pkiPlace,
+  },
   userpass: {
     label: 'Username and password',
     text: 'People log in with a name and a password that this server keeps.',

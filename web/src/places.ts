@@ -65,6 +65,11 @@ export function databasePlace(mount: string, tab = 'connections'): string {
   return `/secrets/database/${mountInUrl(mount)}/${tab}`;
 }
 
+/** @param page a tab, or the kind of thing that `names` name. */
+export function pkiPlace(mount: string, page = 'issuers', ...names: readonly string[]): string {
+  return [`/secrets/pki/${mountInUrl(mount)}`, page, ...names.map(segmentInUrl)].join('/');
+}
+
 export function transitPlace(mount: string): string {
   return `/secrets/transit/${mountInUrl(mount)}`;
 }

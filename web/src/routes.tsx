@@ -40,6 +40,7 @@ const folder = fetched(() => import('./pages/secrets/folder.tsx'));
 const createSecret = fetched(() => import('./pages/secrets/create.tsx'));
 const authMethod = fetched(() => import('./pages/auth/mount.tsx'));
 const members = fetched(() => import('./pages/identity/members.tsx'));
+const pkiOrder = fetched(() => import('./pages/pki/order.tsx'));
 const leases = fetched(() => import('./pages/leases/leases.tsx'));
 
 export const ROUTES: readonly RouteEntry[] = [
@@ -190,6 +191,25 @@ export const ROUTES: readonly RouteEntry[] = [
     path: '/secrets/transit/:mount/use/:name/:tab',
     screen: 'app',
     page: fetched(() => import('./pages/transit/use.tsx')),
+  },
+
+  { path: '/secrets/pki/:mount/:tab', screen: 'app', page: fetched(() => import('./pages/pki/engine.tsx')) },
+  { path: '/secrets/pki/:mount/new/:tab', screen: 'app', page: pkiOrder },
+  { path: '/secrets/pki/:mount/new/:tab/:name', screen: 'app', page: pkiOrder },
+  {
+    path: '/secrets/pki/:mount/issuer/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/pki/issuer.tsx')),
+  },
+  {
+    path: '/secrets/pki/:mount/role/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/pki/role.tsx')),
+  },
+  {
+    path: '/secrets/pki/:mount/certificate/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/pki/certificate.tsx')),
   },
 
   // Access.

@@ -161,3 +161,9 @@ export const pkiAuthority = pkiPaths(
     operations: { read: byAnyone('Read the CA certificate') },
   },
 );
+
+export const pkiDetails = pkiPaths(['cert/{serial}/details', `${ISSUER_PATH}/details`], {
+  description: 'Names, key and lifetime, for clients that read no X.509.',
+  fields: {},
+  operations: { read: byAnyone('Read the details of a certificate') },
+});

@@ -64,6 +64,16 @@ const UPPER = new Set([
   'ocsp',
   'dns',
   'hmac',
+  'acme',
+  'aia',
+  'cn',
+  'crl',
+  'csr',
+  'eab',
+  'ip',
+  'ou',
+  'pss',
+  'skid',
 ]);
 
 /** Plurals of the same. */

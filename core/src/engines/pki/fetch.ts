@@ -6,6 +6,7 @@ import {
   pkiCertificateDetails,
   pkiCertificateMetadata,
   pkiCertificates,
+  pkiDetails,
 } from '@holdfast/api/endpoints/pki';
 import { pkiIssuerCertificate } from '@holdfast/api/endpoints/pki-issuers';
 import { getJson } from '../../barrier/json-entry.ts';
@@ -18,6 +19,7 @@ import { type Route, routes } from '../../logical/context.ts';
 import { type Page, pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Json, Response } from '../../logical/request.ts';
+import type { Certificate } from '../../x509/certificate.ts';
 import { keyFactsOf } from '../../x509/key-facts.ts';
 import { subjectOf } from '../../x509/names.ts';
 import { chainDers, chainOf, findIssuer, getCatalog, issuerCertificate, requireIssuer } from './catalog.ts';
@@ -54,6 +56,7 @@ export const fetchRoutes: readonly Route[] = [
   ...routes(pkiAuthority, (path) => ({ read: (call) => readDefault(call, path) })),
   ...routes(pkiIssuerCertificate, (path) => ({ read: (call) => readIssuer(call, path) })),
   ...routes(pkiCertificate, (path) => ({ read: (call) => readIssued(call, path) })),
+  ...routes(pkiDetails, () => ({ read: readDetails })),
   ...routes(pkiCertificateMetadata, () => ({ read: readMetadata })),
   ...routes(pkiCertificates, (path) => ({
     list: listing(async (world, page) => ({ keys: await serials(world, LISTED[path], page) })),
@@ -161,7 +164,21 @@ async function details(world: World, page: Page): Promise<Json> {
 
 async function detailsOf(view: Tx, serial: string): Promise<Json | undefined> {
   const certificate = await getCertificate(view, serial);
-  if (certificate === undefined) return undefined;
+  return certificate && shownDetails(certificate, (await getRevocation(view, serial))?.time);
+}
+
+async function readDetails({ view, fields }: Call<typeof pkiDetails>): Promise<Response> {
+  if (fields.serial === undefined) {
+    const issuer = requireIssuer(await getCatalog(view), fields.issuer_ref, '');
+    return { data: shownDetails(await issuerCertificate(view, issuer), issuer.revocationTime) };
+  }
+  const serial = parseSerial(fields.serial);
+  const data = serial && (await detailsOf(view, serial));
+  if (!data) throw notFound();
+  return { data };
+}
+
+function shownDetails(certificate: Certificate, revocationTime: number | undefined): Json {
   const key = keyFactsOf(certificate.publicKey);
   return {
     common_name: certificate.subjectNames.commonName,
@@ -171,6 +188,6 @@ async function detailsOf(view: Tx, serial: string): Promise<Json | undefined> {
     key_bits: key?.bits,
     not_before: rfc3339(certificate.notBefore),
     not_after: rfc3339(certificate.notAfter),
-    ...shownRevocation((await getRevocation(view, serial))?.time),
+    ...shownRevocation(revocationTime),
   };
 }

@@ -1,0 +1,15 @@
+import { group } from '../command.ts';
+
+export const pki = group({
+  name: 'pki',
+  synopsis: "Interact with Vault's PKI Secrets Engine",
+  help: `
+Usage: {program} pki <subcommand> [options] [args]
+
+  Builds and checks hierarchies of certificate authorities. For the certificate
+  of a server or a client, write to a role:
+
+      $ {program} pki health-check pki
+      $ {program} write pki/issue/web common_name=www.example.com
+`,
+});

@@ -1,0 +1,41 @@
+/** A health check, and its view of a mount. */
+import type { TreeMap } from '../../output/tree.ts';
+
+/** By Vault's status codes. */
+export const STATUS_CODES = {
+  not_applicable: 0,
+  ok: 1,
+  informational: 2,
+  warning: 3,
+  critical: 4,
+  insufficient_permissions: 6,
+} as const;
+
+export type Status = keyof typeof STATUS_CODES;
+
+export type Finding = readonly [status: Status, path: string, message: string];
+
+/** A path counts from the mount, unless it begins with a slash. */
+export type Examined = {
+  readonly mount: string;
+  read(path: string): Promise<TreeMap>;
+  list(path: string, limit?: number): Promise<readonly string[]>;
+  /** A setting of the check: a number, or a duration in ms. */
+  limit(name: string): number;
+  names(name: string): readonly string[];
+};
+
+export type Check = {
+  readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
+  /** Without a finding all is well. */
+  run(examined: Examined): AsyncGenerator<Finding>;
+};
+
+/** The worst level whose setting `<prefix>_<level>` is passed. */
+export function graded({ limit }: Examined, prefix: string, isPassed: (limit: number) => boolean): Status {
+  return (
+    (['critical', 'warning', 'informational'] as const).find((level) =>
+      isPassed(limit(`${prefix}_${level}`)),
+    ) ?? 'ok'
+  );
+}

@@ -1,0 +1,87 @@
+/** `pki issue PARENT MOUNT K=V...`: request, signature and import of an intermediate. */
+import { sanitizePath } from '../../client/address.ts';
+import { type Call, command, type ExitCode } from '../../command.ts';
+import { Failure, orFail } from '../../failure.ts';
+import { flags } from '../../flags/flag.ts';
+import { keyValues } from '../../input/key-values.ts';
+import { printWarnings } from '../../output/print.ts';
+import { type Tree, type TreeMap, textOf, textsOf } from '../../output/tree.ts';
+import { printWritten } from '../write.ts';
+import { readIssuer } from './issuer.ts';
+
+export const issueFlags = flags({
+  type: {
+    kind: 'string',
+    default: 'internal',
+    usage: '"internal" makes a key, "existing" uses that of key_ref.',
+  },
+  issuer_name: { kind: 'string', usage: 'A name for the new issuer.' },
+});
+
+export const pkiIssue = command({
+  name: 'pki issue',
+  synopsis: 'Create an intermediate authority below a parent',
+  help: `
+Usage: {program} pki issue [options] PARENT MOUNT K=V...
+
+  Makes a key in MOUNT, has the issuer PARENT sign it, and imports the
+  certificate with its chain. The pairs are the fields of intermediate/generate
+  and of sign-intermediate.
+
+      $ {program} pki issue pki/issuer/default pki_int common_name="Issuing CA"
+`,
+  flags: issueFlags,
+  output: ['field', 'format'],
+  async run(call) {
+    if (call.args.length < 3)
+      throw new Failure(1, `Not enough arguments (expected PARENT, MOUNT and K=V, got ${call.args.length})`);
+    return issueIntermediate(call, call.args, new Map());
+  },
+});
+
+export async function issueIntermediate(
+  call: Call<typeof issueFlags>,
+  [above = '', below = '', ...pairs]: readonly string[],
+  defaults: TreeMap,
+): Promise<ExitCode> {
+  const { type, issuer_name } = call.flags;
+  if (!['internal', 'existing', 'kms'].includes(type))
+    throw new Failure(1, '-type must be "internal" or "existing"');
+  const given = await keyValues(
+    call.nonInteractive ? undefined : call.host.stdin,
+    pairs,
+    'Failed to parse K=V data',
+  );
+  const body = new Map<string, Tree>([...defaults, ...given, ['format', 'pem']]);
+  if (given.has('not_after') && !given.has('ttl')) body.delete('ttl');
+  if (given.has('key_type') && !given.has('key_bits')) body.delete('key_bits');
+  const client = await call.connect();
+  const parent = await readIssuer(client, above);
+  const mount = sanitizePath(below);
+  const request = await orFail(
+    'Error generating the request',
+    client.write(`${mount}/intermediate/generate/${type}`, body),
+  );
+  body.set('csr', textOf(request?.data?.get('csr')));
+  const signed = await orFail(
+    `Error signing the request of ${mount}/key/${textOf(request?.data?.get('key_id'))}`,
+    client.write(`${parent.path}/sign-intermediate`, body),
+  );
+  // Both endpoints get all fields, and warn of those of the other.
+  if (signed)
+    printWarnings(call.terminal, {
+      ...signed,
+      warnings: signed.warnings.filter((line) => !/unrecognized param|no parameter here/.test(line)),
+    });
+  const pem_bundle = [textOf(signed?.data?.get('certificate')), ...parent.chain].join('\n');
+  const imported = await orFail(
+    `Error importing the signed certificate ${textOf(signed?.data?.get('serial_number'))}`,
+    client.write(`${mount}/issuers/import/cert`, { pem_bundle }),
+  );
+  const path = `${mount}/issuer/${textsOf(imported?.data?.get('imported_issuers'))[0]}`;
+  return printWritten(
+    call,
+    path,
+    issuer_name === '' ? client.read(path) : client.write(path, { issuer_name }),
+  );
+}

@@ -1,0 +1,83 @@
+/** `pki list-intermediates PARENT [CHILD...]`. */
+import { sanitizePath } from '../../client/address.ts';
+import type { Client } from '../../client/client.ts';
+import { command } from '../../command.ts';
+import { Failure, orFail } from '../../failure.ts';
+import { printTree } from '../../output/print.ts';
+import { table } from '../../output/table.ts';
+import { mapOf, textOf } from '../../output/tree.ts';
+import { readIssuer, relationOf } from './issuer.ts';
+
+export const pkiListIntermediates = command({
+  name: 'pki list-intermediates',
+  synopsis: 'Find the issuers that a parent signed',
+  help: `
+Usage: {program} pki list-intermediates [options] PARENT [CHILD...]
+
+  Says for each issuer whether PARENT signed it. A CHILD is an issuer or a
+  mount. Without one, the command looks through all PKI mounts.
+
+      $ {program} pki list-intermediates -use_names pki/issuer/root
+`,
+  flags: {
+    use_names: { kind: 'bool', usage: 'Show the names of issuers in place of their ids.' },
+    subject_match: { kind: 'bool', default: true, usage: 'The child must name the subject of the parent.' },
+    key_id_match: { kind: 'bool', default: true, usage: 'The child must name the key id of the parent.' },
+    direct_sign: {
+      kind: 'bool',
+      default: true,
+      aliases: ['direct_verify'],
+      usage: 'The key of the parent must have signed the child.',
+    },
+    indirect_sign: {
+      kind: 'bool',
+      default: true,
+      aliases: ['indirect-sign'],
+      usage: 'The chain of the child must lead to the parent.',
+    },
+    path_match: {
+      kind: 'bool',
+      aliases: ['path_contains'],
+      usage: 'The chain of the child must hold the parent.',
+    },
+  },
+  output: ['format'],
+  async run({ args: [first, ...places], flags, connect, terminal }) {
+    if (first === undefined) throw new Failure(1, 'Not enough arguments (expected PARENT, got 0)');
+    const client = await connect();
+    const parent = await readIssuer(client, first);
+    const needed: Readonly<Record<string, boolean>> = {
+      ...flags,
+      signature_match: flags.direct_sign,
+      trust_match: flags.indirect_sign,
+    };
+    const matches = new Map<string, boolean>();
+    for (const place of places.length > 0 ? places : await pkiMounts(client)) {
+      for (const path of await issuersAt(client, sanitizePath(place), flags.use_names)) {
+        const relation = relationOf(parent, await readIssuer(client, path));
+        matches.set(
+          path,
+          Object.entries(relation).every(([name, holds]) => holds || !needed[name]),
+        );
+      }
+    }
+    if (terminal.format !== 'table') return printTree(terminal, matches);
+    terminal.output(table([['intermediate', 'match?'], ...[...matches].map((row) => row.map(String))]));
+    return 0;
+  },
+});
+
+async function pkiMounts(client: Client): Promise<readonly string[]> {
+  const mounts = await orFail('Error listing the mounts', client.read('sys/mounts'));
+  return [...mapOf(mounts?.data)]
+    .filter(([, mount]) => mapOf(mount).get('type') === 'pki')
+    .map(([path]) => path);
+}
+
+async function issuersAt(client: Client, place: string, byName: boolean): Promise<readonly string[]> {
+  if (/\/(?:issuer|cert)\//.test(place)) return [place];
+  const listed = await orFail(`Error listing the issuers of ${place}`, client.list(`${place}/issuers`));
+  return [...mapOf(listed?.data?.get('key_info'))].map(
+    ([id, info]) => `${place}/issuer/${(byName && textOf(mapOf(info).get('issuer_name'))) || id}`,
+  );
+}

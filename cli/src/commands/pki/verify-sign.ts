@@ -1,0 +1,33 @@
+/** `pki verify-sign PARENT CHILD`. */
+import { command } from '../../command.ts';
+import { Failure } from '../../failure.ts';
+import { printTree } from '../../output/print.ts';
+import { table } from '../../output/table.ts';
+import { readIssuer, relationOf } from './issuer.ts';
+
+export const pkiVerifySign = command({
+  name: 'pki verify-sign',
+  synopsis: 'Check whether one issuer signed another',
+  help: `
+Usage: {program} pki verify-sign [options] PARENT CHILD
+
+  Compares signature, subject and key id. path_match says that the chain of the
+  child holds the parent. trust_match says that signatures of unexpired
+  certificates lead from the child to the parent.
+
+      $ {program} pki verify-sign pki/issuer/root pki_int/issuer/default
+`,
+  output: ['format'],
+  async run({ args, connect, terminal }) {
+    if (args.length !== 2)
+      throw new Failure(1, `Incorrect arguments (expected PARENT and CHILD, got ${args.length})`);
+    const client = await connect();
+    const parent = await readIssuer(client, args[0] ?? '');
+    const child = await readIssuer(client, args[1] ?? '');
+    const relation = relationOf(parent, child);
+    if (terminal.format !== 'table') return printTree(terminal, relation);
+    terminal.output(`issuer:${parent.path}\nissued:${child.path}\n`);
+    terminal.output(table([['field', 'value'], ...Object.entries(relation).map((row) => row.map(String))]));
+    return 0;
+  },
+});

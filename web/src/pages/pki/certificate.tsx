@@ -1,0 +1,59 @@
+/** One stored certificate. */
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { usePlace } from '../../use-place.ts';
+import { pki } from './endpoints.ts';
+import { crumbsOf, Details, Documents, Standing } from './parts.tsx';
+
+export default function CertificatePage() {
+  const { mount, name: serial } = usePlace();
+  const { answer, error, loading, again } = useRead(pki('cert/{serial}/details'), { serial }, { mount });
+  const stored = useRead(pki('cert/{serial}'), { serial }, { mount });
+  const whyNot = useWhyNotMay([`${mount}revoke`]);
+  const details = answer?.data;
+  const title = String(details?.['common_name'] || 'Certificate');
+  const revoke = async () => {
+    const { data, warnings } = await call(pki('revoke'), 'update', { serial_number: serial }, { mount });
+    if (data['state'] !== 'revoked') throw new Error(warnings.join(' '));
+    again();
+  };
+  return (
+    <>
+      <PageHeader
+        title={title}
+        crumbs={crumbsOf(mount, 'certificates')}
+        tags={details && <Standing details={details} />}
+      >
+        <code>{serial}</code>
+      </PageHeader>
+      <ErrorNotice error={error} title="This certificate cannot be shown" />
+      {loading && <Loading what="Reading the certificate" />}
+      {details && (
+        <Card
+          title="Details"
+          actions={
+            !details['revocation_time'] && (
+              <ActionButton
+                label="Revoke certificate"
+                kind="danger"
+                danger
+                title={`Revoke ${title}?`}
+                confirm="Revoke"
+                why={whyNot(`${mount}revoke`, 'update')}
+                act={revoke}
+              >
+                <p>Clients that check the CRL or OCSP refuse it from then on. This cannot be undone.</p>
+              </ActionButton>
+            )
+          }
+        >
+          <Details details={details} />
+          <Documents data={stored.answer?.data ?? {}} />
+        </Card>
+      )}
+    </>
+  );
+}

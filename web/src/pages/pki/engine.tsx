@@ -1,0 +1,34 @@
+/** The tabs of a PKI engine. */
+import { ButtonLink } from '../../components/button.tsx';
+import { PageHeader, Tabs } from '../../components/page.tsx';
+import { mountPlace, pkiPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+import { NotFound } from '../not-found.tsx';
+import { Acme, Keys } from './key-lists.tsx';
+import { Certificates, Issuers, Roles } from './lists.tsx';
+import { Tidy } from './tidy.tsx';
+
+const TABS = Object.entries({ Issuers, Roles, Certificates, Keys, ACME: Acme, Tidy });
+
+export default function Engine() {
+  const { mount, tab } = usePlace();
+  const [part, Content] = TABS.find(([label]) => label.toLowerCase() === tab) ?? [];
+  if (Content === undefined) return <NotFound />;
+  return (
+    <>
+      <PageHeader
+        title={mount}
+        part={part}
+        crumbs={[{ to: '/secrets', label: 'Secrets' }]}
+        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+      >
+        Issuers sign certificates. Roles say for which names, and for how long.
+      </PageHeader>
+      <Tabs
+        label={`Parts of ${mount}`}
+        tabs={TABS.map(([label]) => ({ to: pkiPlace(mount, label.toLowerCase()), label }))}
+      />
+      <Content key={mount} />
+    </>
+  );
+}

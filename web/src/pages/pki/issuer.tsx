@@ -1,0 +1,114 @@
+/** One issuer of a PKI engine. */
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { ActionRow } from '../../components/action-row.tsx';
+import { confirmWord } from '../../components/confirm-word.ts';
+import { DeleteAction } from '../../components/delete-action.tsx';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { useGo } from '../../leaving/use-go.ts';
+import { pkiPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+import { Changes } from './changes.tsx';
+import { pki } from './endpoints.ts';
+import { crumbsOf, Details, Documents, OrderLinks, Standing } from './parts.tsx';
+
+const ISSUER = 'issuer/{issuer_ref}';
+
+export default function IssuerPage() {
+  const { mount, name } = usePlace();
+  const values = { issuer_ref: name };
+  const reading = useRead(pki(ISSUER), values, { mount });
+  const details = useRead(pki(`${ISSUER}/details`), values, { mount }).answer?.data;
+  const path = `${mount}issuer/${name}`;
+  const whyNot = useWhyNotMay([path]);
+  const title = String(reading.answer?.data['issuer_name'] || details?.['common_name'] || name);
+  return (
+    <>
+      <PageHeader
+        title={title}
+        crumbs={crumbsOf(mount, 'issuers')}
+        tags={details && <Standing details={details} />}
+        actions={<OrderLinks to={['sign-intermediate']} />}
+      />
+      <ErrorNotice error={reading.error} title="This issuer cannot be shown" />
+      {reading.loading && <Loading what="Reading the issuer" />}
+      {details && (
+        <Card title="Certificate">
+          <Details details={details} />
+          <Documents data={reading.answer?.data ?? {}} />
+        </Card>
+      )}
+      <Changes
+        endpoint={pki(ISSUER)}
+        values={values}
+        reading={reading}
+        first={['issuer_name', 'leaf_not_after_behavior']}
+        why={whyNot(path, 'patch')}
+      />
+      {reading.answer && <Whole title={title} />}
+    </>
+  );
+}
+
+function Whole({ title }: { readonly title: string }) {
+  const { mount, name } = usePlace();
+  const go = useGo();
+  const paths = {
+    issuer: `${mount}issuer/${name}`,
+    revoke: `${mount}issuer/${name}/revoke`,
+    config: `${mount}config/issuers`,
+  };
+  const whyNot = useWhyNotMay(Object.values(paths));
+  const sending =
+    (path: string, operation: 'update' | 'delete', field = 'issuer_ref') =>
+    async () => {
+      await call(pki(path), operation, { [field]: name }, { mount });
+      go(pkiPlace(mount));
+    };
+  return (
+    <Card title="Issuer as a whole">
+      <div className="actions-list">
+        <ActionRow title="Default" text="The default issuer signs for every role that names no other.">
+          <ActionButton
+            label="Make default"
+            kind="secondary"
+            title={`Make ${title} the default?`}
+            confirm="Make default"
+            why={whyNot(paths.config, 'update')}
+            act={sending('config/issuers', 'update', 'default')}
+          >
+            <p>Clients must trust its root before they meet its certificates.</p>
+          </ActionButton>
+        </ActionRow>
+        <ActionRow
+          title="Revoke"
+          text="The issuer stops issuing, and its parent in this mount lists it as revoked."
+        >
+          <ActionButton
+            label="Revoke issuer"
+            kind="secondary"
+            danger
+            title={`Revoke ${title}?`}
+            confirm="Revoke"
+            typed={confirmWord(title)}
+            why={whyNot(paths.revoke, 'update')}
+            act={sending(`${ISSUER}/revoke`, 'update')}
+          >
+            <p>This cannot be undone. A parent in another mount needs a revocation of its own.</p>
+          </ActionButton>
+        </ActionRow>
+        <DeleteAction
+          what="issuer"
+          name={title}
+          text="Its key stays."
+          why={whyNot(paths.issuer, 'delete')}
+          act={sending(ISSUER, 'delete')}
+        >
+          Its certificates lose their CRL and their OCSP answers.
+        </DeleteAction>
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,150 @@
+/** The forms of PKI that make something, and how their fields are laid out. Pure. */
+import type { Endpoint } from '@holdfast/api';
+import { SUBJECT_FIELDS } from '@holdfast/api/endpoints/pki-fields';
+import type { FieldGroup } from '../../forms/groups.ts';
+import { formFields } from '../../forms/model.ts';
+
+export type Order = {
+  readonly title: string;
+  readonly path: string;
+  /** The tab that it belongs to. */
+  readonly tab: string;
+  /** Shown at once; the other fields are folded away. */
+  readonly first: readonly string[];
+  readonly required?: readonly string[];
+  readonly without?: readonly string[];
+  readonly values?: Readonly<Record<string, string>>;
+  /** The parameter that the name in the address fills. */
+  readonly of?: 'role' | 'issuer_ref';
+  /** Its answer holds nothing to keep, so the tab follows. */
+  readonly returns?: true;
+  readonly next?: string;
+};
+
+export const ROLE_FIRST = [
+  'allowed_domains',
+  'issuer_ref',
+  'allow_subdomains',
+  'allow_bare_domains',
+  'ttl',
+  'max_ttl',
+  'key_type',
+  'key_bits',
+];
+
+const NEW_AUTHORITY = { tab: 'issuers', required: ['common_name'], values: { exported: 'internal' } };
+const OF_CSR = { required: ['csr'], without: ['private_key_format', 'issuer_ref'] };
+
+export const ORDERS = {
+  root: {
+    ...NEW_AUTHORITY,
+    title: 'Generate root',
+    path: 'root/generate/{exported}',
+    first: ['common_name', 'issuer_name', 'ttl', 'key_type'],
+    without: ['private_key_format'],
+  },
+  intermediate: {
+    ...NEW_AUTHORITY,
+    title: 'Request intermediate',
+    path: 'intermediate/generate/{exported}',
+    first: ['common_name', 'key_type'],
+    without: ['private_key_format', 'ttl', 'not_after', 'not_before_duration'],
+    next: 'Have the parent authority sign this request, then import the certificate under Issuers.',
+  },
+  import: {
+    title: 'Import issuers',
+    tab: 'issuers',
+    path: 'issuers/import/bundle',
+    first: ['pem_bundle'],
+    required: ['pem_bundle'],
+    without: ['certificate'],
+    returns: true,
+  },
+  'sign-intermediate': {
+    ...OF_CSR,
+    title: 'Sign intermediate',
+    tab: 'issuers',
+    path: 'issuer/{issuer_ref}/sign-intermediate',
+    of: 'issuer_ref',
+    first: ['csr', 'ttl', 'use_csr_values'],
+    next: 'Import the chain into the mount that made the request.',
+  },
+  key: {
+    title: 'Generate key',
+    tab: 'keys',
+    path: 'keys/generate/internal',
+    first: ['key_name', 'key_type', 'key_bits'],
+    returns: true,
+  },
+  role: {
+    title: 'Create role',
+    tab: 'roles',
+    path: 'roles/{name}',
+    first: ['name', ...ROLE_FIRST],
+    required: ['name'],
+    returns: true,
+  },
+  issue: {
+    title: 'Issue certificate',
+    tab: 'certificates',
+    path: 'issue/{role}',
+    of: 'role',
+    first: ['common_name', 'ttl', 'alt_names', 'ip_sans'],
+    without: ['issuer_ref'],
+  },
+  sign: {
+    ...OF_CSR,
+    title: 'Sign CSR',
+    tab: 'certificates',
+    path: 'sign/{role}',
+    of: 'role',
+    first: ['csr', 'ttl'],
+  },
+  revoke: {
+    title: 'Revoke by number or PEM',
+    tab: 'certificates',
+    path: 'revoke',
+    first: ['serial_number', 'certificate'],
+  },
+  eab: { title: 'Create account key', tab: 'acme', path: 'acme/new-eab', first: [] },
+  'role-eab': {
+    title: 'Create ACME account key',
+    tab: 'acme',
+    path: 'roles/{role}/acme/new-eab',
+    of: 'role',
+    first: [],
+  },
+  tidy: {
+    title: 'Start tidy',
+    tab: 'tidy',
+    path: 'tidy',
+    first: ['tidy_cert_store', 'tidy_revoked_certs', 'tidy_acme', 'safety_buffer'],
+    returns: true,
+  },
+} as const satisfies Readonly<Record<string, Order>>;
+
+/** Fields that mean nothing in these forms. */
+const UNSHOWN = /^(?:managed_key_|key_ref$)|legacy|queue|cross_cluster|cmpv2/;
+
+const GROUPS: readonly (readonly [title: string, fits: (name: string) => boolean])[] = [
+  ['Allowed names', (name) => /^(?:allow|enforce_host|require_cn|cn_|use_csr_[cs])/.test(name)],
+  ['Subject', (name) => name in SUBJECT_FIELDS],
+  ['Usages', (name) => /key_usage|_flag$|^policy_|basic_/.test(name)],
+  ['Constraints', (name) => /^(?:permitted_|excluded_|max_path)/.test(name)],
+  ['Other options', () => true],
+];
+
+export function layoutOf(
+  endpoint: Endpoint,
+  { first, without = [] }: Pick<Order, 'first' | 'without'>,
+): { readonly fields: readonly string[]; readonly groups: readonly FieldGroup[] } {
+  const others = formFields(endpoint)
+    .map(({ name }) => name)
+    .filter((name) => !first.includes(name) && !without.includes(name) && !UNSHOWN.test(name));
+  const groups = GROUPS.map(([title], at) => ({
+    title,
+    folded: true,
+    names: others.filter((name) => GROUPS.findIndex(([, fits]) => fits(name)) === at),
+  }));
+  return { fields: [...first, ...others], groups };
+}

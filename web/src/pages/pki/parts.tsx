@@ -1,0 +1,108 @@
+/** Parts that the pages of PKI share. */
+import type { Json } from '../../api/call.ts';
+import { ServerError } from '../../api/server-error.ts';
+import { useRead } from '../../api/use-read.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import { CopyButton, downloadText } from '../../components/copy.tsx';
+import { type Crumb, ErrorNotice, Loading, Rows, Tag } from '../../components/page.tsx';
+import { momentText } from '../../components/time.ts';
+import { pkiPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+import { pki } from './endpoints.ts';
+import { ORDERS } from './orders.ts';
+
+export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
+  return [
+    { to: '/secrets', label: 'Secrets' },
+    { to: pkiPlace(mount, tab), label: mount },
+  ];
+}
+
+/** Links to forms, for the issuer or role of this page where it has one. The first is the usual one. */
+export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)[] }) {
+  const { mount, name } = usePlace();
+  return (
+    <div className="form-actions">
+      {to.map((order, at) => (
+        <ButtonLink
+          key={order}
+          to={pkiPlace(mount, 'new', order, ...(name === '' ? [] : [name]))}
+          kind={at === 0 && order !== 'revoke' ? 'primary' : 'secondary'}
+        >
+          {ORDERS[order].title}
+        </ButtonLink>
+      ))}
+    </div>
+  );
+}
+
+/** A LIST with its `key_info`. `notice` stands in its place while it is read, or when that fails. */
+export function useListed(path: string, values: Json = {}) {
+  const { mount } = usePlace();
+  const { answer, error, loading, again } = useRead(pki(path), values, { mount, operation: 'list' });
+  const isEmpty = error instanceof ServerError && error.status === 404;
+  return {
+    rows: isEmpty ? [] : Object.entries<Json>(Object(answer?.data['key_info'])),
+    isEmpty,
+    again,
+    notice: loading ? (
+      <Loading what="Reading the list" />
+    ) : (
+      !isEmpty && <ErrorNotice error={error} title="The list cannot be read" />
+    ),
+  };
+}
+
+/** The last part of a lifetime, in which a successor is due. */
+const LATE_SHARE = 0.1;
+
+export function Standing({ details }: { readonly details: Json }) {
+  const end = Date.parse(String(details['not_after']));
+  const left = end - Date.now();
+  if (details['revocation_time']) return <Tag tone="danger">Revoked</Tag>;
+  if (left < 0) return <Tag>Expired</Tag>;
+  return left < LATE_SHARE * (end - Date.parse(String(details['not_before']))) ? (
+    <Tag tone="warning">Expires soon</Tag>
+  ) : (
+    <Tag tone="success">Valid</Tag>
+  );
+}
+
+export function Details({ details }: { readonly details: Json }) {
+  const moment = (name: string) => momentText(String(details[name]));
+  return (
+    <Rows
+      rows={[
+        { term: 'Common name', value: String(details['common_name']) },
+        { term: 'DNS names', value: [details['dns_names']].flat().join(', ') },
+        { term: 'Signed by', value: String(details['issuer']) },
+        { term: 'Key', value: `${details['key_type']} ${details['key_bits'] || ''}` },
+        { term: 'Valid from', value: moment('not_before') },
+        { term: 'Valid until', value: moment('not_after') },
+        ...(details['revocation_time']
+          ? [{ term: 'Revoked at', value: moment('revocation_time_rfc3339') }]
+          : []),
+      ]}
+    />
+  );
+}
+
+const DOCUMENTS = { certificate: 'certificate', csr: 'request', ca_chain: 'chain' };
+
+/** The public documents of an answer. */
+export function Documents({ data }: { readonly data: Json }) {
+  return Object.entries(DOCUMENTS).map(([member, noun]) => {
+    const text = [data[member] ?? []]
+      .flat()
+      .map((part) => `${String(part).trim()}\n`)
+      .join('');
+    return (
+      text !== '' && (
+        <div key={member} className="form-actions">
+          <Button onClick={() => downloadText(`${noun}.pem`, text)}>Download {noun}</Button>
+          <CopyButton text={text} label={`Copy ${noun}`} copied="Copied!" />
+        </div>
+      )
+    );
+  });
+}

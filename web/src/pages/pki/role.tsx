@@ -1,0 +1,59 @@
+/** One role of a PKI engine. */
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { DeleteAction } from '../../components/delete-action.tsx';
+import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { useGo } from '../../leaving/use-go.ts';
+import { pkiPlace } from '../../places.ts';
+import { usePlace } from '../../use-place.ts';
+import { Changes } from './changes.tsx';
+import { pki } from './endpoints.ts';
+import { ROLE_FIRST } from './orders.ts';
+import { crumbsOf, OrderLinks } from './parts.tsx';
+
+export default function RolePage() {
+  const { mount, name } = usePlace();
+  const go = useGo();
+  const endpoint = pki('roles/{name}');
+  const reading = useRead(endpoint, { name }, { mount });
+  const path = `${mount}roles/${name}`;
+  const whyNot = useWhyNotMay([path]);
+  const remove = async () => {
+    await call(endpoint, 'delete', { name }, { mount });
+    go(pkiPlace(mount, 'roles'));
+  };
+  return (
+    <>
+      <PageHeader
+        title={name}
+        crumbs={crumbsOf(mount, 'roles')}
+        actions={<OrderLinks to={['issue', 'sign', 'role-eab']} />}
+      />
+      <ErrorNotice error={reading.error} title="This role cannot be shown" />
+      {reading.loading && <Loading what="Reading the role" />}
+      <Changes
+        endpoint={endpoint}
+        values={{ name }}
+        reading={reading}
+        first={ROLE_FIRST}
+        why={whyNot(path, 'patch')}
+      />
+      {reading.answer && (
+        <Card title="Role as a whole">
+          <div className="actions-list">
+            <DeleteAction
+              what="role"
+              name={name}
+              text="Its certificates stay valid."
+              why={whyNot(path, 'delete')}
+              act={remove}
+            >
+              The users of <strong>{name}</strong> get no more certificates.
+            </DeleteAction>
+          </div>
+        </Card>
+      )}
+    </>
+  );
+}
