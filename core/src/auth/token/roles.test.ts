@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { matchesAny } from '../../base/glob.ts';
 import type { Json } from '../../logical/request.ts';
-import { matchesAny, newTokenPolicies } from './new-policies.ts';
+import { newTokenPolicies } from './new-policies.ts';
 import { NEW_ROLE } from './role.ts';
 import { HOUR_MS, tokenEndpoints } from './testing/world.ts';
 

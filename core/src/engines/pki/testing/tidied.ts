@@ -10,6 +10,7 @@ export async function tidied({ node, read }: Awaited<ReturnType<typeof pkiWorld>
     { ...node.env, timers: { sleep: async () => undefined } },
     createScope().signal,
     nobodyOutside,
+    node.core.reach,
   );
   return read('tidy-status');
 }
