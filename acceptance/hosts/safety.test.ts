@@ -40,6 +40,8 @@ test('the doctor names the wrong hop, and leaves the token good for the enable',
   assert.match(await dr(b, 0, 'doctor', `token=${sealed.data.token}`), /Replication works without the API/);
   await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
   await inSync(a, b);
+  assert.match((await b.cli(['operator', 'dr', 'doctor'])).stderr, /give a valid DR operation token/);
+  assert.match((await b.cli(['operator', 'dr', 'put-back'])).stderr, /Run this on the cluster that serves/);
 });
 
 test('writes stop without the secondary; what a suspension lets through is mended after the failover', async (t) => {
@@ -72,7 +74,7 @@ test('writes stop without the secondary; what a suspension lets through is mende
   await rejoin(a, b, 'a');
 
   assert.match(await dr(b, 0, 'revived'), new RegExp(`token +${auth.accessor}`));
-  assert.match(await dr(b, 0, 'revived', '-revoke'), /revoked: 1/);
+  assert.match(await dr(b, 0, 'revived', '-revoke'), /revoked: 1\.\n$/);
   assert.equal(
     (await b.call('GET', 'auth/token/lookup-self', undefined, { token: auth.client_token })).status,
     403,

@@ -27,5 +27,10 @@ Usage: {program} operator dr <subcommand> [options] [args]
 
       $ {program} operator dr follow
       $ {program} operator dr failback
+
+  It follows; mend on the new primary what the failover lost:
+
+      $ {program} operator dr revived
+      $ {program} operator dr put-back
 `,
 });

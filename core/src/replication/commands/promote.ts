@@ -72,7 +72,7 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
       ...primaryRow(current.setId, options.primaryClusterAddr, made),
       announceTo: untoldBy(current, contact?.sealed === true),
       formerly: current.link,
-      suspension: await runtime.guard.suspensionAtPromotion(),
+      suspension: await runtime.guard.suspensionAtPromotion(contact?.sealed === true),
       ...(reign !== undefined && { witnesses: reign.secondaries, copied: reign.copied }),
     };
     const forced = barrier.ledger.repairing();

@@ -1,9 +1,11 @@
 /** doctor: goes the way that an enable would go, hop by hop. It spends no token and changes nothing on either side. */
+
 import { badRequest } from '../../base/refusal.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import { resolveToken } from '../commands/resolve-token.ts';
 import type { ConnectOptions } from '../control.ts';
 import { addressOfJwt, isJwt } from '../enroll/activation.ts';
+import { dialAddress } from '../enroll/address.ts';
 import type { Link } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
 import { type ApiResult, visitApi } from './api-port.ts';
@@ -57,7 +59,13 @@ export async function doctor(runtime: Runtime, options: DoctorOptions): Promise<
       : await visitCluster({ prober, now: env.clock.now(), address, ...expected });
   const apiRows = rowsOf('api', apiAddress, api.findings);
   return {
-    data: reportOf([...(known ? apiRows.map(dispensable) : apiRows), ...rowsOf('cluster', address, cluster)]),
+    data: reportOf([
+      ...(known ? apiRows.map(dispensable) : apiRows),
+      ...rowsOf('cluster', address, {
+        ...cluster,
+        ...detour(address, known?.link.primaryAddress ?? api.clusterAddress),
+      }),
+    ]),
   };
 }
 
@@ -77,6 +85,18 @@ function withoutAddress({ findings }: ApiResult): Findings {
   if (isStopped(findings)) return { address: skipped(`The primary could not be asked for it. ${remedy}`) };
   return {
     address: warn('The primary does not tell its cluster address, so that port was not tried.', remedy),
+  };
+}
+
+/** An enable dials the address in its token, whichever the operator had the doctor try. */
+function detour(tried: string, named = ''): Findings {
+  const [one, other] = [tried, named].map(dialAddress);
+  if (one === undefined || other === undefined || one === other) return {};
+  return {
+    address: warn(
+      `The primary sends its secondaries to ${other}, not to this address.`,
+      'Run the doctor without primary_cluster_addr too.',
+    ),
   };
 }
 

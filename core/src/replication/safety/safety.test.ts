@@ -104,7 +104,6 @@ test('a promotion suspends synchronous mode and says so, unless the configuratio
     assert.equal(/Synchronous mode is suspended/.test(promoted.text('warnings')), suspendOnPromotion);
     assert.equal((await sites.settle(put(b))).status, suspendOnPromotion ? 200 : 503);
     await sites.rejoin(b, a);
-    await sites.until('it is in force', async () => (await b.status('durability.state')) === 'ok');
     assert.equal((await put(b)).durability, 'remote:1');
   }
 });
@@ -120,6 +119,7 @@ test('a primary that is cut off has stopped writing and revoking when its restar
   await sites.settle(b.operate('promote'));
   assert.equal(await a.status('write_lease.state'), 'lapsed');
   assert.match((await sites.settle(put(a))).text('errors'), /write lease of this primary has lapsed/);
+  assert.match(String(await a.status('verdict.summary')), /write lease has lapsed/);
   assert.equal(await b.status('write_lease.state'), 'unneeded');
   await b.write('sys/leases/renew', { lease_id: lease, increment: 300 });
   await clock.advance(70_000);
@@ -144,4 +144,11 @@ test('a primary needs no lease of a secondary that was revoked', async () => {
   await clock.advance(5000);
   await a.write(`${DR}/primary/revoke-secondary`, { id: 'b' });
   assert.equal((await put(a)).status, 200);
+});
+
+test('the first write after a switchover is synchronous', async () => {
+  const { sites, b } = await Sites.pair({ durability: 1, ...LEASE });
+  await b.vault.core.replication.storeOperationToken('operation');
+  await sites.settle(b.write(`${DR}/switchover`, {}, 'operation'));
+  assert.equal((await sites.settle(put(b))).durability, 'remote:1');
 });

@@ -1,9 +1,11 @@
 /** The write lease and synchronous mode in status and metrics. An option that is off has no member. */
+import type { Check } from '@holdfast/api/failover';
 import type { Metrics } from '../../base/env.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Json } from '../../logical/request.ts';
 import { durabilityText } from '../../mounts/durability.ts';
 import type { Runtime } from '../runtime.ts';
+import { stop, warn } from '../status/checks.ts';
 import type { WriteGuard, WriteLease } from './write-guard.ts';
 
 export async function safetyStatus({ guard, grantor, row }: Runtime): Promise<Json> {
@@ -21,6 +23,30 @@ export async function guardStatus(guard: WriteGuard): Promise<Json> {
     ...(required > 0 && { durability: durabilityStatus(guard, required) }),
     ...(suspension && { safety_suspended: { reason: suspension.reason, time: rfc3339(suspension.time) } }),
   };
+}
+
+/** For the verdict of a cluster that serves: it refuses writes, or takes them without its secondaries. */
+export async function guardChecks(guard: WriteGuard): Promise<readonly Check[]> {
+  const blockage = guard.blockage(await guard.mostWanted());
+  if (blockage !== undefined) {
+    return [
+      stop(
+        'link',
+        'writes',
+        blockage,
+        'Bring the secondaries back. If none was promoted, "holdfast operator dr safety -suspend" goes on without them.',
+      ),
+    ];
+  }
+  if (guard.suspension() === undefined) return [];
+  return [
+    warn(
+      'link',
+      'writes',
+      'A suspension lets this primary write without its secondaries.',
+      'It ends when they have caught up.',
+    ),
+  ];
 }
 
 /** −1: the option is off, or this cluster is no primary. */

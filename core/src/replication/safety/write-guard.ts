@@ -56,6 +56,9 @@ export class WriteGuard {
   /** A suspension ahead of a maintenance lasts until the secondaries have gone and come back. */
   #awaitsOutage = false;
   #blocked = false;
+  #ending = false;
+  /** Monotonic. Until then a synchronous write waits for the demoted primary, rather than use the suspension. */
+  #expectedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(deps: WriteGuardDeps) {
     this.#deps = deps;
@@ -78,6 +81,12 @@ export class WriteGuard {
   /** Before a commit. Uncovered 503 when it could not be acknowledged. */
   async admit(wanted: number): Promise<void> {
     const { clock, metrics } = this.#deps.env;
+    if (wanted > 0 && this.suspension() !== undefined) {
+      await this.#waiters.until(
+        () => this.suspension() === undefined,
+        this.#expectedUntil - clock.monotonic(),
+      );
+    }
     if (this.#shortage(wanted) !== undefined) {
       const since = this.#shortSince.get(wanted) ?? clock.monotonic();
       this.#shortSince.set(wanted, since);
@@ -132,10 +141,11 @@ export class WriteGuard {
   }
 
   /** The suspension with which a promotion begins; undefined when it needs none. */
-  async suspensionAtPromotion(): Promise<Suspension | undefined> {
+  async suspensionAtPromotion(planned: boolean): Promise<Suspension | undefined> {
     this.#awaitsOutage = false;
     const { suspendOnPromotion, durability } = this.settings;
     if (!suspendOnPromotion || (durability === 0 && (await this.mostWanted()) === 0)) return undefined;
+    if (planned) this.#expectedUntil = this.#deps.env.clock.monotonic() + PATIENCE_MS;
     return { reason: 'promotion', time: this.#deps.env.clock.now() };
   }
 
@@ -155,6 +165,7 @@ export class WriteGuard {
   async resume(): Promise<void> {
     if (this.suspension() === undefined) return;
     await this.#store(undefined);
+    this.wake();
     this.#deps.tell(
       'safety-resumed',
       'info',
@@ -165,9 +176,15 @@ export class WriteGuard {
   /** Tells of a shortage and of its end, and ends a suspension whose secondaries have caught up. */
   async review(): Promise<void> {
     if (this.#isPrimary()) await this.#tellOfShortage();
-    if (this.suspension() === undefined) return;
-    if (!(await this.#isCovered())) this.#awaitsOutage = false;
-    else if (!this.#awaitsOutage) await this.resume();
+    await this.#endSuspension();
+  }
+
+  /** Why this primary refuses writes now; undefined while it takes all. `wanted` is the most that a write may want. */
+  blockage(wanted: number): string | undefined {
+    if (this.#shortage(wanted) === undefined) return undefined;
+    return this.mayWrite()
+      ? 'Too few secondaries follow: this cluster refuses synchronous writes.'
+      : 'The write lease has lapsed: this primary refuses writes.';
   }
 
   /** Counts the secondaries that have finished their first copy, after one has come or gone. */
@@ -181,6 +198,19 @@ export class WriteGuard {
   /** A secondary has confirmed records or granted the lease. */
   wake(): void {
     this.#waiters.wake();
+    // After a failure the next review tries again, and reports it.
+    if (this.suspension() !== undefined && !this.#awaitsOutage) this.#endSuspension().catch(() => undefined);
+  }
+
+  async #endSuspension(): Promise<void> {
+    if (this.suspension() === undefined || this.#ending) return;
+    this.#ending = true;
+    try {
+      if (!(await this.#isCovered())) this.#awaitsOutage = false;
+      else if (!this.#awaitsOutage) await this.resume();
+    } finally {
+      this.#ending = false;
+    }
   }
 
   #shortage(wanted: number): string | undefined {
@@ -213,13 +243,10 @@ export class WriteGuard {
   }
 
   async #tellOfShortage(): Promise<void> {
-    const blocked = this.#shortage(await this.mostWanted()) !== undefined;
-    if (blocked === this.#blocked) return;
-    this.#blocked = blocked;
-    const why = this.mayWrite()
-      ? 'Too few secondaries follow: this primary refuses synchronous writes.'
-      : 'The write lease has lapsed: this primary refuses writes.';
-    if (blocked) this.#deps.tell('writes-blocked', 'error', why);
+    const why = this.blockage(await this.mostWanted());
+    if ((why !== undefined) === this.#blocked) return;
+    this.#blocked = why !== undefined;
+    if (why !== undefined) this.#deps.tell('writes-blocked', 'error', why);
     else this.#deps.tell('writes-unblocked', 'info', 'This primary takes all writes again.');
   }
 }

@@ -1,4 +1,5 @@
 /** The one verdict of a cluster: can it take over, and up to when is its data complete. Any check that says stop makes it a no. */
+
 import { CHECK_NAMES, type Check, type CheckState, type Verdict } from '@holdfast/api/failover';
 import { SEAL_CONFIG_KEY } from '../../barrier/barrier.ts';
 import { getJson } from '../../barrier/json-entry.ts';
@@ -7,6 +8,7 @@ import { listSecondaries } from '../enroll/known-secondaries.ts';
 import { lastDrill } from '../last-drill.ts';
 import { CHECK_KEY, OPERATION_TOKEN_KEY } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
+import { guardChecks } from '../safety/status.ts';
 import { checksIn, go, stop, type Trials, warn } from './checks.ts';
 import type { LastCheck } from './dr-status.ts';
 import { missingRecords } from './outlook.ts';
@@ -32,11 +34,14 @@ export async function verdictOf(runtime: Runtime): Promise<Verdict> {
   const copying = runtime.row().mode === 'bootstrapping';
   const stored =
     copying || barrier.sealed() ? undefined : await barrier.read(readStored).catch(() => undefined);
+  const guarded =
+    stored && runtime.role() === 'primary' ? await guardChecks(runtime.guard).catch(() => []) : [];
   if (identity() === undefined || (barrier.sealed() && !copying)) return sealedVerdict(runtime);
   const facts = { ...servingFacts(runtime), role: runtime.role(), software: config.version };
   const { view, now, role } = facts;
   const serves = role === 'primary' || role === 'disabled';
   const checks = [
+    ...guarded,
     ...(serves ? primaryChecks(runtime, facts, stored) : standbyChecks(facts)),
     ...(checksIn(view, now) ?? []),
     ...(copying ? [] : [sealCheck(view.trials), storageCheck(view.trials, stored, now)]),

@@ -23,12 +23,17 @@ export type StrandedSurvey = {
 export async function surveyStranded(runtime: Runtime): Promise<StrandedSurvey> {
   const { barrier } = runtime.deps;
   const primary = runtime.primary();
-  // Asked first: a former primary that has reported has kept its set.
+  // Asked first: a former primary that follows has kept its set.
+  const following = runtime.guard.following();
+  const row = runtime.row();
+  const former = row.mode === 'primary' ? row.formerly?.primaryClusterId : undefined;
   const promotion = await promotionKept(runtime);
   const sets = await keptBy('', ownStrandedRows(barrier));
   const unreachable: { secondary: string; reason: string }[] = [];
-  for (const { id, proves } of await barrier.read(listSecondaries)) {
+  for (const { id, proves, usedBy } of await barrier.read(listSecondaries)) {
     if (primary === undefined || proves !== true) continue;
+    // A cluster that came back under a new id has left its old one behind.
+    if (following.some((other) => other.clusterId === usedBy && other.id !== id)) continue;
     try {
       sets.push(...(await keptBy(id, primary.strandedRows(id))));
     } catch (error) {
@@ -40,7 +45,10 @@ export async function surveyStranded(runtime: Runtime): Promise<StrandedSurvey> 
     // Two clusters that stood at one head keep the same set.
     sets: sets.filter(({ set }, at) => sets.findIndex((other) => other.set.id === set.id) === at),
     unreachable,
-    awaitsFormerPrimary: promotion?.planned === false && promotion.strandedRecords === undefined,
+    awaitsFormerPrimary:
+      promotion?.planned === false &&
+      promotion.strandedRecords === undefined &&
+      !following.some(({ clusterId }) => clusterId === former),
   };
 }
 

@@ -1,10 +1,15 @@
 /** `operator dr doctor`: the way from a would-be secondary to its primary, hop by hop. */
+
+import type { Client } from '../../../client/client.ts';
+import { ApiError } from '../../../client/errors.ts';
 import { command } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { keyValues } from '../../../input/key-values.ts';
 import { type TreeMap, textOf } from '../../../output/tree.ts';
 import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+import { DR_STATUS } from './status.ts';
+import { secretOf } from './verb.ts';
 
 const FIELDS: readonly string[] = [
   'token',
@@ -43,7 +48,10 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
   The exit code is 2 when a hop is wrong.
 `,
   flags: flags({
-    'dr-token': { kind: 'string', usage: 'DR operation token; needed when the server is a DR secondary.' },
+    'dr-token': {
+      kind: 'string',
+      usage: 'DR operation token; needed when the server is a DR secondary. "-" reads it from stdin.',
+    },
   }),
   output: ['format'],
   async run(call) {
@@ -51,17 +59,28 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
     const body = await keyValues(call.host.stdin, pairs, 'Failed to parse K=V data');
     if ([...body.keys()].some((field) => !FIELDS.includes(field)))
       throw new Failure(1, `The doctor takes only these fields: ${FIELDS.join(', ')}`);
-    const token = call.flags['dr-token'];
+    const token = await secretOf(call, call.flags['dr-token'], 'DR operation token');
     const client = (await call.connect()).with(token === '' ? {} : { token });
     const report = await printAnswer(
       call,
       'Error running the doctor',
-      client.write('sys/replication/dr/doctor', body),
+      client
+        .write('sys/replication/dr/doctor', body)
+        .catch((error: unknown) => explainDenial(client, call.program, error)),
       reportText,
     );
     return report.get('verdict') === 'stop' ? 2 : 0;
   },
 });
+
+async function explainDenial(client: Client, program: string, error: unknown): Promise<never> {
+  const denied = error instanceof ApiError && error.status === 403;
+  if (!denied || (await client.read(DR_STATUS))?.data?.get('mode') !== 'secondary') throw error;
+  throw new Failure(
+    2,
+    `This server is a DR secondary: give a valid DR operation token with -dr-token.\nKey holders make one with "${program} operator dr token".`,
+  );
+}
 
 function reportText(report: TreeMap): readonly string[] {
   const hops = rowsOf(report.get('hops')).filter((hop) => hop.get('reason') !== '');

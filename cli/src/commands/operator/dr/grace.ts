@@ -1,10 +1,9 @@
 /** `operator dr grace`: leases that a crash failover keeps alive for a while. */
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
-import { orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { type TreeMap, textOf } from '../../../output/tree.ts';
-import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+import { awaited, printAnswer, rowsOf, rowsTable } from './rows.ts';
 
 const GRACE = 'sys/replication/dr/grace';
 
@@ -28,7 +27,7 @@ Usage: {program} operator dr grace [options]
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
-    if (call.flags.end) await orFail('Error ending the grace', client.delete(GRACE));
+    if (call.flags.end) await awaited(call, 'Error ending the grace', client.delete(GRACE));
     await printAnswer(call, 'Error reading the grace', client.read(GRACE), graceText);
     return 0;
   },

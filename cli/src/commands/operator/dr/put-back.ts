@@ -2,10 +2,10 @@
 import { sanitizePath } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
 import { type Call, command, type ExitCode } from '../../../command.ts';
-import { Failure, orFail } from '../../../failure.ts';
+import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
-import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+import { awaited, printAnswer, rowsOf, rowsTable } from './rows.ts';
 
 const SETS = 'sys/replication/dr/put-back';
 const SETS_FAILED = 'Error reading stranded sets';
@@ -52,7 +52,7 @@ Usage: {program} operator dr put-back [options] [PATH...]
     const act = all || call.args.length > 0 ? putBack : list;
     const client = await call.connect();
     if (id !== '') return act(call, client, id);
-    const answer = await orFail(SETS_FAILED, client.read(SETS));
+    const answer = await awaited(call, SETS_FAILED, client.read(SETS));
     const [only, another] = rowsOf(answer?.data?.get('sets'));
     if (only !== undefined && another === undefined) return act(call, client, textOf(only.get('id')));
     if (act === putBack) throw new Failure(2, setsText(mapOf(answer?.data)).filter(Boolean).join('\n\n'));

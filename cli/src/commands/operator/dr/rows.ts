@@ -1,5 +1,6 @@
 /** Answers that are lists of rows: as a table for people, and as they came for programs. */
 
+import { ApiError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
@@ -8,15 +9,41 @@ import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, isMap, mapOf, type Tree, type TreeMap } from '../../../output/tree.ts';
 
+const PROGRESS_MS = 5000;
+
+/** The answer of the cluster that serves. A long wait shows on stderr. */
+export async function awaited<T>(
+  { terminal, program }: BaseCall,
+  failure: string,
+  answer: Promise<T>,
+): Promise<T> {
+  let waitedMs = 0;
+  const progress = setInterval(() => {
+    waitedMs += PROGRESS_MS;
+    terminal.warn(
+      `The server is still working (${waitedMs / 1000}s). It is safe to interrupt and repeat this command.`,
+    );
+  }, PROGRESS_MS);
+  const explained = answer.catch((error: unknown) => {
+    if (!(error instanceof ApiError) || !error.message.includes('DR secondary mode')) throw error;
+    throw new Failure(
+      2,
+      `This server is a DR secondary. Run this on the cluster that serves: "${program} operator dr serving" names it.`,
+    );
+  });
+  return orFail(failure, explained).finally(() => clearInterval(progress));
+}
+
 /** Prints an answer in the format that was asked for, and gives its data. Empty paragraphs are left out. */
 export async function printAnswer(
-  { terminal }: BaseCall,
+  call: BaseCall,
   failure: string,
   answer: Promise<Secret | undefined>,
   paragraphs: (data: TreeMap) => readonly (string | false)[],
 ): Promise<TreeMap> {
-  const secret = await orFail(failure, answer);
-  if (secret?.data === undefined) throw new Failure(2, `${failure}: the server does not know it`);
+  const { terminal } = call;
+  const secret = await awaited(call, failure, answer);
+  if (secret?.data === undefined) throw new Failure(2, `${failure}: not found`);
   const data = mapOf(secret.data);
   if (terminal.format === 'table') terminal.output(paragraphs(data).filter(Boolean).join('\n\n'));
   else printSecret(terminal, secret);

@@ -165,7 +165,7 @@ async function fieldsOf(call: VerbCall, client: Client, plan: Plan): Promise<Str
   return { ...fields, id: flags.id, primary_token: own };
 }
 
-async function secretOf(call: BaseCall, flag: string, name: string): Promise<string> {
+export async function secretOf(call: BaseCall, flag: string, name: string): Promise<string> {
   return flag === '-' ? askLine(call, name) : pastedText(flag);
 }
 

@@ -39,6 +39,7 @@ test('chosen writes come back with their versions, once, and a mistake in the ch
       await a.send('delete', 'kv/data/deleted');
       await a.send('delete', 'kv/metadata/removed');
       await a.write('sys/policies/acl/app', { policy: 'path "kv/*" { capabilities = ["read"] }' });
+      await a.write('auth/token/create', { ttl: '1h' });
       await put(a, 'passing', 1);
       await a.send('delete', 'kv/metadata/passing');
     },

@@ -9,11 +9,13 @@ import { rfc3339 } from '../../../base/time.ts';
 import { type Core, type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import type { KeptSet } from '../../../replication/sync/stranded-survey.ts';
-import { type ComparedWrite, compareSet, type LostWrite, planOf } from './put-back/lost-writes.ts';
-import { mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
+import { casOf, type LostWrite, lostWrites, planOf } from './put-back/lost-writes.ts';
+import { inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
 import { setJson, wholeId } from './stranded.ts';
 
 type Call = SystemContext<typeof sysReplicationDrPutBackSet>;
+
+const NOTHING = 'the set holds nothing for this path that can be put back';
 
 async function findSet(core: Core, given: string): Promise<KeptSet> {
   const { sets } = await core.replication.surveyStranded();
@@ -30,23 +32,42 @@ async function findSet(core: Core, given: string): Promise<KeptSet> {
   return kept;
 }
 
-function writeJson({ path, how, action, state, cas, changes }: ComparedWrite): Json {
+async function compared(core: Core, tx: Tx, write: LostWrite): Promise<Json | undefined> {
+  const { path, how, changes } = write;
+  const plan = await planOf(core, tx, write);
+  if (plan === undefined) return undefined;
+  const { action, state } = plan;
+  const cas = await casOf(core, tx, write, plan);
   const time = changes.reduce((latest, change) => Math.max(latest, change.time ?? 0), 0);
   return { path, kind: how.kind, action, time: time === 0 ? null : rfc3339(time), state, cas };
 }
 
 async function read({ core, fields }: Call): Promise<Response> {
   const kept = await findSet(core, fields.id);
-  const { writes, others } = await compareSet(core, kept, (path) => path.startsWith(fields.prefix));
-  const shown = await mapInTurns(writes, paceOf(core.env), writeJson);
-  return { data: { id: kept.set.id, kept_by: kept.keeper, writes: shown, other_changes: others } };
+  const { writes, others } = await lostWrites(core, kept, (path) => path.startsWith(fields.prefix));
+  const all = await inBatches(core.env, writes, (write) =>
+    core.store.read((tx) => compared(core, tx, write)),
+  );
+  const shown = all.filter((write) => write !== undefined);
+  return {
+    data: {
+      id: kept.set.id,
+      kept_by: kept.keeper,
+      writes: shown,
+      other_changes: others + all.length - shown.length,
+    },
+  };
 }
 
 async function checkAndSet(core: Core, tx: Tx, write: LostWrite, cas: string | undefined): Promise<Outcome> {
   const plan = await planOf(core, tx, write);
-  if (plan === undefined) return { result: 'failed', reason: 'its mount was removed' };
+  if (plan === undefined) return { result: 'failed', reason: NOTHING };
   if (plan.state === 'same') return { result: 'same', reason: '' };
-  if (cas === undefined ? plan.state === 'conflict' : cas.trim().toLowerCase() !== plan.cas) {
+  if (
+    cas === undefined
+      ? plan.state === 'conflict'
+      : cas.trim().toLowerCase() !== (await casOf(core, tx, write, plan))
+  ) {
     const since = cas === undefined ? 'the failover' : 'the list that this cas is from';
     return { result: 'conflict', reason: `this cluster has changed it since ${since}` };
   }
@@ -62,7 +83,7 @@ async function update({ core, fields }: Call): Promise<Response> {
   const cas = new Map(Object.entries(fields.cas ?? {}));
   mustChoose('paths', paths.size, fields.all);
   const kept = await findSet(core, fields.id);
-  const { writes } = await compareSet(
+  const { writes } = await lostWrites(
     core,
     kept,
     (path) => path.startsWith(fields.prefix) && (fields.all || paths.has(path)),
@@ -80,7 +101,8 @@ async function update({ core, fields }: Call): Promise<Response> {
   const count = outcomes.filter(({ result }) => result === 'put-back').length;
   if (count > 0)
     core.replication.history.record('put-back', 'info', `An operator put back stranded writes: ${count}.`);
-  const results = await mapInTurns(outcomes, paceOf(core.env), ({ item, ...outcome }) => ({
+  const told = outcomes.filter(({ reason }) => !fields.all || reason !== NOTHING);
+  const results = await mapInTurns(told, paceOf(core.env), ({ item, ...outcome }) => ({
     path: item.path,
     ...outcome,
   }));

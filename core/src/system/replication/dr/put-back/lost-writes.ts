@@ -17,16 +17,14 @@ export type LostWrite = {
   readonly changes: LostChange[];
 };
 
-export type ComparedWrite = LostWrite & Pick<PutBackPlan, 'action' | 'state'> & { readonly cas: string };
-
 const CAS_DIGITS = 16;
 
 /** The writes whose paths are `chosen`, in the order of the log, and how many changes belong to no path. */
-export async function compareSet(
+export async function lostWrites(
   core: Core,
   kept: KeptSet,
   chosen: (path: string) => boolean,
-): Promise<{ readonly writes: readonly ComparedWrite[]; readonly others: number }> {
+): Promise<{ readonly writes: readonly LostWrite[]; readonly others: number }> {
   let others = 0;
   const wants = (owner: Owner | undefined, key: string) => {
     const place = owner && placeOf(owner, key);
@@ -43,30 +41,30 @@ export async function compareSet(
     byPath.get(place.path)?.changes.push(change);
     await pace();
   }
-  const writes: ComparedWrite[] = [];
-  for (const write of byPath.values()) {
-    const plan = await core.store.read((tx) => planOf(core, tx, write));
-    if (plan === undefined) others += write.changes.length;
-    else writes.push({ ...write, action: plan.action, state: plan.state, cas: plan.cas });
-    await pace();
-  }
-  return { writes, others };
+  return { writes: [...byPath.values()], others };
 }
 
-/** `cas` names the state here. It is a hash over ciphertext, so it tells nothing of a value. */
+/** Undefined when the write holds nothing to put back. */
 export async function planOf(
   core: Core,
   tx: Tx,
   { owner, how, changes }: LostWrite,
-): Promise<(PutBackPlan & { readonly cas: string }) | undefined> {
+): Promise<PutBackPlan | undefined> {
   const at = await mendingOf(core, tx, owner, changes);
-  const rows = new Map(changes.map(({ key, value }) => [key, value]));
-  const plan = at && (await how.plan(at, rows));
-  if (plan === undefined) return undefined;
-  const hashes: string[] = [];
-  for (const key of new Set([...rows.keys(), ...(plan.replaces ?? [])]))
+  return at && how.plan(at, new Map(changes.map(({ key, value }) => [key, value])));
+}
+
+/** Names the state here that a plan replaces. It is a hash over ciphertext, so it tells nothing of a value. */
+export async function casOf(
+  core: Core,
+  tx: Tx,
+  { path, owner, changes }: LostWrite,
+  plan: PutBackPlan,
+): Promise<string> {
+  const hashes = [path];
+  for (const key of new Set([...changes.map(({ key }) => key), ...(plan.replaces ?? [])]))
     hashes.push(await storedHash(core, tx, owner.prefix + key));
-  return { ...plan, cas: toHex(core.env.crypto.sha256(utf8(hashes.join()))).slice(0, CAS_DIGITS) };
+  return toHex(core.env.crypto.sha256(utf8(hashes.join()))).slice(0, CAS_DIGITS);
 }
 
 function placeOf({ mount, backend }: Owner, key: string): Pick<LostWrite, 'path' | 'how'> | undefined {

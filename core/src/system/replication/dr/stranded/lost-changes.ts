@@ -56,7 +56,7 @@ export async function lostChanges(core: Core, kept: KeptSet, fold: Fold): Promis
 
 /** Hash of what is stored at `key` now, '' when nothing is. `tx` runs again when that changes before its commit. */
 export async function storedHash({ barrier, env }: Core, tx: Tx, key: string): Promise<string> {
-  await tx.get(key);
+  if ((await tx.get(key)) === undefined) return '';
   const stored = await barrier.ledger.begin().get(key);
   return stored === undefined ? '' : toHex(env.crypto.sha256(stored));
 }

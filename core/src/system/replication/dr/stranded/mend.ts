@@ -9,7 +9,7 @@ import type { Owner } from './lost-changes.ts';
 
 export type Outcome = { readonly result: string; readonly reason: string };
 
-/** Transactions that share a commit. */
+/** Transactions that share a commit, or a turn of the disk. */
 const TOGETHER = 16;
 
 /** Refusal 400 unless a request names some things or asks for all. */
@@ -30,15 +30,26 @@ export async function mendEach<T extends { readonly owner: Owner }>(
     0,
   );
   await guard.admit(wanted);
-  const pace = paceOf(env);
-  const outcomes: (Outcome & { readonly item: T })[] = [];
-  const one = async (item: T) => ({ item, ...(await store.transact((tx) => mend(tx, item)).catch(failed)) });
-  for (let at = 0; at < items.length; at += TOGETHER) {
-    outcomes.push(...(await Promise.all(items.slice(at, at + TOGETHER).map(one))));
-    await pace();
-  }
+  const outcomes = await inBatches(env, items, async (item) => ({
+    item,
+    ...(await store.transact((tx) => mend(tx, item)).catch(failed)),
+  }));
   const durability = await guard.confirm(wanted);
   return { outcomes, headers: wanted === 0 ? {} : { [DURABILITY_HEADER]: durability } };
+}
+
+export async function inBatches<T, U>(
+  env: Core['env'],
+  items: readonly T[],
+  work: (item: T) => Promise<U>,
+): Promise<readonly U[]> {
+  const pace = paceOf(env);
+  const results: U[] = [];
+  for (let at = 0; at < items.length; at += TOGETHER) {
+    results.push(...(await Promise.all(items.slice(at, at + TOGETHER).map(work))));
+    await pace();
+  }
+  return results;
 }
 
 function failed(error: unknown): Outcome {
