@@ -22,7 +22,7 @@ import {
 } from './actors/operator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
-import { crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
+import { brokenSwitchover, crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
 import type { Machine } from './world/machine.ts';
 import type { Random } from './world/random.ts';
 import { drawScenario, type Scenario } from './world/scenario.ts';
@@ -912,6 +912,11 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   switchover: crashedAtEveryStep('switchover'),
   failback: crashedAtEveryStep('failback'),
   follow: crashedAtEveryStep('follow'),
+  'broken-switchover': {
+    about: 'one site is lost in the gap of a switchover, and the other takes over without a loss',
+    scenario: GUIDED,
+    story: brokenSwitchover,
+  },
   'crash-failover': {
     about:
       'the primary dies under load, and the reports of failover and follow name exactly what it alone had',

@@ -75,6 +75,26 @@ export async function crashedVerb(world: World, random: Random, verb: Verb): Pro
     world.violate('R13', `the switchover reports: ${report.missing?.summary}`);
 }
 
+/** The sites lose each other when the primary has stopped and its heir does not serve yet. Either takes over by a failover. */
+export async function brokenSwitchover(world: World, random: Random): Promise<void> {
+  const [a, b] = two(world);
+  const [survivor, lost] = world.scenario.seed % 2 === 0 ? [a, b] : [b, a];
+  const moment = random.pick(['demote: tell the end', 'demote: close']);
+  const logged = (_machine: Machine, _level: string, message: string) => {
+    if (message === moment) cut(world, a, b, false);
+  };
+  world.watch([{ watch: () => ({ logged }) }]);
+  crashAt(world, random, { event: moment, nth: 1 }, [lost]);
+  await world.scheduler.sleep(random.between(1500, 3000));
+  world.order('demote', a).ended = world.now;
+  await orderDr(world, 'switchover', b, 'sys/replication/dr/switchover');
+  await insist(world, 'failover', survivor);
+  cut(world, a, b, true);
+  const report = await insist(world, 'follow', lost, survivor);
+  if (report?.missing?.records !== 0)
+    world.violate('R11', `${lost.name} reports: ${report?.missing?.summary}`);
+}
+
 /** R13 compares the stranded set with the lost records, change by change. Here both reports have to name exactly that set. */
 export async function crashFailover(world: World, random: Random): Promise<void> {
   const [a, b] = two(world);

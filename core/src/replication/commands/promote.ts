@@ -174,6 +174,7 @@ async function endAt(runtime: Runtime, last: Head): Promise<void> {
   const { barrier, env } = runtime.deps;
   const { hash, root } = barrier.ledger.head();
   if (hash !== last.hash || root !== last.root) throw badRequest(TEXT.lacksLastRecords);
+  await runtime.grantor.release();
   await runtime.stopRole();
   const view = runtime.view();
   view.contact = { ...view.contact, time: env.clock.now(), head: last, sealed: true };

@@ -60,7 +60,7 @@ export async function planOf(runtime: Runtime, verb: Verb, runs: readonly Run[])
   return {
     ...plan,
     possible: obstacles.length === 0 ? 'yes' : 'force',
-    summary: INTENTS[verb](situation.self, situation.other),
+    summary: INTENTS[verb](situation.self, situation.other) + waitOf(situation),
     obstacles,
     loss: lossOf(situation, joins),
     needs: joins ? ['dr_operation_token', 'primary_token'] : ['dr_operation_token'],
@@ -118,6 +118,11 @@ function obstaclesOf({ verb, verdict, linked, other }: Situation): readonly stri
   if (verb !== 'failover') return stopsIn(verdict.checks.filter(({ name }) => !OF_THE_DATA.includes(name)));
   const alive = `link: ${other} is alive and connected: it spoke within the last ${spoken(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
   return [...(linked ? [alive] : []), ...stopsIn(verdict.checks)];
+}
+
+function waitOf({ runtime, verb, other }: Situation): string {
+  const ms = verb === 'failover' && !runtime.view().contact?.sealed ? runtime.grantor.remainingMs() : 0;
+  return ms === 0 ? '' : ` First it waits ${spoken(ms)}, until the write lease of ${other} has ended.`;
 }
 
 function lossOf({ runtime, verb, self, other }: Situation, joins: boolean): string {
