@@ -111,6 +111,8 @@ export interface Keys {
   signing(privateKey: Bytes): Sign;
   /** False also for a key of another kind and for a malformed signature. */
   verify(publicKey: Bytes, scheme: SignatureScheme, message: Bytes, signature: Bytes): Promise<boolean>;
+  /** The same once in a request: the usual keys wait for no thread. */
+  readonly verifyOnce: Keys['verify'];
 
   /** RSA-OAEP (RFC 8017), with MGF1 over the same hash. Refusal 400 when the message is too long for the key. */
   encrypt(publicKey: Bytes, options: OaepOptions, message: Bytes): Promise<Bytes>;

@@ -66,9 +66,10 @@ export async function isSignedAnyhowBy(
   publicKey: Bytes,
 ): Promise<boolean> {
   const old = wellFormed(() => SHA1_SCHEMES[objectId(sequenceOf(signed.algorithm)[0])]);
-  return old === undefined
-    ? isSignedBy(env, signed, publicKey)
-    : env.crypto.keys.verify(publicKey, old, signed.message, signed.signature);
+  const scheme = old ?? schemeOf(signed.algorithm);
+  return (
+    scheme !== undefined && env.crypto.keys.verifyOnce(publicKey, scheme, signed.message, signed.signature)
+  );
 }
 
 export type Algorithm = {

@@ -11,7 +11,11 @@ type NodeCrypto = typeof import('node:crypto');
 export type KeyOperations = {
   generate(type: KeyType): Uint8Array;
   /** Undefined when the message or salt is too long for the key. */
-  sign(privateKey: Uint8Array, scheme: SignatureScheme, message: Uint8Array): Uint8Array | undefined;
+  sign(
+    privateKey: Uint8Array | import('node:crypto').KeyObject,
+    scheme: SignatureScheme,
+    message: Uint8Array,
+  ): Uint8Array | undefined;
   verify(publicKey: Uint8Array, scheme: SignatureScheme, message: Uint8Array, signature: Uint8Array): boolean;
   /** Undefined when the message is too long for the key. */
   encrypt(publicKey: Uint8Array, options: OaepOptions, message: Uint8Array): Uint8Array | undefined;
@@ -195,8 +199,8 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
       return privateKey.export({ type: 'pkcs8', format: 'der' });
     },
 
-    sign(der, scheme, message) {
-      const key = privateOf(der);
+    sign(given, scheme, message) {
+      const key = given instanceof Uint8Array ? privateOf(given) : given;
       if (!suits(key, scheme)) throw new Error(`a key of another kind cannot sign by ${scheme.kind}`);
       return fitting(() =>
         isWhole(scheme)

@@ -6,6 +6,7 @@
  * A thread gets its program as text and needs no file: it runs the same from sources and from the built program, also
  * after an upgrade replaced the files below a running server.
  */
+import { KeyObject } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { CipherTask } from '@holdfast/core/base/ciphers';
@@ -91,7 +92,7 @@ export function onThread<Name extends keyof Operations>(
   const bytes = copies.reduce<number>((sum, part) => sum + bytesOf(part), 0);
   const turn = asker?.turn ?? keyOf(input);
   if (queue.lengthOf(turn) >= limits.own) {
-    const whose = asker === undefined ? 'operations with this key' : 'new keys of this mount';
+    const whose = name === 'generate' ? 'new keys of this mount' : 'operations with this key';
     return Promise.reject(new Refusal(429, `too many ${whose} are waiting; try again`));
   }
   if (!queue.hasRoomFor(turn, limits.all) || (waitingBytes > 0 && waitingBytes + bytes > WAITING_BYTES_MAX)) {
@@ -109,7 +110,7 @@ export function onThread<Name extends keyof Operations>(
 }
 
 /** Tells keys apart by their last bytes, which are theirs alone. Work with one key waits for its turn beside the others. */
-function keyOf([first]: readonly unknown[]): string {
+export function keyOf([first]: readonly unknown[]): string {
   const key = Array.isArray(first) ? (first[0] as CipherTask | undefined)?.key : first;
   return key instanceof Uint8Array ? Buffer.from(key.subarray(-16)).toString('latin1') : '';
 }
@@ -118,7 +119,7 @@ function keyOf([first]: readonly unknown[]): string {
 function copied(part: unknown): unknown {
   if (part instanceof Uint8Array) return part.length === part.buffer.byteLength ? part : new Uint8Array(part);
   if (Array.isArray(part)) return part.map(copied);
-  if (typeof part !== 'object' || part === null) return part;
+  if (typeof part !== 'object' || part === null || part instanceof KeyObject) return part;
   return Object.fromEntries(Object.entries(part).map(([name, value]) => [name, copied(value)]));
 }
 

@@ -6,8 +6,8 @@ import type { CertificateFacts, Jwk, Key, KeyKind, KeyPair, Keys } from '@holdfa
 import { Refusal } from '@holdfast/core/base/refusal';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
-import { onThread } from './key-threads.ts';
-import { quickPair, quickSigning } from './quick-keys.ts';
+import { keyOf, onThread } from './key-threads.ts';
+import { quickPair, signsQuickly, verifiesQuickly } from './quick-keys.ts';
 import { plain } from './symmetric.ts';
 
 type Run = <Name extends keyof KeyOperations>(
@@ -23,12 +23,16 @@ export function threadKeys(): Keys {
 
 /** Keys of tests and of the simulation: every call is answered before anything else happens. */
 export function directKeys(): Keys {
-  const operations = keyOperations(crypto, digestSignatures(crypto));
-  return keysBy(async (name, input) => {
-    const operation = operations[name] as (...input: unknown[]) => ReturnType<KeyOperations[typeof name]>;
-    return operation(...input);
-  });
+  return keysBy(inPlace);
 }
+
+let operations: KeyOperations | undefined;
+
+const inPlace: Run = async (name, input) => {
+  operations ??= keyOperations(crypto, digestSignatures(crypto));
+  const operation = operations[name] as (...input: unknown[]) => ReturnType<KeyOperations[typeof name]>;
+  return operation(...input);
+};
 
 const TOO_LONG = 'the input is too long for this key, or is not the hash that it should be';
 
@@ -45,10 +49,13 @@ function keysBy(run: Run): Keys {
     generatePair: async (type, asker) =>
       quickPair(type) ?? (read(await run('generate', [type], asker)) as KeyPair),
     signing: (privateKey) => {
-      const quick = quickSigning(privateKey);
+      // Threads share an opened key, with the numbers that OpenSSL works out at its first use.
+      const key = objectOf(privateKey);
+      const asker = { turn: keyOf([privateKey]) };
       return async (scheme, message) =>
-        fitted(quick(scheme, message) ?? (await run('sign', [privateKey, scheme, message])));
+        fitted(await (signsQuickly(key, message) ? inPlace : run)('sign', [key, scheme, message], asker));
     },
+    verifyOnce: (...input) => (verifiesQuickly(input[0], input[2]) ? inPlace : run)('verify', input),
     verify: (...input) => run('verify', input),
     encrypt: async (...input) => fitted(await run('encrypt', input)),
     decrypt: async (...input) => {

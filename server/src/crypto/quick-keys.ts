@@ -1,7 +1,7 @@
 /** P-256 and Ed25519 take about 0.1 ms for a key or a signature: the way to a thread and back costs more. */
-import { createECDH, createPrivateKey, generateKeyPairSync, sign } from 'node:crypto';
+import { createECDH, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { type Bytes, concat } from '@holdfast/core/base/bytes';
-import type { KeyPair, KeyType, SignatureScheme } from '@holdfast/core/base/keys';
+import type { KeyPair, KeyType } from '@holdfast/core/base/keys';
 import { plain } from './symmetric.ts';
 
 /** The DER around a point (RFC 5480) and a secret (RFC 5958, RFC 5915). OpenSSL's encoders take longer than the key. */
@@ -34,15 +34,16 @@ export function quickPair(type: KeyType): KeyPair | undefined {
   };
 }
 
-/** The function gives undefined for a signature that takes longer. */
-export function quickSigning(der: Bytes): (scheme: SignatureScheme, message: Bytes) => Bytes | undefined {
-  const key = createPrivateKey({ key: Buffer.from(der), type: 'pkcs8', format: 'der' });
-  const kind = key.asymmetricKeyDetails?.namedCurve ?? key.asymmetricKeyType;
-  return (scheme, message) => {
-    if (message.length > MESSAGE_BYTES_MAX) return undefined;
-    if (kind === 'ed25519' && scheme.kind === kind) return sign(null, message, key);
-    const isUsual =
-      scheme.kind === 'ecdsa' && scheme.hash === 'sha2-256' && scheme.form === 'asn1' && !scheme.prehashed;
-    return kind === 'prime256v1' && isUsual ? sign('sha256', message, key) : undefined;
-  };
+export function signsQuickly(key: KeyObject, message: Bytes): boolean {
+  return (
+    message.length <= MESSAGE_BYTES_MAX &&
+    (key.asymmetricKeyType === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1')
+  );
+}
+
+/** The lengths of the public keys of Ed25519, P-256, and RSA-2048 with the usual exponent. */
+const QUICK_PUBLIC_BYTES = [44, 91, 294];
+
+export function verifiesQuickly(publicKey: Bytes, message: Bytes): boolean {
+  return message.length <= MESSAGE_BYTES_MAX && QUICK_PUBLIC_BYTES.includes(publicKey.length);
 }
