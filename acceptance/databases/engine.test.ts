@@ -1,6 +1,7 @@
 /** The database engine at a real server, against real databases: every credential is proved by a login. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { toBase64 } from '@holdfast/core/base/bytes';
 import { pem } from '@holdfast/core/x509/pem';
@@ -233,3 +234,32 @@ for (const [kind, start] of Object.entries(DATABASES)) {
     });
   });
 }
+
+test('a restore, here or on a new server, finds the users and passwords that are newer than its snapshot', async (t) => {
+  const database = await DATABASES.redis(t);
+  await site.must('DELETE', 'sys/mounts/database');
+  await site.must('POST', 'sys/mounts/database', { type: 'database' });
+  const { name, issue } = await connect(database);
+  const { username } = await database.addUser('app');
+  await site.must('POST', 'database/static-roles/restored', {
+    db_name: name,
+    username,
+    rotation_period: '1h',
+  });
+  const file = join(site.node.folder, 'before.snap');
+  assert.equal((await site.cli(['operator', 'raft', 'snapshot', 'save', file])).status, 0);
+  await issue();
+  await site.must('POST', `database/rotate-root/${name}`);
+  await site.must('POST', 'database/rotate-role/restored');
+  const { password } = await staticCreds('restored');
+  for (const target of [site, await startSite(t, 'restored')]) {
+    assert.equal((await target.cli(['operator', 'raft', 'snapshot', 'restore', '-force', file])).status, 0);
+    target.rootToken = site.rootToken;
+    await target.unseal(site.keys);
+    assert.equal((await target.must('GET', 'database/static-creds/restored')).data.password, password);
+    await until(
+      'the user is found',
+      async () => (await target.must('GET', `database/status/${name}`)).data.recovered_users === 1,
+    );
+  }
+});

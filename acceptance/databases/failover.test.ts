@@ -83,6 +83,7 @@ test('after a crash failover every user ends, none ends early, and every passwor
   await a.must('POST', 'sys/mounts/database', { type: 'database' });
   await each((kind, database) => setUp(a, kind, database));
   const strangers = await each((kind, database) => database.addUser(`v-root-${kind}-AbCdEfGh1234`));
+  const renewed = await a.must('GET', 'database/creds/postgresql');
   await inSync(a, b);
 
   const issued: Issued[] = [];
@@ -92,6 +93,8 @@ test('after a crash failover every user ends, none ends early, and every passwor
   const watching = watch(databases, issued, isOver);
   await issue(a, issued, USERS / 4, () => b.node.stop('SIGKILL'));
   const cutTime = Date.now();
+  await a.must('PUT', 'sys/leases/renew', { lease_id: renewed.lease_id, increment: '1h' });
+  staying.add(renewed.data.username);
   const lost = await each(async (kind) => {
     for (let round = 0; round < 3; round++) await a.must('POST', `database/rotate-root/${kind}`);
     await a.must('POST', `database/rotate-role/app-${kind}`);
@@ -108,6 +111,9 @@ test('after a crash failover every user ends, none ends early, and every passwor
   await issue(b, issued, USERS);
 
   const missed = await watching;
+  const lookup = () => b.must('PUT', 'sys/leases/lookup', { lease_id: renewed.lease_id });
+  await until('the lost renewal is read back from VALID UNTIL', async () => (await lookup()).data.ttl > 1800);
+  await b.must('PUT', 'sys/leases/revoke', { lease_id: renewed.lease_id });
   assert.deepEqual(
     issued.filter(({ name, endMin }) => (missed.get(name) ?? 0) < endMin),
     [],

@@ -47,6 +47,7 @@ import type { Prober } from './replication/doctor/prober.ts';
 import { ensureMaterial, readMaterial } from './replication/enroll/node-material.ts';
 import type { ReplicationNetwork, TlsMaterial } from './replication/network.ts';
 import { createReplication } from './replication/replication.ts';
+import { readRestores, withRestores } from './replication/restores.ts';
 import { CLUSTER_KEY } from './replication/snapshot.ts';
 import type { HostFacts } from './replication/status/checks.ts';
 import { createCeremonies } from './seal/ceremonies/token-ceremonies.ts';
@@ -166,6 +167,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
   let activeSince: number | undefined;
   let scope: ActiveScope | undefined;
   /** What operators set for the edge; known while this node is active. */
+  let restores: readonly string[] = [];
   let edge: { readonly cors: CorsRules | undefined; readonly uiHeaders: Record<string, string> } | undefined;
   const rateLimits = createRateLimits(env.clock);
   let swappingFrom: NodeState | undefined;
@@ -252,6 +254,10 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
           { reason: error.message },
         );
     }
+    restores = await readRestores(
+      store,
+      backends.filter(({ secrets }) => secrets?.promisedUntil).map(({ name }) => name),
+    );
     scope = await enterActive({
       env,
       store,
@@ -466,7 +472,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     audit,
     loggers: deps.loggers ?? NO_LOGGERS,
     backends,
-    epochs: () => ledger.epochs(),
+    epochs: () => withRestores(ledger.epochs(), restores),
     reach: (storage, work) => (scope === undefined ? Promise.reject(roleLeft()) : scope.reach(storage, work)),
     inFlight: createInFlight(env.clock),
     routes,

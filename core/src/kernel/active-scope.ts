@@ -15,8 +15,8 @@ import type { SecretLease } from '../leases/lease.ts';
 import { needsStorage } from '../leases/list.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage } from '../leases/usage.ts';
-import type { Epoch } from '../ledger/ledger.ts';
 import type { Backend } from '../logical/backend.ts';
+import type { EpochStart } from '../logical/context.ts';
 import type { Reach } from '../logical/reach.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
 import { createScope } from '../replication/scope.ts';
@@ -31,7 +31,7 @@ export type ActiveDeps = {
   readonly audit: AuditBroker;
   readonly outside: Outside;
   readonly tokens: TokenDeps;
-  readonly epochs: () => readonly Epoch[];
+  readonly epochs: () => readonly EpochStart[];
   readonly backends: readonly Backend[];
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;

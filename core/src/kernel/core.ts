@@ -12,9 +12,8 @@ import type { Drills } from '../backup/drill/drills.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, LogLevel } from '../base/env.ts';
-import type { Epoch } from '../ledger/ledger.ts';
 import type { Backend } from '../logical/backend.ts';
-import type { Context, Route } from '../logical/context.ts';
+import type { Context, EpochStart, Route } from '../logical/context.ts';
 import type { Reach } from '../logical/reach.ts';
 import type { Response } from '../logical/request.ts';
 import type { Place } from '../node/place.ts';
@@ -88,7 +87,7 @@ export interface Core {
   readonly lockout: Lockout;
   /** Runs what reaches beyond this cluster. */
   readonly reach: Reach;
-  readonly epochs: () => readonly Epoch[];
+  readonly epochs: () => readonly EpochStart[];
   readonly inFlight: InFlight;
   /** Every route, for OpenAPI and path-help. */
   readonly routes: readonly Route[];

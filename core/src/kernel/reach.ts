@@ -4,7 +4,7 @@ import { viewOf } from '../barrier/view.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Refusal } from '../base/refusal.ts';
-import type { Epoch } from '../ledger/ledger.ts';
+import type { EpochStart } from '../logical/context.ts';
 import type { Reach, World } from '../logical/reach.ts';
 import { createScope, orAborted } from '../replication/scope.ts';
 
@@ -19,7 +19,7 @@ export type ReachDeps = {
   readonly outside: Outside;
   /** Aborted when this node leaves its role. */
   readonly role: Signal;
-  readonly epochs?: () => readonly Epoch[];
+  readonly epochs?: () => readonly EpochStart[];
 };
 
 export function createReach({ env, store, outside, role, epochs = () => [] }: ReachDeps): Reach {

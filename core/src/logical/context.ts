@@ -11,6 +11,9 @@ import type { Backend } from './backend.ts';
 import type { Ahead } from './reach.ts';
 import type { Request, Response } from './request.ts';
 
+/** For engines a restore counts as one too. */
+export type EpochStart = Pick<Epoch, 'id' | 'time'>;
+
 /** Proof that the pipeline authenticated the caller; only the kernel makes one. */
 export type Caller = {
   readonly token: TokenEntry;
@@ -44,7 +47,7 @@ export type Context<E extends Endpoint = Endpoint> = {
   /** Names this node among all that may ever serve this data, those of other clusters included. */
   readonly node: string;
   /** Oldest first. The last records of each but the current one may be lost, while their effects outside remain. */
-  readonly epochs: () => readonly Epoch[];
+  readonly epochs: () => readonly EpochStart[];
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
 };

@@ -15,8 +15,7 @@ import type { Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Refusal } from '../base/refusal.ts';
-import type { Epoch } from '../ledger/ledger.ts';
-import type { Context } from './context.ts';
+import type { Context, EpochStart } from './context.ts';
 import type { Json, Response } from './request.ts';
 
 export type World = {
@@ -27,7 +26,7 @@ export type World = {
   /** Whose long work this is, for the queues that it waits in: the storage of the mount. */
   readonly turn: string;
   /** As in the context of a handler. */
-  readonly epochs: () => readonly Epoch[];
+  readonly epochs: () => readonly EpochStart[];
   /** Reads the storage of the mount as it is now. */
   readonly read: <T>(work: (view: Tx) => Promise<T>) => Promise<T>;
   /** The same for all storage, as handlers have it in `tx`. Engines that people mount use `read`. */

@@ -56,7 +56,8 @@ async function changed(call: Call) {
     limits: { defaultTtlMs: call.defaultLeaseTtlMs, maxTtlMs: call.maxLeaseTtlMs },
   };
   const stored = old && (await getPassword(view, `root/${name}`));
-  const password = fields.password ?? stored?.current ?? '';
+  // Typed clients send an empty text for a field that they leave out, and a rotated password has no other copy.
+  const password = fields.password || stored?.current || '';
   checkEntry(connection);
   checkDetails(connection, password);
   const url = connection.details.connection_url ?? '';

@@ -30,11 +30,7 @@ async function ask(call: Call) {
   if (role === undefined) throw badRequest(`unknown role: ${fields.name}`);
   const connection = await connectionFor(view, role);
   checkFit(role, connection);
-  const life = lifeOf(
-    role,
-    { defaultTtlMs: call.defaultLeaseTtlMs, maxTtlMs: call.maxLeaseTtlMs },
-    env.clock.now(),
-  );
+  const life = lifeFor(call, role);
   const password = generatePassword(
     env.entropy,
     await passwordPolicy(call.tx, passwordPolicyOf(role, connection)),
@@ -55,6 +51,16 @@ async function ask(call: Call) {
   };
   if (isUnique) setUserState(view, user, 'intended');
   return { role, connection, life, user, password };
+}
+
+/** A user ends no later than the batch token that asked for it. */
+function lifeFor({ env, caller, defaultLeaseTtlMs, maxLeaseTtlMs }: Call, role: Role) {
+  const now = env.clock.now();
+  const life = lifeOf(role, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs }, now);
+  const end = caller?.token.type === 'batch' ? caller.token.expireTime : undefined;
+  return end === undefined || end > life.expireTime
+    ? life
+    : { ...life, expireTime: end, ttlMs: Math.max(1, end - now) };
 }
 
 function checkFit({ credential, creation }: Role, connection: Connection): void {

@@ -135,3 +135,15 @@ test('mistakes are named and change nothing', async () => {
   assert.deepEqual(await read('config/cache'), before);
   assert.equal((await call('list', 'database/static-roles')).status, 404);
 });
+
+test('the lease of a batch token is as short as the token', async () => {
+  const { must, callAs } = await databaseWorld();
+  await must('update', 'sys/policies/acl/app', { policy: 'path "database/*" { capabilities = ["read"] }' });
+  const { auth } = await must('update', 'auth/token/create', { type: 'batch', policies: ['app'], ttl: 30 });
+  const { json } = await callAs(
+    (auth as { client_token: string }).client_token,
+    'read',
+    'database/creds/reader',
+  );
+  assert.equal(json['lease_duration'], 30);
+});

@@ -1,6 +1,9 @@
 /** What a cluster does about users and passwords whose records never reached it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getJson } from '../../barrier/json-entry.ts';
+import { putSecretLease, type SecretLease } from '../../leases/lease.ts';
+import { leaseKey } from '../../tokens/keys.ts';
 import { CONNECTION, databaseWorld } from './testing/world.ts';
 
 const STATIC = { db_name: 'cache', username: 'app', rotation_period: '1h' };
@@ -113,4 +116,19 @@ test('a password that is simply wrong is guessed at once in five minutes, and st
   const before = server.failedLogins;
   await call('read', 'database/creds/reader');
   assert.equal(server.failedLogins, before + 1);
+});
+
+test('a user whose lease is put back and renewed outlasts the lease that the search gave it', async () => {
+  const { vault, server, disk, must, promote } = await databaseWorld();
+  const copy = disk.clone();
+  const { lease_id } = await must('read', 'database/creds/reader');
+  const lease = await vault.core.store.read((tx) => getJson<SecretLease>(tx, leaseKey(String(lease_id))));
+  const promoted = await promote(copy);
+  await promoted.pass(6);
+  await promoted.vault.core.store.transact(async (tx) => putSecretLease(tx, lease ?? assert.fail()));
+  await promoted.must('update', 'sys/leases/renew', { lease_id, increment: 500 });
+  await promoted.pass(499);
+  assert.equal(server.users.size, 3);
+  await promoted.pass(2);
+  assert.equal(server.users.size, 2);
 });

@@ -19,8 +19,11 @@ export type Series = {
   readonly searchTime?: number;
 };
 
-/** `leased` once a lease has the true end of the user. */
-type UserState = 'intended' | 'leased';
+/**
+ * `leased` once a lease has the true end of the user. A user of a past epoch may have two leases, one from the search and one
+ * that was put back, so its renewals are noted for both.
+ */
+type UserState = 'intended' | 'leased' | { readonly renewedUntil: number };
 
 const BLOCK = 256;
 
@@ -67,7 +70,10 @@ export function noteLeftBehind(view: Tx, id: UserId): void {
 }
 
 export async function isAccountedFor(view: Tx, id: UserId): Promise<boolean> {
-  return (await getUserState(view, id)) === 'leased' || (await view.get(`left-${userKey(id)}`)) !== undefined;
+  return (
+    ((await getUserState(view, id)) ?? 'intended') !== 'intended' ||
+    (await view.get(`left-${userKey(id)}`)) !== undefined
+  );
 }
 
 function seriesKey({ connection, epoch }: SeriesId): string {

@@ -104,6 +104,12 @@ async function roleToRenew(view: Tx, user: User): Promise<Role> {
 async function renew(user: User, expireTime: number, world: World): Promise<void> {
   const role = await world.read((view) => roleToRenew(view, user));
   const connection = await world.read((view) => needConnection(view, user.connection));
+  if (user.epoch !== currentEpoch(world)) {
+    await world.write(async (view) => {
+      if ((await getUserState(view, user)) !== undefined)
+        setUserState(view, user, { renewedUntil: expireTime });
+    });
+  }
   const { renew: extend } = dialectOf(connection);
   if (extend === undefined) return;
   await asRoot(world, connection, (session) =>
@@ -113,6 +119,8 @@ async function renew(user: User, expireTime: number, world: World): Promise<void
 
 async function promisedUntil(user: User, expireTime: number, world: World): Promise<number | undefined> {
   if (user.epoch === currentEpoch(world)) return undefined;
+  const state = await world.read((view) => getUserState(view, user));
+  if (typeof state === 'object') return state.renewedUntil;
   const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
   if (connection === undefined) return undefined;
   const dialect = dialectOf(connection);

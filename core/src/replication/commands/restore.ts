@@ -22,6 +22,7 @@ import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { type Entry, keyAfter, prefixEnd } from '../../storage/engine.ts';
 import { relate } from '../lineage.ts';
 import { execute } from '../plan.ts';
+import { restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
 import type { Runtime } from '../runtime.ts';
@@ -145,7 +146,10 @@ async function goBack(
       {
         close: () => runtime.stopRole(),
         'keep writes': () => keepWhatIsMissing(runtime, staged, setId),
-        'write own rows': () => carryOwn(ledger, staged.ledger),
+        'write own rows': async () => {
+          await carryOwn(ledger, staged.ledger);
+          await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now())]);
+        },
         'move ahead': async () => {
           await continueBehind(env, ledger, staged.ledger);
           // How often the key of that time was used is not known any more.
@@ -239,6 +243,7 @@ async function becomeAnother(runtime: Runtime, staged: Staged, options: RestoreO
     staged.ledger,
     own.filter(({ key }) => !(isMember && key === CLUSTER_KEY)),
   );
+  await putOwn(staged.ledger, [restoreNote(staged.ledger, runtime.deps.env.clock.now())]);
   mustAllow(runtime.role(), 'restore');
   runtime.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {
     entries,

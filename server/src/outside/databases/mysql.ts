@@ -3,7 +3,15 @@ import { connect as dial, type Socket } from 'node:net';
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
 import { type Connection, type ConnectionOptions, createConnection, type SslOptions } from 'mysql2/promise';
 import { machineAuthorities } from '../authorities.ts';
-import { certificatesOf, FAREWELL_MS_MAX, firstReached, type Link, loginOf, textOf } from './driver.ts';
+import {
+  CONNECT_MS_MAX,
+  certificatesOf,
+  FAREWELL_MS_MAX,
+  firstReached,
+  type Link,
+  loginOf,
+  textOf,
+} from './driver.ts';
 import { type MysqlAddress, parseMysqlAddress } from './mysql-address.ts';
 
 const ACCESS_DENIED = 1045;
@@ -52,11 +60,13 @@ async function enter(socket: Socket, options: ConnectionOptions): Promise<Link> 
     const connection = await createConnection({
       ...options,
       ...{ stream: socket, multipleStatements: true, rowsAsArray: true, disableEval: true },
+      // MySQL 8 needs it for a login without TLS, and Go's driver does the same.
+      allowPublicKeyRetrieval: true,
       // No server may ask for the files of this machine.
       flags: ['-LOCAL_FILES'],
     });
     connection.on('error', ended);
-    await connection.query(GREETING);
+    await connection.query({ sql: GREETING, timeout: CONNECT_MS_MAX });
     return {
       query: (text, values) => query(connection, text, values),
       isOpen: () => isOpen,

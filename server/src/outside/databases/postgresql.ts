@@ -1,5 +1,6 @@
 /** Sessions with PostgreSQL. The URL means what it means in a storage stanza; of several hosts the primary is taken. */
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
+import { REACH_MS_MAX } from '@holdfast/core/kernel/reach';
 import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress } from '../../config/database-address.ts';
 import { leave, tlsOptions, waysTo } from '../../storage/postgresql/connection.ts';
@@ -28,6 +29,7 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
       ...(address.options !== undefined && { options: address.options }),
       ssl: way.tls && { ...identityOf(way.host), ...(await tlsOptions(tls, certificates)) },
       ...(way.tls && tls.direct && { sslnegotiation: 'direct' as const }),
+      query_timeout: REACH_MS_MAX,
       connectionTimeoutMillis: address.connectMsMax,
     }),
   );

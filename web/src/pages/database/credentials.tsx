@@ -66,8 +66,10 @@ function Made({ answer }: { readonly answer: Answer }) {
   return (
     <>
       <Notice tone="warning" title="They are shown only now.">
-        The engine drops this user after {durationText(envelope.lease_duration)}.{' '}
-        <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
+        <p>
+          The engine drops this user after {durationText(envelope.lease_duration)}.{' '}
+          <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
+        </p>
       </Notice>
       <Values answer={answer} />
     </>

@@ -50,15 +50,18 @@ export default function Lease() {
       {loading && <Loading what="Looking the lease up" />}
       {answer !== undefined && !revoked && (
         <>
+          {data['revoke_error'] !== undefined && (
+            <Notice tone="danger" title="The revocation fails, and the server keeps trying.">
+              {text(data['revoke_error'])}
+            </Notice>
+          )}
           <Card title="Times">
             <Rows
               rows={[
                 {
                   term: 'Time left',
                   value:
-                    typeof data['ttl'] === 'number' && data['ttl'] > 0
-                      ? durationText(data['ttl'])
-                      : 'Does not end',
+                    typeof data['ttl'] === 'number' && data['ttl'] > 0 ? durationText(data['ttl']) : 'None',
                 },
                 { term: 'Ends', value: momentText(text(data['expire_time'])) },
                 { term: 'Given out', value: momentText(text(data['issue_time'])) },

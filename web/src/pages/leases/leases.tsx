@@ -19,6 +19,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { foldersAbove, leafOf } from '../secrets/path.ts';
+import { RefusedRevocations } from './refused.tsx';
 
 export default function Leases() {
   const { path } = usePlace();
@@ -44,6 +45,7 @@ export default function Leases() {
         {path === '' &&
           'A lease is the lifetime of a login or of a secret that an engine made. Its ID begins with the path that made it.'}
       </PageHeader>
+      {path === '' && <RefusedRevocations />}
       <Card title="Lease ids">
         <NameList
           key={prefix}
