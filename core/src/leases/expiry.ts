@@ -100,8 +100,11 @@ async function withoutGrace(
   if (due.length === 0 || (await store.read((tx) => graceAt(tx, now))) === undefined) return due;
   const pace = paceOf(env);
   const over: DueLease[] = [];
-  for (const lease of due) {
-    if ((await store.read((tx) => graceEndOf(tx, lease.id, now))) === undefined) over.push(lease);
+  // On a busy node each read waits a turn, so one lease after the other would outlast the grace.
+  for (let at = 0; at < due.length; at += LEASES_PER_STEP_MAX) {
+    const page = due.slice(at, at + LEASES_PER_STEP_MAX);
+    const ends = await store.read((tx) => Promise.all(page.map(({ id }) => graceEndOf(tx, id, now))));
+    over.push(...page.filter((_, index) => ends[index] === undefined));
     await pace();
   }
   return over;

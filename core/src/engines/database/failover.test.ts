@@ -132,3 +132,16 @@ test('a user whose lease is put back and renewed outlasts the lease that the sea
   await promoted.pass(2);
   assert.equal(server.users.size, 2);
 });
+
+test('a search that runs out of time goes on where it stopped', async () => {
+  const { disk, read, promote } = await databaseWorld();
+  const copy = disk.clone();
+  await Promise.all(Array.from({ length: 130 }, () => read('creds/reader')));
+  const promoted = await promote(copy);
+  const { clock, metrics } = promoted.env;
+  const { monotonic } = clock;
+  // Each user that is found takes a second.
+  clock.monotonic = () => monotonic() + 1000 * (metrics.value('holdfast.database.recovered_users') ?? 0);
+  await clock.advance(8000);
+  assert.equal((await promoted.read('status/cache'))['recovered_users'], 130);
+});

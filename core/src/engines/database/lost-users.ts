@@ -36,8 +36,18 @@ type Search = {
   readonly users: ReadonlyMap<string, DatabaseUser>;
 };
 
-/** A search ends after so many serial numbers in a row without a user. */
+/** A user whose name has the beginning of a mark in it. */
+type Suspect = { readonly id: UserId; readonly hash: Bytes; readonly found: DatabaseUser };
+
+type LostUser = { readonly user: User; readonly expireTime: number };
+
+/** A search ends after so many serial numbers in a row without a user; a repeated one after one for each SERIAL_MS since. */
 const GAP_MAX = 20_000;
+const SERIAL_MS = 10;
+/** Their new leases are one record. */
+const SERIALS_PER_STEP = 128;
+/** On a busy node a search takes several tasks, each well within the deadline. */
+const TASK_MS_MAX = 10_000;
 /** Below the last reservation: its block, and the requests that were under way. */
 const LOOK_BACK = 5000;
 const EPOCHS_MAX = 8;
@@ -82,22 +92,25 @@ export async function searchLostUsers(
     madeBy,
     roles: await rolesOf(world, connection, pace),
   };
-  for (const id of open) await searchSeries(search, id);
+  const deadline = world.env.clock.monotonic() + TASK_MS_MAX;
+  for (const id of open) {
+    if (!(await searchSeries(search, id, deadline))) return world.env.clock.now();
+  }
   const now = world.env.clock.now();
   await world.write((view) => addFindings(view, connection.name, now, 0));
   return now + Math.min(Math.max(now - promotion, PAUSE_MS_MIN), PAUSE_MS_MAX);
 }
 
-/** The past epochs that no search has seen after their aftermath, latest first. */
+/** The past epochs that no search has seen after their aftermath, the longest unsearched first. */
 async function openSeries(world: World, { name }: Connection): Promise<readonly SeriesId[]> {
   const epochs = world.epochs().slice(-EPOCHS_MAX - 1);
-  const open: SeriesId[] = [];
+  const open: (readonly [SeriesId, number])[] = [];
   for (const [at, next] of epochs.slice(1).entries()) {
     const id = { connection: name, epoch: epochs[at]?.id ?? '' };
     const { searchTime = 0 } = await world.read((view) => getSeries(view, id));
-    if (searchTime < next.time + AFTERMATH_MS) open.unshift(id);
+    if (searchTime < next.time + AFTERMATH_MS) open.unshift([id, searchTime]);
   }
-  return open;
+  return open.sort((a, b) => a[1] - b[1]).map(([id]) => id);
 }
 
 async function indexed(users: readonly DatabaseUser[], pace: Pace): Promise<Search['users']> {
@@ -131,65 +144,77 @@ async function rolesOf(world: World, connection: Connection, pace: Pace): Promis
   return [...roles, unknown];
 }
 
-async function searchSeries(search: Search, id: SeriesId): Promise<void> {
+/** False when the time ran out. */
+async function searchSeries(search: Search, series: SeriesId, deadline: number): Promise<boolean> {
   const { world, users, pace } = search;
-  const hashOf = serialHasher(world.env.crypto, await world.read(getSeed), id.connection, id.epoch);
-  let { reserved } = await world.read((view) => getSeries(view, id));
-  for (
-    let serial = Math.max(0, reserved - LOOK_BACK);
-    users.size > 0 && serial < reserved + GAP_MAX;
-    serial++
-  ) {
-    const hash = hashOf(serial);
-    const [ofRandom, ofUuid] = markBeginnings(hash);
-    const found = users.get(ofRandom) ?? users.get(ofUuid);
-    if (found !== undefined && (await claim(search, { ...id, serial }, hash, found)))
-      reserved = Math.max(reserved, serial + 1);
-    if (serial % 64 === 0) await pace();
-    if (world.signal.aborted) throw world.signal.reason;
+  const { crypto, clock } = world.env;
+  const hashOf = serialHasher(crypto, await world.read(getSeed), series.connection, series.epoch);
+  const { searchTime = 0, ...stored } = await world.read((view) => getSeries(view, series));
+  const gap = Math.min(GAP_MAX, Math.max(PAUSE_MS_MIN, clock.now() - searchTime) / SERIAL_MS);
+  let { reserved, resumeAt: serial = Math.max(0, reserved - LOOK_BACK) } = stored;
+  const isDone = () => users.size === 0 || serial >= reserved + gap;
+  while (!isDone() && clock.monotonic() < deadline && !world.signal.aborted) {
+    const suspects: Suspect[] = [];
+    for (const end = serial + SERIALS_PER_STEP; serial < end; serial++) {
+      const hash = hashOf(serial);
+      const [ofRandom, ofUuid] = markBeginnings(hash);
+      const found = users.get(ofRandom) ?? users.get(ofUuid);
+      if (found !== undefined) suspects.push({ id: { ...series, serial }, hash, found });
+    }
+    if (suspects.length > 0) {
+      await adoptUnknown(search, suspects);
+      reserved = Math.max(reserved, serial);
+    }
+    await pace();
   }
-  await world.write(async (view) => putSeries(view, id, { reserved, searchTime: world.env.clock.now() }));
+  const progress = isDone() ? { searchTime: clock.now() } : { searchTime, resumeAt: serial };
+  await world.write(async (view) => putSeries(view, series, { reserved, ...progress }));
+  return isDone();
 }
 
-/** Whether the user is the engine's. It has a lease afterwards. */
-async function claim(search: Search, id: UserId, hash: Bytes, found: DatabaseUser): Promise<boolean> {
-  const { world, mount } = search;
+async function adoptUnknown(search: Search, suspects: readonly Suspect[]): Promise<void> {
+  const { world, mount, connection } = search;
   const { env, turn: storage } = world;
-  if (await world.read((view) => isAccountedFor(view, id))) return true;
-  const best = await likeliestRole(search, hash, found.name);
-  if (best === undefined) return false;
-  const { role, life } = best;
-  const user: User = {
-    ...id,
-    name: found.name,
-    isUnique: true,
-    role: role.name,
-    revocation: role.revocation,
-    maxTime: search.madeBy + search.limits.maxTtlMs,
-  };
-  const origin = {
-    path: `${mount.path}creds/${role.name}`,
-    mountPath: mount.path,
-    mountType: mount.type,
-    storage,
-  };
-  const lease = await world.writeAll(async (tx) => {
+  const known = await world.read((view) => Promise.all(suspects.map(({ id }) => isAccountedFor(view, id))));
+  const lost: LostUser[] = [];
+  for (const suspect of suspects.filter((_, at) => !known[at])) {
+    const identified = await identify(search, suspect);
+    if (identified !== undefined) lost.push(identified);
+  }
+  if (lost.length === 0) return;
+  await world.writeAll(async (tx) => {
     const view = viewOf(tx, storage);
-    setUserState(view, user, 'leased');
-    await addFindings(view, id.connection, env.clock.now(), 1);
-    return registerOrphanLease(
-      tx,
-      env,
-      { ...origin, internal: user },
-      endInDatabase(found, user.maxTime) ?? life.expireTime,
-    );
+    const origin = { mountPath: mount.path, mountType: mount.type, storage };
+    for (const { user, expireTime } of lost) {
+      setUserState(view, user, 'leased');
+      registerOrphanLease(
+        tx,
+        env,
+        { ...origin, path: `${mount.path}creds/${user.role}`, internal: user },
+        expireTime,
+      );
+    }
+    await addFindings(view, connection.name, env.clock.now(), lost.length);
   });
-  env.metrics.increment('holdfast.database.recovered_users');
-  env.log.named('database').write('warn', 'found a user whose lease a failover lost, and gave it a new one', {
-    username: user.name,
-    lease_id: lease.id,
-  });
-  return true;
+  env.metrics.increment('holdfast.database.recovered_users', lost.length);
+  for (const { user } of lost) {
+    env.log.named('database').write('warn', 'found a user whose lease was lost, and gave it a new one', {
+      username: user.name,
+      role: user.role,
+    });
+  }
+}
+
+/** Undefined for a name that only begins like a mark. */
+async function identify(search: Search, { id, hash, found }: Suspect): Promise<LostUser | undefined> {
+  const best = await likeliestRole(search, hash, found.name);
+  if (best === undefined) return undefined;
+  const { name: role, revocation } = best.role;
+  const maxTime = search.madeBy + search.limits.maxTtlMs;
+  return {
+    user: { ...id, name: found.name, isUnique: true, role, revocation, maxTime },
+    expireTime: endInDatabase(found, maxTime) ?? best.life.expireTime,
+  };
 }
 
 /** Among equally likely roles the one with the longest TTL, so that no user ends early. */

@@ -17,6 +17,8 @@ export type Series = {
   readonly reserved: number;
   /** Of a past epoch: when its users were last looked for, ms since 1970. */
   readonly searchTime?: number;
+  /** The number at which a search that ran out of time goes on. */
+  readonly resumeAt?: number;
 };
 
 /**
