@@ -383,6 +383,7 @@ test('the endpoints that ask for no token are exactly these', () => {
     'read sys/replication/dr/serving',
     'read sys/replication/dr/status',
     'read sys/replication/dr/switchover',
+    'read sys/replication/dr/topology',
     'read sys/replication/dr/verdict',
     'read sys/replication/performance/status',
     'read sys/replication/status',

@@ -32,3 +32,13 @@ its own. A step without a point is a time in which this cluster was down or seal
   },
   operations: { read: { summary: 'Read the lag over time.', ...OPEN } },
 });
+
+export const sysReplicationDrTopology = declare({
+  backend: 'sys',
+  path: 'replication/dr/topology',
+  synopsis: 'The clusters of the set, their nodes and their links.',
+  description: `Asks every cluster that this one remembers for its role, and adds the lag and the last proof of equality of
+each link that ends here. The primary comes first.`,
+  fields: {},
+  operations: { read: { summary: 'Read the topology.', ...OPEN } },
+});

@@ -72,6 +72,7 @@ const loaders: Readonly<Record<string, Loader>> = {
     import('./operator/dr/stranded/export.ts').then((m) => m.drStrandedExport),
   'operator dr switchover': () => import('./operator/dr/switchover.ts').then((m) => m.drSwitchover),
   'operator dr token': () => import('./operator/dr/token.ts').then((m) => m.drToken),
+  'operator dr topology': () => import('./operator/dr/history.ts').then((m) => m.drTopology),
   'operator dr verdict': () => import('./operator/dr/verdict.ts').then((m) => m.drVerdict),
   'operator generate-root': () => import('./operator/generate-root.ts').then((m) => m.generateRoot),
   'operator import': () => import('./operator/import.ts').then((m) => m.operatorImport),

@@ -2,6 +2,7 @@
 
 import type { OperationName } from '@holdfast/api';
 import type { Verdict, WhoServes } from '@holdfast/api/failover';
+import type { TopologyCluster } from '@holdfast/api/history';
 import type { Tx } from '../barrier/store.ts';
 import type { Caller } from '../logical/context.ts';
 import type { Response } from '../logical/request.ts';
@@ -36,6 +37,7 @@ export interface ReplicationControl {
   /** Both answer on a sealed node, too. */
   verdict(): Promise<Verdict>;
   whoServes(): Promise<WhoServes>;
+  topology(): Promise<readonly TopologyCluster[]>;
   readonly verbs: Verbs;
   /** Members that sys/health adds. */
   health(): Readonly<Record<string, unknown>>;

@@ -19,6 +19,7 @@ import { doctor } from './doctor/doctor.ts';
 import { listSecondaries } from './enroll/known-secondaries.ts';
 import { generateKeyPair } from './enroll/public-key.ts';
 import { fencedText } from './fence.ts';
+import { topologyOf } from './history/topology.ts';
 import {
   authorizeDrOperation,
   deleteOperationToken,
@@ -49,6 +50,7 @@ const FOLLOW = 'sys/replication/dr/follow';
 export function createReplication(deps: ReplicationDeps): ReplicationControl & ReplicationRuntime {
   const runtime = createRuntime(deps);
   const { barrier, env } = deps;
+  const whoServes = createWhoServes(runtime, () => status(runtime));
   return {
     history: runtime.history,
     guard: runtime.guard,
@@ -70,7 +72,8 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     fencedText: () => fencedText(fenceIn(runtime.row())),
     status: (mode) => (mode === 'performance' ? Promise.resolve({ mode: 'disabled' }) : status(runtime)),
     verdict: () => runtime.readiness.tried().then(() => verdictOf(runtime)),
-    whoServes: createWhoServes(runtime, () => status(runtime)),
+    whoServes,
+    topology: async () => topologyOf(runtime, (await whoServes()).clusters),
     verbs: createVerbs(runtime),
     health: () => health(runtime),
     enablePrimary: (options) => enablePrimary(runtime, options),

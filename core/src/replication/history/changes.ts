@@ -47,7 +47,10 @@ function ofPrimary(before: Observation, now: Observation): readonly Change[] {
     serving === undefined ? 'The primary' : `The primary ${serving}`;
   if (now.primary === 'heard') return [['primary-heard', 'info', `${named(now)} answers.`]];
   if (now.primary === 'demoted') return [['primary-demoted', 'warn', `${named(before)} stepped down.`]];
-  return before.primary === 'heard' ? [['primary-silent', 'error', `${named(before)} fell silent.`]] : [];
+  const wasExpected = before.primary === 'heard' || before.primary === 'dialed';
+  return now.primary === 'silent' && wasExpected
+    ? [['primary-silent', 'error', `${named(before)} is silent.`]]
+    : [];
 }
 
 function ofSecondaries(before: Observation, now: Observation): readonly Change[] {

@@ -33,6 +33,17 @@ test('a standby tells a failover in order, with the lag of the outage, also afte
   await world.close();
 });
 
+test('a standby that starts without its primary says so', async () => {
+  const { world, a, b } = await pairInSync({ keys: 1 });
+  await world.settle(b.halt());
+  await a.crash();
+  await b.restart();
+  await world.until('it notices', async () => (await kindsOf(b)).includes('primary-silent'));
+  const kinds = await kindsOf(b);
+  assert.ok(kinds.indexOf('started') < kinds.indexOf('primary-silent'));
+  await world.close();
+});
+
 test('a primary counts the records that a silent secondary lacks', async () => {
   const { world, a, b } = await pairInSync({ keys: 1 });
   await world.env.clock.advance(2000);

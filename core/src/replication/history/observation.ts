@@ -21,7 +21,7 @@ export type Observation = {
   /** The cluster that serves, as sentences name it. */
   readonly serving: string | undefined;
   /** Undefined on a cluster that follows nobody. */
-  readonly primary: 'heard' | 'silent' | 'demoted' | undefined;
+  readonly primary: 'dialed' | 'heard' | 'silent' | 'demoted' | undefined;
   readonly strandedSets: number;
   /** A primary has one for each secondary, a secondary its own. */
   readonly lags: readonly LagPoint[];
@@ -49,6 +49,8 @@ function primaryOf(facts: ServingFacts): Observation['primary'] {
   const { row, view } = facts;
   if (row.mode !== 'secondary' || row.link === undefined) return undefined;
   if (view.contact?.sealed === true) return 'demoted';
+  if (view.connection !== 'ready' && view.heardMonotonic === undefined && view.error === undefined)
+    return 'dialed';
   return view.connection === 'ready' && (silentMs(facts) ?? 0) <= LINK_SILENCE_MS_MAX ? 'heard' : 'silent';
 }
 

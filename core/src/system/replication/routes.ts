@@ -53,6 +53,7 @@ import { replicationDrStatusRoute } from './dr/status.ts';
 import { replicationDrStrandedRecordsRoute } from './dr/stranded/records.ts';
 import { replicationDrStrandedRoute, replicationDrStrandedSetRoute } from './dr/stranded.ts';
 import { replicationDrSwitchoverRoute } from './dr/switchover.ts';
+import { replicationDrTopologyRoute } from './dr/topology.ts';
 import { replicationDrVerdictRoute } from './dr/verdict.ts';
 import { replicationMerkleCheckRoute } from './merkle-check.ts';
 import { replicationPerformanceCommandRoutes } from './performance/commands.ts';
@@ -77,6 +78,7 @@ export const replicationRoutes: readonly Route[] = [
   drillVerifyRoute,
   replicationDrEventsRoute,
   replicationDrLagRoute,
+  replicationDrTopologyRoute,
   replicationDrPrimaryDemoteRoute,
   replicationDrPrimaryDisableRoute,
   replicationDrPrimaryEnableRoute,

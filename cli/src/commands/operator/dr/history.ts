@@ -73,6 +73,39 @@ Usage: {program} operator dr lag [options]
     ),
 });
 
+export const drTopology = command({
+  name: 'operator dr topology',
+  synopsis: 'Shows the clusters of the set and their links',
+  help: `
+Usage: {program} operator dr topology [options]
+
+  Shows each cluster of the replication set with its state and nodes, how many
+  records it is behind, and when it was last proved equal to the primary. The
+  primary sees every link, a secondary its own. Needs no token.
+
+      $ {program} operator dr topology
+`,
+  output: ['format'],
+  run: (call) =>
+    show(
+      call,
+      'topology',
+      {},
+      {
+        header: ['Cluster', 'State', 'Connected', 'Behind', 'Proved Equal', 'Nodes'],
+        rows: (data) =>
+          mapsOf(data.get('clusters')).map((cluster) => [
+            ...cells(cluster, 'cluster_name', 'state', 'connected', 'lag_records'),
+            timeOf(cluster, 'equality_proved'),
+            mapsOf(cluster.get('nodes'))
+              .map((node) => cells(node, 'address', 'state').join(' ').trim())
+              .join(', '),
+          ]),
+        empty: 'This cluster knows of no replication set.',
+      },
+    ),
+});
+
 type Listing = {
   readonly header: readonly string[];
   readonly rows: (data: TreeMap) => readonly (readonly string[])[];

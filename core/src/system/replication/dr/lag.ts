@@ -1,4 +1,5 @@
 import { sysReplicationDrLag } from '@holdfast/api/endpoints/sys-replication-history';
+import type { Lag } from '@holdfast/api/history';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type SystemHandler, systemRoute } from '../../../kernel/core.ts';
@@ -26,7 +27,14 @@ const read: SystemHandler<typeof sysReplicationDrLag> = async (context) => {
       connected,
     })),
   }));
-  return { data: { from: rfc3339(to - windowMs), to: rfc3339(to), step_seconds: stepMs / 1000, standbys } };
+  return {
+    data: {
+      from: rfc3339(to - windowMs),
+      to: rfc3339(to),
+      step_seconds: stepMs / 1000,
+      standbys,
+    } satisfies Lag,
+  };
 };
 
 export const replicationDrLagRoute = systemRoute(sysReplicationDrLag, { read });

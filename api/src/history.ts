@@ -1,0 +1,44 @@
+/** The answers of sys/replication/dr/events, lag and topology. Times are RFC 3339; null is unknown. */
+import type { Sighting } from './failover.ts';
+
+export type Events = {
+  readonly events: readonly {
+    readonly time: string;
+    readonly kind: string;
+    readonly level: 'info' | 'warn' | 'error';
+    readonly text: string;
+  }[];
+};
+
+export type LagStep = {
+  readonly time: string;
+  readonly lag_seconds: number | null;
+  readonly lag_records: number | null;
+  readonly connected: boolean;
+};
+
+export type Lag = {
+  readonly from: string;
+  readonly to: string;
+  readonly step_seconds: number;
+  readonly standbys: readonly { readonly name: string; readonly points: readonly LagStep[] }[];
+};
+
+export type TopologyNode = {
+  readonly address: string;
+  readonly state: 'active' | 'standby' | 'sealed' | null;
+};
+
+export type TopologyCluster = Pick<Sighting, 'cluster_name' | 'api_address' | 'this_cluster' | 'state'> & {
+  /** The others follow it, or would. */
+  readonly primary: boolean;
+  /** By their cluster addresses. Only a cluster itself knows the states of its nodes. */
+  readonly nodes: readonly TopologyNode[];
+  /** Null where this cluster is at neither end of the link. */
+  readonly connected: boolean | null;
+  readonly lag_records: number | null;
+  readonly lag_seconds: number | null;
+  readonly equality_proved: string | null;
+};
+
+export type Topology = { readonly clusters: readonly TopologyCluster[] };

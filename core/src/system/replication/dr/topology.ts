@@ -1,0 +1,22 @@
+import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replication-history';
+import type { TopologyNode } from '@holdfast/api/history';
+import { type Core, type SystemHandler, systemRoute } from '../../../kernel/core.ts';
+import { checkListener } from '../status.ts';
+
+const read: SystemHandler<typeof sysReplicationDrTopology> = async (context) => {
+  checkListener(context);
+  const [clusters, nodes] = await Promise.all([context.core.replication.topology(), ownNodes(context.core)]);
+  return {
+    data: { clusters: clusters.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster)) },
+  };
+};
+
+async function ownNodes({ place, config }: Core): Promise<readonly TopologyNode[]> {
+  if (place === undefined) return [{ address: config.clusterAddress || config.apiAddress, state: 'active' }];
+  return (await place.members()).map(({ clusterAddress, active, sealed }) => ({
+    address: clusterAddress,
+    state: active ? 'active' : sealed ? 'sealed' : 'standby',
+  }));
+}
+
+export const replicationDrTopologyRoute = systemRoute(sysReplicationDrTopology, { read });
