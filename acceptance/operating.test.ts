@@ -1,4 +1,4 @@
-/** docs/operating.md and docs/alerts.yml name what a running pair really answers. */
+/** docs/operating.md, docs/alerts.yml and docs/grafana.json name what a running pair really answers. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,6 +20,23 @@ listener "tcp" {
     metrics_only                   = true
   }
 }`;
+
+/** A pattern for each metric that a panel asks for, with the labels of its legend. Prometheus adds `instance`. */
+function seriesOfDashboard(): readonly RegExp[] {
+  const panels: { targets?: { expr: string; legendFormat: string }[] }[] = JSON.parse(
+    read('docs/grafana.json'),
+  ).panels;
+  return panels
+    .flatMap(({ targets = [] }) => targets)
+    .flatMap(({ expr, legendFormat }) => {
+      const labels = [...legendFormat.matchAll(/\{\{(?!instance)(\w+)/g)].map(
+        ([, label]) => `(?=.*\\b${label}=)`,
+      );
+      return (expr.match(/\b[a-z]+_\w+/g) ?? []).map(
+        (name) => new RegExp(`^${name}\\b${labels.join('')}`, 'm'),
+      );
+    });
+}
 
 test('every metric of the alert rules and of the page for operators is there, on both sides', async (t) => {
   const ports = [await freePort(), await freePort()] as const;
@@ -54,6 +71,33 @@ test('every metric of the alert rules and of the page for operators is there, on
     );
     assert.deepEqual(missing, []);
   }
+
+  await t.test('and so is every metric and label of the Grafana dashboard', async () => {
+    await a.must('POST', 'sys/replication/dr/backup/config/drawn', {
+      storage_type: 'local',
+      path_prefix: join(a.node.folder, 'drawn'),
+    });
+    let missing = seriesOfDashboard();
+    assert.ok(missing.length >= 25);
+    await until(
+      () => `the primary has ${missing.join(', ')}`,
+      async () => {
+        const { text } = await a.call('GET', 'sys/metrics?format=prometheus');
+        missing = missing.filter((series) => !series.test(text));
+        return missing.length === 0;
+      },
+    );
+  });
+
+  await t.test('and the command line shows topology, lag and events without a token', async () => {
+    const shown = async (name: string) => (await b.cli(['operator', 'dr', name], { token: '' })).stdout;
+    assert.match(await shown('topology'), /^a +serving .*\nb +standby +true +\d+ +\S+Z +\S+ active$/m);
+    assert.match(await shown('lag'), /^b +\S+:00Z +[\d.]+ +\d+ +(true|false)$/m);
+    assert.match(await shown('events'), /^\S+Z +info +This cluster follows "a"/m);
+    for (const bad of ['lag?window=49h', 'lag?window=-1h', 'events?limit=0']) {
+      assert.equal((await b.call('GET', `sys/replication/dr/${bad}`)).status, 400, bad);
+    }
+  });
 });
 
 test('health answers a load balancer as the page says, and a probe that replaces a status', async (t) => {
