@@ -110,3 +110,9 @@ export async function operationToken(
   await starter.see(/^Use it to /);
   return starter.copy('Copy');
 }
+
+export async function givePrepared(visitor: Visitor, token: string): Promise<void> {
+  await visitor.page.getByText('I have a prepared token').click();
+  await visitor.fill('DR Operation Token', token);
+  await visitor.press('Use this token');
+}

@@ -2,8 +2,11 @@
  * Every screen, by the URL it belongs to: what has to be done so that it shows. Looked at by the tests of
  * accessibility and by the screenshots.
  */
+
 import { readFileSync } from 'node:fs';
 import { generateKey } from 'openpgp';
+import { operationToken } from '../../acceptance/site.ts';
+import { givePrepared } from './pair.ts';
 import type { Scene } from './scene.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -21,6 +24,8 @@ export type Screen = {
   /** A dialog is open: Escape closes it when the screen was seen. */
   readonly dialog?: true;
 };
+
+const ATTEMPT = 'sys/replication/dr/secondary/generate-operation-token/attempt';
 
 const STAY = { path: undefined } as const;
 
@@ -831,7 +836,76 @@ const DUBLIN: readonly Screen[] = [
   },
 ];
 
+const READY_PRIMARY: readonly Screen[] = [
+  { name: 'after-a-failover', route: '/replication/dr/recovery', at: 'frankfurt' },
+  { name: 'doctor-form', route: '/dr/doctor', at: 'frankfurt' },
+  {
+    name: 'backup-settings',
+    route: '/backups/settings/:name',
+    at: 'frankfurt',
+    path: async ({ frankfurt }) => {
+      const destination = { storage_type: 'local', path_prefix: `${frankfurt.node.folder}/backups` };
+      await frankfurt.must('POST', 'sys/replication/dr/backup/config/nightly', destination);
+      return '/backups/settings/nightly';
+    },
+  },
+  { name: 'backup-create', route: '/backups/create', at: 'frankfurt' },
+  { name: 'backup-restore', route: '/backups/restore', at: 'frankfurt' },
+  { name: 'backups', route: '/backups', at: 'frankfurt' },
+];
+
+const READY_STANDBY: readonly Screen[] = [
+  { name: 'readiness', route: '/dr', at: 'dublin' },
+  {
+    name: 'lag-and-events',
+    route: '/dr/history',
+    at: 'dublin',
+    ...STAY,
+    act: (visitor) => visitor.follow('History').then(() => visitor.see('newest first')),
+  },
+  {
+    name: 'no-reports',
+    route: '/dr/reports',
+    at: 'dublin',
+    ...STAY,
+    act: (visitor) => visitor.follow('Reports').then(() => visitor.see('There is no report')),
+  },
+  {
+    name: 'drill-form',
+    route: '/dr/drills',
+    at: 'dublin',
+    act: async (visitor, { dublin }) => {
+      await givePrepared(visitor, await operationToken(dublin));
+      await visitor.see('New drill');
+    },
+  },
+  {
+    name: 'key-link',
+    route: '/dr/key',
+    at: 'dublin',
+    path: async ({ dublin }) => `/dr/key?nonce=${(await dublin.must('POST', ATTEMPT, {})).nonce}`,
+  },
+  {
+    name: 'failover-of-the-living',
+    route: '/dr/:tab',
+    at: 'dublin',
+    path: '/dr/failover',
+    act: async (visitor, { dublin }) => {
+      await visitor.see('Another request has 0 of 3 keys.');
+      await dublin.must('DELETE', ATTEMPT);
+      await visitor.see('frankfurt is alive and serves clients.');
+    },
+  },
+];
+
 const FENCED: readonly Screen[] = [
+  {
+    name: 'failback',
+    route: '/dr/:tab',
+    at: 'fenced',
+    path: '/dr/failback',
+    act: (visitor) => visitor.see('Ask the key holders'),
+  },
   { name: 'fenced', route: '/fenced', at: 'fenced' },
   { name: 'fenced-operation-token', route: '/fenced/:tab', at: 'fenced', path: '/fenced/operation-token' },
   { name: 'fenced-demote-dialog', route: '/fenced', at: 'fenced', ...opened('Demote cluster') },
@@ -844,7 +918,14 @@ const FENCED: readonly Screen[] = [
   },
 ];
 
-export const SCREENS: readonly Screen[] = [...LISBON, ...FRANKFURT, ...DUBLIN, ...FENCED];
+export const SCREENS: readonly Screen[] = [
+  ...LISBON,
+  ...FRANKFURT,
+  ...READY_PRIMARY,
+  ...DUBLIN,
+  ...READY_STANDBY,
+  ...FENCED,
+];
 
 /** All URLs of the interface, read from `routes.tsx`. */
 export function allRoutes(): readonly string[] {

@@ -1,18 +1,22 @@
 /** `npm run screenshots`: pictures of every screen, light and dark, wide and narrow. */
+
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { argumentsOf, type Command, wholeNumber, wrongArgument } from '../../tools/arguments.ts';
 import { openChromium } from './chromium.ts';
+import { disaster } from './disaster.ts';
 import { Scene } from './scene.ts';
+import { SCREENS } from './screens.ts';
 import { tour } from './tour.ts';
+import type { Visitor } from './visitor.ts';
 
 const COMMAND: Command = {
   name: 'screenshots',
   usage: `npm run screenshots -- FOLDER [NAME...] [--minutes M]
 
 Takes pictures of every screen, or of those named, light and dark, wide and narrow. Drives three real clusters; takes
-two minutes.
+some minutes. screens.ts and disaster.ts have the names.
 
   --minutes M  writes in waves for so long before the pictures of the state of the primary, whose line shows the last five
                minutes; 0 by default`,
@@ -59,26 +63,32 @@ async function makeWaves({ frankfurt, dublin }: Scene, forMs: number): Promise<v
   }
 }
 
-await using scene = await Scene.start();
-const browser = await openChromium();
 let pictures = 0;
-try {
-  const complaints = await tour(scene, browser, async (screen, { page }) => {
-    if (names.length > 0 && !names.includes(screen.name)) return;
-    if (screen.name === 'primary-details') await makeWaves(scene, minutes * 60_000);
-    for (const { name, width, height, scheme } of LOOKS) {
-      await page.setViewportSize({ width, height });
-      await page.emulateMedia({ colorScheme: scheme, reducedMotion: 'reduce' });
-      await page.screenshot({
-        path: join(target, `${screen.name}.${name}.png`),
-        fullPage: screen.dialog !== true,
-      });
-      pictures += 1;
-    }
-    await page.setViewportSize({ width: 1280, height: 900 });
+
+async function photograph(screen: string, { page }: Visitor): Promise<void> {
+  if (names.length > 0 && !names.includes(screen)) return;
+  await page.locator('.loading').first().waitFor({ state: 'detached' });
+  const fullPage = (await page.getByRole('dialog').count()) === 0;
+  for (const { name, width, height, scheme } of LOOKS) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme: scheme, reducedMotion: 'reduce' });
+    await page.screenshot({ path: join(target, `${screen}.${name}.png`), fullPage });
+    pictures += 1;
+  }
+  await page.setViewportSize({ width: 1280, height: 900 });
+}
+
+async function photographTour(): Promise<void> {
+  await using scene = await Scene.start();
+  await using browser = await openChromium();
+  const complaints = await tour(scene, browser, async ({ name }, visitor) => {
+    if (name === 'primary-details') await makeWaves(scene, minutes * 60_000);
+    await photograph(name, visitor);
   });
   for (const line of complaints) console.error(line);
-} finally {
-  await browser.close();
 }
+
+const isOfTour = (name: string): boolean => SCREENS.some((screen) => screen.name === name);
+if (names.length === 0 || names.some(isOfTour)) await photographTour();
+if (names.length === 0 || !names.every(isOfTour)) await disaster(photograph);
 console.log(`${pictures} pictures in ${target}`);

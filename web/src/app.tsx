@@ -1,7 +1,7 @@
 /** Chooses what to show from what the cluster is and where the browser stands, and moves the user on. */
 import { type ReactNode, useEffect } from 'react';
 import { matchRoute, Route, Router, Switch, useLocation, useRouter, useSearchParams } from 'wouter';
-import { redirectFor, type Screen } from './cluster/screen.ts';
+import { type Owner, redirectFor } from './cluster/screen.ts';
 import { useCluster } from './cluster/use-cluster.ts';
 import { Fault } from './components/fault.tsx';
 import { Loading } from './components/page.tsx';
@@ -66,14 +66,15 @@ function Gate({ children }: { readonly children: ReactNode }) {
   if (redirect !== undefined) return null;
   // A key of the role: components, and with them whatever was typed into them, do not survive a change. The login is the
   // same in every role, and shows before the role is known: what is being typed there stays.
+  const role = screen === 'login' ? screen : `${screen}/${dr?.mode ?? ''}`;
   return (
-    <div key={screen === 'login' ? screen : `${screen}/${dr?.mode ?? ''}`} className="page">
+    <div key={owner === 'unsealed' ? owner : role} className="page">
       {children}
     </div>
   );
 }
 
-function useOwner(path: string): Screen | undefined {
+function useOwner(path: string): Owner | undefined {
   const { parser } = useRouter();
   return ROUTES.find((route) => matchRoute(parser, route.path, path)[0])?.screen;
 }

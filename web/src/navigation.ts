@@ -18,6 +18,8 @@ export const NAVIGATION: readonly NavigationGroup[] = [
     entries: [
       { to: '/', label: 'Overview' },
       { to: '/replication', label: 'Replication' },
+      { to: '/dr', label: 'Readiness', needs: [{ path: 'sys/replication/' }] },
+      { to: '/backups', label: 'Backups', needs: [{ path: 'sys/replication/dr/backup/' }] },
     ],
   },
   {

@@ -142,6 +142,10 @@ export function memberPlace(kind: IdentityKind, id: string): string {
   return `/identity/${kind}/show/${segmentInUrl(id)}`;
 }
 
+export function backupPlace(name: string): string {
+  return `/backups/settings/${segmentInUrl(name)}`;
+}
+
 export function policyPlace(name: string): string {
   return `/policies/edit/${inUrl(name)}`;
 }

@@ -2,7 +2,7 @@
  * Every URL of the interface, below /ui. A route belongs to one screen (`cluster/screen.ts`): what the cluster is
  * decides which can be seen. Pages are loaded when they are first opened.
  */
-import { HOME, type Screen } from './cluster/screen.ts';
+import { HOME, type Owner, type Screen } from './cluster/screen.ts';
 import { type Fetched, fetched } from './fetched.tsx';
 
 /**
@@ -11,7 +11,8 @@ import { type Fetched, fetched } from './fetched.tsx';
  */
 export function fetchPages(screen: Screen): void {
   const wanted = ROUTES.filter(
-    (route) => screen === 'app' || route.screen !== 'app' || route.path === HOME.app,
+    (route) =>
+      screen === 'app' || (route.screen !== 'app' && route.screen !== 'unsealed') || route.path === HOME.app,
   );
   // Where most begin comes first.
   wanted.sort((a, b) => Number(b.screen === 'login') - Number(a.screen === 'login'));
@@ -30,7 +31,7 @@ export function fetchPages(screen: Screen): void {
 export type RouteEntry = {
   /** A path with `:parameters`; `*` takes the rest with its slashes. */
   readonly path: string;
-  readonly screen: Exclude<Screen, 'connecting'>;
+  readonly screen: Exclude<Owner, 'connecting'>;
   readonly page: Fetched;
 };
 
@@ -58,6 +59,15 @@ export const ROUTES: readonly RouteEntry[] = [
   // A former primary whose successor was promoted.
   { path: '/fenced', screen: 'fenced', page: replaced },
   { path: '/fenced/:tab', screen: 'fenced', page: replaced },
+
+  // In every role.
+  { path: '/dr', screen: 'unsealed', page: fetched(() => import('./pages/dr/readiness.tsx')) },
+  { path: '/dr/history', screen: 'unsealed', page: fetched(() => import('./pages/dr/history.tsx')) },
+  { path: '/dr/reports', screen: 'unsealed', page: fetched(() => import('./pages/dr/reports.tsx')) },
+  { path: '/dr/drills', screen: 'unsealed', page: fetched(() => import('./pages/dr/drills.tsx')) },
+  { path: '/dr/doctor', screen: 'unsealed', page: fetched(() => import('./pages/dr/doctor.tsx')) },
+  { path: '/dr/key', screen: 'unsealed', page: fetched(() => import('./pages/dr/key.tsx')) },
+  { path: '/dr/:tab', screen: 'unsealed', page: fetched(() => import('./pages/dr/guided.tsx')) },
 
   // Logged in.
   { path: '/', screen: 'app', page: fetched(() => import('./pages/overview/overview.tsx')) },
@@ -87,6 +97,19 @@ export const ROUTES: readonly RouteEntry[] = [
     path: '/replication/dr/stranded',
     screen: 'app',
     page: fetched(() => import('./pages/replication/stranded-page.tsx')),
+  },
+  {
+    path: '/replication/dr/recovery',
+    screen: 'app',
+    page: fetched(() => import('./pages/replication/recovery.tsx')),
+  },
+  { path: '/backups', screen: 'app', page: fetched(() => import('./pages/backups/backups.tsx')) },
+  { path: '/backups/create', screen: 'app', page: fetched(() => import('./pages/backups/create.tsx')) },
+  { path: '/backups/restore', screen: 'app', page: fetched(() => import('./pages/backups/restore.tsx')) },
+  {
+    path: '/backups/settings/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/backups/settings.tsx')),
   },
 
   // Secrets. Names in these addresses are written by `places.ts` and read by `use-place.ts`.

@@ -28,6 +28,8 @@ export type CallOptions = {
   /** The whole body, for endpoints that store a document of the client's own; see `endpointRequest`. */
   readonly document?: Json;
   readonly signal?: AbortSignal;
+  /** For work that grows with the data: waits for as long as the server does. */
+  readonly patient?: true;
 };
 
 /** Longest wait for an answer: longer than the server's own limit of 90 s. */
@@ -42,7 +44,7 @@ export async function call(
 ): Promise<Answer> {
   const request = endpointRequest(endpoint, operation, values, options.mount, options.document);
   const token = options.token === undefined ? currentToken() : options.token;
-  const timeout = AbortSignal.timeout(ANSWER_MS_MAX);
+  const timeout = options.patient ? undefined : AbortSignal.timeout(ANSWER_MS_MAX);
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
@@ -56,7 +58,7 @@ export async function call(
       credentials: 'omit',
       cache: 'no-store',
       redirect: 'error',
-      signal: options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]),
+      signal: AbortSignal.any([options.signal, timeout].filter((signal) => signal !== undefined)),
       ...(request.body !== undefined && { body: request.body }),
     });
     status = response.status;

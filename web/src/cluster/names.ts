@@ -1,4 +1,5 @@
 /** What people call a cluster: the name that one of them chose, or else where it is. Pure. */
+import type { Cluster } from '@holdfast/api/failover';
 import type { DrStatus, Seal } from './facts.ts';
 import type { Serving } from './situation.ts';
 
@@ -52,6 +53,14 @@ export function shortLabel(serving: Serving | undefined, part: string): string {
 /** At the start of a sentence: a name stays as it was chosen. */
 export function atStart(label: string): string {
   return /^(?:the|its) /.test(label) ? label.charAt(0).toUpperCase() + label.slice(1) : label;
+}
+
+/** A cluster in an answer of the server. */
+export function clusterLabel({
+  cluster_name: name,
+  api_address: address,
+}: Pick<Cluster, 'cluster_name' | 'api_address'>): string {
+  return (GENERATED.test(name) && hostOf(address)) || name || 'another cluster';
 }
 
 function hostOf(address: string): string {

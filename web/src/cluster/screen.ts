@@ -15,6 +15,9 @@ export type Screen =
   | 'login'
   | 'app';
 
+/** The screen that a route belongs to. Pages of `unsealed` need no login, and outlive a change of role. */
+export type Owner = Screen | 'unsealed';
+
 export type Facts = {
   /** Undefined before the first answer. */
   readonly seal: Seal | undefined;
@@ -48,11 +51,12 @@ export const HOME: Readonly<Record<Screen, string>> = {
  */
 export function redirectFor(
   screen: Screen,
-  owner: Screen | undefined,
+  owner: Owner | undefined,
   path: string,
   next: string | undefined,
 ): string | undefined {
   if (screen === 'connecting' || owner === screen) return undefined;
+  if (owner === 'unsealed' && screen !== 'uninitialized' && screen !== 'sealed') return undefined;
   if (screen === 'app') {
     // Coming from login, go where the visitor wanted to.
     return owner === undefined ? undefined : (safeNext(next) ?? HOME.app);

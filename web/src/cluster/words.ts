@@ -1,4 +1,5 @@
 /** What roles and states are called on the screen. */
+import type { Sighting } from '@holdfast/api/failover';
 import type { Tone } from '../components/tone.ts';
 import type { DrRole, DrStatus, Seal } from './facts.ts';
 
@@ -82,3 +83,12 @@ export function connectionWords(state: string): StateWords {
   const known = Object.hasOwn(CONNECTION, state) ? CONNECTION[state] : undefined;
   return known ?? { text: state === '' ? 'Unknown' : state, tone: 'neutral', help: '' };
 }
+
+export const SIGHTING: Readonly<Record<Sighting['state'], Words>> = {
+  serving: { text: 'Primary, serving', tone: 'success' },
+  standby: { text: 'Standby', tone: 'info' },
+  replaced: { text: 'Not following', tone: 'warning' },
+  sealed: { text: 'Sealed', tone: 'warning' },
+  unreachable: { text: 'Unreachable', tone: 'danger' },
+  left: { text: 'Not in the set', tone: 'neutral' },
+};

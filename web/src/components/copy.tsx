@@ -129,7 +129,9 @@ export function CommandBox({
   shown = command,
   copyLabel = 'Copy CLI command',
   copied = 'CLI command copied!',
+  secret = true,
 }: {
+  readonly secret?: boolean;
   readonly label: string;
   readonly command: string;
   readonly shown?: string;
@@ -148,7 +150,7 @@ export function CommandBox({
       <pre>
         <code>{worded(shown)}</code>
       </pre>
-      <CopyButton text={worded(command)} label={copyLabel} copied={copied} secret />
+      <CopyButton text={worded(command)} label={copyLabel} copied={copied} secret={secret} />
     </section>
   );
 }

@@ -61,3 +61,12 @@ export function listText(names: readonly string[]): string {
   if (names.length < 2) return names.join('');
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
+
+/** `2026-03-01 03:12:08 UTC`: reports and verdicts of the server speak UTC, and so does all that stands beside them. */
+export function utcText(time: string): string {
+  return time.replace(/^(\S+)T([\d:]+)(?:\.\d+)?Z$/, '$1 $2 UTC');
+}
+
+export function msText(ms: number): string {
+  return ms < 1000 ? `${Math.round(ms)} ms` : durationText(ms / 1000);
+}

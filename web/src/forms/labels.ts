@@ -74,6 +74,11 @@ const UPPER = new Set([
   'ou',
   'pss',
   'skid',
+  'tls',
+  'alpn',
+  'aws',
+  's3',
+  'kms',
 ]);
 
 /** Plurals of the same. */

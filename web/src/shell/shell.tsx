@@ -1,4 +1,5 @@
 /** The frame around every page: who this cluster is, where one can go, who is logged in, what is awaited. */
+
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useAwaited, useCluster } from '../cluster/use-cluster.ts';
@@ -14,6 +15,7 @@ import { logOut } from '../session/login.ts';
 import { useStore } from '../session/use-store.ts';
 import { Navigation } from './navigation.tsx';
 import { RoleTag } from './role-tag.tsx';
+import { ServingNow } from './serving-now.tsx';
 import { Silent } from './silent.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
 import { useArrival } from './use-arrival.ts';
@@ -85,7 +87,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
         {title}
       </p>
       <main id="main" tabIndex={-1} ref={main}>
-        <Returned />
+        <Banners />
         {children}
         <UnderWay />
       </main>
@@ -93,11 +95,12 @@ export function Shell({ children }: { readonly children: ReactNode }) {
   );
 }
 
-function Returned() {
+function Banners() {
   useLocation();
   const isReturned = useStore(returnedStore) === currentPath();
   return (
     <div className="banners">
+      <ServingNow />
       {isReturned && (
         <Notice tone="info" live title="Your text from before the session expired is here again." />
       )}

@@ -34,6 +34,14 @@ export function Silent() {
           ))}
         </p>
       )}
+      {dr?.role === 'primary' &&
+        others.map(({ label, apiAddress }) => (
+          <p key={apiAddress}>
+            <UiLink address={apiAddress} page="dr/failover">
+              See who serves now, or fail over to {label}
+            </UiLink>
+          </p>
+        ))}
     </Notice>
   );
 }

@@ -1,4 +1,7 @@
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
+import { Link } from 'wouter';
+import { aclStore } from '../../api/acl-store.ts';
+import { reaches } from '../../api/reach.ts';
 import { useRead } from '../../api/use-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { newestVersion } from '../../cluster/version.ts';
@@ -6,13 +9,19 @@ import { roleWords, stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
-import { useSession } from '../../session/use-store.ts';
+import { useSession, useStore } from '../../session/use-store.ts';
+import { BackupSummary } from '../backups/summary.tsx';
+import { BACKUP_PATH } from '../backups/use-backups.ts';
+import { SafetyCard } from '../dr/safety.tsx';
+import { TopologyCard } from '../dr/topology.tsx';
 import { furthestBehindText, protectionText } from './protection.ts';
 
 /** Where one lands after login: what this cluster is and whether it is protected. */
 export default function Overview() {
   const { seal, dr } = useCluster();
   const { session } = useSession();
+  const acl = useStore(aclStore);
+  const may = (path: string): boolean => acl !== undefined && reaches(acl, { path });
   const history = useRead(sysVersionHistory, {}, { operation: 'list' });
   const version = newestVersion(history.answer?.data);
   if (seal === undefined) return null;
@@ -20,7 +29,8 @@ export default function Overview() {
   return (
     <>
       <PageHeader title="Overview">{seal.clusterName}</PageHeader>
-      <div className="grid">
+      {dr?.mode === 'primary' && <SafetyCard />}
+      <div className="grid even">
         <Card title="Protection" actions={<Tag tone={role.tone}>{role.text}</Tag>}>
           <p>{protectionText(dr)}</p>
           {dr?.mode === 'primary' && (
@@ -38,6 +48,12 @@ export default function Overview() {
             </ButtonLink>
           </div>
         </Card>
+        {may(`${BACKUP_PATH}status`) && <BackupSummary />}
+      </div>
+      {dr?.mode === 'primary' && may('sys/replication/') && (
+        <TopologyCard actions={<Link href="/dr">Verdict and checks</Link>} />
+      )}
+      <div className="grid even">
         <Card title="Cluster">
           <Rows
             rows={[

@@ -1,4 +1,5 @@
 /** "Enable Replication": as a primary, or as the secondary of another cluster. */
+
 import {
   sysReplicationDrPrimaryEnable,
   sysReplicationDrSecondaryEnable,
@@ -18,6 +19,7 @@ import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
+import { CheckFirst } from '../dr/diagnosis.tsx';
 import { ExpiredToken } from './expired-token.tsx';
 import { PublicKey } from './public-key.tsx';
 import { useThisCluster, WhichCluster } from './role-button.tsx';
@@ -166,6 +168,7 @@ function AsSecondary({ why }: { readonly why: string | undefined }) {
         more={['ca_path', 'client_cert_pem', 'client_key_pem']}
       />
       <ExpiredToken token={token} />
+      {missing === undefined && <CheckFirst fields={form.typed} />}
       <PublicKey
         why={
           may(PUBLIC_KEY_PATH) ? undefined : 'The token you are using is not authorized to make a public key.'

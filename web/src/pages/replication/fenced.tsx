@@ -2,10 +2,12 @@
  * A former primary whose successor was promoted, or a copy from a snapshot whose original serves: it answers nobody, so that
  * two sites never both write. Its pages need no login.
  */
+
 import { Link, useParams } from 'wouter';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
+import { ButtonLink } from '../../components/button.tsx';
 import { Card, Notice, PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
 import { clockText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
@@ -13,6 +15,7 @@ import { fetched } from '../../fetched.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
 import { useSession, useStore } from '../../session/use-store.ts';
+import { VerbLinks } from '../dr/verdict.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { useThisCluster } from './role-button.tsx';
 import { StatusRows } from './status-rows.tsx';
@@ -103,6 +106,11 @@ function Details({ dr }: { readonly dr: DrStatus }) {
           dr.fenced?.isCopy === true ? `Let ${here} follow ${there}` : `Bring ${here} back as a secondary`
         }
       >
+        <div className="form-actions">
+          <VerbLinks />
+          <ButtonLink to="/dr/history">What happened</ButtonLink>
+        </div>
+        <p className="help">A guided page does it in one act. By hand it takes four steps:</p>
         <ol className="numbered">
           <li>
             Key holders make an <Link href={TOKEN_PLACE}>operation token</Link> here, with the unseal keys.

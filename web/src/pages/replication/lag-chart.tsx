@@ -1,6 +1,9 @@
 /** How far a secondary was behind during the last minutes, as a line. The numbers stand beside it as text. */
+
 import { useId, useState } from 'react';
+import { Link } from 'wouter';
 import { type LagSample, lagLines, lagTop } from '../../cluster/lag.ts';
+import { Plot } from '../../components/plot.tsx';
 import { countedText, durationText } from '../../components/time.ts';
 
 export function LagChart({
@@ -28,6 +31,7 @@ export function LagChart({
       <figcaption id={id}>
         <strong>{title}</strong>
         <span className="muted">now {text}</span>
+        <Link href="/dr/history">Earlier hours</Link>
         <label className="chart-unit">
           <span className="visually-hidden">Unit of {title}</span>
           <select
@@ -39,32 +43,11 @@ export function LagChart({
           </select>
         </label>
       </figcaption>
-      <div className="chart" aria-hidden="true">
-        <div className="chart-scale">
-          <span>{shortNumber(top)}</span>
-          <span>{shortNumber(top / 2)}</span>
-          <span>0</span>
-        </div>
-        <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-          {[0, 50, 100].map((y) => (
-            <line key={y} className={y === 100 ? 'axis' : 'guide'} x1={0} x2={100} y1={y} y2={y} />
-          ))}
-          {lagLines(samples, value, now, top).map((points) => (
-            // A line of one point shows as a dot.
-            <polyline key={points} className="line" points={`${points} ${points.split(' ').at(-1)}`} />
-          ))}
-        </svg>
-        <div className="chart-time">
-          {[5, 4, 3, 2, 1].map((minutes) => (
-            <span key={minutes}>-{minutes} min</span>
-          ))}
-          <span>now</span>
-        </div>
-      </div>
+      <Plot
+        top={top}
+        lines={lagLines(samples, value, now, top)}
+        times={[...[5, 4, 3, 2, 1].map((minutes) => `-${minutes} min`), 'now']}
+      />
     </figure>
   );
-}
-
-function shortNumber(value: number): string {
-  return value >= 1_000_000 ? `${value / 1_000_000}M` : value >= 1_000 ? `${value / 1_000}k` : String(value);
 }

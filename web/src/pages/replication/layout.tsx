@@ -18,6 +18,11 @@ const TABS: readonly Tab[] = [
     label: 'Stranded writes',
     needs: [{ path: 'sys/replication/dr/stranded' }],
   },
+  {
+    to: '/replication/dr/recovery',
+    label: 'After a failover',
+    needs: ['put-back', 'revived', 'grace'].map((name) => ({ path: `sys/replication/dr/${name}` })),
+  },
 ];
 
 /** `children` gets the status, once replication is enabled; `alone`: also on a cluster that is in no set (any more). */

@@ -1,4 +1,5 @@
 /** What a DR primary knows about itself and its secondaries. */
+
 import { rowAgreement } from '../../cluster/agreement.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
@@ -8,6 +9,7 @@ import { Card, Empty, Notice, Table, Tag } from '../../components/page.tsx';
 import { agoText, countedText, durationText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
+import { SafetyCard } from '../dr/safety.tsx';
 import { Figures } from './figures.tsx';
 import { LagChart } from './lag-chart.tsx';
 import { secondaryRows } from './secondary-rows.ts';
@@ -26,6 +28,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
         </Notice>
       )}
       <Unprotected dr={dr} />
+      <SafetyCard />
       <Card title="State">
         <Running dr={dr} />
         <Figures

@@ -20,6 +20,7 @@ import { useThisCluster } from './role-button.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
 
 const OPERATION_TOKEN = <Link href="/dr-secondary/operation-token">operation token</Link>;
+const FAIL_OVER = <Link href="/dr/failover">fail over to this cluster</Link>;
 const UPDATE_PRIMARY = <Link href="/dr-secondary/update-primary">Update Primary</Link>;
 
 /** A promotion is right only when there is no primary any more. */
@@ -44,17 +45,11 @@ const WHAT_NOW: Readonly<Record<Exclude<Contact['kind'], 'alive' | 'none'>, Reac
   ),
   silent: (
     <>
-      This cluster goes on trying. If the primary is lost for good, make an {OPERATION_TOKEN} with the key
-      holders, then promote this cluster. Check first from another place that the primary is down, and that no
-      other secondary was promoted: this cluster may not hear of either.
+      This cluster goes on trying. If the primary is lost for good, {FAIL_OVER}. That page first asks the
+      other clusters whether one of them serves.
     </>
   ),
-  never: (
-    <>
-      This cluster goes on trying. If the primary is lost for good, make an {OPERATION_TOKEN} with the key
-      holders, then promote this cluster.
-    </>
-  ),
+  never: <>This cluster goes on trying. If the primary is lost for good, {FAIL_OVER}.</>,
 };
 
 export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
@@ -104,7 +99,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
           <p>{dr.lastError}</p>
         </Notice>
       )}
-      <Checks checks={dr.checks} />
+      <Checks checks={dr.checks.filter(({ state }) => state === 'stop')} />
       {dr.strandedSets > 0 && (
         <Notice tone="warning" title="This cluster keeps writes that the primary does not have.">
           <p>

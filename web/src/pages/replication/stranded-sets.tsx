@@ -1,4 +1,6 @@
 /** Stranded sets: list, show, drop. The same on a primary, with a login, and on a DR secondary, with its token. */
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { UiLink } from '../../components/ui-link.tsx';
 import '../../components/daily.css';
 import {
   sysReplicationDrSecondaryStranded,
@@ -71,7 +73,7 @@ function List({ sets }: { readonly sets: readonly StrandedSet[] }) {
     <Card title="Stranded writes">
       <p className="help">
         These writes were on a former primary only. They were kept here when it became a secondary. Look
-        through them, and write those that you still need again on the primary. Then drop the set.
+        through them, and <PutBackLink />. Then drop the set.
       </p>
       {sets.length === 0 ? (
         <Empty title="Nothing is stranded">The set has every write that this cluster took.</Empty>
@@ -96,6 +98,19 @@ function List({ sets }: { readonly sets: readonly StrandedSet[] }) {
         </Table>
       )}
     </Card>
+  );
+}
+
+function PutBackLink() {
+  const { dr, screen } = useCluster();
+  const words = 'put back on the primary those that you still need';
+  if (screen === 'app') return <Link href="/replication/dr/recovery">{words}</Link>;
+  return dr?.serving?.apiAddress ? (
+    <UiLink address={dr.serving.apiAddress} page="replication/dr/recovery">
+      {words}
+    </UiLink>
+  ) : (
+    words
   );
 }
 

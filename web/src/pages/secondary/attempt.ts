@@ -11,7 +11,9 @@ export type Attempt = {
   readonly pgpFingerprint: string;
   readonly otpLength: number;
   /** How the attempt before this one ended. */
-  readonly last: { readonly nonce: string; readonly outcome: string } | undefined;
+  readonly last:
+    | { readonly nonce: string; readonly outcome: string; readonly encodedToken: string }
+    | undefined;
 };
 
 export function parseAttempt(json: Json): Attempt {
@@ -31,7 +33,11 @@ export function parseAttempt(json: Json): Attempt {
     last:
       ended === undefined
         ? undefined
-        : { nonce: String(ended['nonce'] ?? ''), outcome: String(ended['outcome'] ?? '') },
+        : {
+            nonce: String(ended['nonce'] ?? ''),
+            outcome: String(ended['outcome'] ?? ''),
+            encodedToken: String(ended['encoded_token'] ?? ''),
+          },
   };
 }
 

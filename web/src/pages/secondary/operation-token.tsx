@@ -2,18 +2,14 @@
  * Generating a DR operation token. The attempt lives on the server: each key holder may use another browser, and
  * all of them see how far it is. The one-time password exists only in the browser that started.
  */
-import {
-  sysGenerateOperationTokenAttempt,
-  sysGenerateOperationTokenUpdate,
-} from '@holdfast/api/endpoints/sys-generate-root';
-import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
+import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
+import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { type Answer, call } from '../../api/call.ts';
 import { newOtp } from '../../api/operation-token.ts';
 import { pgpKeyFromText } from '../../api/pgp-key.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
-import { wrongKeys } from '../../api/wrong-keys.ts';
 import { useCluster, useWhyNot } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
 import { CopyButton, SecretValue } from '../../components/copy.tsx';
@@ -37,6 +33,7 @@ import { type Attempt, attemptStage, parseAttempt } from './attempt.ts';
 import { Decode } from './decode.tsx';
 import { Decrypt } from './decrypt.tsx';
 import { tokenUses } from './token-uses.ts';
+import { useShare } from './use-share.ts';
 
 /** Every browser sees the share of another within this time. */
 const POLL_MS = 1_000;
@@ -226,42 +223,7 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
   const otp = useSecret('otp');
   const { screen } = useCluster();
   useEffect(() => keepSecret('seen-nonce', attempt.nonce), [attempt.nonce]);
-  const [key, setKey] = useState('');
-  const field = useRef<HTMLInputElement>(null);
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>();
-
-  const submit = async (event: FormEvent): Promise<void> => {
-    event.preventDefault();
-    if (busy || key === '') return;
-    setBusy(true);
-    setError(undefined);
-    // A key holder who types on while the answer is under way loses nothing.
-    const clear = (): void => setKey((now) => (now === key ? '' : now));
-    try {
-      const answer = await call(
-        sysGenerateOperationTokenUpdate,
-        'update',
-        { key, nonce: attempt.nonce },
-        { token: null },
-      );
-      clear();
-      const now = parseAttempt(answer.data);
-      if (now.complete) {
-        keepSecret('pgp-fingerprint', now.pgpFingerprint);
-        keepSecret('encoded-token', now.encodedToken);
-      }
-    } catch (failure) {
-      // It was counted, and a further one is asked for.
-      if (wrongKeys(failure, attempt.required) !== undefined) clear();
-      setError(failure);
-    } finally {
-      setBusy(false);
-      again();
-      // For the next holder, who may have come by keyboard alone.
-      field.current?.focus();
-    }
-  };
+  const { key, setKey, field, busy, error, submit } = useShare(attempt, again);
 
   return (
     <Card title="Key holders enter their keys">

@@ -2,12 +2,15 @@ import { sysReplicationDrSecondaryPromote } from '@holdfast/api/endpoints/sys-re
 import { call } from '../../api/call.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
+import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
+import { Doubts } from '../dr/sightings.tsx';
+import { agreementTo, doubtsAbout } from '../dr/verbs.ts';
 import { RoleButton, useThisCluster } from '../replication/role-button.tsx';
 import { Checks } from './checks.tsx';
 import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
@@ -19,10 +22,13 @@ export function Promote() {
   const now = useNow();
   const [token, setToken] = useOperationToken();
   const typed = useTyped('promotion', { address: '', force: false });
+  const who = useWhoServes().data;
   const { address } = typed.value;
   if (dr === undefined) return null;
   const { ifPromoted, serving } = dr;
   const words = promotionWords(dr, contactOf(dr, now), here);
+  // Words that ask for a tick name the other cluster already.
+  const doubts = who === undefined || words.agree !== undefined ? [] : doubtsAbout(who, now);
   const needsForce = ifPromoted?.possible === 'force';
   const force = needsForce && typed.value.force;
   const whyNot =
@@ -37,6 +43,7 @@ export function Promote() {
             </p>
           )}
         </Situation>
+        <Doubts doubts={doubts} />
         <Checks checks={dr.checks} />
         <OperationTokenField value={token} onChange={setToken} />
         <TextField
@@ -60,7 +67,7 @@ export function Promote() {
             why={token === '' ? 'A DR operation token is needed.' : whyNot}
             title={(name) => (force ? `Force the promotion of ${name}?` : `Promote ${name}?`)}
             confirm={force ? 'Force promotion' : 'Promote cluster'}
-            agree={words.agree}
+            agree={words.agree ?? agreementTo({ possible: 'yes' }, doubts)}
             act={async () => {
               const answer = await call(
                 sysReplicationDrSecondaryPromote,

@@ -132,7 +132,7 @@ function lossLines(dr: DrStatus, contact: Contact, there: string): readonly stri
   return [known, ...laterLines(facts?.missingSeconds, contact, there)];
 }
 
-/** Secondaries do not know of each other. */
+/** Another secondary may be out of reach from here. */
 function siblingLines({ lastWal }: DrStatus): readonly string[] {
   if (lastWal === undefined) return [];
   return [

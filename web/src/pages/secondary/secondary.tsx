@@ -1,11 +1,14 @@
 /** The pages of a DR secondary, which need no login: what it is, and what key holders can do with it. */
+
 import { useParams } from 'wouter';
 import { useCluster } from '../../cluster/use-cluster.ts';
+import { ButtonLink } from '../../components/button.tsx';
 import { Card, PageHeader, type Tab, Tabs, Tag, useOpenTab } from '../../components/page.tsx';
 import { fetched } from '../../fetched.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
+import { useVerdict, VerdictBanner } from '../dr/verdict.tsx';
 import { SecondaryStatus } from '../replication/secondary-status.tsx';
 import { OperationToken } from './operation-token.tsx';
 import { Promote } from './promote.tsx';
@@ -51,8 +54,9 @@ export default function Secondary() {
         {tab === undefined &&
           dr.role !== 'replaced' &&
           dr.role !== 'idle' &&
-          "This cluster keeps a copy of its primary and serves no clients. To let it take over, the holders of the primary's unseal keys make an operation token. Then promote it."}
+          'This cluster keeps a copy of its primary and serves no clients.'}
       </PageHeader>
+      {tab === undefined && <FirstWord />}
       <Tabs label="DR secondary" tabs={TABS} />
       {tab === undefined && <SecondaryStatus dr={dr} />}
       {tab === 'operation-token' && <OperationToken />}
@@ -64,5 +68,13 @@ export default function Secondary() {
         <Card title="There is no such page">Choose one of the tabs above.</Card>
       )}
     </>
+  );
+}
+
+function FirstWord() {
+  return (
+    <VerdictBanner verdict={useVerdict().data}>
+      <ButtonLink to="/dr">Readiness</ButtonLink>
+    </VerdictBanner>
   );
 }

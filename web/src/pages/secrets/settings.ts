@@ -8,6 +8,7 @@ export const TUNED: readonly string[] = [
   'default_lease_ttl',
   'max_lease_ttl',
   'listing_visibility',
+  'durability',
 ];
 
 /**

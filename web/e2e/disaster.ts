@@ -1,0 +1,224 @@
+/**
+ * The loss of a site from beginning to end, by clicks alone. The operator knows only "Frankfurt is gone", and opens the wrong
+ * standby first. The test runs it, and so do the screenshots.
+ */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { follow, get, inSync, operationToken, put, type Site } from '../../acceptance/site.ts';
+import { until } from '../../tools/cluster/node.ts';
+import { givePrepared, logIn } from './pair.ts';
+import { SitePair } from './site-pair.ts';
+import type { Visitor } from './visitor.ts';
+
+export type Look = (name: string, visitor: Visitor) => Promise<void>;
+
+type Story = {
+  readonly pair: SitePair;
+  readonly frankfurt: Site;
+  readonly dublin: Site;
+  readonly lisbon: Site;
+  readonly look: Look;
+};
+
+export async function disaster(look: Look): Promise<void> {
+  await using pair = await SitePair.start();
+  const story = { pair, frankfurt: pair.a, dublin: pair.b, lisbon: await pair.site('lisbon'), look };
+  const revoked = await loseFrankfurt(story);
+  await openTheWrongStandby(story);
+  const atDublin = await failOver(story);
+  const atFrankfurt = await bringFrankfurtBack(story);
+  await recover(story, atDublin, revoked);
+  await goHome(story, atFrankfurt);
+  await backUpAndRestore(story, atFrankfurt);
+  await drillAndSwitchOver(story, atDublin);
+  await loseASynchronousStandby(story, atDublin);
+  assert.deepEqual(pair.complaints, []);
+}
+
+/** Lisbon misses one write more than Dublin. Gives a token whose revocation both miss. */
+async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): Promise<string> {
+  await frankfurt.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await pair.follow();
+  await follow(frankfurt, lisbon, 'lisbon');
+  const watcher = await pair.visit(frankfurt, '/dr');
+  for (const site of [dublin, lisbon]) {
+    const known = async () =>
+      (await site.must('GET', 'sys/replication/dr/topology')).data.clusters.length === 3;
+    await until('the standbys know each other', known);
+  }
+  await watcher.see('0 records behind');
+  await look('topology', watcher);
+  await lisbon.node.stop('SIGTERM');
+  const token = (await frankfurt.must('POST', 'auth/token/create', { policies: ['default'] })).auth
+    .client_token;
+  await inSync(frankfurt, dublin);
+  await dublin.node.stop('SIGTERM');
+  for (const path of ['payments/stripe', 'web/session']) await put(frankfurt, path, 'of frankfurt');
+  await frankfurt.must('POST', 'auth/token/revoke', { token });
+  await frankfurt.node.stop('SIGKILL');
+  await Promise.all([dublin, lisbon].map((site) => site.node.start().then(() => site.unseal())));
+  const link = watcher.page.getByRole('link', { name: 'fail over to dublin' });
+  assert.equal(await link.getAttribute('href'), `${dublin.node.address}/ui/dr/failover`);
+  await look('dead-primary', watcher);
+  await watcher.close();
+  return token;
+}
+
+async function order(visitor: Visitor, button: string, cluster: string): Promise<void> {
+  await visitor.press(button);
+  await visitor.confirm(button, cluster);
+}
+
+async function openTheWrongStandby({ pair, lisbon, look }: Story): Promise<void> {
+  const operator = await pair.visit(lisbon);
+  await operator.follow('Fail over to lisbon');
+  await operator.see('dublin is the better choice.');
+  await look('failover-wrong-cluster', operator);
+  await givePrepared(operator, await operationToken(lisbon));
+  await operator.press('Promote lisbon');
+  await operator.fill(/^Type "/, 'lisbon');
+  assert.equal(await operator.dialog.getByLabel('I know that dublin has newer data').isChecked(), false);
+  assert.equal(await operator.dialog.getByRole('button', { name: 'Promote lisbon' }).isDisabled(), true);
+  await operator.close();
+}
+
+async function failOver({ pair, dublin, look }: Story): Promise<Visitor> {
+  const operator = await pair.visit(dublin);
+  await operator.see('dublin can take over: yes.');
+  await look('standby-first-page', operator);
+  await operator.follow('Fail over to dublin');
+  await operator.press('Ask the key holders');
+  const link = (await operator.copy('Copy link')).slice(`${dublin.node.address}/ui`.length);
+  const holder = await pair.visit(dublin, '/dr/key?nonce=of-another-attempt');
+  await holder.see('This link has ended.');
+  await holder.go(link);
+  for (const [at, key] of dublin.keys.slice(0, 3).entries()) {
+    await operator.see(new RegExp(`^${at} of 3$`));
+    if (at === 2) await look('failover', operator).then(() => look('key-holder', holder));
+    await holder.fill('Unseal key', key);
+    await holder.press('Give my key');
+  }
+  await holder.see('All keys are in.');
+  await holder.close();
+  await order(operator, 'Promote dublin', 'dublin');
+  await operator.see('dublin took over from frankfurt');
+  assert.equal((await put(dublin, 'web/session', 'of dublin')).status, 200);
+  await look('failover-report', operator);
+  assert.match(await operator.copy('Copy report'), /^From +frankfurt/m);
+  await operator.follow('Log in');
+  await logIn(operator, dublin.rootToken);
+  return operator;
+}
+
+async function bringFrankfurtBack({ pair, frankfurt, dublin, look }: Story): Promise<Visitor> {
+  await frankfurt.node.start();
+  const operator = await pair.visit(frankfurt);
+  await operator.see('dublin serves now.');
+  assert.equal(await operator.page.locator('.banners a').getAttribute('href'), `${dublin.node.address}/ui/`);
+  await look('sealed-old-primary', operator);
+  await frankfurt.unseal();
+  await operator.follow('Follow dublin');
+  await operator.fill('Token of dublin', dublin.rootToken);
+  await givePrepared(operator, await operationToken(frankfurt));
+  await look('follow', operator);
+  await order(operator, 'Let frankfurt follow dublin', 'frankfurt');
+  await operator.see('frankfurt has followed dublin');
+  return operator;
+}
+
+async function recover({ dublin, look }: Story, operator: Visitor, token: string): Promise<void> {
+  await until(
+    'dublin knows what frankfurt keeps',
+    async () => (await dublin.must('GET', 'sys/replication/dr/revived')).data.credentials.length === 1,
+  );
+  await operator.walk('/dr/reports');
+  await operator.follow('Recover lost writes');
+  await operator.see('Changed here too');
+  await operator.press('Choose all without a conflict');
+  await look('recovery', operator);
+  await operator.press('Put back');
+  await operator.confirm('Put back');
+  await operator.see('The server put back 1 write.');
+  assert.deepEqual(
+    [await get(dublin, 'payments/stripe'), await get(dublin, 'web/session')],
+    ['of frankfurt', 'of dublin'],
+  );
+  const lookUp = async () =>
+    (await dublin.call('GET', 'auth/token/lookup-self', undefined, { token })).status;
+  assert.equal(await lookUp(), 200);
+  await operator.press('Revoke all');
+  await operator.confirm('Revoke');
+  await operator.see('The server revoked 1 credential.');
+  assert.equal(await lookUp(), 403);
+  await operator.walk('/dr/history?window=15m');
+  await operator.see('This cluster took over as the primary, in epoch 2.');
+  await look('history', operator);
+}
+
+async function goHome({ frankfurt }: Story, operator: Visitor): Promise<void> {
+  await operator.follow('Fail back to frankfurt');
+  await order(operator, 'Make frankfurt the primary', 'frankfurt');
+  await operator.see('frankfurt took over from dublin');
+  assert.equal(await get(frankfurt, 'web/session'), 'of dublin');
+  await operator.follow('Log in');
+  await logIn(operator, frankfurt.rootToken);
+}
+
+async function backUpAndRestore({ frankfurt, look }: Story, operator: Visitor): Promise<void> {
+  await operator.follow('Schedule a backup');
+  await operator.fill('Name', 'nightly');
+  await operator.fill('Folder', join(frankfurt.node.folder, 'backups'));
+  await operator.press('Save');
+  await operator.press('Prove now');
+  await operator.see('A scratch server restored');
+  await look('backups-proved', operator);
+  await operator.follow('Overview');
+  await operator.see(/^Proved$/);
+  await look('first-page', operator);
+  await operator.walk('/backups/restore');
+  await operator.press('Show the plan');
+  await operator.see('The server reads');
+  await put(frankfurt, 'web/session', 'a mistake');
+  await look('restore-plan', operator);
+  await order(operator, 'Restore', 'frankfurt');
+  await operator.see('This cluster is back at');
+  assert.equal(await get(frankfurt, 'web/session'), 'of dublin');
+  await operator.close();
+}
+
+async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: Visitor): Promise<void> {
+  await inSync(frankfurt, dublin);
+  await operator.follow('Drills');
+  await givePrepared(operator, await operationToken(dublin));
+  await operator.fill(/^Your checks/, 'secret/data/payments/stripe\n');
+  await operator.fill(/^Token for the checks/, dublin.rootToken);
+  await operator.press('Start the drill');
+  await operator.see(/^Valid$/);
+  assert.equal(await operator.page.getByText('Failed', { exact: true }).count(), 0);
+  await look('drill', operator);
+  await operator.follow('Doctor');
+  await operator.press('Check the connection');
+  await operator.see('ALPN');
+  await look('doctor', operator);
+  await operator.follow('Verdict');
+  await operator.see('The last drill passed');
+  await look('verdict', operator);
+  await operator.follow('Switch over to dublin');
+  await order(operator, 'Make dublin the primary', 'dublin');
+  await operator.see('Nothing is missing.');
+  await inSync(dublin, frankfurt);
+}
+
+async function loseASynchronousStandby({ frankfurt, dublin, look }: Story, operator: Visitor): Promise<void> {
+  await dublin.must('POST', 'sys/mounts/secret/tune', { durability: 'remote:1' });
+  await operator.follow('Log in');
+  await logIn(operator, dublin.rootToken);
+  await operator.see(/^On$/);
+  await frankfurt.node.stop('SIGKILL');
+  await operator.see('This cluster refuses writes');
+  await look('write-safety', operator);
+  await operator.press('Suspend the safety');
+  await operator.confirm('Suspend', 'dublin', /no secondary was promoted/);
+  await operator.see('An operator suspended the safety');
+  assert.equal((await put(dublin, 'web/session', 'alone')).status, 200);
+}

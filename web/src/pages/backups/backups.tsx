@@ -1,0 +1,138 @@
+import type { Endpoint } from '@holdfast/api';
+import type { BackupProof, BackupRow, BackupTask } from '@holdfast/api/backup';
+import { sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { Ago } from '../../components/ago.tsx';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import {
+  Card,
+  Empty,
+  ErrorNotice,
+  Loading,
+  Notice,
+  PageHeader,
+  Progress,
+  Rows,
+  Tag,
+} from '../../components/page.tsx';
+import { bytesText, countedText, msText, utcText } from '../../components/time.ts';
+import { useNow } from '../../components/use-now.ts';
+import { useSending } from '../../components/use-sending.ts';
+import { backupPlace } from '../../places.ts';
+import { Figures } from '../replication/figures.tsx';
+import { BACKUP_PATH, useBackups } from './use-backups.ts';
+import { backupWords, windowsText } from './words.ts';
+
+const TASKS: Readonly<Record<BackupTask, string>> = {
+  full: 'Taking a full backup',
+  increment: 'Saving the latest writes',
+  verify: 'Restoring into a scratch server',
+};
+
+export default function Backups() {
+  const { data, error, loading, again } = useBackups();
+  return (
+    <>
+      <PageHeader
+        title="Backups"
+        actions={
+          <>
+            <ButtonLink to="/backups/restore" needs={{ path: `${BACKUP_PATH}restore`, change: true }}>
+              Restore
+            </ButtonLink>
+            <ButtonLink
+              to="/backups/create"
+              kind="primary"
+              needs={{ path: `${BACKUP_PATH}config/`, change: true }}
+            >
+              Schedule a backup
+            </ButtonLink>
+          </>
+        }
+      >
+        The server proves each backup: it restores the files into a scratch server and compares the roots.
+      </PageHeader>
+      <ErrorNotice error={error} title="The backups cannot be read" />
+      {loading && <Loading what="Reading the backups" />}
+      {data?.backups.length === 0 && (
+        <Empty title="No backup is scheduled">
+          Backups go into a folder of the server or an S3-compatible bucket.
+        </Empty>
+      )}
+      {data?.backups.map((row) => (
+        <Backup key={row.name} row={row} again={again} />
+      ))}
+    </>
+  );
+}
+
+function Backup({ row, again }: { readonly row: BackupRow; readonly again: () => void }) {
+  const { name, running, proof } = row;
+  const { tone, text } = backupWords([row], useNow());
+  const paths = { run: `${BACKUP_PATH}run/${name}`, verify: `${BACKUP_PATH}verify/${name}` };
+  const whyNot = useWhyNotMay(Object.values(paths));
+  const { failure, send } = useSending();
+  const begin = (endpoint: Endpoint): void => void send(() => call(endpoint, 'update', { name }).then(again));
+  return (
+    <Card title={name} actions={<Tag tone={tone}>{text}</Tag>}>
+      {row.last_error !== '' && (
+        <Notice tone="danger" title="The last backup failed.">
+          {row.last_error}
+        </Notice>
+      )}
+      {proof?.passed === false && (
+        <Notice tone="danger" title={`The proof of ${utcText(proof.time)} failed.`}>
+          {proof.error}
+        </Notice>
+      )}
+      <Figures
+        figures={[
+          { term: 'Last proof', value: <Ago time={row.last_verified} /> },
+          { term: 'Last backup', value: <Ago time={row.last_backup} /> },
+          { term: 'Size', value: bytesText(row.bytes), help: countedText(row.files, 'file') },
+        ]}
+      />
+      <Rows
+        rows={[
+          { term: 'Destination', value: <code>{row.url}</code> },
+          { term: 'Restores any second of', value: windowsText(row.windows) },
+          { term: 'Next full backup', value: utcText(row.next_full) },
+          ...(proof?.passed ? [{ term: 'Proof', value: proofText(proof) }] : []),
+        ]}
+      />
+      <ErrorNotice error={failure} />
+      <div className="form-actions">
+        <Button
+          why={whyNot(paths.run, 'update', 'sudo')}
+          busy={row.tasks.includes('full')}
+          onClick={() => begin(sysBackupRun)}
+        >
+          Back up now
+        </Button>
+        <Button
+          why={whyNot(paths.verify, 'update', 'sudo')}
+          busy={row.tasks.includes('verify')}
+          onClick={() => begin(sysBackupVerify)}
+        >
+          Prove now
+        </Button>
+        <ButtonLink to={backupPlace(name)} needs={{ path: `${BACKUP_PATH}config/${name}` }}>
+          Settings
+        </ButtonLink>
+      </div>
+      {running !== null && (
+        <Progress
+          label={TASKS[running.task]}
+          done={running.percent}
+          total={100}
+          text={`${running.percent} %`}
+        />
+      )}
+    </Card>
+  );
+}
+
+function proofText({ entries, duration_ms, root }: BackupProof): string {
+  return `A scratch server restored ${countedText(entries, 'entry', 'entries')} in ${msText(duration_ms)}. Both roots are ${root.slice(0, 12)}.`;
+}

@@ -1,0 +1,149 @@
+/** A restore in two steps: a dry run says which moment the files reach, then the order names the cluster. */
+import type { BackupRestored, BackupRow } from '@holdfast/api/backup';
+import { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
+import { useState } from 'react';
+import { Link } from 'wouter';
+import { call, type Json } from '../../api/call.ts';
+import { dataOf } from '../../api/use-answer.ts';
+import { saidStore } from '../../cluster/watch.ts';
+import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
+import { Form } from '../../components/form.tsx';
+import { Card, Loading, Notice, PageHeader, Progress } from '../../components/page.tsx';
+import { bytesText, countedText, utcText } from '../../components/time.ts';
+import { FormFields } from '../../forms/form-fields.tsx';
+import { initialTyped, typedValues } from '../../forms/model.ts';
+import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { RoleButton } from '../replication/role-button.tsx';
+import { backupFields } from './fields.ts';
+import { BACKUP_CRUMBS, useBackups } from './use-backups.ts';
+import { windowsText } from './words.ts';
+
+const DESTINATION = Object.keys(sysBackupFiles.fields).filter((name) => name !== 'name');
+
+export default function Restore() {
+  const { data, loading } = useBackups();
+  const [restored, setRestored] = useState<BackupRestored>();
+  return (
+    <>
+      <PageHeader title="Restore a backup" crumbs={BACKUP_CRUMBS}>
+        A restore takes the whole cluster back to one moment: secrets, tokens, users and policies.
+      </PageHeader>
+      {loading && <Loading what="Reading the backups" />}
+      {!loading && restored === undefined && <Choice backups={data?.backups ?? []} onDone={setRestored} />}
+      {restored !== undefined && (
+        <Notice tone="success" live title={`This cluster is back at ${utcText(restored.restored_to)}.`}>
+          <p>
+            You can <Link href="/replication/dr/recovery">put back chosen writes</Link> that came later.
+          </p>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+type Done = { readonly onDone: (restored: BackupRestored) => void };
+
+function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupRow[] }) {
+  const [name, setName] = useState(backups[0]?.name ?? '');
+  const [time, setTime] = useState('');
+  const [force, setForce] = useState(false);
+  const [planned, setPlanned] = useState<{ readonly asked: string; readonly plan: BackupRestored }>();
+  const form = useEndpointForm({
+    endpoint: sysBackupFiles,
+    operation: 'update',
+    fields: DESTINATION,
+    initial: { storage_type: 'local' },
+  });
+  const source = name === '' ? typedValues(form.fields, form.typed, initialTyped(form.fields)) : { name };
+  const fields = { ...source, force, ...(time.trim() !== '' && { time: time.trim() }) };
+  const asked = JSON.stringify(fields);
+  const windows = windowsText(backups.find((row) => row.name === name)?.windows ?? []);
+  const plan = async (): Promise<void> =>
+    setPlanned({ asked, plan: dataOf(await call(sysBackupRestore, 'update', { ...fields, dry_run: true })) });
+  return (
+    <>
+      <Card title="Backup and moment">
+        <Form submit="Show the plan" act={plan}>
+          <SelectField
+            label="Backup"
+            value={name}
+            onChange={setName}
+            options={[
+              ...backups.map((row) => ({ value: row.name, label: row.name })),
+              { value: '', label: 'Another folder or bucket' },
+            ]}
+          />
+          {name === '' && <FormFields form={form} {...backupFields(form)} />}
+          <TextField
+            label="Moment"
+            optional
+            value={time}
+            onChange={setTime}
+            placeholder="2026-03-01 03:12:08 UTC"
+            help={`Empty takes the newest.${windows && ` This backup covers ${windows}.`}`}
+          />
+          <CheckboxField
+            label="The backup has other unseal keys"
+            checked={force}
+            onChange={setForce}
+            help="As on a new server. The cluster seals itself after the restore, and only those keys open it."
+          />
+        </Form>
+      </Card>
+      {planned?.asked === asked && <Order plan={planned.plan} fields={fields} onDone={onDone} />}
+    </>
+  );
+}
+
+function Order({ plan, fields, onDone }: Done & { readonly plan: BackupRestored; readonly fields: Json }) {
+  const [running, setRunning] = useState(false);
+  const progress = useBackups(running).data?.restoring;
+  const moment = utcText(plan.restored_to);
+  const restore = async (): Promise<void> => {
+    setRunning(true);
+    // The newest backup may be another one by now: the order is for the moment that the plan showed.
+    const answer = await call(
+      sysBackupRestore,
+      'update',
+      { time: plan.restored_to, ...fields },
+      { patient: true },
+    ).finally(() => setRunning(false));
+    // The restore may seal the cluster or end this session, and the page with it.
+    const restored = dataOf<BackupRestored>(answer);
+    saidStore.set(
+      restored.sealed
+        ? [`This cluster is back at ${moment}. Unseal it with the keys of the backup.`]
+        : answer.warnings,
+    );
+    onDone(restored);
+  };
+  return (
+    <Card title={`Back to ${moment}`}>
+      <p>
+        The server reads {countedText(plan.files, 'file')} ({bytesText(plan.bytes)}), and compares the roots
+        before it changes anything.
+      </p>
+      <div className="form-actions">
+        <RoleButton
+          label="Restore"
+          title={(here) => `Take ${here} back to ${moment}?`}
+          confirm="Restore"
+          act={restore}
+        >
+          <p>
+            Clients and standbys lose every later write. Tokens that were made later stop working, and those
+            revoked later work again.
+          </p>
+          {running && (
+            <Progress
+              label="Restoring"
+              done={progress?.done_bytes ?? 0}
+              total={progress?.total_bytes ?? 0}
+              text={bytesText(progress?.done_bytes ?? 0)}
+            />
+          )}
+        </RoleButton>
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,46 @@
+/** For the first page: how long ago a restore last proved the backups. */
+import { Ago } from '../../components/ago.tsx';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
+import { useNow } from '../../components/use-now.ts';
+import { Figures } from '../replication/figures.tsx';
+import { BACKUP_PATH, useBackups } from './use-backups.ts';
+import { backupWords } from './words.ts';
+
+export function BackupSummary() {
+  const { data, error, loading } = useBackups();
+  const { tone, text } = backupWords(data?.backups ?? [], useNow());
+  return (
+    <Card title="Backups" actions={data !== undefined && <Tag tone={tone}>{text}</Tag>}>
+      {loading && <Loading what="Reading the backups" />}
+      {data === undefined && <ErrorNotice error={error} title="The backups cannot be read" />}
+      {data?.backups.length === 0 && (
+        <>
+          <p>No backup is scheduled. A standby copies mistakes too: only a backup takes you back in time.</p>
+          <div className="form-actions">
+            <ButtonLink to="/backups/create" needs={{ path: `${BACKUP_PATH}config/`, change: true }}>
+              Schedule a backup
+            </ButtonLink>
+          </div>
+        </>
+      )}
+      {data !== undefined && data.backups.length > 0 && (
+        <>
+          <Figures
+            figures={[
+              {
+                term: 'Last proof',
+                value: <Ago time={data.last_verified} />,
+                help: 'A real restore with an equal root',
+              },
+              { term: 'Last backup', value: <Ago time={data.last_backup} /> },
+            ]}
+          />
+          <div className="form-actions">
+            <ButtonLink to="/backups">All backups</ButtonLink>
+          </div>
+        </>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,20 @@
+import type { BackupRow, BackupWindow } from '@holdfast/api/backup';
+import type { Words } from '../../cluster/words.ts';
+import { utcText } from '../../components/time.ts';
+
+/** A proof that is older says little about the files of today, ms. */
+const PROOF_AGE_MS_MAX: number = 8 * 86_400_000;
+
+/** The worst that can be said of any of `rows`. */
+export function backupWords(rows: readonly BackupRow[], now: number): Words {
+  if (rows.length === 0) return { text: 'None', tone: 'warning' };
+  if (rows.some(({ proof }) => proof?.passed === false)) return { text: 'Proof failed', tone: 'danger' };
+  if (rows.some((row) => row.last_error !== '')) return { text: 'Failing', tone: 'danger' };
+  if (rows.some((row) => row.last_verified === '')) return { text: 'Not proved yet', tone: 'warning' };
+  const isOld = rows.some((row) => now - Date.parse(row.last_verified) > PROOF_AGE_MS_MAX);
+  return isOld ? { text: 'Old proof', tone: 'warning' } : { text: 'Proved', tone: 'success' };
+}
+
+export function windowsText(windows: readonly BackupWindow[]): string {
+  return windows.map(({ from, to }) => [...new Set([from, to].map(utcText))].join(' to ')).join('; ');
+}

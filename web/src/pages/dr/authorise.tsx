@@ -1,0 +1,166 @@
+/**
+ * Gets a DR operation token into this browser: from key holders, or a prepared one. The one-time password and the decoding
+ * stay out of sight.
+ */
+import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
+import { useEffect, useState } from 'react';
+import { call } from '../../api/call.ts';
+import { decodeToken, newOtp } from '../../api/operation-token.ts';
+import { Button } from '../../components/button.tsx';
+import { CommandBox, CopyButton } from '../../components/copy.tsx';
+import { TokenField } from '../../components/field.tsx';
+import { Form } from '../../components/form.tsx';
+import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';
+import { countedText } from '../../components/time.ts';
+import { useUnloadWarning } from '../../leaving/use-guard.ts';
+import {
+  copiedStore,
+  dropSecrets,
+  holdsTheOnly,
+  keepSecret,
+  noteCopied,
+  secretsStore,
+} from '../../session/secrets.ts';
+import { useSecret, useStore } from '../../session/use-store.ts';
+import { type Attempt, parseAttempt } from '../secondary/attempt.ts';
+import { KeyForm, useAttempt } from './key-form.tsx';
+
+export function Authorise() {
+  const token = useSecret('operation-token');
+  useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
+  if (token) {
+    return (
+      <div className="card-head">
+        <p role="status">This page holds an operation token.</p>
+        <span className="with-action">
+          <CopyButton kind="quiet" text={token} label="Copy the token" copied="Copied!" secret />
+          <Button kind="quiet" onClick={() => dropSecrets('operation-token')}>
+            Use another
+          </Button>
+        </span>
+      </div>
+    );
+  }
+  const takePrepared = (prepared: string): void => {
+    noteCopied(prepared);
+    keepSecret('operation-token', prepared);
+  };
+  return (
+    <>
+      <KeyHolders />
+      <details className="more">
+        <summary>I have a prepared token</summary>
+        <PastedToken
+          label="DR Operation Token"
+          help="An operation token of this cluster, or a batch token from the primary."
+          take={takePrepared}
+        />
+      </details>
+    </>
+  );
+}
+
+function KeyHolders() {
+  const { attempt, error, again } = useAttempt();
+  const nonce = useSecret('otp-nonce');
+  const otp = useSecret('otp');
+  if (attempt === undefined) {
+    return error === undefined ? (
+      <Loading what="Asking for the key shares" />
+    ) : (
+      <ErrorNotice error={error} title="This server needs a prepared token" />
+    );
+  }
+  if (otp !== undefined && attempt.last?.outcome === 'completed' && attempt.last.nonce === nonce) {
+    return <Collect delivered={attempt.last.encodedToken} otp={otp} />;
+  }
+  if (otp === undefined || !attempt.started || attempt.nonce !== nonce)
+    return <Ask attempt={attempt} again={again} />;
+  return (
+    <div className="grid">
+      <div className="stack tight">
+        <CommandBox
+          label="Send this link to the key holders"
+          command={`${location.origin}/ui/dr/key?nonce=${nonce}`}
+          copyLabel="Copy link"
+          copied="Link copied!"
+          secret={false}
+        />
+        <p className="help">Keep this page open. It goes on by itself after the last key.</p>
+      </div>
+      <KeyForm attempt={attempt} again={again} />
+    </div>
+  );
+}
+
+function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
+  const { started, nonce, progress, required } = attempt;
+  const ask = async (): Promise<void> => {
+    if (started) await call(sysGenerateOperationTokenAttempt, 'delete', { nonce }, { token: null });
+    const otp = newOtp(attempt.otpLength, (bytes) => crypto.getRandomValues(bytes));
+    const { data } = await call(sysGenerateOperationTokenAttempt, 'update', { otp }, { token: null });
+    dropSecrets('encoded-token', 'pgp-fingerprint');
+    keepSecret('otp', otp);
+    keepSecret('otp-nonce', parseAttempt(data).nonce);
+    again();
+  };
+  return (
+    <Form
+      submit={started ? 'Cancel that request and ask again' : 'Ask the key holders'}
+      danger={started}
+      act={ask}
+    >
+      {started ? (
+        <Notice tone="warning" title={`Another request has ${progress} of ${required} keys.`}>
+          A colleague may be at work, or this page was reloaded. Only the page that asked can use those keys.
+        </Notice>
+      ) : (
+        <p>
+          This takes {countedText(required, 'unseal key')}. You get a link, and each holder enters a key in
+          their own browser.
+        </p>
+      )}
+    </Form>
+  );
+}
+
+function finish(encoded: string, otp: string): void {
+  keepSecret('operation-token', decodeToken(encoded, otp));
+  dropSecrets('otp', 'otp-nonce', 'encoded-token');
+}
+
+function Collect({ delivered, otp }: { readonly delivered: string; readonly otp: string }) {
+  const encoded = useSecret('encoded-token') ?? delivered;
+  useEffect(() => {
+    if (encoded !== '') finish(encoded, otp);
+  }, [encoded, otp]);
+  if (encoded !== '') return null;
+  return (
+    <PastedToken
+      label="Encoded token"
+      help="All keys are in. The last holder did not use the link, and has this token on their screen."
+      take={(pasted) => finish(pasted, otp)}
+    />
+  );
+}
+
+function PastedToken({
+  label,
+  help,
+  take,
+}: {
+  readonly label: string;
+  readonly help: string;
+  readonly take: (token: string) => void;
+}) {
+  const [token, setToken] = useState('');
+  return (
+    <Form
+      submit="Use this token"
+      why={token === '' ? 'Paste the token.' : undefined}
+      act={async () => take(token)}
+    >
+      <TokenField label={label} help={help} value={token} onChange={setToken} />
+    </Form>
+  );
+}

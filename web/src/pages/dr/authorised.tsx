@@ -1,0 +1,36 @@
+import type { ReactNode } from 'react';
+import { useLocation } from 'wouter';
+import type { CallOptions } from '../../api/call.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card, Empty } from '../../components/page.tsx';
+import { useSecret } from '../../session/use-store.ts';
+import { Authorise } from './authorise.tsx';
+
+/** `children` gets what its calls need: the session on a cluster that serves, else an operation token. */
+export function Authorised({ children }: { readonly children: (options: CallOptions) => ReactNode }) {
+  const { screen } = useCluster();
+  const [path] = useLocation();
+  const token = useSecret('operation-token');
+  if (screen === 'app') return children({});
+  if (screen === 'login') {
+    return (
+      <Empty
+        title="This page needs a login"
+        action={
+          <ButtonLink to={`/login?next=${path}`} kind="primary">
+            Log in
+          </ButtonLink>
+        }
+      />
+    );
+  }
+  return (
+    <>
+      <Card title="Authorisation">
+        <Authorise />
+      </Card>
+      {token && children({ token })}
+    </>
+  );
+}

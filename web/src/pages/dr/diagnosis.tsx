@@ -1,0 +1,73 @@
+import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
+import type { CheckState } from '@holdfast/api/failover';
+import { useState } from 'react';
+import { call, type Json } from '../../api/call.ts';
+import { dataOf } from '../../api/use-answer.ts';
+import { Button } from '../../components/button.tsx';
+import { ErrorNotice, Notice } from '../../components/page.tsx';
+import { useSending } from '../../components/use-sending.ts';
+import { fieldLabel } from '../../forms/labels.ts';
+import { CHECK_STATE, Findings } from './findings.tsx';
+
+export type Diagnosis = {
+  readonly verdict: CheckState;
+  readonly summary: string;
+  readonly hops: readonly {
+    readonly port: 'api' | 'cluster';
+    readonly hop: string;
+    readonly target: string;
+    readonly state: CheckState | 'skipped';
+    readonly reason: string;
+    readonly remedy: string;
+  }[];
+};
+
+export function DiagnosisView({ diagnosis: { verdict, summary, hops } }: { readonly diagnosis: Diagnosis }) {
+  return (
+    <>
+      <Notice tone={CHECK_STATE[verdict].tone} live title={summary} />
+      {[
+        ...Map.groupBy(
+          hops.filter(({ reason }) => reason !== ''),
+          ({ port }) => port,
+        ),
+      ].map(([port, ofPort]) => (
+        <div key={port} className="stack tight">
+          <h3>
+            {fieldLabel(port)} port <code className="muted">{ofPort[0]?.target}</code>
+          </h3>
+          <Findings
+            findings={ofPort.map((hop) => ({
+              ...hop,
+              state: CHECK_STATE[hop.state],
+              title: fieldLabel(hop.hop),
+            }))}
+          />
+        </div>
+      ))}
+    </>
+  );
+}
+
+/** Within the form that wipes a cluster: the doctor tries what is typed there. */
+export function CheckFirst({ fields }: { readonly fields: Json }) {
+  const { busy, failure, send } = useSending();
+  const typed = JSON.stringify(fields);
+  const [found, setFound] = useState<{ readonly typed: string; readonly diagnosis: Diagnosis }>();
+  const check = async (): Promise<void> => {
+    setFound(undefined);
+    setFound({ typed, diagnosis: dataOf(await call(sysReplicationDrDoctor, 'update', fields)) });
+  };
+  return (
+    <>
+      <div className="form-actions">
+        <Button busy={busy} onClick={() => void send(check)}>
+          Check the connection first
+        </Button>
+        <span className="help">This changes nothing, and the token stays valid.</span>
+      </div>
+      <ErrorNotice error={failure} />
+      {found?.typed === typed && <DiagnosisView diagnosis={found.diagnosis} />}
+    </>
+  );
+}

@@ -1,0 +1,47 @@
+/** Tries the way to a primary hop by hop, and changes nothing. */
+import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
+import { useState } from 'react';
+import type { CallOptions } from '../../api/call.ts';
+import { dataOf } from '../../api/use-answer.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Card } from '../../components/page.tsx';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { Authorised } from './authorised.tsx';
+import { type Diagnosis, DiagnosisView } from './diagnosis.tsx';
+import { ReadinessLayout } from './layout.tsx';
+
+const RARE = ['primary_cluster_addr', 'ca_cert', 'ca_path', 'client_cert_pem', 'client_key_pem'];
+const FIELDS = ['token', 'primary_api_addr', 'ca_file', ...RARE];
+
+export default function Doctor() {
+  return (
+    <ReadinessLayout>
+      <p className="lead">
+        The doctor tries the way from this cluster to a primary, and names the hop that is wrong. It spends no
+        token and changes nothing.
+      </p>
+      <Authorised>{(options) => <Examination options={options} />}</Authorised>
+    </ReadinessLayout>
+  );
+}
+
+function Examination({ options }: { readonly options: CallOptions }) {
+  const follows = (useCluster().dr?.primaries.length ?? 0) > 0;
+  const [diagnosis, setDiagnosis] = useState<Diagnosis>();
+  return (
+    <Card title={follows ? 'The way to the primary of this cluster' : 'The way to a primary'}>
+      <EndpointForm
+        endpoint={sysReplicationDrDoctor}
+        operation="update"
+        options={options}
+        fields={FIELDS}
+        more={follows ? FIELDS : RARE}
+        labels={{ token: 'Secondary activation token' }}
+        submit="Check the connection"
+        before={async () => setDiagnosis(undefined)}
+        onDone={(answer) => setDiagnosis(dataOf<Diagnosis>(answer))}
+      />
+      {diagnosis !== undefined && <DiagnosisView diagnosis={diagnosis} />}
+    </Card>
+  );
+}

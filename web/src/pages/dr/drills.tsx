@@ -1,0 +1,233 @@
+/** Drills: a standby promotes a copy of itself in isolation, and keeps a signed record. */
+import type { DrillStatus, DrillStep, SignedDrill } from '@holdfast/api/drill';
+import {
+  sysDrillFinish,
+  sysDrillRecord,
+  sysDrillStart,
+  sysDrillStatus,
+  sysDrillVerify,
+} from '@holdfast/api/endpoints/sys-drill';
+import { useState } from 'react';
+import { Link, useSearchParams } from 'wouter';
+import { type CallOptions, call } from '../../api/call.ts';
+import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
+import { otherClusters } from '../../cluster/names.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Button } from '../../components/button.tsx';
+import { downloadText } from '../../components/copy.tsx';
+import { TextArea, TokenField } from '../../components/field.tsx';
+import { Form } from '../../components/form.tsx';
+import {
+  Card,
+  ErrorNotice,
+  Loading,
+  Notice,
+  Progress,
+  Table,
+  Tag,
+  Warnings,
+} from '../../components/page.tsx';
+import { msText, numberText, utcText } from '../../components/time.ts';
+import { UiLink } from '../../components/ui-link.tsx';
+import { Figures } from '../replication/figures.tsx';
+import { Authorised } from './authorised.tsx';
+import { Findings, outcomeWords } from './findings.tsx';
+import { ReadinessLayout } from './layout.tsx';
+
+type Access = { readonly options: CallOptions };
+
+const STEPS: Readonly<Record<DrillStep, string>> = {
+  copy: 'Copying the data',
+  promote: 'Promoting the copy',
+  checks: 'Running the checks',
+  hold: 'Holding the copy for checks from a terminal',
+  discard: 'Discarding the copy',
+};
+
+export default function Drills() {
+  const { dr } = useCluster();
+  return (
+    <ReadinessLayout>
+      <p className="lead">
+        A drill promotes a copy of a standby in isolation, runs your checks against it, and throws it away.
+        Replication goes on meanwhile.
+      </p>
+      {dr?.mode !== 'secondary' && (
+        <Notice title="Drills run on a standby.">
+          {dr?.role === 'primary' &&
+            otherClusters(dr).map(({ label, apiAddress }) => (
+              <p key={label}>
+                <UiLink address={apiAddress} page="dr/drills">
+                  Drills of {label}
+                </UiLink>
+              </p>
+            ))}
+        </Notice>
+      )}
+      {dr?.role !== 'fenced' && <Authorised>{(options) => <OfThisCluster options={options} />}</Authorised>}
+    </ReadinessLayout>
+  );
+}
+
+function OfThisCluster({ options }: Access) {
+  const { dr } = useCluster();
+  const [search, setSearch] = useSearchParams();
+  const reading = useAnswer<DrillStatus>(sysDrillStatus, {}, options);
+  const { data, error, loading, again } = reading;
+  useAgainWhile(Boolean(data?.running), reading);
+  if (data === undefined)
+    return loading ? (
+      <Loading what="Reading the drills" />
+    ) : (
+      <ErrorNotice error={error} title="The drills cannot be read" />
+    );
+  const { running, drills } = data;
+  const shown = search.get('id') ?? drills[0]?.id;
+  const started = (): void => {
+    setSearch({}, { replace: true });
+    again();
+  };
+  return (
+    <>
+      {dr?.mode === 'secondary' && <Start options={options} running={running} onStarted={started} />}
+      {shown !== undefined && running === null && <OneDrill id={shown} options={options} />}
+      {drills.length > 1 && (
+        <Table label="All drills" columns={['Drill', 'Outcome', 'Time to serve']}>
+          {drills.map(({ id, finished, passed, time_to_serve_ms }) => (
+            <tr key={id}>
+              <td>
+                <Link href={`/dr/drills?id=${encodeURIComponent(id)}`}>{utcText(finished)}</Link>
+              </td>
+              <td>
+                <Outcome passed={passed} />
+              </td>
+              <td>{time_to_serve_ms > 0 ? msText(time_to_serve_ms) : '–'}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </>
+  );
+}
+
+function Start({
+  options,
+  running,
+  onStarted,
+}: Access & Pick<DrillStatus, 'running'> & { readonly onStarted: () => void }) {
+  const [checks, setChecks] = useState('');
+  const [token, setToken] = useState('');
+  if (running !== null) {
+    return (
+      <Card title="A drill is running">
+        <Form
+          submit="End the drill"
+          danger
+          act={async () => void (await call(sysDrillFinish, 'update', { id: running.id }, options))}
+        >
+          <Progress
+            label={STEPS[running.step]}
+            done={running.percent}
+            total={100}
+            text={`${running.percent} %`}
+          />
+        </Form>
+      </Card>
+    );
+  }
+  const start = async (): Promise<void> => {
+    await call(
+      sysDrillStart,
+      'update',
+      { checks: checksOf(checks), ...(token !== '' && { token }) },
+      options,
+    );
+    onStarted();
+  };
+  return (
+    <Card title="New drill">
+      <Form submit="Start the drill" act={start}>
+        <div className="fields">
+          <TextArea
+            label="Your checks"
+            optional
+            rows={2}
+            placeholder="secret/data/payments/database"
+            value={checks}
+            onChange={setChecks}
+            help="One API path a line, which the copy has to answer. A JSON list of checks works too."
+          />
+          <TokenField
+            label="Token for the checks"
+            optional
+            value={token}
+            onChange={setToken}
+            help="A token of the primary, such as an application has."
+          />
+        </div>
+      </Form>
+    </Card>
+  );
+}
+
+function checksOf(typed: string): unknown {
+  const text = typed.trim();
+  if (!/^[[{]/.test(text))
+    return text
+      .split('\n')
+      .map((line) => ({ path: line.trim() }))
+      .filter(({ path }) => path !== '');
+  try {
+    return [JSON.parse(text)].flat();
+  } catch {
+    throw new Error('The checks begin like JSON, and are no valid JSON.');
+  }
+}
+
+function Outcome({ passed }: { readonly passed: boolean }) {
+  const { tone, text } = outcomeWords(passed);
+  return <Tag tone={tone}>{text}</Tag>;
+}
+
+function OneDrill({ id, options }: Access & { readonly id: string }) {
+  const { data: signed, error } = useAnswer<SignedDrill>(sysDrillRecord, { id }, options);
+  const { data: proof } = useAnswer<{ readonly valid: boolean }>(
+    sysDrillVerify,
+    { record: signed?.record, signature: signed?.signature },
+    { ...options, operation: 'update', when: signed !== undefined },
+  );
+  if (signed === undefined) return <ErrorNotice error={error} title="The record cannot be read" />;
+  const { record } = signed;
+  return (
+    <Card
+      title={`Drill of ${utcText(record.finished)}`}
+      actions={
+        <Button onClick={() => downloadText(`drill-${id}.json`, JSON.stringify(signed, null, 2))}>
+          Download the signed record
+        </Button>
+      }
+    >
+      <Figures
+        figures={[
+          { term: 'Outcome', value: <Outcome passed={record.passed} /> },
+          {
+            term: 'Time to serve',
+            value: record.time_to_serve_ms > 0 ? msText(record.time_to_serve_ms) : '',
+            help: 'From the order to the first write',
+          },
+          { term: 'Entries', value: numberText(record.entries), help: `Copied in ${msText(record.copy_ms)}` },
+          { term: 'Signature', value: proof === undefined ? '' : proof.valid ? 'Valid' : 'Not valid' },
+        ]}
+      />
+      {record.error !== '' && <Notice tone="danger">{record.error}</Notice>}
+      <Warnings lines={record.warnings} />
+      <Findings
+        findings={record.checks.map(({ name, passed, detail }) => ({
+          state: outcomeWords(passed),
+          title: name,
+          reason: detail,
+        }))}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,93 @@
+/** Checks, hops and steps: each with its state in a word, its reason and its remedy. */
+import './dr.css';
+import type { Check, CheckName, CheckState, Step } from '@holdfast/api/failover';
+import type { Words } from '../../cluster/words.ts';
+import { Tag } from '../../components/page.tsx';
+import { msText } from '../../components/time.ts';
+
+export type Finding = {
+  readonly state: Words;
+  readonly title: string;
+  readonly subject?: string;
+  readonly reason: string;
+  readonly remedy?: string;
+};
+
+export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', Words>> = {
+  go: { text: 'Go', tone: 'success' },
+  warn: { text: 'Warn', tone: 'warning' },
+  stop: { text: 'Stop', tone: 'danger' },
+  skipped: { text: 'Skipped', tone: 'neutral' },
+};
+
+export function outcomeWords(passed: boolean): Words {
+  return passed ? { text: 'Passed', tone: 'success' } : { text: 'Failed', tone: 'danger' };
+}
+
+export function Findings({ findings }: { readonly findings: readonly Finding[] }) {
+  if (findings.length === 0) return null;
+  return (
+    <ul className="findings">
+      {findings.map(({ state, title, subject, reason, remedy }, at) => (
+        // biome-ignore lint/suspicious/noArrayIndexKey: rows hold no state, and two may read alike
+        <li key={at}>
+          <Tag tone={state.tone}>{state.text}</Tag>
+          <p>
+            <strong>{title}</strong>
+            {subject && <span className="help block">{subject}</span>}
+          </p>
+          <p>
+            {reason}
+            {remedy && <span className="help block">{remedy}</span>}
+          </p>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+const CHECKS: Readonly<Record<CheckName, string>> = {
+  link: 'Link',
+  epoch: 'Epoch',
+  lag: 'Lag',
+  equality: 'Equality',
+  seal: 'Seal',
+  keys: 'Keys',
+  clock: 'Clock',
+  version: 'Versions',
+  disk: 'Disk',
+  certificate: 'Certificate',
+  audit: 'Audit device',
+  'cluster-port': 'Cluster port',
+  storage: 'Storage',
+  drill: 'Drill',
+};
+
+/** The worst come first. */
+export function CheckList({ checks }: { readonly checks: readonly Check[] }) {
+  const sorted = ['stop', 'warn', 'go'].flatMap((state) => checks.filter((check) => check.state === state));
+  return (
+    <Findings
+      findings={sorted.map((check) => ({
+        ...check,
+        state: CHECK_STATE[check.state],
+        title: CHECKS[check.name],
+      }))}
+    />
+  );
+}
+
+export function StepList({ steps }: { readonly steps: readonly Step[] }) {
+  return (
+    <ol className="numbered">
+      {steps.map(({ name, text, state, ms }) => (
+        <li key={name}>
+          {text}{' '}
+          {state === 'done' && <Tag tone="success">{ms === null ? 'Done' : `Done in ${msText(ms)}`}</Tag>}
+          {state === 'running' && <Tag tone="info">Running</Tag>}
+          {state === 'failed' && <Tag tone="danger">Failed</Tag>}
+        </li>
+      ))}
+    </ol>
+  );
+}

@@ -1,0 +1,263 @@
+/**
+ * Failover, switchover, failback and follow, each as one page. The server plans, journals and resumes; the page shows the plan
+ * and gives one order. It stays while the role of the cluster changes under it, and ends at the report.
+ */
+import './dr.css';
+import type { Endpoint } from '@holdfast/api';
+import {
+  sysReplicationDrFailback,
+  sysReplicationDrFailover,
+  sysReplicationDrFollow,
+  sysReplicationDrSwitchover,
+} from '@holdfast/api/endpoints/sys-replication-failover';
+import { type CheckName, type Plan, type Report, VERBS, type Verb } from '@holdfast/api/failover';
+import { useState } from 'react';
+import { Link } from 'wouter';
+import { call, type Json } from '../../api/call.ts';
+import { dataOf, useAnswer } from '../../api/use-answer.ts';
+import { clusterLabel } from '../../cluster/names.ts';
+import { useWhoServes } from '../../cluster/use-who-serves.ts';
+import { refresh } from '../../cluster/watch.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card, ErrorNotice, Loading, Notice, PageHeader, Tag } from '../../components/page.tsx';
+import { useNow } from '../../components/use-now.ts';
+import { useGo } from '../../leaving/use-go.ts';
+import { useSecret } from '../../session/use-store.ts';
+import { usePlace } from '../../use-place.ts';
+import { NotFound } from '../not-found.tsx';
+import { RoleButton, useThisCluster } from '../replication/role-button.tsx';
+import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
+import { Authorise } from './authorise.tsx';
+import { CheckList, StepList } from './findings.tsx';
+import { useHomeCrumbs } from './layout.tsx';
+import { Doubts, Sightings } from './sightings.tsx';
+import { TopologyCard } from './topology.tsx';
+import { useReports } from './use-reports.ts';
+import { agreementTo, type Doubt, doubtsAbout, unaskedIn, type VerbWords, verbWords } from './verbs.ts';
+import { VerbLinks } from './verdict.tsx';
+
+const ENDPOINTS: Readonly<Record<Verb, Endpoint>> = {
+  failover: sysReplicationDrFailover,
+  switchover: sysReplicationDrSwitchover,
+  failback: sysReplicationDrFailback,
+  follow: sysReplicationDrFollow,
+};
+
+/** Steps 1 and 3 tell of link and lag themselves, and it is too late for a drill. */
+const TOLD_OR_LATE: readonly CheckName[] = ['link', 'lag', 'drill'];
+
+export default function Guided() {
+  const { tab } = usePlace();
+  const verb = VERBS.find((name) => name === tab);
+  return verb === undefined ? <NotFound /> : <Act key={verb} verb={verb} />;
+}
+
+function Act({ verb }: { readonly verb: Verb }) {
+  const [running, setRunning] = useState(false);
+  const {
+    data: plan,
+    error,
+    loading,
+  } = useAnswer<Plan>(ENDPOINTS[verb], {}, { token: null, everyMs: 1_000, when: !running });
+  const go = useGo();
+  const there = plan?.other ? clusterLabel(plan.other) : 'the primary';
+  const words = verbWords(verb, useThisCluster().label, there);
+  const run = async (fields: Json): Promise<void> => {
+    setRunning(true);
+    try {
+      // The server answers `waiting` now and then while a long catch-up goes on.
+      while (
+        dataOf<Report>(await call(ENDPOINTS[verb], 'update', fields, { token: null })).state === 'waiting'
+      );
+      await refresh();
+      go('/dr/reports');
+    } finally {
+      setRunning(false);
+    }
+  };
+  const isOpen = plan?.possible === 'yes' || plan?.possible === 'force';
+  return (
+    <>
+      <PageHeader title={words.title} crumbs={[...useHomeCrumbs(), { to: '/dr', label: 'Readiness' }]}>
+        {isOpen && words.lead}
+      </PageHeader>
+      {loading && <Loading what="Asking for the plan" />}
+      {plan === undefined && <ErrorNotice error={error} title="The plan cannot be read" />}
+      {plan !== undefined &&
+        (isOpen ? <Steps {...{ plan, words, there, running, run }} /> : <Closed plan={plan} />)}
+    </>
+  );
+}
+
+function Closed({ plan }: { readonly plan: Plan }) {
+  return (
+    <>
+      <Notice tone={plan.possible === 'done' ? 'success' : 'warning'} title={plan.summary}>
+        {plan.obstacles
+          .filter((line) => !plan.summary.includes(line))
+          .map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+      </Notice>
+      <div className="form-actions">
+        <VerbLinks without={plan.verb} />
+        <ButtonLink to="/dr/reports">Reports</ButtonLink>
+      </div>
+      <TopologyCard />
+    </>
+  );
+}
+
+type StepsProps = {
+  readonly plan: Plan;
+  readonly words: VerbWords;
+  readonly there: string;
+  readonly running: boolean;
+  readonly run: (fields: Json) => Promise<void>;
+};
+
+function Steps(props: StepsProps) {
+  const { plan, words, there } = props;
+  const who = useWhoServes();
+  const now = useNow();
+  const token = useSecret('operation-token');
+  const [admission, setAdmission] = useState(NO_ADMISSION);
+  const isFailover = plan.verb === 'failover';
+  const doubts =
+    isFailover && who.data !== undefined
+      ? [...doubtsAbout(who.data, now), ...unaskedIn(who.data, plan.other?.cluster_id)]
+      : [];
+  const needsAdmission = plan.needs.includes('primary_token');
+  const lacks = !token
+    ? 'Step 2 needs the key holders or a token.'
+    : needsAdmission && admission.token === ''
+      ? `Step 2 needs a token of ${there}.`
+      : undefined;
+  return (
+    <div className="guided">
+      <Card title={words.question}>
+        {who.loading && <Loading what="Asking the other clusters" />}
+        <ErrorNotice error={who.error} title="The other clusters were not asked" />
+        <Doubts doubts={doubts} />
+        {who.data !== undefined && <Sightings who={who.data} />}
+        {isFailover && doubts.length === 0 && (
+          <p className="help">
+            A broken line looks the same from here, so try the link to {there} from your own browser. If{' '}
+            {there} still serves, it stops when it hears of the failover.
+          </p>
+        )}
+        {doubts.length > 0 && (
+          <div className="form-actions">
+            <VerbLinks without={plan.verb} />
+          </div>
+        )}
+      </Card>
+      <Card
+        title={needsAdmission ? 'Get the consent of both clusters' : 'Get the key shares'}
+        actions={lacks === undefined && <Tag tone="success">Ready</Tag>}
+      >
+        {needsAdmission && <AdmissionFields there={there} value={admission} onChange={setAdmission} />}
+        <Authorise />
+      </Card>
+      <Loss plan={plan} />
+      <Order
+        {...props}
+        doubts={doubts}
+        why={who.loading ? 'The other clusters have yet to answer.' : lacks}
+        fields={{ dr_operation_token: token, ...(needsAdmission && admissionFields(admission)) }}
+      />
+    </div>
+  );
+}
+
+function Loss({ plan: { verb, loss, verdict } }: { readonly plan: Plan }) {
+  // A cluster that has yet to follow cannot take over, and its verdict says no more than that.
+  const takesOverNow = verb === 'failover' || verb === 'switchover';
+  return (
+    <Card
+      title="What may be lost"
+      actions={takesOverNow && <Link href="/dr">All {verdict.checks.length} checks</Link>}
+    >
+      <p>
+        {takesOverNow && <strong className="block">{verdict.summary}</strong>}
+        {loss}
+      </p>
+      {takesOverNow && (
+        <CheckList
+          checks={verdict.checks.filter(({ name, state }) => state !== 'go' && !TOLD_OR_LATE.includes(name))}
+        />
+      )}
+    </Card>
+  );
+}
+
+function Order({
+  plan,
+  words,
+  running,
+  run,
+  doubts,
+  why,
+  fields,
+}: StepsProps & {
+  readonly doubts: readonly Doubt[];
+  readonly why: string | undefined;
+  readonly fields: Json;
+}) {
+  const force = plan.possible === 'force';
+  const label =
+    plan.resumes === null ? `${words.order}${force ? ' by force' : ''}` : `Continue the ${plan.verb}`;
+  const agree = agreementTo(plan, doubts);
+  const objections = force && (
+    <Notice tone="danger" title="The server objects. Force skips this:">
+      <ul>
+        {plan.obstacles.map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </ul>
+    </Notice>
+  );
+  return (
+    <Card title={words.order}>
+      {objections}
+      {plan.resumes !== null && (
+        <Notice tone="warning" title={`This ${plan.verb} has begun and is not finished.`}>
+          <p>
+            It goes on where it stopped. Its <Link href="/dr/reports">report</Link> says why.
+          </p>
+        </Notice>
+      )}
+      <StepList steps={plan.steps} />
+      <div className="form-actions">
+        <RoleButton
+          label={label}
+          kind={agree === undefined ? 'primary' : 'danger'}
+          why={why}
+          title={() => `${words.order}?`}
+          confirm={label}
+          agree={agree}
+          // A load balancer may lead this address to another cluster by now: that one refuses the name.
+          act={() => run({ ...fields, cluster: plan.cluster.cluster_name, force })}
+        >
+          {running ? (
+            <Journal plan={plan} />
+          ) : (
+            <>
+              <Doubts doubts={doubts} />
+              {objections}
+              <p>{plan.summary}</p>
+              <p>{plan.loss}</p>
+            </>
+          )}
+        </RoleButton>
+      </div>
+    </Card>
+  );
+}
+
+function Journal({ plan }: { readonly plan: Plan }) {
+  const latest = useReports(500).data?.reports[0];
+  return (
+    <StepList steps={latest?.verb === plan.verb && latest.finished === null ? latest.steps : plan.steps} />
+  );
+}

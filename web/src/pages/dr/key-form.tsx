@@ -1,0 +1,46 @@
+import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
+import { useRead } from '../../api/use-read.ts';
+import { Button } from '../../components/button.tsx';
+import { TokenField } from '../../components/field.tsx';
+import { KeyRefusal } from '../../components/key-refusal.tsx';
+import { Progress } from '../../components/page.tsx';
+import { type Attempt, parseAttempt } from '../secondary/attempt.ts';
+import { useShare } from '../secondary/use-share.ts';
+
+export function useAttempt() {
+  const reading = useRead(sysGenerateOperationTokenAttempt, {}, { token: null, everyMs: 1_000 });
+  return { ...reading, attempt: reading.answer && parseAttempt(reading.answer.data) };
+}
+
+/** For an attempt that this browser started, or whose link it opened. */
+export function KeyForm({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
+  const { key, setKey, field, busy, error, taken, submit } = useShare(attempt, again, true);
+  const { progress, required } = attempt;
+  return (
+    <form className="stack" noValidate onSubmit={(event) => void submit(event)}>
+      <Progress label="Key shares" done={progress} total={required} text={`${progress} of ${required}`} />
+      <TokenField
+        ref={field}
+        label="Unseal key"
+        value={key}
+        onChange={setKey}
+        help="All clusters of the set have the same unseal keys."
+      />
+      <KeyRefusal error={error} needed={required} />
+      <div className="form-actions">
+        <Button
+          type="submit"
+          kind="primary"
+          busy={busy}
+          why={key === '' ? 'Enter a key.' : undefined}
+          whyHidden
+        >
+          Give my key
+        </Button>
+        <span role="status" className="copied">
+          {taken && 'The server has your key.'}
+        </span>
+      </div>
+    </form>
+  );
+}

@@ -1,0 +1,60 @@
+/** The page behind the link for key holders. It takes a key only for the attempt that the link names. */
+import { useSearchParams } from 'wouter';
+import { contactOf } from '../../cluster/contact.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { useNow } from '../../components/use-now.ts';
+import { useThisCluster, WhichCluster } from '../replication/role-button.tsx';
+import { contactTitle } from '../secondary/promotion-words.ts';
+import { KeyForm, useAttempt } from './key-form.tsx';
+
+export default function Key() {
+  const { screen } = useCluster();
+  const here = useThisCluster().label;
+  return (
+    <div className="narrow">
+      <PageHeader title={`Your key for ${here}`}>
+        With enough keys, the person who sent you this link can change the role of {here}. Go on only if you
+        know that person.
+      </PageHeader>
+      {screen === 'login' || screen === 'app' ? (
+        <Notice tone="success" live title={`${here} serves clients now. It needs no key.`} />
+      ) : (
+        <Request />
+      )}
+    </div>
+  );
+}
+
+function Request() {
+  const [search] = useSearchParams();
+  // A chat or a mail may add a full stop or a bracket to the link.
+  const nonce = search.get('nonce')?.toLowerCase().slice(0, 36);
+  const { attempt, error, again } = useAttempt();
+  const { dr } = useCluster();
+  const here = useThisCluster();
+  const now = useNow();
+  if (attempt === undefined)
+    return error === undefined ? <Loading what="Reading the request" /> : <ErrorNotice error={error} />;
+  if (attempt.last?.outcome === 'completed' && attempt.last.nonce === nonce) {
+    return (
+      <Notice tone="success" live title="All keys are in.">
+        You can close this page.
+      </Notice>
+    );
+  }
+  if (!attempt.started || attempt.nonce !== nonce) {
+    return (
+      <Notice tone="warning" live title="This link has ended.">
+        Ask its sender whether your key is still needed, and for a new link.
+      </Notice>
+    );
+  }
+  return (
+    <Card title="Enter your unseal key">
+      <WhichCluster here={here} />
+      {dr?.mode === 'secondary' && <p>{contactTitle(dr, contactOf(dr, now), here.label)}</p>}
+      <KeyForm attempt={attempt} again={again} />
+    </Card>
+  );
+}

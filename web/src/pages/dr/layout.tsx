@@ -1,0 +1,42 @@
+/** The frame of the pages that every unsealed cluster shows, with or without a login. */
+import './dr.css';
+import type { ReactNode } from 'react';
+import { HOME, type Screen } from '../../cluster/screen.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { type Crumb, PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { useThisCluster } from '../replication/role-button.tsx';
+
+const TABS: readonly Tab[] = [
+  { to: '/dr', label: 'Verdict' },
+  { to: '/dr/history', label: 'History' },
+  { to: '/dr/reports', label: 'Reports' },
+  { to: '/dr/drills', label: 'Drills', needs: [{ path: 'sys/replication/dr/drill/' }] },
+  { to: '/dr/doctor', label: 'Doctor', needs: [{ path: 'sys/replication/dr/doctor' }] },
+];
+
+const HOMES: Readonly<Partial<Record<Screen, string>>> = {
+  'dr-secondary': 'DR secondary',
+  fenced: 'Replaced primary',
+  login: 'Login',
+};
+
+/** The way back where there is no navigation. */
+export function useHomeCrumbs(): readonly Crumb[] {
+  const { screen } = useCluster();
+  const label = HOMES[screen];
+  return label === undefined ? [] : [{ to: HOME[screen], label }];
+}
+
+export function ReadinessLayout({ children }: { readonly children: ReactNode }) {
+  return (
+    <>
+      <PageHeader
+        title={`Readiness of ${useThisCluster().label}`}
+        part={useOpenTab(TABS)}
+        crumbs={useHomeCrumbs()}
+      />
+      <Tabs label="Readiness" tabs={TABS} />
+      {children}
+    </>
+  );
+}

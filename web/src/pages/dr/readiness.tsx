@@ -1,0 +1,33 @@
+import { Ago } from '../../components/ago.tsx';
+import { Card, ErrorNotice } from '../../components/page.tsx';
+import { CheckList } from './findings.tsx';
+import { ReadinessLayout } from './layout.tsx';
+import { SafetyCard } from './safety.tsx';
+import { TopologyCard } from './topology.tsx';
+import { useVerdict, VerdictBanner } from './verdict.tsx';
+
+export default function Readiness() {
+  const { data: verdict, error } = useVerdict();
+  return (
+    <ReadinessLayout>
+      <ErrorNotice error={error} title="The verdict cannot be read" />
+      {error === undefined && <VerdictBanner verdict={verdict} />}
+      <TopologyCard />
+      <SafetyCard />
+      {verdict !== undefined && verdict.checks.length > 0 && (
+        <Card
+          title="Checks"
+          actions={
+            verdict.checked_at !== null && (
+              <span className="help">
+                Host checked <Ago time={verdict.checked_at} />
+              </span>
+            )
+          }
+        >
+          <CheckList checks={verdict.checks} />
+        </Card>
+      )}
+    </ReadinessLayout>
+  );
+}

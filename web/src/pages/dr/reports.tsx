@@ -1,0 +1,152 @@
+/** The reports that this cluster keeps of its failovers, switchovers, failbacks and follows. */
+
+import type { Report } from '@holdfast/api/failover';
+import { Link, useSearchParams } from 'wouter';
+import { clusterLabel } from '../../cluster/names.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import { CopyButton, downloadText } from '../../components/copy.tsx';
+import { Card, Empty, ErrorNotice, Loading, Rows, Table, Tag, type Tone } from '../../components/page.tsx';
+import { msText, utcText } from '../../components/time.ts';
+import { UiLink } from '../../components/ui-link.tsx';
+import { StepList } from './findings.tsx';
+import { ReadinessLayout } from './layout.tsx';
+import { useReports } from './use-reports.ts';
+
+const TONES: Readonly<Record<Report['state'], Tone>> = {
+  running: 'info',
+  waiting: 'info',
+  interrupted: 'danger',
+  abandoned: 'neutral',
+  done: 'success',
+};
+
+export default function Reports() {
+  const [search] = useSearchParams();
+  const { data, error, loading } = useReports(2_000);
+  const reports = data?.reports ?? [];
+  const asked = search.get('id');
+  const shown = reports.find(({ id }) => asked === null || String(id) === asked);
+  return (
+    <ReadinessLayout>
+      <ErrorNotice error={error} title="The reports cannot be read" />
+      {loading && <Loading what="Reading the reports" />}
+      {data !== undefined && shown === undefined && (
+        <Empty title="There is no report here">
+          The cluster that takes over, or begins to follow, keeps the report of that act.
+        </Empty>
+      )}
+      {shown !== undefined && <OneReport report={shown} />}
+      {reports.some((report) => report !== shown) && (
+        <Table label="All reports" columns={['Report', 'Began', 'State']}>
+          {reports.map(({ id, verb, started, state }) => (
+            <tr key={id}>
+              <td>
+                <Link href={`/dr/reports?id=${id}`}>
+                  {id}: {verb}
+                </Link>
+              </td>
+              <td>{utcText(started)}</td>
+              <td>
+                <Tag tone={TONES[state]}>{state}</Tag>
+              </td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </ReadinessLayout>
+  );
+}
+
+function OneReport({ report }: { readonly report: Report }) {
+  const { screen } = useCluster();
+  const { id, verb, state, other, missing, gap_ms, skipped } = report;
+  return (
+    <>
+      <section className={`verdict ${TONES[state]}`} aria-label="Outcome">
+        <p>
+          <strong>{report.summary}</strong> {report.error}
+        </p>
+        <div className="form-actions">
+          {(state === 'interrupted' || state === 'waiting') && (
+            <ButtonLink to={`/dr/${verb}`} kind="primary">
+              Continue the {verb}
+            </ButtonLink>
+          )}
+          {screen === 'login' && (
+            <ButtonLink to="/login" kind="primary">
+              Log in
+            </ButtonLink>
+          )}
+        </div>
+      </section>
+      {report.next.length > 0 && <Next report={report} />}
+      <Card
+        title={`Report ${id}: ${verb}`}
+        actions={
+          <span className="with-action">
+            <CopyButton text={report.text} label="Copy report" copied="Report copied!" />
+            <Button onClick={() => downloadText(`${verb}-${id}.txt`, report.text)}>Download</Button>
+          </span>
+        }
+      >
+        <Rows
+          rows={[
+            { term: 'Began', value: utcText(report.started) },
+            { term: 'Ended', value: report.finished === null ? '' : utcText(report.finished) },
+            {
+              term: verb === 'follow' ? 'Follows' : 'Took over from',
+              value: other === null ? '' : clusterLabel(other),
+            },
+            { term: 'Ordered by', value: report.ordered_by },
+            ...(gap_ms === null
+              ? []
+              : [{ term: 'Time without a primary', value: `At most ${msText(gap_ms)}` }]),
+            ...(missing === null ? [] : [{ term: 'Missing', value: missing.summary }]),
+            ...(skipped.length === 0 ? [] : [{ term: 'Skipped by force', value: skipped.join(' ') }]),
+            { term: 'Steps', value: <StepList steps={report.steps} /> },
+          ]}
+        />
+      </Card>
+    </>
+  );
+}
+
+/** The server names commands. The pages that do the same stand below them. */
+function Next({ report: { verb, state, cluster, other, missing, next } }: { readonly report: Report }) {
+  const lost = missing !== null && (!missing.exact || missing.records !== 0);
+  return (
+    <Card title="What to do next">
+      <ol className="numbered">
+        {next.map((line) => (
+          <li key={line}>
+            <p>
+              {line
+                .split(/"(holdfast [^"]+)"/)
+                .map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>))}
+            </p>
+          </li>
+        ))}
+      </ol>
+      {state === 'done' && (lost || verb === 'follow') && (
+        <div className="form-actions">
+          {verb === 'follow' ? (
+            <ButtonLink to="/dr/failback">Fail back to {clusterLabel(cluster)}</ButtonLink>
+          ) : (
+            <ButtonLink to="/replication/dr/recovery">Recover lost writes</ButtonLink>
+          )}
+          {other !== null && verb === 'follow' && lost && (
+            <UiLink address={other.api_address} page="replication/dr/recovery">
+              Recover lost writes on {clusterLabel(other)}
+            </UiLink>
+          )}
+          {other !== null && verb === 'failover' && !missing?.exact && (
+            <UiLink address={other.api_address} page="dr/follow">
+              When {clusterLabel(other)} is back, let it follow
+            </UiLink>
+          )}
+        </div>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,129 @@
+/** The write lease and synchronous mode, on a cluster that uses either. */
+import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication';
+import {
+  sysReplicationDrSafetyResume,
+  sysReplicationDrSafetySuspend,
+} from '@holdfast/api/endpoints/sys-replication-safety';
+import { call } from '../../api/call.ts';
+import { useAnswer } from '../../api/use-answer.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import type { Words } from '../../cluster/words.ts';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, Notice } from '../../components/page.tsx';
+import { countedText, listText, msText, utcText } from '../../components/time.ts';
+import { RoleButton } from '../replication/role-button.tsx';
+import { type Finding, Findings } from './findings.tsx';
+
+type WriteLease = {
+  readonly state: 'held' | 'lapsed' | 'unneeded' | 'suspended';
+  readonly require_secondaries: number;
+  readonly ttl_ms: number;
+  readonly granted_by: readonly string[];
+};
+type Durability = {
+  readonly state: 'ok' | 'blocked' | 'suspended';
+  readonly default: string;
+  readonly required_secondaries: number;
+  readonly following: readonly string[];
+};
+type Safety = {
+  readonly write_lease?: WriteLease;
+  readonly durability?: Durability;
+  readonly safety_suspended?: { readonly reason: 'operator' | 'promotion'; readonly time: string };
+  readonly promotion_wait_ms?: number;
+};
+
+const STATES: Readonly<Record<WriteLease['state'] | Durability['state'], Words>> = {
+  held: { text: 'Held', tone: 'success' },
+  ok: { text: 'On', tone: 'success' },
+  lapsed: { text: 'Lapsed', tone: 'danger' },
+  blocked: { text: 'Blocked', tone: 'danger' },
+  unneeded: { text: 'Idle', tone: 'neutral' },
+  suspended: { text: 'Paused', tone: 'warning' },
+};
+
+export function SafetyCard() {
+  const { screen } = useCluster();
+  const { data = {}, again } = useAnswer<Safety>(sysReplicationDrStatus, {}, { token: null, everyMs: 2_000 });
+  const { write_lease: lease, durability, safety_suspended: suspended, promotion_wait_ms: waitMs } = data;
+  const findings = [
+    ...(lease ? [ofLease(lease)] : []),
+    ...(durability ? [ofDurability(durability)] : []),
+    ...(waitMs ? [ofGrant(waitMs)] : []),
+  ];
+  if (findings.length === 0) return null;
+  const refuses = lease?.state === 'lapsed' || durability?.state === 'blocked';
+  return (
+    <Card title="Write safety">
+      {refuses && (
+        <Notice tone="danger" title="This cluster refuses writes that need its secondaries.">
+          Bring a secondary back, or suspend the safety.
+        </Notice>
+      )}
+      {suspended && (
+        <Notice tone="warning" title="This cluster takes writes without its secondaries.">
+          {suspended.reason === 'operator' ? 'An operator' : 'Its promotion'} suspended the safety at{' '}
+          {utcText(suspended.time)}. It resumes when they have caught up.
+        </Notice>
+      )}
+      <Findings findings={findings} />
+      {screen === 'app' && (refuses || suspended) && (
+        <Switch isSuspended={Boolean(suspended)} onDone={again} />
+      )}
+    </Card>
+  );
+}
+
+function secondaries(count: number): string {
+  return countedText(count, 'secondary', 'secondaries');
+}
+
+function ofLease({ state, require_secondaries, ttl_ms, granted_by }: WriteLease): Finding {
+  const reason = `Writes stop after ${msText(ttl_ms)} without a word from ${secondaries(require_secondaries)}. Granted by: ${listText(granted_by) || 'none'}.`;
+  return { state: STATES[state], title: 'Write lease', reason };
+}
+
+function ofDurability({ state, default: level, required_secondaries, following }: Durability): Finding {
+  const reason = `${level === 'local' ? 'Writes to synchronous mounts' : 'Writes'} wait for the disk of ${secondaries(required_secondaries)}. Following: ${listText(following) || 'none'}.`;
+  return { state: STATES[state], title: 'Synchronous mode', reason };
+}
+
+function ofGrant(waitMs: number): Finding {
+  return {
+    state: STATES.held,
+    title: 'Write lease',
+    reason: `A promotion now would wait ${msText(waitMs)} for the lease of the primary to end.`,
+  };
+}
+
+function Switch({ isSuspended, onDone }: { readonly isSuspended: boolean; readonly onDone: () => void }) {
+  const endpoint = isSuspended ? sysReplicationDrSafetyResume : sysReplicationDrSafetySuspend;
+  const path = `sys/${endpoint.path}`;
+  const order = {
+    why: useWhyNotMay([path])(path, 'update', 'sudo'),
+    act: () => call(endpoint, 'update').then(onDone),
+  };
+  return (
+    <div className="form-actions">
+      {isSuspended ? (
+        <ActionButton {...order} label="Resume the safety" title="Resume the safety now?" confirm="Resume">
+          <p>This cluster then refuses writes until enough secondaries follow it.</p>
+        </ActionButton>
+      ) : (
+        <RoleButton
+          {...order}
+          label="Suspend the safety"
+          title={(here) => `Let ${here} write alone?`}
+          confirm="Suspend"
+          agree="I have checked that no secondary was promoted"
+        >
+          <p>
+            New writes are then on this cluster alone. If a secondary has taken over, two clusters take
+            writes.
+          </p>
+        </RoleButton>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,55 @@
+/** What each cluster of the set says of itself now, and when each standby last heard its primary. */
+import type { WhoServes } from '@holdfast/api/failover';
+import { clusterLabel } from '../../cluster/names.ts';
+import { SIGHTING } from '../../cluster/words.ts';
+import { Ago } from '../../components/ago.tsx';
+import { Notice, Table, Tag } from '../../components/page.tsx';
+import { numberText } from '../../components/time.ts';
+import { UiLink } from '../../components/ui-link.tsx';
+import type { Doubt } from './verbs.ts';
+
+export function Sightings({ who }: { readonly who: WhoServes }) {
+  return (
+    <Table label="Clusters of the set" columns={['Cluster', 'Now', 'Heard the primary', 'Last record']}>
+      {who.clusters.map((cluster) => (
+        <tr key={cluster.cluster_id + cluster.api_address}>
+          <td>
+            <p>
+              <strong>{clusterLabel(cluster)}</strong>
+              <span className="help block">
+                {cluster.this_cluster ? 'You are here' : <UiLink address={cluster.api_address} />}
+              </span>
+            </p>
+          </td>
+          <td>
+            <Tag tone={SIGHTING[cluster.state].tone}>{SIGHTING[cluster.state].text}</Tag>
+          </td>
+          <td className={cluster.last_contact === null ? 'blank' : undefined}>
+            <p>
+              <Ago time={cluster.last_contact} never="–" />
+              {cluster.last_contact !== null && (
+                <span className="help block">
+                  {cluster.last_contact.slice(11, 19)} UTC
+                  {cluster.contact_address && `, from ${cluster.contact_address.replace('https://', '')}`}
+                </span>
+              )}
+            </p>
+          </td>
+          <td className={cluster.last_index === null ? 'blank' : undefined}>
+            {numberText(cluster.last_index ?? undefined) || '–'}
+          </td>
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
+export function Doubts({ doubts }: { readonly doubts: readonly Doubt[] }) {
+  return doubts.map(({ title, text, cluster }) => (
+    <Notice key={title} tone="danger" title={title}>
+      <p>
+        {text} <UiLink address={cluster.api_address}>Open {clusterLabel(cluster)}</UiLink>
+      </p>
+    </Notice>
+  ));
+}

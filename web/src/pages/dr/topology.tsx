@@ -1,0 +1,109 @@
+/** The replication set as a picture: the primary, a line to each other cluster, and their nodes. */
+import './dr.css';
+import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replication-history';
+import type { Topology, TopologyCluster } from '@holdfast/api/history';
+import type { ReactNode } from 'react';
+import { useAnswer } from '../../api/use-answer.ts';
+import { clusterLabel } from '../../cluster/names.ts';
+import { SIGHTING } from '../../cluster/words.ts';
+import { Ago } from '../../components/ago.tsx';
+import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
+import { countedText, durationText } from '../../components/time.ts';
+import { UiLink } from '../../components/ui-link.tsx';
+
+/** Each act runs on the cluster that it is for. */
+const ACTS = {
+  switchover: { page: 'dr/switchover', label: 'Switch over' },
+  follow: { page: 'dr/follow', label: 'Let it follow' },
+};
+
+export function TopologyCard({ actions }: { readonly actions?: ReactNode }) {
+  const { data, error, loading } = useAnswer<Topology>(
+    sysReplicationDrTopology,
+    {},
+    { token: null, everyMs: 3_000 },
+  );
+  const first = data?.clusters.find(({ primary }) => primary) ?? data?.clusters[0];
+  return (
+    <Card title="Topology" actions={actions}>
+      {loading && <Loading what="Asking the clusters of the set" />}
+      {first === undefined ? (
+        <ErrorNotice error={error} title="The topology cannot be read" />
+      ) : (
+        <div className="topology">
+          <Site cluster={first} />
+          <ul>
+            {data?.clusters
+              .filter((cluster) => cluster !== first)
+              .map((cluster) => (
+                <li key={cluster.api_address + cluster.cluster_name}>
+                  <Line cluster={cluster} />
+                  <Site cluster={cluster} />
+                </li>
+              ))}
+          </ul>
+        </div>
+      )}
+    </Card>
+  );
+}
+
+function Line({
+  cluster: { connected, lag_records, lag_seconds, equality_proved },
+}: {
+  readonly cluster: TopologyCluster;
+}) {
+  const behind = lag_records === null ? 'Comparing' : `${countedText(lag_records, 'record')} behind`;
+  const [look, text] =
+    connected === null
+      ? ['unknown', 'Link not seen from here']
+      : connected
+        ? ['up', behind]
+        : ['down', 'No link'];
+  return (
+    <p className={`site-line ${look}`}>
+      <strong>
+        {text}
+        {(lag_seconds ?? 0) >= 2 && `, lag ${durationText(lag_seconds ?? 0)}`}
+      </strong>
+      <span className="help">
+        {equality_proved !== null && (
+          <>
+            Proved equal <Ago time={equality_proved} />
+          </>
+        )}
+      </span>
+    </p>
+  );
+}
+
+function Site({ cluster }: { readonly cluster: TopologyCluster }) {
+  const { text, tone } = SIGHTING[cluster.state];
+  const act = cluster.connected ? ACTS.switchover : cluster.state === 'replaced' ? ACTS.follow : undefined;
+  return (
+    <div className={`site ${tone}`}>
+      <div className="card-head">
+        <h3>{clusterLabel(cluster)}</h3>
+        <Tag tone={tone}>{text}</Tag>
+      </div>
+      <p className="help">
+        {cluster.this_cluster ? 'You are here' : <UiLink address={cluster.api_address} />}
+        {act !== undefined && !cluster.this_cluster && cluster.api_address !== '' && (
+          <>
+            {' '}
+            ·{' '}
+            <UiLink address={cluster.api_address} page={act.page}>
+              {act.label}
+            </UiLink>
+          </>
+        )}
+      </p>
+      {cluster.nodes.map(({ address, state }) => (
+        <p key={address} className="site-node">
+          <code>{address.replace(/^https?:\/\//, '')}</code>
+          <span className="help">{state} node</span>
+        </p>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Sighting } from '@holdfast/api/failover';
+import { agreementTo, doubtsAbout, unaskedIn } from './verbs.ts';
+
+const NOW = '2026-03-01T03:15:00Z';
+const DUBLIN: Sighting = {
+  cluster_name: 'dublin',
+  cluster_id: 'd',
+  api_address: 'https://dublin:8200',
+  this_cluster: true,
+  state: 'standby',
+  epoch: 2,
+  last_contact: '2026-03-01T03:12:08Z',
+  contact_address: '',
+  last_index: 100,
+};
+
+function boxBeside(lisbon: Partial<Sighting>): string | undefined {
+  const clusters = [DUBLIN, { ...DUBLIN, cluster_name: 'lisbon', this_cluster: false, ...lisbon }];
+  return agreementTo(
+    { possible: 'yes' },
+    doubtsAbout({ serving: null, summary: '', clusters }, Date.parse(NOW)),
+  );
+}
+
+test('a failover asks for a tick whenever another cluster is the better place', () => {
+  assert.equal(boxBeside({ state: 'serving' }), 'I know that lisbon serves and will stop');
+  assert.equal(boxBeside({ last_contact: NOW }), 'I know that lisbon still hears the primary');
+  assert.equal(boxBeside({ last_index: 101 }), 'I know that lisbon has newer data');
+  assert.equal(boxBeside({ epoch: 3, last_index: 90 }), 'I know that lisbon has newer data');
+});
+
+test('the right cluster needs no tick, unless the server asks for force', () => {
+  for (const other of [
+    {},
+    { last_index: 99 },
+    { epoch: 1, last_index: 500 },
+    { state: 'unreachable' },
+  ] as const) {
+    assert.equal(boxBeside(other), undefined);
+  }
+  assert.match(agreementTo({ possible: 'force' }, []) ?? '', /force skips/);
+});
+
+test('a sealed primary and a silent standby are doubts, and a silent primary is none', () => {
+  const known = (state: Sighting['state'], primaryId: string) =>
+    unaskedIn({ serving: null, summary: '', clusters: [{ ...DUBLIN, state }] }, primaryId)[0]?.known;
+  assert.equal(known('sealed', 'd'), 'dublin is up and only sealed');
+  assert.equal(known('unreachable', 'f'), 'dublin could not be asked');
+  assert.equal(known('unreachable', 'd'), undefined);
+});

@@ -1,0 +1,65 @@
+/** Leases that look expired after a crash failover, because their renewal may be among the lost writes. */
+import { sysReplicationDrGrace } from '@holdfast/api/endpoints/sys-replication-safety';
+import { Link } from 'wouter';
+import { call } from '../../api/call.ts';
+import { useAnswer } from '../../api/use-answer.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Table } from '../../components/page.tsx';
+import { utcText } from '../../components/time.ts';
+import { leasePlace } from '../../places.ts';
+
+type Grace = {
+  readonly truncated: boolean;
+  readonly leases: readonly {
+    readonly lease_id: string;
+    readonly expire_time: string;
+    readonly grace_until: string;
+  }[];
+};
+
+const PATH = 'sys/replication/dr/grace';
+
+export function GraceCard() {
+  const { data, error, again } = useAnswer<Grace>(sysReplicationDrGrace);
+  const whyNot = useWhyNotMay([PATH]);
+  return (
+    <Card title="Leases in grace">
+      <ErrorNotice error={error} title="The time of grace cannot be read" />
+      {data?.leases.length === 0 && <p>No lease is in a time of grace.</p>}
+      {data !== undefined && data.leases.length > 0 && (
+        <>
+          <p>
+            Their holders could not renew them during the outage, and can do so now.
+            {data.truncated && ' These are the first of more.'}
+          </p>
+          <Table label="Leases in grace" columns={['Lease', 'Expiry', 'Grace until']}>
+            {data.leases.map(({ lease_id, expire_time, grace_until }) => (
+              <tr key={lease_id}>
+                <td>
+                  <Link href={leasePlace(lease_id)} className="wide-name">
+                    {lease_id}
+                  </Link>
+                </td>
+                <td>{utcText(expire_time)}</td>
+                <td>{utcText(grace_until)}</td>
+              </tr>
+            ))}
+          </Table>
+          <div className="form-actions">
+            <ActionButton
+              label="End the grace now"
+              danger
+              why={whyNot(PATH, 'delete', 'sudo')}
+              title="End the time of grace?"
+              confirm="End it"
+              act={() => call(sysReplicationDrGrace, 'delete').then(again)}
+            >
+              <p>The server revokes every lease that is past its expiry.</p>
+            </ActionButton>
+          </div>
+        </>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,175 @@
+/** Stranded writes, put back by choice. The server fetches them from the cluster that keeps them; values never come here. */
+import {
+  sysReplicationDrPutBack,
+  sysReplicationDrPutBackSet,
+} from '@holdfast/api/endpoints/sys-replication-safety';
+import { useState } from 'react';
+import { call } from '../../api/call.ts';
+import { dataOf, useAnswer } from '../../api/use-answer.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import type { Words } from '../../cluster/words.ts';
+import { Button } from '../../components/button.tsx';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
+import { type PickRow, PickTable } from '../../components/pick-table.tsx';
+import { countedText, utcText } from '../../components/time.ts';
+import { type Outcome, OutcomeNotice } from './outcome.tsx';
+
+type KeptSet = { readonly id: string; readonly kept_by: string };
+type Sets = {
+  readonly sets: readonly KeptSet[];
+  readonly unreachable: readonly { readonly secondary: string; readonly reason: string }[];
+};
+type Write = {
+  readonly path: string;
+  readonly action: string;
+  readonly time: string | null;
+  readonly state: 'ready' | 'conflict' | 'same';
+  readonly cas: string;
+};
+type Results = {
+  readonly put_back: number;
+  readonly results: readonly { readonly path: string; readonly result: string; readonly reason: string }[];
+};
+
+const STATES: Readonly<Record<Write['state'], Words>> = {
+  ready: { text: 'Missing here', tone: 'info' },
+  conflict: { text: 'Changed here too', tone: 'warning' },
+  same: { text: 'In place', tone: 'success' },
+};
+
+export function PutBack() {
+  const { data, error, loading } = useAnswer<Sets>(sysReplicationDrPutBack);
+  return (
+    <>
+      {data?.unreachable.map(({ secondary, reason }) => (
+        <Notice key={secondary} tone="warning" title={`${secondary} may keep more writes.`}>
+          {reason}
+        </Notice>
+      ))}
+      {data?.sets.map((set) => (
+        <OneSet key={set.id} set={set} />
+      ))}
+      {!data?.sets.length && (
+        <Card title="Lost writes">
+          {loading && <Loading what="Asking for stranded writes" />}
+          <ErrorNotice error={error} title="The stranded writes cannot be read" />
+          {data !== undefined && (
+            <p>
+              No connected cluster keeps stranded writes. Those of a former primary show here once it follows
+              this cluster.
+            </p>
+          )}
+        </Card>
+      )}
+    </>
+  );
+}
+
+function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
+  const { data, error, loading, again } = useAnswer<{
+    readonly writes: readonly Write[];
+    readonly other_changes: number;
+  }>(sysReplicationDrPutBackSet, { id });
+  const request = `sys/replication/dr/put-back/${id}`;
+  const whyNot = useWhyNotMay([request]);
+  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
+  const [outcome, setOutcome] = useState<Outcome>();
+  const writes = data?.writes ?? [];
+  const chosen = writes.filter(({ path }) => picked.has(path));
+  const conflicts = chosen.filter(({ state }) => state === 'conflict').length;
+  const putBack = async (): Promise<void> => {
+    const cas = Object.fromEntries(chosen.map((write) => [write.path, write.cas]));
+    setOutcome(
+      outcomeOf(
+        dataOf(
+          await call(
+            sysReplicationDrPutBackSet,
+            'update',
+            { id, paths: [...picked], cas },
+            { patient: true },
+          ),
+        ),
+      ),
+    );
+    setPicked(new Set());
+    again();
+  };
+  return (
+    <Card
+      title={`Lost writes that ${kept_by || 'this cluster'} keeps`}
+      actions={<code className="muted">{id}</code>}
+    >
+      {loading && <Loading what="Comparing the writes" />}
+      <ErrorNotice error={error} title="The writes cannot be read" />
+      <OutcomeNotice outcome={outcome} />
+      {writes.length > 0 && (
+        <PickTable
+          label={`Writes of ${id}`}
+          columns={['Path', 'Operation', 'Time', 'State']}
+          rows={writes.map(rowOf)}
+          picked={picked}
+          onPick={setPicked}
+        />
+      )}
+      {data !== undefined && data.other_changes > 0 && (
+        <p className="help">
+          The set holds {countedText(data.other_changes, 'other change')}, such as logins, which cannot be put
+          back.
+        </p>
+      )}
+      {writes.some(({ state }) => state !== 'same') && (
+        <div className="form-actions">
+          <Button
+            onClick={() =>
+              setPicked(new Set(writes.filter(({ state }) => state === 'ready').map(({ path }) => path)))
+            }
+          >
+            Choose all without a conflict
+          </Button>
+          <ActionButton
+            label="Put back"
+            kind="primary"
+            why={
+              whyNot(request, 'update', 'sudo') ?? (chosen.length === 0 ? 'Choose writes first.' : undefined)
+            }
+            title={`Put back ${countedText(chosen.length, 'write')}?`}
+            confirm="Put back"
+            agree={
+              conflicts === 0
+                ? undefined
+                : `Overwrite ${countedText(conflicts, 'newer change')} on this cluster`
+            }
+            act={putBack}
+          >
+            <p>
+              The server repeats each with check-and-set. A path that has changed since you saw this list
+              stays as it is.
+            </p>
+          </ActionButton>
+        </div>
+      )}
+    </Card>
+  );
+}
+
+function rowOf({ path, action, time, state }: Write): PickRow {
+  const cells = (
+    <>
+      <td>{action}</td>
+      <td>{time === null ? '–' : utcText(time)}</td>
+      <td>
+        <Tag tone={STATES[state].tone}>{STATES[state].text}</Tag>
+      </td>
+    </>
+  );
+  return { key: path, label: path, isSettled: state === 'same', cells };
+}
+
+function outcomeOf({ put_back, results }: Results): Outcome {
+  const left = results.filter(({ result }) => result === 'conflict' || result === 'failed');
+  return {
+    title: `The server put back ${countedText(put_back, 'write')}.`,
+    failures: left.map(({ path, result, reason }) => `${path}: ${reason || result}`),
+  };
+}

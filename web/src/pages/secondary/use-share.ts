@@ -1,0 +1,51 @@
+/** A key holder's form: hands in one share of an attempt. */
+import { sysGenerateOperationTokenUpdate } from '@holdfast/api/endpoints/sys-generate-root';
+import { type FormEvent, useRef, useState } from 'react';
+import { call } from '../../api/call.ts';
+import { wrongKeys } from '../../api/wrong-keys.ts';
+import { keepSecret } from '../../session/secrets.ts';
+import { type Attempt, parseAttempt } from './attempt.ts';
+
+/** @param deliver only where the holder knows who started the attempt: that browser then fetches the token by itself. */
+export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
+  const [key, setKey] = useState('');
+  const field = useRef<HTMLInputElement>(null);
+  const [busy, setBusy] = useState(false);
+  const [error, setError] = useState<unknown>();
+  const [taken, setTaken] = useState(false);
+
+  const submit = async (event: FormEvent): Promise<void> => {
+    event.preventDefault();
+    if (busy || key === '') return;
+    setBusy(true);
+    setError(undefined);
+    setTaken(false);
+    // A key holder who types on while the answer is under way loses nothing.
+    const clear = (): void => setKey((now) => (now === key ? '' : now));
+    try {
+      const answer = await call(
+        sysGenerateOperationTokenUpdate,
+        'update',
+        { key, nonce: attempt.nonce, deliver },
+        { token: null },
+      );
+      clear();
+      setTaken(true);
+      const now = parseAttempt(answer.data);
+      if (now.complete && deliver === undefined) {
+        keepSecret('pgp-fingerprint', now.pgpFingerprint);
+        keepSecret('encoded-token', now.encodedToken);
+      }
+    } catch (failure) {
+      // It was counted, and a further one is asked for.
+      if (wrongKeys(failure, attempt.required) !== undefined) clear();
+      setError(failure);
+    } finally {
+      setBusy(false);
+      again();
+      // For the next holder, who may have come by keyboard alone.
+      field.current?.focus();
+    }
+  };
+  return { key, setKey, field, busy, error, taken, submit };
+}

@@ -1,0 +1,45 @@
+/** On every page of a cluster that is sealed or has lost its place: where clients get their secrets now. */
+import { useLocation } from 'wouter';
+import { clusterLabel } from '../cluster/names.ts';
+import { useCluster } from '../cluster/use-cluster.ts';
+import { useWhoServes } from '../cluster/use-who-serves.ts';
+import { SIGHTING } from '../cluster/words.ts';
+import { Notice } from '../components/page.tsx';
+import { UiLink } from '../components/ui-link.tsx';
+
+export function ServingNow() {
+  const { screen, dr } = useCluster();
+  const isOut =
+    screen === 'sealed' || dr?.role === 'fenced' || dr?.role === 'replaced' || dr?.role === 'idle';
+  return isOut ? <Banner /> : null;
+}
+
+function Banner() {
+  const { dr, reachable } = useCluster();
+  const [path] = useLocation();
+  const { data } = useWhoServes();
+  const others = data?.clusters.filter((cluster) => !cluster.this_cluster) ?? [];
+  if (data === undefined || others.length === 0) return null;
+  const { serving } = data;
+  if (serving === null) {
+    return (
+      <Notice tone="warning" title="This cluster finds no cluster of its set that serves.">
+        {others.map((other) => (
+          <p key={other.api_address}>
+            {clusterLabel(other)}: {SIGHTING[other.state].text.toLowerCase()}.{' '}
+            <UiLink address={other.api_address} />
+          </p>
+        ))}
+      </Notice>
+    );
+  }
+  // The pages of a replaced primary begin with their successor.
+  if (path.startsWith('/fenced') && serving.cluster_id === dr?.serving?.id) return null;
+  return (
+    <Notice title={`${clusterLabel(serving)} ${reachable ? 'serves now' : 'served at the last look'}.`}>
+      <p>
+        Clients and logins go to <UiLink address={serving.api_address} />.
+      </p>
+    </Notice>
+  );
+}
