@@ -115,6 +115,7 @@ test('a primary that is cut off has stopped writing and revoking when its restar
   assert.equal((await put(a)).status, 200);
   await b.vault.close();
   await b.write('sys/unseal', { key: b.keys.unseal });
+  assert.match(String(await b.status('verdict.summary')), /A promotion waits/);
   assert.ok(Number(await b.status('promotion_wait_ms')) >= LEASE.writeLease.ttlMs);
   await sites.settle(b.operate('promote'));
   assert.equal(await a.status('write_lease.state'), 'lapsed');

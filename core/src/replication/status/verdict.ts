@@ -55,7 +55,7 @@ export async function verdictOf(runtime: Runtime): Promise<Verdict> {
     checked_at: timeOrNull(view.trials?.time),
     checks,
   };
-  if (!serves) return { ...verdict, ...takeOver(facts, checks) };
+  if (!serves) return { ...verdict, ...takeOver(facts, checks, runtime.grantor.promotionWaitMs()) };
   return { ...verdict, can_take_over: null, summary: `${nameOf(facts.self)} serves. ${checks[0]?.reason}` };
 }
 
@@ -70,7 +70,8 @@ export function stopsIn(checks: readonly Check[]): readonly string[] {
     .map(({ name, subject, reason, remedy }) => `${name}${subject && ` ${subject}`}: ${reason} ${remedy}`);
 }
 
-function takeOver(facts: StandbyFacts, checks: readonly Check[]) {
+function takeOver(facts: StandbyFacts, checks: readonly Check[], waitMs = 0) {
+  const wait = waitMs > 0 ? ` A promotion waits ${spoken(waitMs)} for the end of the write lease.` : '';
   const { contact } = facts.view;
   const stopping = checks.find(({ state }) => state === 'stop');
   const behind = missingRecords(facts);
@@ -81,7 +82,7 @@ function takeOver(facts: StandbyFacts, checks: readonly Check[]) {
     complete === undefined ? `yes. ${lag}` : `yes. Complete until ${utc(complete, facts.now)}, ${lag}`;
   return {
     can_take_over: stopping === undefined,
-    summary: `${nameOf(facts.self)} can take over: ${stopping === undefined ? yes : `no. ${stopping.reason}`}`,
+    summary: `${nameOf(facts.self)} can take over: ${stopping === undefined ? yes + wait : `no. ${stopping.reason}`}`,
     complete_until: timeOrNull(complete),
     records_behind: behind ?? null,
   };
