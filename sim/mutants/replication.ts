@@ -415,8 +415,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'promotion-without-leaving',
     file: 'replication/commands/promote.ts',
-    find: 'await runtime.stopRole();',
-    replace: '',
+    find: 'await runtime.stopRole();\n            await runtime.grantor',
+    replace: 'await runtime.grantor',
     breaks: 'a promoted cluster goes on following',
     profile: 'demote-and-lag',
   },

@@ -10,8 +10,10 @@ export async function promotionBehindPartition(world: World, random: Random): Pr
   // Grants that are long on their way, and commits that outlast the lease.
   world.network.link(b.name, a.name).latencyMs = random.pick([1, 800]);
   await world.scheduler.sleep(random.between(2000, 5000));
-  a.disk.knobs.slowChance = random.pick([0, 0.3]);
-  a.disk.knobs.slowMs = 1000;
+  a.disk.knobs.slowChance = random.pick([0, 0.5]);
+  a.disk.knobs.slowMs = 2000;
+  world.network.setUp(a.name, b.name, false);
+  await world.scheduler.sleep(1000);
   cut(world, a, b, false);
   if (random.chance(0.4)) {
     b.crash(random.chance(0.5));
