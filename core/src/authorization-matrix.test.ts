@@ -346,8 +346,53 @@ function listed(...accesses: readonly string[]): readonly string[] {
     .sort();
 }
 
-test('the endpoints that ask for no token are exactly these', () => {
-  assert.deepEqual(listed('unauthenticated', 'login'), [
+/** Those of PKI, without the paths that repeat one for an issuer, a role, an encoding or another kind of CRL. */
+test('the endpoints of PKI that ask for no token are exactly these', () => {
+  const repeated =
+    /(?:issuer\/\{issuer_ref\}\/)?(?:roles\/\{role\}\/)?(?=acme\/)|unified-|delta-|(?<=crl)\/delta|(?<=crl.*|ca|raw)\/(?:pem|der)|\/raw/g;
+  const open = listed('unauthenticated', 'login')
+    .filter(isOfPki)
+    .map((line) => line.replace(repeated, ''));
+  assert.deepEqual([...new Set(open)].sort(), [
+    'list pki/issuers',
+    'read pki/acme/directory',
+    'read pki/acme/new-nonce',
+    'read pki/ca',
+    'read pki/ca_chain',
+    'read pki/cert/ca',
+    'read pki/cert/ca_chain',
+    'read pki/cert/crl',
+    'read pki/cert/{serial}',
+    'read pki/cert/{serial}/details',
+    'read pki/crl',
+    'read pki/issuer/{issuer_ref}/crl',
+    'read pki/issuer/{issuer_ref}/der',
+    'read pki/issuer/{issuer_ref}/details',
+    'read pki/issuer/{issuer_ref}/json',
+    'read pki/issuer/{issuer_ref}/pem',
+    'read pki/ocsp/{req...}',
+    'update pki/acme/account/{kid}',
+    'update pki/acme/authorization/{auth_id}',
+    'update pki/acme/challenge/{auth_id}/{challenge_type}',
+    'update pki/acme/key-change',
+    'update pki/acme/new-account',
+    'update pki/acme/new-order',
+    'update pki/acme/order/{order_id}',
+    'update pki/acme/order/{order_id}/cert',
+    'update pki/acme/order/{order_id}/finalize',
+    'update pki/acme/orders',
+    'update pki/acme/revoke-cert',
+    'update pki/ocsp',
+  ]);
+});
+
+function isOfPki(line: string): boolean {
+  return line.includes(' pki/');
+}
+
+test('the other endpoints that ask for no token are exactly these', () => {
+  const open = listed('unauthenticated', 'login').filter((line) => !isOfPki(line));
+  assert.deepEqual(open, [
     'delete sys/generate-root-token/attempt',
     'delete sys/generate-root/attempt',
     'delete sys/rekey/init',
@@ -421,6 +466,7 @@ test('the endpoints that ask for no token are exactly these', () => {
 
 test('the endpoints that ask for sudo are exactly these', () => {
   assert.deepEqual(listed('sudo'), [
+    'delete pki/root',
     'delete sys/audit/{path...}',
     'delete sys/auth/{path...}',
     'delete sys/config/auditing/request-headers/{header}',
@@ -459,6 +505,7 @@ test('the endpoints that ask for sudo are exactly these', () => {
     'read sys/replication/dr/stranded/{id}',
     'read sys/replication/dr/stranded/{id}/records',
     'read sys/storage/raft/snapshot-auto/config/{name}',
+    'update pki/root/sign-self-issued',
     'update sys/audit/{path...}',
     'update sys/auth/{path...}',
     'update sys/auth/{path...}/tune',

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { ROOT } from '../layers.ts';
 
 export type KnownPath = {
-  /** As in declarations: `sys`, `token`, `kv-v2`, `transit`; `pki` and others are not in Holdfast. */
+  /** As in declarations: `sys`, `token`, `kv-v2`, `transit`; `rabbitmq` and others are not in Holdfast. */
   readonly backend: string;
   readonly path: string;
   readonly operations: readonly string[];

@@ -18,6 +18,7 @@ const OTHERS = [
   ],
   ...[
     'no_store_metadata',
+    'enable_aia_url_templating',
     'last_auto_tidy_finished',
     'unified_crl',
     'unified_crl_on_existing_paths',

@@ -72,7 +72,7 @@ export const pkiRoles = pkiPaths(['roles'], {
 export const pkiRole = pkiPaths(['roles/{name}'], {
   description:
     'A role says which certificates its users get. An update resets the settings that it leaves out.',
-  fields: ROLE_SETTINGS,
+  fields: { ...ROLE_SETTINGS, backend: { ...textField('Has no effect.'), deprecated: true } },
   operations: {
     read: byToken('Read a role'),
     update: byToken('Create or replace a role'),

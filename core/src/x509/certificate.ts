@@ -134,7 +134,8 @@ export function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, 
   return found;
 }
 
-function factsOf(extensions: ReadonlyMap<string, Extension>) {
+/** Throws Malformed. */
+export function factsOf(extensions: ReadonlyMap<string, Extension>) {
   const value = (id: string) => extensions.get(id)?.value;
   const partsIn = (id: string) => (extensions.has(id) ? sequenceOf(value(id)) : undefined);
   const basic = partsIn(BASIC_CONSTRAINTS) ?? [];

@@ -39,7 +39,12 @@ test('everything that logins ask of a certificate is read from it', async () => 
     extensions: { '1.2.840.1': element(0x0c, utf8('blå')), '1.2.3': Uint8Array.of(0x02, 1, 7) },
   });
   const certificate = read(holder);
-  assert.deepEqual(certificate.subjectNames, { commonName: 'last', organizationalUnits: ['ops', 'dev'] });
+  assert.deepEqual(certificate.subjectNames, {
+    commonName: 'last',
+    organizationalUnits: ['ops', 'dev'],
+    serialNumber: '',
+    userIds: [],
+  });
   const { dnsNames, emailAddresses, uris, ipAddresses } = certificate.alternativeNames;
   assert.deepEqual(
     [dnsNames, emailAddresses, uris, ipAddresses.map((ip) => ip.join('.'))],

@@ -2,8 +2,8 @@
 
 import { type Bytes, EMPTY } from '../base/bytes.ts';
 import { element, INTEGER, SET } from '../base/der.ts';
-import { ALTERNATIVE_NAMES, type Certificate, extensionsOf, type Signed } from './certificate.ts';
-import { namesOf, type OtherName, otherNamesOf, subjectOf } from './names.ts';
+import { ALTERNATIVE_NAMES, type Certificate, extensionsOf, factsOf, type Signed } from './certificate.ts';
+import { type OtherName, otherNamesOf, subjectOf } from './names.ts';
 import { type Holder, holderExtensions, type Signature, signedParts } from './sign.ts';
 import { bits, context, objectId, partsOf, sequenceOf, wellFormed } from './values.ts';
 import { sequence, writeExtensions, writeInteger, writeObjectId } from './write-values.ts';
@@ -34,7 +34,8 @@ export function readSigningRequest(der: Bytes): SigningRequest | undefined {
       subjectNames: subjectOf(subject.whole),
       publicKey: publicKey.whole,
       extensions,
-      alternativeNames: namesOf(names),
+      // Reads them all: a certificate with the copy of a damaged one could not be read for its revocation.
+      alternativeNames: factsOf(extensions).alternativeNames,
       otherNames: otherNamesOf(names),
     };
   });

@@ -28,7 +28,7 @@ export function withColons(hex: string): string {
 }
 
 /** Certificates have four digits for a year. */
-export const TIME_MAX = 253_402_300_799_000;
+const TIME_MAX = 253_402_300_799_000;
 
 /** RFC 3339. */
 export function parseMoment(name: string, given: string): number {

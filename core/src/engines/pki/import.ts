@@ -20,9 +20,6 @@ export const importRoutes: readonly Route[] = routes(pkiImportIssuers, (path) =>
   update: (call) => importBundle(call, path === 'config/ca' || path.endsWith('bundle')),
 }));
 
-export const KEYLESS_DEFAULT =
-  'default issuer has no key associated with it. Some operations like issuing certificates and signing CRLs will be unavailable with the requested default issuer until a key is imported or the default issuer is changed.';
-
 /** Twice the bundle of all public authorities. */
 const BUNDLE_LETTERS_MAX: number = 512 * 1024;
 const PEM_LETTERS_MIN = 75;

@@ -1,6 +1,8 @@
+import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
 import { test } from 'node:test';
+import { Extension, Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { entityForAlias } from '../../identity/entity.ts';
 import type { Caller } from '../../logical/context.ts';
 import { allowsName, roleOfCaller } from './allowed-names.ts';
@@ -201,4 +203,15 @@ test('stored certificates are listed in pages, and found by every spelling of th
   );
   assert.deepEqual(await list('cert-metadata'), [serial]);
   assert.equal((await read(`cert-metadata/${serial}`)).cert_metadata, 'aGk=');
+});
+
+test('sign-verbatim refuses a damaged extension, with which the certificate could not be revoked', async () => {
+  const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+  const csr = await Pkcs10CertificateRequestGenerator.create({
+    name: 'CN=a',
+    keys: await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']),
+    signingAlgorithm: algorithm,
+    extensions: [new Extension('2.5.29.15', true, Uint8Array.of(5, 0))],
+  });
+  await (await pkiWorld()).refuses('sign-verbatim', { csr: csr.toString() }, /could not be parsed/);
 });

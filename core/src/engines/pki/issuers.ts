@@ -37,7 +37,6 @@ import {
 import { possibleUsages, removeIssuers, removeKeys, replaceIssuer } from './catalog-changes.ts';
 import { outdateLists } from './crl-store.ts';
 import { pemOf, withColons } from './encoding.ts';
-import { KEYLESS_DEFAULT } from './import.ts';
 import { recordIssuerRevocation } from './revocation.ts';
 import { referenceWarnings } from './role.ts';
 import { type Call, defaultsOf, warningsOf, withGiven } from './settings.ts';
@@ -73,7 +72,7 @@ export async function publicIssuer(view: Tx, catalog: Catalog, issuer: Issuer): 
 }
 
 async function shown(view: Tx, catalog: Catalog, issuer: Issuer): Promise<Json> {
-  const { enable_aia_url_templating, ...settings } = issuer.settings;
+  const { settings } = issuer;
   return {
     ...settings,
     ...(await publicIssuer(view, catalog, issuer)),
@@ -82,7 +81,6 @@ async function shown(view: Tx, catalog: Catalog, issuer: Issuer): Promise<Json> 
     usage: settings.usage.join(),
     revoked: issuer.revocationTime !== undefined,
     ...(issuer.revocationTime !== undefined && shownRevocation(issuer.revocationTime)),
-    ...((hasUrls(settings) || enable_aia_url_templating) && { enable_aia_url_templating }),
   };
 }
 
@@ -235,6 +233,9 @@ async function setDefault(
   });
   return {
     data: shownDefault(catalog),
-    warnings: warningsOf(!keyOfIssuer(catalog, issuer) && `This selected ${KEYLESS_DEFAULT}`),
+    warnings: warningsOf(
+      !keyOfIssuer(catalog, issuer) &&
+        'This selected default issuer has no key associated with it. Some operations like issuing certificates and signing CRLs will be unavailable with the requested default issuer until a key is imported or the default issuer is changed.',
+    ),
   };
 }
