@@ -2,10 +2,12 @@
 import { sshTidyDynamicKeys } from '@holdfast/api/endpoints/ssh';
 import type { Backend } from '../../logical/backend.ts';
 import { route } from '../../logical/context.ts';
+import { deletedRows, namedRows } from '../../logical/lost-writes.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { authorityRoutes } from './authority.ts';
 import { issuerRoutes } from './issuers.ts';
-import { credsRoute, lookupRoute, revokePassword, verifyRoute } from './otp.ts';
+import { credsRoute, lookupRoute, revivedPassword, revokePassword, verifyRoute } from './otp.ts';
+import { ROLES } from './role.ts';
 import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
 import { issueRoute, signRoute } from './sign.ts';
 
@@ -27,4 +29,6 @@ export const sshBackend: Backend = {
     route(sshTidyDynamicKeys, { delete: async () => ({ data: { message: 'Removed 0 of 0 host keys.' } }) }),
   ],
   secrets: { revoke: revokePassword },
+  putBack: namedRows('role', ROLES, 'roles/'),
+  revived: async (...lost) => (await revivedPassword(...lost)) ?? deletedRows('role', ROLES)(...lost),
 };

@@ -10,6 +10,7 @@ import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { route } from '../../logical/context.ts';
+import type { FindRevived } from '../../logical/lost-writes.ts';
 import type { World } from '../../logical/reach.ts';
 import type { Json } from '../../logical/request.ts';
 import { getRole, itemsOf, type OtpRole, zeroAddressRoles } from './role.ts';
@@ -22,6 +23,8 @@ type Password = {
   /** ms since 1970. After an outage the end of a lease may wait behind many others. */
   readonly expireTime: number;
 };
+
+const PASSWORDS = 'otp/';
 
 export const credsRoute = route(sshCreds, {
   async update({ view, env, fields, defaultLeaseTtlMs, maxLeaseTtlMs }) {
@@ -79,8 +82,21 @@ export function revokePassword(internal: Json, world: World): Promise<void> {
   return world.write(async (view) => view.delete(String(internal['entry'])));
 }
 
+/** A password that the former primary spent or revoked, in a write that the failover lost. */
+export const revivedPassword: FindRevived = async ({ view }, key, lost) => {
+  const password =
+    lost === undefined && key.startsWith(PASSWORDS) ? await getJson<Password>(view, key) : undefined;
+  return (
+    password && {
+      kind: 'one-time-password',
+      name: `${password.username}@${password.ip}`,
+      revoke: () => view.delete(key),
+    }
+  );
+};
+
 function entryOf(env: Env, password: string): string {
-  return `otp/${toHex(env.crypto.sha256(utf8(password)))}`;
+  return PASSWORDS + toHex(env.crypto.sha256(utf8(password)));
 }
 
 function addressOf(given: string | undefined): string {

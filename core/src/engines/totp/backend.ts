@@ -1,7 +1,9 @@
 /** Codes that change with the time: the server stands in for an authenticator app, or for the service that asks. */
 import type { Backend } from '../../logical/backend.ts';
+import { deletedRows, namedRows } from '../../logical/lost-writes.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { codeRoute } from './code.ts';
+import { KEYS } from './key.ts';
 import { keyRoute, keysRoute } from './keys.ts';
 
 export const totpBackend: Backend = {
@@ -9,4 +11,6 @@ export const totpBackend: Backend = {
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   routes: [keysRoute, keyRoute, codeRoute],
+  putBack: namedRows('key', KEYS, 'keys/'),
+  revived: deletedRows('key', KEYS),
 };
