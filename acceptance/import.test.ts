@@ -1,26 +1,32 @@
 /** How `operator import` decides between two servers. The old one is a Holdfast here; hosts/openbao has a real OpenBao. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { runCli } from '../tools/cluster/cli.ts';
+import { exactNumber } from '@holdfast/core/base/json';
+import { run } from '../cli/src/run.ts';
+import { pretendedHost } from '../cli/src/testing/pretended-host.ts';
 import { get, put, startSite } from './site.ts';
 
 const [old, here] = await Promise.all([startSite({ after }, 'old'), startSite({ after }, 'new')]);
 await old.must('POST', 'sys/mounts/secret', { type: 'kv-v2' });
 
-function moveIn(flags: readonly string[] = [], token = old.rootToken, source = old) {
+async function moveIn(flags: readonly string[] = [], token = old.rootToken, source = old) {
   const named = [
     `-source-address=${source.node.clientEnv()['VAULT_ADDR']}`,
     `-source-ca-cert=${source.node.tls.caFile}`,
   ];
-  return runCli(['operator', 'import', ...named, ...flags], {
+  const host = pretendedHost({
     env: { ...here.node.clientEnv(here.rootToken), VAULT_SOURCE_TOKEN: `${token}\r\n` },
   });
+  const status = await run(host, 'holdfast', ['operator', 'import', ...named, ...flags]);
+  return { status, stdout: host.out(), stderr: host.err() };
 }
 
 test('a write to the new server outlasts every run without -overwrite', async () => {
   const names = ['both', 'gone', 'kept', 'theirs', 'ours', 'own'];
   for (const name of names.slice(0, -1)) await put(old, name, 'first');
+  await put(old, 'long', exactNumber(2n ** 70n));
   assert.equal((await moveIn()).status, 0);
+  assert.match((await here.call('GET', 'secret/data/long')).text, /:1180591620717411303424\}/);
   for (const name of ['both', 'theirs']) await put(old, name, 'theirs');
   for (const name of ['both', 'kept', 'ours', 'own']) await put(here, name, 'ours');
   for (const name of ['gone', 'kept']) await old.must('DELETE', `secret/metadata/${name}`);

@@ -33,6 +33,8 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
     ...policyCases(),
     ...bodyCases(),
     ...transitCases(),
+    ...importCases(),
+    qrCodeCase(),
     ...pkiCases(keys),
     // Last, because the server deletes the old data for a long time after a restore.
     {
@@ -188,4 +190,36 @@ function pkiCases(keys: number): readonly Case[] {
       run: (client) => client.call('GET', 'pki/crl/pem'),
     },
   ];
+}
+
+function importCases(): readonly Case[] {
+  const each = (count: number, value: unknown) =>
+    Object.fromEntries(Array.from({ length: count }, (_, n) => [n + 1, value]));
+  const metadata = { current_version: 1000, versions: each(1000, { created_time: '2020-01-01T00:00:00Z' }) };
+  const secret = {
+    mount: 'secret',
+    path: 'imported',
+    metadata,
+    documents: each(256, { value: 'x'.repeat(1000) }),
+  };
+  return [
+    {
+      name: 'import of a secret with 1000 versions',
+      run: (client) => client.call('POST', 'sys/import/secret', secret),
+    },
+    {
+      name: 'import writes its journal',
+      run: (client) =>
+        client.call('POST', 'sys/import/journal/large', { entries: each(500, 'x'.repeat(65)) }),
+    },
+  ];
+}
+
+function qrCodeCase(): Case {
+  const key = { generate: true, issuer: 'Shop', account_name: 'a'.repeat(254), key_size: 128, qr_size: 1024 };
+  return {
+    name: 'TOTP draws a large QR code',
+    prepare: (client) => client.call('POST', 'sys/mounts/totp', { type: 'totp' }),
+    run: (client) => client.call('POST', 'totp/keys/large', key),
+  };
 }

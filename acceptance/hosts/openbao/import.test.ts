@@ -145,6 +145,7 @@ test('both servers answer alike, with the same ids, accessors, version numbers a
       'kubernetes/config',
       'kubernetes/role/pods',
       'cert/certs/web',
+      'cert/crls/own',
       'token/roles/nightly',
       'approle/role/shop',
       'approle/role/shop/role-id',
@@ -237,4 +238,16 @@ test('a later run brings just what changed, and the one after it nothing', async
   await here('POST', 'auth/userpass/login/ann', { password: 'a newer one' });
   assert.equal((await site.call('POST', 'auth/approle/login', held.login)).status, 400);
   assert.deepEqual((await moveIn('-source-raw')).changes, []);
+});
+
+test('a namespace moves in by itself, and takes away nothing that came from elsewhere', async () => {
+  await old('POST', 'sys/namespaces/team', {});
+  await old('POST', 'team/sys/mounts/theirs', { type: 'kv' });
+  await old('POST', 'team/theirs/a', { b: 'c' });
+  const { changes } = await moveIn('-source-namespace=team');
+  assert.deepEqual(
+    changes.filter((line) => line.startsWith('deleted')),
+    [],
+  );
+  assert.deepEqual(await here('GET', 'theirs/a'), { b: 'c' });
 });

@@ -167,6 +167,7 @@ async function machines(ask: Ask, certificate: string) {
     allowed_dns_sans: '*.example.com',
     token_ttl: '1h',
   });
+  await ask('POST', 'auth/cert/crls/own', await ask('GET', 'pki/issuer/issuing/crl'));
   await ask('POST', 'auth/token/roles/nightly', {
     allowed_policies: 'own',
     token_period: '1h',

@@ -194,3 +194,16 @@ export const sysImportPkiCertificate = declare({
   fields: { ...CERTIFICATE, revocation_time: TIME },
   operations: { update: { summary: 'Store a certificate.', access: 'sudo', status: 204 } },
 });
+
+export const sysImportRevocationList = declare({
+  backend: 'sys',
+  path: 'import/revocation-list',
+  synopsis: 'Stores a revocation list of certificate logins by its serial numbers.',
+  description: 'The old server keeps no more of a list that it was given as text.',
+  fields: {
+    ...MOUNT,
+    name: MEMBER.name,
+    serials: { type: 'list', description: 'The revoked serial numbers, in decimal.' },
+  },
+  operations: { update: { summary: 'Store a revocation list.', access: 'sudo', status: 204 } },
+});

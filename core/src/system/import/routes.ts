@@ -6,6 +6,7 @@ import { journalRoute } from './journal.ts';
 import { pkiCertificateRoute } from './pki-certificate.ts';
 import { pkiIssuerRoute } from './pki-issuer.ts';
 import { pkiKeyRoute } from './pki-key.ts';
+import { revocationListRoute } from './revocation-list.ts';
 import { secretRoute } from './secret.ts';
 import { secretIdRoute } from './secret-id.ts';
 import { sshIssuerRoute } from './ssh-issuer.ts';
@@ -18,6 +19,7 @@ export const importRoutes: readonly Route[] = [
   pkiCertificateRoute,
   pkiIssuerRoute,
   pkiKeyRoute,
+  revocationListRoute,
   secretIdRoute,
   secretRoute,
   sshIssuerRoute,

@@ -31,8 +31,9 @@ export type Refused = Step & { readonly work: Work; readonly reason: string };
 
 export async function reconcile(place: Place, section: Section): Promise<readonly Refused[]> {
   const path = place.mount + section.folder;
-  if (isSkipped(place, path)) return [];
-  const names = await place.report.attempt(path, section.names);
+  const whole = place.mount + (section.folder || (section.kind ?? ''));
+  if (isSkipped(place, whole)) return [];
+  const names = await place.report.attempt(whole, section.names);
   if (names === undefined) return [];
   const journal = new Journal(place.target, [
     place.origin,
@@ -86,7 +87,8 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   const isUntouched = known
     ? [target, BEGUN.target].includes(known.target)
     : present === undefined || section.isBuiltIn?.(name);
-  if (!isUntouched && source !== target && !place.overwrites) {
+  const oldWins = place.overwrites || (item === undefined && section.holdsCredentials);
+  if (!isUntouched && source !== target && !oldWins) {
     throw new ItemFailure(
       `${known ? 'both servers changed it' : 'this server has its own'}; -overwrite lets the old server win`,
     );

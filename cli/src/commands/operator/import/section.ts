@@ -42,7 +42,7 @@ export type Item = {
 /** Things of one kind. An item has the path `<mount><folder><name>`. */
 export type Section = {
   readonly folder: string;
-  /** Tells sections of one folder apart. */
+  /** Tells sections of one folder apart. Without a folder it is the path of the one item. */
   readonly kind?: string;
   readonly names: () => Promise<readonly string[]>;
   /** Undefined when nothing of it can come along. */
@@ -51,6 +51,8 @@ export type Section = {
   readonly present?: (name: string) => Promise<TreeMap | undefined>;
   /** A delete of its path when absent. */
   readonly remove?: (name: string) => Promise<unknown>;
+  /** Use changes these items, and one that the old server has ended ends here all the same. */
+  readonly holdsCredentials?: true;
   /** A new server has such an item from the beginning, so the first import replaces it. */
   readonly isBuiltIn?: (name: string) => boolean;
 };

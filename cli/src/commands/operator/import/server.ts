@@ -15,9 +15,11 @@ const WAIT_MS_MAX = 32_000;
 /** A broken connection gets two more tries. */
 const BROKEN_WAIT_MS_MAX = 500;
 
-/** Some engines say with 400 or 500 that something is not there. */
-const ABSENT =
-  /haven't been configured|no default (?:issuer|key)|unable to find|failed to find accessor|does not exist|no such CRL|unsupported (?:path|operation)|enterprise-only/i;
+/** A server of this edition, or this namespace of it, has no such path. */
+const UNSUPPORTED = /unsupported (?:path|operation)|enterprise-only|only available in root namespace/i;
+/** Some engines say with 400 or 500 that an item is not there. In the answer to a list, such words tell of a fault. */
+const MISSING =
+  /haven't been configured|no default (?:issuer|key)|unable to find|failed to find accessor|(?:role .+|policy) does not exist|no such CRL/i;
 
 export class Server {
   readonly #client: Client;
@@ -33,31 +35,32 @@ export class Server {
 
   /** Undefined when nothing is there. */
   read(path: string, query: Query = {}): Promise<TreeMap | undefined> {
-    return this.#ask('GET', path, { query }, true);
+    return this.#ask('GET', path, { query }, [UNSUPPORTED, MISSING]);
   }
 
   /** A read whose question stands in a body. */
   lookup(path: string, body: Tree): Promise<TreeMap | undefined> {
-    return this.#ask('POST', path, { body }, true);
+    return this.#ask('POST', path, { body }, [UNSUPPORTED, MISSING]);
   }
 
   async list(path: string): Promise<readonly string[]> {
-    return textsOf((await this.read(path, { list: 'true' }))?.get('keys'));
+    return textsOf((await this.#ask('GET', path, { query: { list: 'true' } }, [UNSUPPORTED]))?.get('keys'));
   }
 
   async write(path: string, body: Tree): Promise<TreeMap> {
-    return mapOf(await this.#ask('POST', path, { body }, false));
+    return mapOf(await this.#ask('POST', path, { body }));
   }
 
   async delete(path: string): Promise<void> {
-    await this.#ask('DELETE', path, {}, false);
+    await this.#ask('DELETE', path, {});
   }
 
+  /** With `absent`, an empty 404 and refusals in those words mean that nothing is there. */
   async #ask(
     method: string,
     path: string,
     options: { query?: Query; body?: Tree },
-    mayLack: boolean,
+    absent?: readonly RegExp[],
   ): Promise<TreeMap | undefined> {
     // An address would resolve such a name, and lead to another path.
     if (/\/\/|\/\.\.?(?:\/|$)/.test(path))
@@ -66,15 +69,14 @@ export class Server {
       try {
         return parseSecret((await this.#client.request(method, path, options)).body)?.data;
       } catch (error) {
-        if (error instanceof ApiError && !PASSING.includes(error.status))
-          return this.#refused(error, mayLack);
+        if (error instanceof ApiError && !PASSING.includes(error.status)) return this.#refused(error, absent);
         if (waitMs > patienceWith(error)) throw error;
       }
       await this.#client.settings.transport.pause(waitMs);
     }
   }
 
-  #refused({ status, body }: ApiError, mayLack: boolean): undefined {
+  #refused({ status, body }: ApiError, absent?: readonly RegExp[]): undefined {
     const errors = decodedErrors(body);
     const text = errors
       ?.join('; ')
@@ -82,7 +84,11 @@ export class Server {
       .replace(/\s+/g, ' ')
       .trim();
     // The 404 of a proxy, or of a mount that went away, must not pass for an empty list: that would delete its copies.
-    if (mayLack && text !== undefined && ((status === 404 && text === '') || ABSENT.test(text)))
+    if (
+      absent &&
+      text !== undefined &&
+      ((status === 404 && text === '') || absent.some((words) => words.test(text)))
+    )
       return undefined;
     const message = `${this.#name} answers ${status}: ${text ?? 'the answer is no JSON'}`;
     throw text?.includes('invalid token') && status === 403

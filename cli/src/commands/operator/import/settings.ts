@@ -15,6 +15,7 @@ const FACTS: readonly string[] = [
   'inheritable',
   'token_reviewer_jwt_set',
   'page_size',
+  'max_crl_entries',
   'role_cache_size',
 ];
 
@@ -23,6 +24,7 @@ const USUAL: Readonly<Record<string, Tree>> = {
   callback_mode: 'client',
   not_after_bound: 'permit',
   not_before_bound: 'permit',
+  serial_number_source: 'json-csr',
 };
 
 /** Stands in for a hidden secret that a configuration cannot be without. */

@@ -43,6 +43,7 @@ function secretIds({ target, mount }: Place, raw: RawStorage, role: string): Sec
   const found = new Map<string, TreeMap>();
   return {
     folder,
+    holdsCredentials: true,
     async names() {
       for (const entry of await storedSecretIds(raw, role))
         found.set(textOf(entry.get('secret_id_accessor')), entry);

@@ -45,11 +45,17 @@ async function connectionOf(place: Place, name: string, lacking: Set<string>): P
   ]);
   const content = plus(new Map([...details, ...bodyOf(place, databaseConnection, path, settings)]), {
     root_rotation_statements: shown.get('root_credentials_rotate_statements'),
-    verify_connection: false,
   });
   return {
     content,
-    write: (present) => target.write(path, plus(content, { password: raw || present ? undefined : HIDDEN })),
+    async write(present) {
+      await target.write(
+        path,
+        plus(content, { password: raw || present ? undefined : HIDDEN, verify_connection: false }),
+      );
+      // Stored first, so that its roles come along while the report tells of a database out of reach.
+      if (raw && shown.get('verify_connection')) await target.write(path, { verify_connection: true });
+    },
   };
 }
 

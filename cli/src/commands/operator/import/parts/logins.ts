@@ -58,15 +58,22 @@ export function* kubernetes(place: Place): Iterable<Section> {
 export function* cert(place: Place): Iterable<Section> {
   // A size of 0 was never chosen, and no write takes it.
   yield single(place, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0)));
-  yield named(place, certRevocationList, (list, name) => {
-    const url = mapOf(list.get('cdp')).get('url');
-    if (url) return new Map([['url', url]]);
-    return place.report.leave(
-      `${place.mount}crls/${name}`,
-      'the old server keeps no copy of this revocation list; its certificates can log in until you write it here',
-    );
-  });
+  yield { ...named(place, certRevocationList), load: (name) => revocationListOf(place, name) };
   yield named(place, certCertificate);
+}
+
+/** The old server keeps the address of a list, or else just its serial numbers. */
+async function revocationListOf(place: Place, name: string): Promise<Item | undefined> {
+  const { target, mount } = place;
+  const list = await listed(place, `crls/${name}`);
+  if (list === undefined) return undefined;
+  const url = mapOf(list.get('cdp')).get('url');
+  if (url) return { content: url, write: () => target.write(`${mount}crls/${name}`, { url }) };
+  const serials = [...mapOf(list.get('serials')).keys()];
+  return {
+    content: serials,
+    write: () => target.write('sys/import/revocation-list', { mount, name, serials }),
+  };
 }
 
 async function userOf(place: Place, name: string): Promise<Item | undefined> {
