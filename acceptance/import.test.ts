@@ -49,8 +49,8 @@ test('a folder that the token may not list does not count as deleted', async () 
     'path "*" { capabilities = ["read", "list", "sudo"] }\npath "secret/metadata/closed*" { capabilities = ["deny"] }';
   await old.must('POST', 'sys/policies/acl/reader', { policy });
   const token = (await old.must('POST', 'auth/token/create', { policies: ['reader'] })).auth.client_token;
-  assert.match((await moveIn([], token)).stdout, /permission denied; -skip=secret\/metadata\/closed\//);
-  const { status, stdout } = await moveIn(['-skip=secret/metadata/closed/'], token);
+  assert.match((await moveIn([], token)).stdout, /permission denied; -exclude=secret\/metadata\/closed\//);
+  const { status, stdout } = await moveIn(['-exclude=secret/metadata/closed/'], token);
   assert.equal(status, 0, stdout);
   assert.equal(await get(here, 'closed/one'), 1);
 });

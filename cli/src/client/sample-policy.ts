@@ -13,6 +13,7 @@ const SUDO_PATHS: readonly RegExp[] = [
   /^sys\/leases\/lookup(\/.*)?$/,
   /^sys\/leases\/revoke-(force|prefix)\/.+$/,
   /^sys\/plugins\/catalog\/.+$/,
+  /^sys\/import\/.+$/,
   /^sys\/raw(\/.+)?$/,
   /^sys\/remount$/,
   /^sys\/replication\/(dr|performance)\/primary\/(enable|demote|disable|secondary-token|revoke-secondary)$/,

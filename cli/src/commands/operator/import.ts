@@ -42,7 +42,7 @@ const importFlags = flags({
     usage:
       'Lets the old server win over what was written to this one, and disables imported mounts that are gone there.',
   },
-  skip: {
+  exclude: {
     kind: 'list',
     usage: 'Leaves out a mount or a part, such as auth/ldap/ or sys/audit/. May be given several times.',
   },
@@ -88,7 +88,7 @@ Usage: {program} operator import -source-address=ADDRESS [options]
       overwrites: call.flags.overwrite,
       readsRaw: call.flags['source-raw'],
       isVerbose: call.flags.verbose,
-      skipped: call.flags.skip,
+      excluded: call.flags.exclude,
     });
   },
 });

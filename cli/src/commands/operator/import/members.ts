@@ -1,7 +1,7 @@
 /** Parts of what a server answers. */
 import { isList, isMap, type Struct, type Tree, type TreeMap } from '../../../output/tree.ts';
 
-export function only(data: TreeMap, names: readonly string[]): TreeMap {
+export function pick(data: TreeMap, names: readonly string[]): TreeMap {
   return new Map([...data].filter(([name]) => names.includes(name)));
 }
 

@@ -1,7 +1,7 @@
 /** The tables of secrets engines and auth methods. A mount keeps its accessor, by which a later run follows its moves. */
 import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/api/absent';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
-import { isSet, only, plus, without } from './members.ts';
+import { isSet, pick, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
 import { database } from './parts/database.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
@@ -12,7 +12,7 @@ import { totp } from './parts/totp.ts';
 import { transit } from './parts/transit.ts';
 import { RawStorage } from './raw-storage.ts';
 import { reconcile, settle } from './reconcile.ts';
-import { type Item, isSkipped, type Place, type Section, type Sections } from './section.ts';
+import { type Item, isExcluded, type Place, type Section, type Sections } from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
 
 type Table = {
@@ -73,11 +73,11 @@ export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
     if (old === undefined) continue;
     const both = { sys, table, old, here: await rowsOf(sys.target, table) };
     const moved = await followMoves(both);
-    const skipped = sys.skipped.flatMap((path) => [
+    const excluded = sys.excluded.flatMap((path) => [
       path,
       `sys/${table.prefix ? '' : table.folder}${path.trim().replace(/^\/+/, '')}`,
     ]);
-    await settle(await reconcile({ ...sys, skipped }, sectionOf(both)));
+    await settle(await reconcile({ ...sys, excluded }, sectionOf(both)));
     // A dry run leaves a moved mount at its old path, where no comparison finds its items.
     mounted.push(
       [...old].flatMap(([path, row]) =>
@@ -111,7 +111,7 @@ async function followMoves({ sys, table: { prefix }, old, here }: Both): Promise
   const moved: string[] = [];
   for (const [from, row] of [...here]) {
     const to = paths.get(row.get('accessor'));
-    if (to === undefined || here.has(to) || [from, to].some((path) => isSkipped(sys, prefix + path)))
+    if (to === undefined || here.has(to) || [from, to].some((path) => isExcluded(sys, prefix + path)))
       continue;
     if (!sys.isDry) await sys.target.write('sys/remount', { from: prefix + from, to: prefix + to });
     here.delete(from);
@@ -127,7 +127,7 @@ function sectionOf(both: Both): Section {
     folder: table.folder,
     names: async () => [...old.keys()],
     load: async (path) => itemOf(both, path),
-    present: async (path) => (here.has(path) ? only(mapOf(here.get(path)), SETTINGS) : undefined),
+    present: async (path) => (here.has(path) ? pick(mapOf(here.get(path)), SETTINGS) : undefined),
     isBuiltIn: (path) => isOpenFor(mapOf(here.get(path)), mapOf(old.get(path))),
     async remove(path) {
       if (!sys.overwrites)
@@ -161,11 +161,11 @@ function itemOf({ sys, table, old, here }: Both, path: string): Item | undefined
     );
   const at = `sys/${table.folder}${path}`;
   return {
-    content: only(row, SETTINGS),
+    content: pick(row, SETTINGS),
     async write() {
-      const config = only(mapOf(row.get('config')), ['force_no_cache']);
+      const config = pick(mapOf(row.get('config')), ['force_no_cache']);
       if (!here.has(path))
-        await sys.target.write(at, plus(without(only(row, SETTINGS), ['accessor']), { config }));
+        await sys.target.write(at, plus(without(pick(row, SETTINGS), ['accessor']), { config }));
       try {
         await sys.target.write(`${at}tune`, tuningOf(row, table.prefix !== '' && type !== 'token'));
         await sys.target.write('sys/import/accessor', { mount, accessor: row.get('accessor') });
@@ -181,7 +181,7 @@ function tuningOf(row: TreeMap, hasTokenType: boolean): TreeMap {
   const config = mapOf(row.get('config'));
   const lockout = mapOf(config.get('user_lockout_config'));
   const seconds = (from: TreeMap, name: string): string => String(numberOf(from.get(name)) || '');
-  return plus(only(row, ['description', 'options']), {
+  return plus(pick(row, ['description', 'options']), {
     ...Object.fromEntries(LISTS.map((name) => [name, config.get(name) ?? []])),
     default_lease_ttl: seconds(config, 'default_lease_ttl') || 'system',
     max_lease_ttl: seconds(config, 'max_lease_ttl') || 'system',
@@ -201,7 +201,7 @@ function tuningOf(row: TreeMap, hasTokenType: boolean): TreeMap {
 function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Mounted | undefined {
   const mount = table.prefix + path;
   const sections = table.types[typeOf(row)];
-  if (sections === undefined || isSkipped(sys, mount)) return undefined;
+  if (sections === undefined || isExcluded(sys, mount)) return undefined;
   const own = here.get(path);
   const isReady = own
     ? typeOf(own) === typeOf(row) && (isOpenFor(own, row) || (sys.isDry && sys.overwrites))

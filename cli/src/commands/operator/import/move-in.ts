@@ -9,7 +9,7 @@ import { identity } from './parts/identity.ts';
 import { policies, reportTheRest, serverSettings } from './parts/system.ts';
 import { type Refused, reconcile, settle } from './reconcile.ts';
 import { Report } from './report.ts';
-import { isSkipped, type Options, type Place, type Run, type Sections } from './section.ts';
+import { isExcluded, type Options, type Place, type Run, type Sections } from './section.ts';
 import { Server } from './server.ts';
 
 export async function moveIn(call: BaseCall, from: Client, to: Client, options: Options): Promise<ExitCode> {
@@ -44,7 +44,7 @@ async function bringAll(run: Run): Promise<void> {
 }
 
 async function bring(place: Place, sections: Sections): Promise<void> {
-  if (isSkipped(place, place.mount)) return;
+  if (isExcluded(place, place.mount)) return;
   const refused: (readonly Refused[])[] = [];
   await place.report.attempt(place.mount, async () => {
     for await (const section of sections(place)) refused.push(await reconcile(place, section));

@@ -10,7 +10,7 @@ import type { TreeMap } from '../../../output/tree.ts';
 import { BEGUN, type Entry, fingerprint, Journal } from './journal.ts';
 import { inParallel } from './parallel.ts';
 import type { Change } from './report.ts';
-import { type Item, isSkipped, type Place, type Section } from './section.ts';
+import { type Item, isExcluded, type Place, type Section } from './section.ts';
 import { ItemFailure } from './server.ts';
 
 /** Items whose entries go into the journal together. */
@@ -32,7 +32,7 @@ export type Refused = Step & { readonly work: Work; readonly reason: string };
 export async function reconcile(place: Place, section: Section): Promise<readonly Refused[]> {
   const path = place.mount + section.folder;
   const whole = place.mount + (section.folder || (section.kind ?? ''));
-  if (isSkipped(place, whole)) return [];
+  if (isExcluded(place, whole)) return [];
   const names = await place.report.attempt(whole, section.names);
   if (names === undefined) return [];
   const journal = new Journal(place.target, [
@@ -48,7 +48,7 @@ export async function reconcile(place: Place, section: Section): Promise<readonl
   for (const all of [gone, names]) {
     for (let at = 0; at < all.length; at += BATCH_MAX) {
       place.report.progress(`${path}: ${at} of ${all.length}`);
-      const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isSkipped(place, path + name));
+      const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isExcluded(place, path + name));
       const steps = await inParallel(batch, (name) =>
         place.report.attempt(path + name, () => plan(work, name, there.has(name))),
       );

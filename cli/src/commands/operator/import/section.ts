@@ -10,7 +10,7 @@ export type Options = {
   readonly readsRaw: boolean;
   readonly isVerbose: boolean;
   /** Beginnings of paths. */
-  readonly skipped: readonly string[];
+  readonly excluded: readonly string[];
 };
 
 export type Run = Options & {
@@ -60,6 +60,6 @@ export type Section = {
 /** The sections of a mount, each after those that it refers to. */
 export type Sections = (place: Place) => Iterable<Section> | AsyncIterable<Section>;
 
-export function isSkipped({ skipped }: Options, path: string): boolean {
-  return skipped.some((given) => `${path}/`.startsWith(`${given.trim().replace(/^\/+|\/+$/g, '')}/`));
+export function isExcluded({ excluded }: Options, path: string): boolean {
+  return excluded.some((given) => `${path}/`.startsWith(`${given.trim().replace(/^\/+|\/+$/g, '')}/`));
 }

@@ -3,7 +3,7 @@ import { createHmac } from 'node:crypto';
 import { approleRole } from '@holdfast/api/endpoints/approle';
 import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';
 import { numberOf, type TreeMap, textOf } from '../../../../output/tree.ts';
-import { only, plus, without } from '../members.ts';
+import { pick, plus, without } from '../members.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
 import type { Item, Place, Section } from '../section.ts';
@@ -69,7 +69,7 @@ async function storedSecretIds(raw: RawStorage, name: string): Promise<readonly 
   const folder = `${textOf(role.get('secret_id_prefix')) || 'secret_id/'}${createHmac('sha256', key).update(name).digest('hex')}/`;
   return inParallel(await raw.list(folder), async (hmac) => {
     const entry = await raw.json(folder + hmac);
-    return plus(only(entry, Object.keys(sysImportSecretId.fields)), {
+    return plus(pick(entry, Object.keys(sysImportSecretId.fields)), {
       hmac,
       hmac_key: key,
       secret_id_ttl: Math.round(numberOf(entry.get('secret_id_ttl')) / NS_PER_S),

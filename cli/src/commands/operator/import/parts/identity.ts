@@ -2,7 +2,7 @@
 import type { Endpoint } from '@holdfast/api';
 import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
-import { only } from '../members.ts';
+import { pick } from '../members.ts';
 import type { Place, Section } from '../section.ts';
 import { listed, named, single } from '../settings.ts';
 
@@ -28,7 +28,7 @@ function members(place: Place, folder: string, endpoint: Endpoint): Section {
     async load(id) {
       const shown = await listed(place, folder + id);
       if (shown === undefined) return undefined;
-      const content = only(shown, Object.keys(endpoint.fields));
+      const content = pick(shown, Object.keys(endpoint.fields));
       const write = async (): Promise<unknown> =>
         (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();
       return { content, write };
@@ -36,7 +36,7 @@ function members(place: Place, folder: string, endpoint: Endpoint): Section {
     // Memberships change with other items of the same run; each change by an operator sets this time.
     async present(id) {
       const shown = await target.read(mount + folder + id);
-      return shown && only(shown, ['last_update_time']);
+      return shown && pick(shown, ['last_update_time']);
     },
   };
 }

@@ -6,7 +6,7 @@ import { compactJson } from '../../../../output/json.ts';
 import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import { type Item, isSkipped, type Place, type Section } from '../section.ts';
+import { type Item, isExcluded, type Place, type Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
 import { listed, single } from '../settings.ts';
 
@@ -40,13 +40,13 @@ async function pathsBelow(place: Place, root: string): Promise<readonly string[]
   const list = async (folder: string): Promise<readonly string[]> => {
     const names = await place.source.list(root + folder).catch((error: unknown) => {
       throw error instanceof ItemFailure
-        ? new ItemFailure(`${error.message}; -skip=${root}${folder} leaves that folder out`)
+        ? new ItemFailure(`${error.message}; -exclude=${root}${folder} leaves that folder out`)
         : error;
     });
     for (const name of names) if (!name.endsWith('/')) paths.push(folder + name);
     place.report.progress(`${root}: ${paths.length} found`);
     return names
-      .filter((name) => name.endsWith('/') && !isSkipped(place, root + folder + name))
+      .filter((name) => name.endsWith('/') && !isExcluded(place, root + folder + name))
       .map((name) => folder + name);
   };
   for (let folders = ['']; folders.length > 0; ) folders = (await inParallel(folders, list)).flat();

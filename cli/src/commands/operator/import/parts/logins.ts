@@ -6,7 +6,7 @@ import { jwtConfig, jwtRole } from '@holdfast/api/endpoints/jwt';
 import { kubernetesConfig, kubernetesRole } from '@holdfast/api/endpoints/kubernetes';
 import { userpassUser } from '@holdfast/api/endpoints/userpass';
 import { mapOf, textOf } from '../../../../output/tree.ts';
-import { only, plus } from '../members.ts';
+import { pick, plus } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
 import { bodyOf, HIDDEN, listed, named, single } from '../settings.ts';
 
@@ -30,7 +30,7 @@ export function* jwt(place: Place): Iterable<Section> {
     if (raw !== undefined)
       return new Map([
         ...config,
-        ...only(await raw.json('config'), ['oidc_client_secret', 'provider_config']),
+        ...pick(await raw.json('config'), ['oidc_client_secret', 'provider_config']),
       ]);
     report.leave(
       `${mount}config`,

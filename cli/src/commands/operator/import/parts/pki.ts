@@ -9,7 +9,7 @@ import {
 } from '@holdfast/api/endpoints/pki-issuers';
 import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-revocation';
 import { numberOf, textOf } from '../../../../output/tree.ts';
-import { only, without } from '../members.ts';
+import { pick, without } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
 import { listed, named, reference, single } from '../settings.ts';
 
@@ -66,7 +66,7 @@ async function keyOf({ target, report, mount, raw }: Place, id: string): Promise
       path,
       'the private key is hidden, so its issuer signs nothing here; write your copy to keys/import, or give -source-raw',
     );
-  const content = only(await raw.json(`config/key/${id}`), ['name', 'private_key']);
+  const content = pick(await raw.json(`config/key/${id}`), ['name', 'private_key']);
   if (!textOf(content.get('private_key')).includes('PRIVATE KEY'))
     return report.leave(path, 'an HSM or a KMS holds the key; make a new issuer here');
   return {

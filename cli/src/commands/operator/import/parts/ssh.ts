@@ -1,6 +1,6 @@
 /** SSH roles, and from sys/raw the authority of Vault or the issuers of OpenBao. */
 import { sshConfigCa, sshConfigIssuers, sshRole, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
-import { only, plus } from '../members.ts';
+import { pick, plus } from '../members.ts';
 import type { RawStorage } from '../raw-storage.ts';
 import type { Place, Section } from '../section.ts';
 import { named, reference, single } from '../settings.ts';
@@ -26,7 +26,7 @@ function issuers({ target, mount }: Place, raw: RawStorage, ids: readonly string
     folder: 'issuer/',
     names: async () => ids,
     async load(id) {
-      const content = only(await raw.json(`config/issuer/${id}`), [
+      const content = pick(await raw.json(`config/issuer/${id}`), [
         'id',
         'name',
         'public_key',

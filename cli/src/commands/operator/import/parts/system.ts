@@ -4,8 +4,8 @@ import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
 import { sysQuotasConfig, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
-import { isSet, only, without } from '../members.ts';
-import { isSkipped, type Place, type Run, type Section } from '../section.ts';
+import { isSet, pick, without } from '../members.ts';
+import { isExcluded, type Place, type Run, type Section } from '../section.ts';
 import type { Server } from '../server.ts';
 import { named, single } from '../settings.ts';
 
@@ -66,7 +66,7 @@ export async function reportTheRest(run: Run): Promise<void> {
   );
   for (const path of LACKING) {
     const absent = absentAt(ABSENT_PATHS, path, '/');
-    if (absent === undefined || isSkipped(run, path)) continue;
+    if (absent === undefined || isExcluded(run, path)) continue;
     for (const name of (await report.attempt(path, () => source.list(path))) ?? [])
       report.leave(`${path}/${name}`, notInHoldfast(absent));
   }
@@ -110,7 +110,7 @@ function auditDevices(place: Place): Section {
         content,
         async write(present) {
           if (present !== undefined) await place.target.delete(path);
-          await place.target.write(path, only(content, ['type', 'description', 'options', 'local']));
+          await place.target.write(path, pick(content, ['type', 'description', 'options', 'local']));
         },
       };
     },

@@ -1,6 +1,6 @@
 /** TOTP keys, which only sys/raw shows. */
 import { totpKey } from '@holdfast/api/endpoints/totp';
-import { only } from '../members.ts';
+import { pick } from '../members.ts';
 import type { Place, Section } from '../section.ts';
 import { named } from '../settings.ts';
 
@@ -9,6 +9,6 @@ export function* totp(place: Place): Iterable<Section> {
   yield named(place, totpKey, async (shown, name) => {
     if (raw === undefined)
       return report.leave(`${mount}keys/${name}`, 'the key is hidden; enrol it again, or give -source-raw');
-    return new Map([...shown, ...only(await raw.json(`key/${name}`), ['key', 'skew'])]);
+    return new Map([...shown, ...pick(await raw.json(`key/${name}`), ['key', 'skew'])]);
   });
 }
