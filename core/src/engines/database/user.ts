@@ -125,8 +125,11 @@ async function promisedUntil(user: User, expireTime: number, world: World): Prom
   if (connection === undefined) return undefined;
   const dialect = dialectOf(connection);
   if (dialect.renew === undefined) return user.intendedEnd;
-  const users = await asRoot(world, connection, (session) =>
-    dialect.users(session, user.name).catch(unlessRefused),
+  const users = await asRoot(
+    world,
+    connection,
+    (session) => dialect.users(session, user.name).catch(unlessRefused),
+    { isAside: true },
   );
   const found = users?.find(({ name }) => user.isUnique || name === user.name);
   if (found === undefined) return undefined;
