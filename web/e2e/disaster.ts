@@ -129,8 +129,9 @@ async function bringFrankfurtBack({ pair, frankfurt, dublin, look }: Story): Pro
 async function recover({ dublin, look }: Story, operator: Visitor, token: string): Promise<void> {
   await until(
     'dublin knows what frankfurt keeps',
-    async () => (await dublin.must('GET', 'sys/replication/dr/revived')).data.credentials.length === 1,
+    async () => (await dublin.drStatus()).secondaries[0]?.stranded_records > 0,
   );
+  await operator.caughtUp();
   await operator.walk('/dr/reports');
   await operator.follow('Recover lost writes');
   await operator.see('Changed here too');

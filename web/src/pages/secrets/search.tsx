@@ -18,7 +18,7 @@ export default function Search() {
   const found = useSearch(query.trim(), below);
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    setSearch({ q: typed, ...(below !== '' && { below }) }, { replace: true });
+    setSearch({ q: typed, ...(below !== '' && { below }) }, { replace: typed === query });
   };
   return (
     <>
