@@ -13,7 +13,10 @@ import { watchCpu } from '../rig/usage.ts';
 const BACKUP = 'sys/replication/dr/backup';
 /** So few secrets soon have all their versions, and from then on every write costs the same. */
 const WRITTEN_SECRETS_MAX = 500;
-const LOOK_MS = 200;
+/** Until the log is being trimmed, writes are cheaper than they stay. */
+const WARM_WRITES_MAX = 20_000;
+/** A look at the status costs as much as several writes. */
+const LOOK_MS = 1000;
 
 export const snapshot = measurement({
   about: 'writers at full load during a full backup, beside writers alone',
@@ -40,7 +43,7 @@ export const snapshot = measurement({
     });
     const alone = () => writtenDuring(server, () => pause(seconds * 1000));
     run.say('warming up');
-    await alone();
+    for (let left = Math.min(secrets, WARM_WRITES_MAX); left > 0; ) left -= (await alone()).count;
     const tell = await inTurns(run, rounds, () => writtenDuring(server, full), {
       name: 'no backup',
       turn: alone,
@@ -74,6 +77,7 @@ async function writtenDuring(server: Server, work: () => Promise<unknown>) {
   const spent = watchCpu(server.pid);
   const seconds = await secondsOf(work);
   const count = (await index()) - before;
+  if (count === 0) throw new Error('the load wrote nothing');
   server.dropAuditLines();
-  return { seconds, perSecond: count / seconds, cpuUs: spent(count) };
+  return { count, seconds, perSecond: count / seconds, cpuUs: spent(count) };
 }
