@@ -5,7 +5,7 @@ import { pkiConfigCrl, pkiCrl, pkiRotateCrl } from '@holdfast/api/endpoints/pki-
 import { type Bytes, EMPTY, toBase64 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
-import { badRequest } from '../../base/refusal.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
 import { goDuration, parseDuration } from '../../base/time.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
@@ -44,12 +44,17 @@ async function signerAt({ view, fields }: ListCall, path: string): Promise<Issue
   const issuer = /^(?:issuer|cert)\//.test(path)
     ? requireIssuer(catalog, fields.issuer_ref)
     : findIssuer(catalog);
-  return (
+  const signer =
     issuer &&
     catalog.issuers.findLast(
       (one) => authorityOf(one) === authorityOf(issuer) && canSign(catalog, one, 'crl-signing'),
-    )
-  );
+    );
+  if (signer === undefined && path.startsWith(ISSUER_PATH))
+    throw new Refusal(
+      404,
+      `unable to find CRL for issuer: id:${issuer?.id}/ref:${fields.issuer_ref}; it needs its key and the usage crl-signing`,
+    );
+  return signer;
 }
 
 function reading(path: string) {

@@ -56,7 +56,8 @@ test('an issuer that is deleted and imported again lists the revocations from be
     [204, 500],
   );
   await write('revoke', { serial_number: serials[1] });
-  await write('issuers/import/bundle', { pem_bundle: root.certificate });
+  const imported = await write('issuers/import/bundle', { pem_bundle: root.certificate });
+  assert.equal((await ask('read', `issuer/${imported.imported_issuers[0]}/crl`)).status, 404);
   await write('keys/import', { pem_bundle: root.private_key.replaceAll('\n', ' ') });
   assert.deepEqual(serialsOn(await read('crl/pem')), serials);
 });
