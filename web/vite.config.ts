@@ -50,6 +50,12 @@ export default defineConfig({
     reportCompressedSize: false,
     manifest: 'manifest.json',
     rolldownOptions: {
+      // All that every page needs compresses better as one file than as dozens.
+      output: {
+        codeSplitting: {
+          groups: [{ name: 'frame', tags: ['$initial'], test: (id) => !/main\.tsx$|\.html$/.test(id) }],
+        },
+      },
       onwarn(warning, show) {
         // 'use client' means something to React servers only; there is none here.
         if (warning.code !== 'MODULE_LEVEL_DIRECTIVE') show(warning);

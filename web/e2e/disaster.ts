@@ -42,10 +42,14 @@ async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): 
   await follow(frankfurt, lisbon, 'lisbon');
   const watcher = await pair.visit(frankfurt, '/dr');
   for (const site of [dublin, lisbon]) {
-    const known = async () =>
+    const knowsAll = async () =>
       (await site.must('GET', 'sys/replication/dr/topology')).data.clusters.length === 3;
-    await until('the standbys know each other', known);
+    await until('the standbys know each other', knowsAll);
   }
+  // A standby stores its peers a heartbeat after it has heard of them.
+  const heard = async () => Date.parse((await lisbon.drStatus()).last_contact);
+  const known = await heard();
+  await until('three more heartbeats have come', async () => (await heard()) - known >= 3000);
   await watcher.see('0 records behind');
   await look('topology', watcher);
   await lisbon.node.stop('SIGTERM');

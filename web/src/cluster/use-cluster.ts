@@ -1,9 +1,14 @@
 import { useStore } from '../session/use-store.ts';
+import { type ThisCluster, thisCluster } from './names.ts';
 import { type Awaited, awaitedStore, type Cluster, clusterStore } from './watch.ts';
 
 /** The cluster as it was a moment ago; renders again with every round. */
 export function useCluster(): Cluster {
   return useStore(clusterStore);
+}
+
+export function useThisCluster(): ThisCluster {
+  return thisCluster(useCluster().seal, location.origin);
 }
 
 export function useAwaited(): Awaited | undefined {

@@ -1,10 +1,10 @@
 /** The page behind the link for key holders. It takes a key only for the attempt that the link names. */
 import { useSearchParams } from 'wouter';
 import { contactOf } from '../../cluster/contact.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { useThisCluster, WhichCluster } from '../replication/role-button.tsx';
+import { WhichCluster } from '../replication/role-button.tsx';
 import { contactTitle } from '../secondary/promotion-words.ts';
 import { KeyForm, useAttempt } from './key-form.tsx';
 

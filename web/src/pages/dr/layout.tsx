@@ -2,9 +2,8 @@
 import './dr.css';
 import type { ReactNode } from 'react';
 import { HOME, type Screen } from '../../cluster/screen.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { type Crumb, PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
-import { useThisCluster } from '../replication/role-button.tsx';
 
 const TABS: readonly Tab[] = [
   { to: '/dr', label: 'Verdict' },

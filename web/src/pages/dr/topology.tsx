@@ -2,7 +2,7 @@
 import './dr.css';
 import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replication-history';
 import type { Topology, TopologyCluster } from '@holdfast/api/history';
-import type { ReactNode } from 'react';
+import { Link, useLocation } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { SIGHTING } from '../../cluster/words.ts';
@@ -17,7 +17,8 @@ const ACTS = {
   follow: { page: 'dr/follow', label: 'Let it follow' },
 };
 
-export function TopologyCard({ actions }: { readonly actions?: ReactNode }) {
+export function TopologyCard() {
+  const [path] = useLocation();
   const { data, error, loading } = useAnswer<Topology>(
     sysReplicationDrTopology,
     {},
@@ -25,7 +26,7 @@ export function TopologyCard({ actions }: { readonly actions?: ReactNode }) {
   );
   const first = data?.clusters.find(({ primary }) => primary) ?? data?.clusters[0];
   return (
-    <Card title="Topology" actions={actions}>
+    <Card title="Topology" actions={path !== '/dr' && <Link href="/dr">Verdict and checks</Link>}>
       {loading && <Loading what="Asking the clusters of the set" />}
       {first === undefined ? (
         <ErrorNotice error={error} title="The topology cannot be read" />

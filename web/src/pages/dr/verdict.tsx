@@ -6,11 +6,10 @@ import type { ReactNode } from 'react';
 import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { shortLabel } from '../../cluster/names.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { countedText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
-import { useThisCluster } from '../replication/role-button.tsx';
 import { CHECK_STATE } from './findings.tsx';
 import { fittingVerbs, verbWords } from './verbs.ts';
 

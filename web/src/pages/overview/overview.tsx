@@ -1,5 +1,4 @@
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
-import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
 import { reaches } from '../../api/reach.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -9,12 +8,20 @@ import { roleWords, stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
+import { fetched } from '../../fetched.tsx';
 import { useSession, useStore } from '../../session/use-store.ts';
-import { BackupSummary } from '../backups/summary.tsx';
-import { BACKUP_PATH } from '../backups/use-backups.ts';
-import { SafetyCard } from '../dr/safety.tsx';
-import { TopologyCard } from '../dr/topology.tsx';
 import { furthestBehindText, protectionText } from './protection.ts';
+
+/** Only some clusters and tokens have these cards. */
+const SafetyCard = fetched(() =>
+  import('../dr/safety.tsx').then((module) => ({ default: module.SafetyCard })),
+);
+const TopologyCard = fetched(() =>
+  import('../dr/topology.tsx').then((module) => ({ default: module.TopologyCard })),
+);
+const BackupSummary = fetched(() =>
+  import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
+);
 
 /** Where one lands after login: what this cluster is and whether it is protected. */
 export default function Overview() {
@@ -48,11 +55,9 @@ export default function Overview() {
             </ButtonLink>
           </div>
         </Card>
-        {may(`${BACKUP_PATH}status`) && <BackupSummary />}
+        {may('sys/replication/dr/backup/status') && <BackupSummary />}
       </div>
-      {dr?.mode === 'primary' && may('sys/replication/') && (
-        <TopologyCard actions={<Link href="/dr">Verdict and checks</Link>} />
-      )}
+      {dr?.mode === 'primary' && may('sys/replication/') && <TopologyCard />}
       <div className="grid even">
         <Card title="Cluster">
           <Rows

@@ -9,7 +9,7 @@ import { useSearchParams } from 'wouter';
 import type { Answer } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { readActivationToken, tokenCarriesAddress } from '../../cluster/activation-token.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/dialog.tsx';
@@ -22,7 +22,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { CheckFirst } from '../dr/diagnosis.tsx';
 import { ExpiredToken } from './expired-token.tsx';
 import { PublicKey } from './public-key.tsx';
-import { useThisCluster, WhichCluster } from './role-button.tsx';
+import { WhichCluster } from './role-button.tsx';
 
 const PRIMARY_PATH = 'sys/replication/dr/primary/enable';
 const PUBLIC_KEY_PATH = 'sys/replication/dr/secondary/generate-public-key';

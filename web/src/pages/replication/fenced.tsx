@@ -6,7 +6,7 @@
 import { Link, useParams } from 'wouter';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Notice, PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
 import { clockText } from '../../components/time.ts';
@@ -17,7 +17,6 @@ import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.t
 import { useSession, useStore } from '../../session/use-store.ts';
 import { VerbLinks } from '../dr/verdict.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
-import { useThisCluster } from './role-button.tsx';
 import { StatusRows } from './status-rows.tsx';
 
 const OperationToken = fetched(() =>

@@ -6,14 +6,14 @@ import {
 import type { ReactNode } from 'react';
 import { call } from '../../api/call.ts';
 import { servingLabel } from '../../cluster/names.ts';
-import { useCluster, useOrder } from '../../cluster/use-cluster.ts';
+import { useCluster, useOrder, useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { TokenField } from '../../components/field.tsx';
 import { Notice } from '../../components/page.tsx';
 import { useOperationToken } from '../secondary/operation-token-field.tsx';
 import { demotionWords, disablingWords } from './leaving-words.ts';
-import { RoleButton, useThisCluster } from './role-button.tsx';
+import { RoleButton } from './role-button.tsx';
 
 type Props = {
   /** Why the session's token may not, by path. */

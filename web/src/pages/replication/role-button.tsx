@@ -1,12 +1,8 @@
 /** Buttons that change the role of this cluster. Their dialog names it, and asks for its name. */
 import type { ReactNode } from 'react';
-import { type ThisCluster, thisCluster } from '../../cluster/names.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import type { ThisCluster } from '../../cluster/names.ts';
+import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-
-export function useThisCluster(): ThisCluster {
-  return thisCluster(useCluster().seal, location.origin);
-}
 
 type Props = Omit<Parameters<typeof ActionButton>[0], 'typed' | 'title' | 'danger'> & {
   /** The question with the name of this cluster in it. */

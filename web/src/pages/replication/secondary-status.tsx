@@ -6,7 +6,7 @@ import { type Contact, contactOf } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { OWN_LAG } from '../../cluster/lag.ts';
 import { atStart, servingLabel } from '../../cluster/names.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { connectionWords, stateWords } from '../../cluster/words.ts';
 import { Card, Notice, type Row, Rows, Tag } from '../../components/page.tsx';
 import { agoText, countedText, durationText, numberText } from '../../components/time.ts';
@@ -16,7 +16,6 @@ import { Checks } from '../secondary/checks.tsx';
 import { contactTitle } from '../secondary/promotion-words.ts';
 import { Figures } from './figures.tsx';
 import { LagChart } from './lag-chart.tsx';
-import { useThisCluster } from './role-button.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
 
 const OPERATION_TOKEN = <Link href="/dr-secondary/operation-token">operation token</Link>;

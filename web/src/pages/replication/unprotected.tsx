@@ -1,7 +1,7 @@
 /** Said at the top of a primary's pages while no other cluster could take over from it. */
 import type { DrStatus } from '../../cluster/facts.ts';
+import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { Notice } from '../../components/page.tsx';
-import { useThisCluster } from './role-button.tsx';
 import { unprotectedWords } from './unprotected-words.ts';
 
 export function Unprotected({ dr }: { readonly dr: DrStatus }) {

@@ -3,12 +3,12 @@ import { sysReplicationDrSecondaryDisable } from '@holdfast/api/endpoints/sys-re
 import { call } from '../../api/call.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { atStart, servingLabel } from '../../cluster/names.ts';
-import { useCluster, useOrder } from '../../cluster/use-cluster.ts';
+import { useCluster, useOrder, useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { RoleButton, useThisCluster } from '../replication/role-button.tsx';
+import { RoleButton } from '../replication/role-button.tsx';
 
 export function DisableSecondary({ token }: { readonly token: string }) {
   const { dr } = useCluster();

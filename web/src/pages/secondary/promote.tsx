@@ -1,7 +1,7 @@
 import { sysReplicationDrSecondaryPromote } from '@holdfast/api/endpoints/sys-replication';
 import { call } from '../../api/call.ts';
 import { contactOf } from '../../cluster/contact.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
@@ -11,7 +11,7 @@ import { useNow } from '../../components/use-now.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { Doubts } from '../dr/sightings.tsx';
 import { agreementTo, doubtsAbout } from '../dr/verbs.ts';
-import { RoleButton, useThisCluster } from '../replication/role-button.tsx';
+import { RoleButton } from '../replication/role-button.tsx';
 import { Checks } from './checks.tsx';
 import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
 import { type PromotionWords, promotionWords } from './promotion-words.ts';

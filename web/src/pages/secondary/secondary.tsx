@@ -10,10 +10,12 @@ import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.t
 import { useStore } from '../../session/use-store.ts';
 import { useVerdict, VerdictBanner } from '../dr/verdict.tsx';
 import { SecondaryStatus } from '../replication/secondary-status.tsx';
-import { OperationToken } from './operation-token.tsx';
-import { Promote } from './promote.tsx';
 
 /** Not what one comes for in the first minute. */
+const OperationToken = fetched(() =>
+  import('./operation-token.tsx').then((module) => ({ default: module.OperationToken })),
+);
+const Promote = fetched(() => import('./promote.tsx').then((module) => ({ default: module.Promote })));
 const ManageSecondary = fetched(() =>
   import('./manage-secondary.tsx').then((module) => ({ default: module.ManageSecondary })),
 );

@@ -3,7 +3,7 @@ import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { readActivationToken, tokenCarriesAddress } from '../../cluster/activation-token.ts';
 import { servingLabel } from '../../cluster/names.ts';
-import { useCluster, useWhyNot } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster, useWhyNot } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/dialog.tsx';
@@ -13,7 +13,7 @@ import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { ExpiredToken } from '../replication/expired-token.tsx';
 import { PublicKey } from '../replication/public-key.tsx';
-import { useThisCluster, WhichCluster } from '../replication/role-button.tsx';
+import { WhichCluster } from '../replication/role-button.tsx';
 import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
 
 const FIELDS = [
