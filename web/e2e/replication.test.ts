@@ -296,6 +296,15 @@ describe('replication', () => {
     for (const holder of holders) await holder.close();
   });
 
+  test('a link into a secondary holds when the first status gets lost', async () => {
+    const visitor = await pair.visit(pair.b, '/favicon.svg');
+    await visitor.page.route(STATUS, (route) => route.abort(), { times: 1 });
+    await visitor.go('/dr-secondary/promote');
+    await visitor.see('Promote dublin');
+    assert.equal(visitor.path, '/dr-secondary/promote');
+    await visitor.close();
+  });
+
   test('a secondary with a long name fits on a phone', async () => {
     const visitor = await pair.visit(pair.b, '/dr-secondary');
     const id = `eu-central-1-${'disaster'.repeat(12)}`;

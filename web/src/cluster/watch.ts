@@ -7,7 +7,7 @@ import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication';
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import { type Answer, call, type Json } from '../api/call.ts';
-import { ServerError } from '../api/server-error.ts';
+import { isUnanswered, ServerError } from '../api/server-error.ts';
 import { clearSecrets, keepSecret, secretsStore } from '../session/secrets.ts';
 import { learnServerTime } from '../session/server-clock.ts';
 import { forgetSession, sessionStore } from '../session/session.ts';
@@ -114,7 +114,13 @@ export async function refresh(): Promise<void> {
     ask(() => call(sysHealth, 'read', ALL_OK, options)),
     ask(() => call(sysReplicationStatus, 'read', {}, options)),
   ]);
-  patienceMs = nextPatience(waitedMs, performance.now() - begun, seal.json !== undefined);
+  const told = health.json === undefined ? undefined : parseHealth(health.json);
+  // Without its status a standby would pass for a cluster with a login, and lead the visitor away from the link they opened.
+  const isUnsure =
+    isUnanswered(replication.error) &&
+    clusterStore.get().dr === undefined &&
+    (told === undefined || told.drMode === 'secondary');
+  patienceMs = nextPatience(waitedMs, performance.now() - begun, seal.json !== undefined && !isUnsure);
   // Rounds overlap: what an older one heard is not news any more.
   if (mine < shown) return;
   shown = mine;
@@ -124,7 +130,7 @@ export async function refresh(): Promise<void> {
     clusterStore.set({ ...before, lag, reachable: false });
     return;
   }
-  const told = health.json === undefined ? undefined : parseHealth(health.json);
+  if (isUnsure) return;
   if (told?.time !== undefined) learnServerTime(told.time, sent, Date.now());
   const at = performance.now();
   const redacted = replication.error?.errors.some((line) => line.includes('disabled path')) ?? false;
