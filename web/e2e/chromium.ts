@@ -6,7 +6,13 @@ import { type Browser, chromium } from 'playwright-core';
 /** Long enough for a first start on a machine that is busy with something else. */
 const START_MS_MAX = 180_000;
 
-const PROGRAMS = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
+/** The shell comes first: it builds no window around each page, and needs a third less of the processor. */
+const PROGRAMS = [
+  '/usr/bin/chromium-headless-shell',
+  '/usr/bin/chromium',
+  '/usr/bin/chromium-browser',
+  '/usr/bin/google-chrome',
+];
 
 function installed(): string | undefined {
   return PROGRAMS.find((path) => existsSync(path));
@@ -22,7 +28,15 @@ export function installChromium(): string {
   const sudo = process.getuid?.() === 0 ? [] : ['sudo', '--preserve-env=DEBIAN_FRONTEND'];
   for (const args of [
     ['apt-get', 'update', '-qq'],
-    ['apt-get', 'install', '-y', '-qq', '--no-install-recommends', 'chromium', 'fonts-dejavu-core'],
+    [
+      'apt-get',
+      'install',
+      '-y',
+      '-qq',
+      '--no-install-recommends',
+      'chromium-headless-shell',
+      'fonts-dejavu-core',
+    ],
   ]) {
     const [command = '', ...rest] = [...sudo, ...args];
     const done = spawnSync(command, rest, {
