@@ -31,6 +31,13 @@ export function descriptorLimit(): number {
   }
 }
 
+/** The storage is faster with up to 2,000 descriptors for its tables. Below this limit clients need them more. */
+const LIMIT_FOR_TABLES_MIN = 16_384;
+
+export function hasDescriptorsForTables(): boolean {
+  return descriptorLimit() >= LIMIT_FOR_TABLES_MIN;
+}
+
 export function shareDescriptors(limit: number, listeners: number): Shares {
   const rest = limit - Math.min(OWN_MAX, Math.ceil(limit * OWN_PART));
   const strangers = Math.max(1, Math.min(HANDSHAKES_MAX, Math.floor(rest * CLUSTER_PART)));

@@ -4,14 +4,12 @@
  * that and its binding has no option, so the switch is called by its name in the library.
  */
 import { readdir, readFile } from 'node:fs/promises';
-import { descriptorLimit } from '../process/descriptors.ts';
+import { hasDescriptorsForTables } from '../process/descriptors.ts';
 
 /** leveldb::EnvPosixTestHelper::SetReadOnlyMMapLimit(int). It aborts a process that has opened a database. */
 const SWITCH = '_ZN7leveldb18EnvPosixTestHelper20SetReadOnlyMMapLimitEi';
 /** A smaller folder is not worth 30 ms of each start. */
 const TABLES_MIN = 5;
-/** Each table that is read holds a descriptor, 1,000 at most. Below this limit clients need them more. */
-const DESCRIPTORS_MIN = 16_384;
 
 let decided: Promise<void> | undefined;
 
@@ -24,7 +22,7 @@ export function decideMapping(path: string): Promise<void> {
 
 async function readPlainly(path: string): Promise<void> {
   const tables = (await readdir(path)).filter((file) => file.endsWith('.ldb'));
-  if (tables.length < TABLES_MIN || descriptorLimit() < DESCRIPTORS_MIN) return;
+  if (tables.length < TABLES_MIN || !hasDescriptorsForTables()) return;
   const [library] = /\/.*classic.level[^/\n]*\.node$/m.exec(await readFile('/proc/self/maps', 'utf8')) ?? [];
   if (library === undefined) return;
   const { default: koffi } = await import('koffi');

@@ -28,8 +28,10 @@ import {
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine';
+import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
+import { HeldFiles } from './held-files.ts';
 import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
 import { write } from './level-write.ts';
 import { diskBytes, passingProblem, Room, sizesFor } from './room.ts';
@@ -83,6 +85,7 @@ class LevelEngine implements StorageEngine {
   readonly #room: Room;
   readonly #reads: GatheredReads;
   readonly #direct = new DirectReads(() => performance.now());
+  readonly #held: HeldFiles | undefined;
   #database: Database;
   #fence = 0;
   #failure: Fault | undefined;
@@ -110,6 +113,8 @@ class LevelEngine implements StorageEngine {
     this.#room = room;
     this.#database = database;
     this.#log = options.log;
+    this.#held = hasDescriptorsForTables() ? new HeldFiles(folder.path) : undefined;
+    this.#held?.hold();
     this.#reads = new GatheredReads((keys) =>
       this.#read(async (current) => {
         const values = await current.getMany(keys);
@@ -151,6 +156,9 @@ class LevelEngine implements StorageEngine {
   async close(): Promise<void> {
     this.#closed = true;
     await this.#turn;
+    await this.#held?.release();
+    // The next start would have to read the log again.
+    if (this.#torn === undefined && this.#failure === undefined) await this.#flush();
     await this.#database.close();
   }
 
@@ -160,6 +168,8 @@ class LevelEngine implements StorageEngine {
     const bytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
     const tableBytes = () => this.#database.approximateSize('', LAST_KEY);
     const roomy = await this.#room.takes(bytes, need, tableBytes);
+    if (this.#room.isShort()) await this.#held?.release();
+    else this.#held?.hold();
     if (this.#torn !== undefined) await this.#renew(this.#torn, roomy);
     if (!roomy && !(await this.#room.takes(bytes, need, tableBytes)))
       throw this.#stop('no space left on device');
@@ -243,6 +253,10 @@ class LevelEngine implements StorageEngine {
   async #flushWhenShort(): Promise<void> {
     if (this.#torn !== undefined || !this.#room.isShort()) return;
     await this.#room.laySpare();
+    await this.#flush();
+  }
+
+  async #flush(): Promise<void> {
     if (this.#unflushed < UNFLUSHED_BYTES_MAX) return;
     this.#unflushed = 0;
     // An empty range: LevelDB writes its log to a table and merges nothing.
