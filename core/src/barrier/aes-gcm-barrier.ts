@@ -8,7 +8,7 @@ import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, EMPTY, utf8, wipe } from '../base/bytes.ts';
 import { uuid } from '../base/ids.ts';
 import { TRANSACTION_RETRIES_MAX } from '../base/limits.ts';
-import { paceOf } from '../base/pace.ts';
+import { LARGE_BYTES, type Pace, paceOf } from '../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { nextEpoch } from '../ledger/epochs.ts';
 import type { LedgerEnv } from '../ledger/journal.ts';
@@ -227,6 +227,7 @@ class AesGcmBarrier implements BarrierControl {
     beforeEffect?: (writes: boolean) => Promise<void> | undefined,
   ): Promise<T> {
     return this.#retry(async (pass) => {
+      const pace = paceOf(this.#env);
       const attempt = await this.#run(() => this.#open(), true, work);
       if (attempt.tx.writes.size > 0 || attempt.tx.effects.length > 0) {
         await beforeEffect?.(attempt.tx.writes.size > 0);
@@ -234,7 +235,7 @@ class AesGcmBarrier implements BarrierControl {
         await this.#confirm(attempt);
         return attempt.result;
       }
-      const ahead = attempt.tx.writes.size > SEALED_AT_ONCE_MAX ? await this.#sealAhead(attempt) : undefined;
+      const ahead = isLarge(attempt.tx) ? await this.#sealAhead(attempt, pace) : undefined;
       await pass();
       await this.#commit(attempt, this.#open(), () => this.ledger.commit(attempt.ledgerTx), ahead);
       return attempt.result;
@@ -299,11 +300,9 @@ class AesGcmBarrier implements BarrierControl {
     writable: boolean,
     work: (tx: Tx) => Promise<T>,
   ): Promise<Attempt<T>> {
-    const { clock, metrics } = this.#env;
     const ledgerTx = this.ledger.begin();
-    const monotonic = () => clock.monotonic();
     keyring();
-    const tx = new BarrierTx({ ledgerTx, keyring, cache: this.#cache, writable, metrics, monotonic });
+    const tx = new BarrierTx({ ledgerTx, keyring, cache: this.#cache, writable, env: this.#env });
     try {
       return { tx, ledgerTx, result: await work(tx) };
     } catch (error) {
@@ -327,8 +326,8 @@ class AesGcmBarrier implements BarrierControl {
    * Encrypts the replicated entries of a large transaction in turns, and says under which keyring. A seal or a rotation may
    * come in between, so the commit keeps this work only while that keyring is still the one in use.
    */
-  async #sealAhead({ tx, ledgerTx }: Attempt<unknown>): Promise<OpenKeyring | undefined> {
-    const pace = paceOf(this.#env);
+  async #sealAhead({ tx, ledgerTx }: Attempt<unknown>, pace: Pace): Promise<OpenKeyring | undefined> {
+    await pace();
     const keyring = this.#open();
     for (const [key, value] of tx.writes) {
       if (value === undefined || UNENCRYPTED_KEYS.has(key) || key.startsWith('own/')) continue;
@@ -492,6 +491,12 @@ class AesGcmBarrier implements BarrierControl {
       }
     }
   }
+}
+
+function isLarge({ writes }: BarrierTx): boolean {
+  let bytes = 0;
+  for (const value of writes.values()) bytes += value?.length ?? 0;
+  return writes.size > SEALED_AT_ONCE_MAX || bytes > LARGE_BYTES;
 }
 
 function sealedRefusal(): Refusal {

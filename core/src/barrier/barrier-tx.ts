@@ -2,9 +2,10 @@
 import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, EMPTY } from '../base/bytes.ts';
-import type { Metrics } from '../base/env.ts';
 import { ENTRY_BYTES_MAX } from '../base/limits.ts';
+import { LARGE_BYTES, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
+import type { LedgerEnv } from '../ledger/journal.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
 import type { Cached, EntryCache } from './entry-cache.ts';
@@ -21,8 +22,7 @@ export type TxParts = {
   readonly keyring: () => OpenKeyring;
   readonly cache: EntryCache;
   readonly writable: boolean;
-  readonly metrics: Metrics;
-  readonly monotonic: () => number;
+  readonly env: LedgerEnv;
 };
 
 export class BarrierTx implements Tx {
@@ -65,13 +65,16 @@ export class BarrierTx implements Tx {
   }
 
   async #stored(key: string): Promise<Bytes | undefined> {
-    const { ledgerTx, cache, metrics, monotonic } = this.#parts;
+    const { ledgerTx, cache, env } = this.#parts;
     this.reads += 1;
-    const begun = monotonic();
+    const begun = env.clock.monotonic();
+    const pace = paceOf(env);
     const stored = await ledgerTx.get(key);
+    // The ledger has hashed it, and the caller will parse it.
+    if ((stored?.length ?? 0) > LARGE_BYTES) await pace();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
     if (ledgerTx.unchanged(key)) cache.set(key, value);
-    metrics.sample('vault.barrier.get', monotonic() - begun);
+    env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);
     return value;
   }
 
@@ -96,11 +99,11 @@ export class BarrierTx implements Tx {
     page?: { readonly after?: string; readonly limit?: number },
   ): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
-    const { ledgerTx, metrics, monotonic } = this.#parts;
-    const begun = monotonic();
+    const { ledgerTx, env } = this.#parts;
+    const begun = env.clock.monotonic();
     this.reads += 2;
     const names = await listNames((range) => ledgerTx.range(range), prefix, page);
-    metrics.sample('vault.barrier.list', monotonic() - begun);
+    env.metrics.sample('vault.barrier.list', env.clock.monotonic() - begun);
     return names;
   }
 

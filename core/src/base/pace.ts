@@ -7,6 +7,9 @@ import type { Clock, Timers } from './env.ts';
 /** Longest time that a piece of work goes on while others wait, ms. The last turn of one piece runs into the first of the next. */
 const TURN_MS_MAX = 2;
 
+/** Hashing, encrypting or parsing so many bytes is a step of its own. */
+export const LARGE_BYTES: number = 128 * 1024;
+
 /** To be awaited after each step of a long loop. */
 export type Pace = () => Promise<void>;
 

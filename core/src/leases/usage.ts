@@ -18,9 +18,9 @@ import type { LeaseRow } from './lease.ts';
 
 const PAGE_ROWS = 1000;
 const PAUSE_MS = 200;
-/** Of rows that are opened and parsed: a page of them takes a millisecond or two. */
+/** Of rows that are opened and parsed: a page of them takes some 4 ms, so counting takes a tenth of a core. */
 const OPENED_PAGE_ROWS = 50;
-const OPENED_PAUSE_MS = 10;
+const OPENED_PAUSE_MS = 40;
 /** Most values of one label (Vault's `maximum_gauge_cardinality`); the most frequent ones are shown. */
 const LABEL_VALUES_MAX = 500;
 

@@ -5,7 +5,7 @@
 import { assert } from '../base/assert.ts';
 import { uuid } from '../base/ids.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX, RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../base/limits.ts';
-import { paceOf, type Steps } from '../base/pace.ts';
+import { LARGE_BYTES, paceOf, type Steps } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { Draft } from './content.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from './epochs.ts';
@@ -17,8 +17,6 @@ import type { Transaction } from './transaction.ts';
 
 /** Entries of a large record that are placed before others may have a turn: some 3 ms. */
 const STEP_OPS = 64;
-/** Hashing this much is a step of its own. */
-const STEP_BYTES = 128 * 1024;
 
 type Waiting = {
   readonly transaction: Transaction;
@@ -144,7 +142,7 @@ export class Committer {
     const ops: Op[] = [];
     for (const [key, value] of writes) {
       ops.push({ key, value, was: draft.write(key, value) });
-      if (ops.length % STEP_OPS !== 0 && (value?.length ?? 0) < STEP_BYTES) continue;
+      if (ops.length % STEP_OPS !== 0 && (value?.length ?? 0) < LARGE_BYTES) continue;
       draft.digest();
       yield;
     }
@@ -158,7 +156,7 @@ export class Committer {
       ops,
     };
     const bytes = encodeRecord(record);
-    const isLarge = ops.length > STEP_OPS || bytes.length > STEP_BYTES;
+    const isLarge = ops.length > STEP_OPS || bytes.length > LARGE_BYTES;
     if (isLarge) yield;
     draft.append(record, bytes);
     if (isLarge) yield;

@@ -56,7 +56,7 @@ for (const [keyLetters, steps] of [
 
 test('a tree that loses most items loses most pages, and a missing page is a fault', async () => {
   const store = mapStore();
-  const items = Array.from({ length: 600 }, (_, n): Item<string> => [`k${1000 + n}`, 'v'.repeat(500)]);
+  const items = Array.from({ length: 600 }, (_, n): Item<string> => [`k${1000 + n}`, 'v'.repeat(244)]);
   let last = 0;
   await store.transact(async (tx) => {
     const tree = new PageTree<string>(tx, 'shared/t/');

@@ -15,12 +15,12 @@ export type Item<V = unknown> = readonly [key: string, value: V];
 type Page = { readonly height: number; readonly items: readonly Item[] };
 
 const ROOT = 0;
-/** A longer page is split, letters of JSON: 15 mounts or 200 children. A single longer item has a page to itself. */
-const PAGE_LETTERS_MAX = 8192;
+/** A longer page is split, letters of JSON: 7 mounts or 100 children. A single longer item has a page to itself. */
+const PAGE_LETTERS_MAX = 4096;
 /** A new tree leaves room in its pages, so that the next item splits none. */
 const PAGE_LETTERS_FILLED = PAGE_LETTERS_MAX * 0.9;
 /** A shorter page joins its neighbour, so that few items are always few pages. */
-const PAGE_LETTERS_MIN = 2730;
+const PAGE_LETTERS_MIN = 1365;
 
 /** The place of the greatest key at or before `key` among sorted items; -1 when all are greater. */
 export function placeOf(items: readonly Item[], key: string): number {
