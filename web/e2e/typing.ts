@@ -77,7 +77,7 @@ const IN_PAGE = `async ({ texts, valid, buttons, sendsNothing }) => {
     const found = [];
     if (document.querySelector('iframe, img, object, embed, base, script:not([src^="/ui/"])')) found.push('an element');
     for (const element of document.querySelectorAll('*')) {
-      for (const { name } of element.attributes) if (name.startsWith('on')) found.push('a handler');
+      if (element.getAttributeNames().some((name) => name.startsWith('on'))) found.push('a handler');
     }
     for (const link of document.querySelectorAll('a[href]')) if (!/^https?:/.test(link.href)) found.push('a link');
     if (globalThis.hostile === true) found.push('a script ran');
@@ -158,6 +158,8 @@ const IN_PAGE = `async ({ texts, valid, buttons, sendsNothing }) => {
     }
   };
   for (const details of root().querySelectorAll('details')) details.open = true;
+  // Every check reads the document, so the browser need not lay it out and paint it after each text.
+  document.documentElement.style.display = 'none';
   try {
     for (const [at, text] of texts.entries()) {
       // What a form does not take as it is is put right after every tenth text, and refused with the last ten.
@@ -173,6 +175,7 @@ const IN_PAGE = `async ({ texts, valid, buttons, sendsNothing }) => {
     await turn();
     asks.restored = !(await until(() => !asked(), 500));
   } finally {
+    document.documentElement.style.display = '';
     globalThis.fetch = realFetch;
   }
   return { fields: [...names], refusals, asks, faults: [...faults] };
