@@ -75,8 +75,8 @@ function load(name) {
   return module.exports;
 }
 
-/** Parts of the built program that only a server loads. */
-const OF_SERVERS = new Set(['server.js', 'certificates.js', 'datagrams.js']);
+/** Only a server looks at the sources of this part: they are too many for the start of each command. */
+const SERVER = 'server.js';
 
 /**
  * Whether the build is as the sources are. A package has none. In a clone the build wrote down which files it read for
@@ -87,7 +87,7 @@ function isCurrent(command) {
   const list = join(ROOT, 'dist', 'sources.json');
   if (!existsSync(list)) return false;
   return Object.entries(JSON.parse(readFileSync(list, 'utf8'))).every(
-    ([part, files]) => (command !== 'server' && OF_SERVERS.has(part)) || files.every(isUnchanged),
+    ([part, files]) => (command !== 'server' && part === SERVER) || files.every(isUnchanged),
   );
 }
 
