@@ -16,16 +16,19 @@ const REST_MS_MAX = 1000;
 /** To be awaited after each step, with the time that it cost. Rejects when the signal is aborted. */
 export type Throttle = (workMs: number) => Promise<void>;
 
+/** The first `urgentMs` of the work take no rest. */
 export function throttleOf(
   env: Pick<Env, 'clock' | 'timers'>,
   ledger: { head(): { readonly index: number } },
   signal?: Signal,
+  urgentMs = 0,
 ): Throttle {
   const pace = paceOf(env);
   const look = () => ({ time: env.clock.monotonic(), index: ledger.head().index });
   let before = look();
   let load = 0;
   let owedMs = 0;
+  let workedMs = 0;
   return async (workMs) => {
     if (signal?.aborted) throw signal.reason;
     const now = look();
@@ -34,7 +37,8 @@ export function throttleOf(
       load = Math.min(1, Math.max(0, perSecond) / FULL_LOAD_PER_SECOND);
       before = now;
     }
-    owedMs += load * workMs * REST_PER_WORK;
+    workedMs += workMs;
+    if (workedMs > urgentMs) owedMs += load * workMs * REST_PER_WORK;
     if (owedMs < REST_MS_MIN) return pace();
     const restMs = Math.min(owedMs, REST_MS_MAX);
     owedMs = 0;

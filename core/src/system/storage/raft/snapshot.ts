@@ -7,10 +7,13 @@ import { EMPTY } from '../../../base/bytes.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
+/** Clients wait 60 s by default. So much work saves some 300,000 secrets, and only a larger snapshot rests for writers. */
+const URGENT_MS = 15_000;
+
 export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
   read: async ({ core }) => {
     const { barrier, env } = core;
-    const throttle = throttleOf(env, barrier.ledger);
+    const throttle = throttleOf(env, barrier.ledger, undefined, URGENT_MS);
     const archive = archiveOf(core, (facts) => writeState(barrier.ledger, facts), {
       paged: (_share, workMs) => throttle(workMs),
       ended: ({ index }) => env.log.named('storage.raft').write('info', 'took a snapshot', { index }),
