@@ -3,14 +3,19 @@ import { test } from 'node:test';
 import { throttleOf } from './throttle.ts';
 
 /** Seconds of rest in a pretended copy, whose 1024 pages take 5 ms each. */
-async function restBeside(writesPerSecond: number): Promise<number> {
+async function restBeside(writesPerSecond: number, urgentMs = 0): Promise<number> {
   let [worked, rested] = [0, 0];
   const now = () => worked + rested;
   const sleep = async (ms: number) => {
     rested += ms;
   };
   const head = () => ({ index: (now() * writesPerSecond) / 1000 });
-  const throttle = throttleOf({ clock: { now, monotonic: now }, timers: { sleep } }, { head });
+  const throttle = throttleOf(
+    { clock: { now, monotonic: now }, timers: { sleep } },
+    { head },
+    undefined,
+    urgentMs,
+  );
   for (; worked < 5 * 1024; worked += 5) await throttle(5);
   return rested / 1000;
 }
@@ -20,4 +25,9 @@ test('a copy rests in proportion to the load, never without writers, and ends un
   assert.equal(await restBeside(0), 0);
   assert.equal(Math.round(full / (await restBeside(50))), 10);
   assert.equal(await restBeside(100_000), full);
+});
+
+test('a copy rests only after its urgent part', async () => {
+  assert.equal(await restBeside(1000, 6000), 0);
+  assert.equal(Math.round((await restBeside(1000)) / (await restBeside(1000, 2560))), 2);
 });

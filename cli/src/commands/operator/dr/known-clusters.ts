@@ -93,15 +93,13 @@ async function sight(client: Client, cluster: Cluster): Promise<Sighting> {
   const transport = { ...client.settings.transport, tls, timeoutMs: ANSWER_MS_MAX, maxRetries: 0 };
   if (!/^https?:\/\//i.test(cluster.api_address)) return sightingOf(cluster, undefined);
   try {
-    const other = client
-      .forPreflight()
-      .with({
-        address: parseAddress(cluster.api_address),
-        token: '',
-        headers: [],
-        followRedirects: false,
-        transport,
-      });
+    const other = client.forPreflight().with({
+      address: parseAddress(cluster.api_address),
+      token: '',
+      headers: [],
+      followRedirects: false,
+      transport,
+    });
     return sightingOf(cluster, { data: await askDr(other, 'status') });
   } catch (error) {
     return sightingOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
