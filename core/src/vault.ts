@@ -166,8 +166,8 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
   /** While one role passes into the next it stays that of the first: sys/leader never lacks a leader meanwhile. */
   let activeSince: number | undefined;
   let scope: ActiveScope | undefined;
-  /** What operators set for the edge; known while this node is active. */
   let restores: readonly string[] = [];
+  /** What operators set for the edge; known while this node is active. */
   let edge: { readonly cors: CorsRules | undefined; readonly uiHeaders: Record<string, string> } | undefined;
   const rateLimits = createRateLimits(env.clock);
   let swappingFrom: NodeState | undefined;
