@@ -50,6 +50,10 @@ test('a new server restores when every cluster is gone, opens with the old keys 
     restore(b, { ...order, force: true, dryrun: true }),
     /400 a restore has no parameter dryrun/,
   );
+  await assert.rejects(
+    b.call('POST', `${DR}/backup/restore?dry_run=true`, { ...order, force: true }),
+    /400 a restore takes its parameters in the body/,
+  );
   await assert.rejects(restore(b, order), /400 the backup has other unseal keys/);
   await assert.rejects(
     restore(b, { ...order, force: true, time: world.pass() }),

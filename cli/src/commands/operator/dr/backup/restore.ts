@@ -40,8 +40,11 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
   output: ['format'],
   async run(call) {
     const { from, time, file, force, 'dry-run': dry_run } = call.flags;
-    if (call.given.has('time') && time.trim() === '')
-      throw new Failure(1, '-time is empty. Leave it out to restore the newest backup.');
+    // An unset variable of a script must not restore another state than the script meant.
+    for (const [name, value] of Object.entries({ from, time, file })) {
+      if (call.given.has(name) && value.trim() === '')
+        throw new Failure(1, `-${name} is empty. Give it a value, or leave it out.`);
+    }
     const client = await call.connect();
     const order = { time, file, force, dry_run, ...(await sourceIn(call, client, from)) };
     const patient = client.with({
