@@ -33,6 +33,8 @@ function Banner() {
       </Notice>
     );
   }
+  if (others.filter(({ state }) => state === 'serving').length > 1)
+    return <Notice tone="danger" title={data.summary} />;
   // The pages of a replaced primary begin with their successor.
   if (path.startsWith('/fenced') && serving.cluster_id === dr?.serving?.id) return null;
   return (

@@ -34,7 +34,15 @@ import { useHomeCrumbs } from './layout.tsx';
 import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReports } from './use-reports.ts';
-import { agreementTo, type Doubt, doubtsAbout, unaskedIn, type VerbWords, verbWords } from './verbs.ts';
+import {
+  agreementTo,
+  type Doubt,
+  doubtsAbout,
+  NOBODY_ASKED,
+  unaskedIn,
+  type VerbWords,
+  verbWords,
+} from './verbs.ts';
 import { VerbLinks } from './verdict.tsx';
 
 const ENDPOINTS: Readonly<Record<Verb, Endpoint>> = {
@@ -83,7 +91,7 @@ function Act({ verb }: { readonly verb: Verb }) {
         {isOpen && words.lead}
       </PageHeader>
       {loading && <Loading what="Asking for the plan" />}
-      {plan === undefined && <ErrorNotice error={error} title="The plan cannot be read" />}
+      {!running && <ErrorNotice error={error} title="The plan cannot be read" />}
       {plan !== undefined &&
         (isOpen ? <Steps {...{ plan, words, there, running, run }} /> : <Closed plan={plan} />)}
     </>
@@ -128,6 +136,7 @@ function Steps(props: StepsProps) {
     isFailover && who.data !== undefined
       ? [...doubtsAbout(who.data, now), ...unaskedIn(who.data, plan.other?.cluster_id)]
       : [];
+  if (isFailover && who.data === undefined && !who.loading) doubts.push(NOBODY_ASKED);
   const needsAdmission = plan.needs.includes('primary_token');
   const lacks = !token
     ? 'Step 2 needs the key holders or a token.'

@@ -48,7 +48,7 @@ export function Doubts({ doubts }: { readonly doubts: readonly Doubt[] }) {
   return doubts.map(({ title, text, cluster }) => (
     <Notice key={title} tone="danger" title={title}>
       <p>
-        {text} <UiLink address={cluster.api_address}>Open {clusterLabel(cluster)}</UiLink>
+        {text} {cluster && <UiLink address={cluster.api_address}>Open {clusterLabel(cluster)}</UiLink>}
       </p>
     </Notice>
   ));

@@ -66,7 +66,13 @@ export type Doubt = {
   readonly text: string;
   /** Ends "I know that". It holds no figure, which would change under the tick. */
   readonly known: string;
-  readonly cluster: Sighting;
+  readonly cluster?: Sighting;
+};
+
+export const NOBODY_ASKED: Doubt = {
+  title: 'The state of the other clusters is unknown.',
+  text: 'One of them may serve, or may have newer data.',
+  known: 'the other clusters could not be asked',
 };
 
 /** A standby that heard its primary so much later than this one had a line of its own to it, ms. */
@@ -100,7 +106,7 @@ function ofStandby(cluster: Sighting, self: Sighting | undefined, now: number): 
   const epochs = (cluster.epoch ?? 0) - (self?.epoch ?? 0);
   const ahead = (cluster.last_index ?? 0) - (self?.last_index ?? 0);
   if (epochs < 0 || (epochs === 0 && ahead <= 0)) return [];
-  const has = epochs > 0 ? 'the data of a later primary' : countedText(ahead, 'more record');
+  const has = epochs > 0 ? 'data of a later epoch' : countedText(ahead, 'more record');
   return [
     {
       cluster,
