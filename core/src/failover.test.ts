@@ -75,6 +75,7 @@ test('a refused verb and a dry run change nothing', async (t) => {
   await assert.rejects(order(b, 'switchover', { primary_cluster_addr: 'a b' }), /400/);
   await assert.rejects(post(a, `${DR}/switchover`), /400 .* serves already/);
   await assert.rejects(post(b, `${DR}/switchover`), /403/);
+  await assert.rejects(order(b, 'switchover', { 'dry-run': true }), /400 .* has no parameter dry-run/);
   assert.equal((await order(b, 'switchover', { dry_run: true }))['possible'], 'yes');
   assert.deepEqual([nodeOf(a).state, nodeOf(b).state, await reportsOf(b)], ['active', 'dr-secondary', []]);
 });

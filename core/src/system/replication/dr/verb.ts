@@ -1,8 +1,10 @@
 /** The handlers that the four verbs share. */
-import type { sysReplicationDrFailback } from '@holdfast/api/endpoints/sys-replication-failover';
+
+import { sysReplicationDrFailback } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Verb } from '@holdfast/api/failover';
 import type { SystemContext } from '../../../kernel/core.ts';
 import { checkListener } from '../status.ts';
+import { checkExactParameters } from './exact-parameters.ts';
 import { connectOptions } from './secondary/connect-options.ts';
 
 /** A failback has the fields of all verbs. */
@@ -38,6 +40,7 @@ export function verbHandlers(verb: Verb) {
 
 function run(verb: Verb, call: Call) {
   const { core, request, caller } = call;
+  checkExactParameters(verb, sysReplicationDrFailback, request);
   const fields = { ...UNSET, ...call.fields };
   const { token, path, body, remoteAddress } = request;
   return core.replication.verbs.run({
