@@ -77,3 +77,9 @@ test('a subdomain ends in a dot and its domain', () => {
   for (const name of ['example.com', 'myexample.com', 'a\0.example.com'])
     assert.throws(() => host(name), { status: 400 });
 });
+
+test('empty principals mean the default user, also where the role allows none', () => {
+  const role = { allowed_users: 'a', default_user: 'a', allow_empty_principals: true };
+  for (const valid_principals of ['', ' , '])
+    assert.deepEqual(terms(role, { valid_principals }).principals, ['a']);
+});

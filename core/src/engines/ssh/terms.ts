@@ -119,9 +119,9 @@ function principalsOf(application: Application, type: Terms['type']): readonly s
 }
 
 function askedPrincipals({ role, fields, identity }: Application, type: Terms['type']): string {
-  const given = fields.valid_principals?.join();
+  const given = fields.valid_principals?.join() ?? '';
   // Clients send an empty text for a parameter that their user left out.
-  if (given || type === 'host' || (given === '' && role.allow_empty_principals)) return given ?? '';
+  if (itemsOf(given).length > 0 || type === 'host') return given;
   return role.default_user_template ? rendered(role.default_user, identity) : role.default_user;
 }
 
