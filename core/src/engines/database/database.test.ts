@@ -147,3 +147,14 @@ test('the lease of a batch token is as short as the token', async () => {
   );
   assert.equal(json['lease_duration'], 30);
 });
+
+test('a static role that gets its first password again repeats none of the later ones', async () => {
+  const { server, write, read } = await databaseWorld();
+  const own = server.users.get('app') ?? '';
+  await write('static-roles/app', { ...APP, rotation_period: HOUR, password: 'own' });
+  const former = await read('static-creds/app');
+  server.users.set('app', own);
+  await write('static-roles/app', { password: 'own' });
+  await write('rotate-role/app');
+  assert.deepEqual([server.letsIn(former), server.letsIn(await read('static-creds/app'))], [false, true]);
+});

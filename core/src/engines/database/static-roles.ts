@@ -72,7 +72,9 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   const given = givenPassword(call);
   // Terraform sends the first password with every change, long after a rotation has replaced it.
   if (stored !== undefined && given !== '' && (fields.password || !stored.isRotated)) {
-    putPassword(view, task, { ...stored, current: given, isRotated: false, epoch: '' });
+    // With its old salt, a password that is given again would lead to those that readers have had already.
+    const salt = stored.salt === '' || given === stored.current ? stored.salt : base62(call.env.entropy, 20);
+    putPassword(view, task, { ...stored, salt, current: given, isRotated: false, epoch: '' });
   } else if (stored !== undefined && role.connection !== old.connection) {
     putPassword(view, task, { ...stored, epoch: '' });
   }
