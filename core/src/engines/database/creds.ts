@@ -41,10 +41,12 @@ async function ask(call: Call) {
   const name = nameOf(env, naming, caller?.token.displayName ?? '');
   if (name === '') throw badRequest('the username template gives an empty name');
   const isUnique = likeness(env, naming, name) > 0;
+  const hosts = dialectOf(connection).hostsIn?.(role.creation);
   const user: User = {
     ...id,
     name,
     isUnique,
+    ...(hosts && { hosts }),
     role: role.name,
     revocation: role.revocation,
     maxTime: life.maxTime,
@@ -112,8 +114,7 @@ async function create(
     );
   } catch (error) {
     if (!failedAs(error, 'refused') || !isNew) throw error;
-    if (role.rollback.length > 0)
-      await dialect.drop(session, role.rollback, user.name, user.isUnique).catch(unlessRefused);
+    if (role.rollback.length > 0) await dialect.drop(session, role.rollback, user).catch(unlessRefused);
     // MySQL keeps the user when a later statement fails, and so does PostgreSQL after a COMMIT among them.
     await dropUser(session, dialect, [], user).catch(() => {
       throw new DatabaseFailure('lost', error.message);

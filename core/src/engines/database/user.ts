@@ -6,24 +6,22 @@ import type { Backend } from '../../logical/backend.ts';
 import type { World } from '../../logical/reach.ts';
 import { asRoot } from './account.ts';
 import { dialectOf, getConnectionOfUsers, needConnection, purgeRetired } from './connection.ts';
-import type { DatabaseUser, Dialect, Session } from './dialects/dialect.ts';
+import type { DatabaseUser, Dialect, OwnUser, Session } from './dialects/dialect.ts';
 import { getRole, type Role } from './role.ts';
 import { currentEpoch } from './seed.ts';
 import { getUserState, noteLeftBehind, setUserState, type UserId } from './serials.ts';
 import { refuseWith, unlessRefused } from './session.ts';
 
-export type User = UserId & {
-  readonly name: string;
-  /** The name carries its mark, so nobody else has it. */
-  readonly isUnique: boolean;
-  readonly role: string;
-  /** For the case that the role is gone by then. */
-  readonly revocation: readonly string[];
-  /** No renewal goes beyond it, ms since 1970. */
-  readonly maxTime: number;
-  /** Only in the lease that is stored ahead: the end that the client is about to be told. */
-  readonly intendedEnd?: number;
-};
+export type User = UserId &
+  OwnUser & {
+    readonly role: string;
+    /** For the case that the role is gone by then. */
+    readonly revocation: readonly string[];
+    /** No renewal goes beyond it, ms since 1970. */
+    readonly maxTime: number;
+    /** Only in the lease that is stored ahead: the end that the client is about to be told. */
+    readonly intendedEnd?: number;
+  };
 
 /** `{{expiration}}` lies so far behind the lease, as in Vault, for a database whose clock is ahead. */
 const MARGIN_MS = 5000;
@@ -50,11 +48,11 @@ export async function dropUser(
   user: User,
 ): Promise<void> {
   try {
-    await dialect.drop(session, statements, user.name, user.isUnique);
+    await dialect.drop(session, statements, user);
   } catch (error) {
     if (!failedAs(error, 'refused')) throw error;
     if ((await exists(session, dialect, user)) === false) return;
-    await dialect.lock(session, user.name, user.isUnique).catch(unlessRefused);
+    await dialect.lock(session, user).catch(unlessRefused);
     throw error;
   }
 }

@@ -17,6 +17,15 @@ export type DatabaseUser = {
   readonly validUntil?: number;
 };
 
+/** A user that the engine made. */
+export type OwnUser = {
+  readonly name: string;
+  /** The name carries its mark, so every account that has it is the engine's. */
+  readonly isUnique: boolean;
+  /** MySQL: the hosts that its creation statements named. */
+  readonly hosts?: readonly string[];
+};
+
 export type Dialect = {
   readonly kind: DatabaseKind;
   /** All users, or those whose names contain `part` in any letter case: statements may fold or extend a name. */
@@ -24,8 +33,8 @@ export type Dialect = {
   create(session: Session, statements: readonly string[], user: Login, expiration: number): Promise<void>;
   setPassword(session: Session, statements: readonly string[], user: Login): Promise<void>;
   renew?(session: Session, statements: readonly string[], name: string, expiration: number): Promise<void>;
-  /** `isUnique`: the name is random, so every account that has it is the engine's. */
-  drop(session: Session, statements: readonly string[], name: string, isUnique: boolean): Promise<void>;
+  hostsIn?(creation: readonly string[]): readonly string[];
+  drop(session: Session, statements: readonly string[], user: OwnUser): Promise<void>;
   /** Keeps a user out that cannot be dropped. */
-  lock(session: Session, name: string, isUnique: boolean): Promise<void>;
+  lock(session: Session, user: OwnUser): Promise<void>;
 };

@@ -1,9 +1,10 @@
 /** MySQL and MariaDB. An account is a name and a host, and each statement about one commits by itself. */
 import { failedAs } from '../../../base/databases.ts';
-import type { Dialect, Session } from './dialect.ts';
-import { filled } from './statements.ts';
+import type { Dialect, OwnUser, Session } from './dialect.ts';
+import { filled, unpacked } from './statements.ts';
 
 const ANY_HOST = '%';
+const ACCOUNT = /\{\{(?:user)?name\}\}['"`]?\s*@['"`]?([\w.%:/-]+)/g;
 
 export const mysql: Dialect = {
   kind: 'mysql',
@@ -22,31 +23,33 @@ export const mysql: Dialect = {
     const [only = ANY_HOST] = hosts.length === 1 ? hosts : [];
     await session.query('ALTER USER ?@? IDENTIFIED BY ?', [user.name, only, user.password]);
   },
-  async drop(session, statements, name, isUnique) {
-    const own = filled('mysql', statements, { name });
-    await (own.length > 0
-      ? run(session, own)
-      : onEachHost(session, 'DROP USER IF EXISTS ?@?', name, isUnique));
+  hostsIn(creation) {
+    const accounts = unpacked(creation).join('\n').matchAll(ACCOUNT);
+    return [...new Set(Array.from(accounts, ([, host = ANY_HOST]) => host))];
   },
-  lock: (session, name, isUnique) => onEachHost(session, 'ALTER USER ?@? ACCOUNT LOCK', name, isUnique),
+  async drop(session, statements, user) {
+    const own = filled('mysql', statements, { name: user.name });
+    await (own.length > 0 ? run(session, own) : onEachHost(session, 'DROP USER IF EXISTS ?@?', user));
+  },
+  lock: (session, user) => onEachHost(session, 'ALTER USER ?@? ACCOUNT LOCK', user),
 };
 
 async function onEachHost(
   session: Session,
   statement: string,
-  name: string,
-  isUnique: boolean,
+  { name, isUnique, hosts = [] }: OwnUser,
 ): Promise<void> {
-  for (const host of isUnique ? await hostsOf(session, name) : [ANY_HOST])
+  const named = hosts.length > 0 ? hosts : [ANY_HOST];
+  for (const host of isUnique ? await hostsOf(session, name, [...new Set([...named, ANY_HOST])]) : named)
     await session.query(statement, [name, host]);
 }
 
-/** A root user that may not read the accounts assumes the usual host. */
-async function hostsOf({ query }: Session, name: string): Promise<readonly string[]> {
+/** A root user that may not read the accounts gets the `assumed` hosts. */
+async function hostsOf({ query }: Session, name: string, assumed = [ANY_HOST]): Promise<readonly string[]> {
   try {
     return (await query('SELECT Host FROM mysql.user WHERE User = ?', [name])).map(([host]) => String(host));
   } catch (failure) {
-    if (failedAs(failure, 'refused')) return [ANY_HOST];
+    if (failedAs(failure, 'refused')) return assumed;
     throw failure;
   }
 }

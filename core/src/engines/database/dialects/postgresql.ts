@@ -59,14 +59,14 @@ export const postgresql: Dialect = {
         `ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`,
       ]),
     ),
-  async drop(session, statements, name, isUnique) {
+  async drop(session, statements, { name, isUnique }) {
     const own = filled('postgresql', statements, { name });
     if (own.length > 0) return run(session, own);
     const role = await findRole(session, name, isUnique);
     if (role !== undefined)
       await run(session, [...(await revocations(session, role)), `DROP ROLE IF EXISTS ${role.quoted}`]);
   },
-  async lock(session, name, isUnique) {
+  async lock(session, { name, isUnique }) {
     const role = await findRole(session, name, isUnique);
     if (role !== undefined) await run(session, [`ALTER ROLE ${role.quoted} NOLOGIN`]);
   },

@@ -31,10 +31,10 @@ export const redis: Dialect = {
     }
     await session.query('ACL', ['SETUSER', name, 'resetpass', hashed(session, password)]);
   },
-  async drop({ query }, _statements, name) {
+  async drop({ query }, _statements, { name }) {
     await query('ACL', ['DELUSER', name]);
   },
-  async lock({ query }, name) {
+  async lock({ query }, { name }) {
     await query('ACL', ['SETUSER', name, 'off']);
   },
 };

@@ -58,7 +58,7 @@ class AclServer implements Databases {
   };
 }
 
-async function cluster(databases: Databases, options: Staged) {
+export async function cluster(databases: Databases, options: Staged) {
   const staged = await stage({ ...options, outside: { ...nobodyOutside, databases } });
   const must = async (operation: OperationName, path: string, body?: Json) => {
     const { status, json } = await staged.call(operation, path, body);
