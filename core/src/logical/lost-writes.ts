@@ -12,6 +12,8 @@ export type LostRows = ReadonlyMap<string, Bytes | undefined>;
 export type PutBackPlan = {
   readonly action: 'write' | 'delete' | 'undelete' | 'destroy';
   readonly state: 'ready' | 'conflict' | 'same';
+  /** Why it is a conflict, when this cluster has not changed the rows. */
+  readonly danger?: string;
   /** Keys beside those of the lost rows whose state `apply` replaces. */
   readonly replaces?: readonly string[];
   /** Writes into the transaction that the plan was made in. Refusal when a conflict must not be overwritten. */

@@ -1,6 +1,8 @@
 /** Lost keys and rotations: without them, what clients encrypted in the loss window stays unreadable. */
 import { badRequest } from '../../base/refusal.ts';
-import { copyRows, type PutBack } from '../../logical/lost-writes.ts';
+import { copyRows, type LostRows, type Mending, type PutBack, sameValue } from '../../logical/lost-writes.ts';
+
+const IN_USE = 'it destroys a key version that this cluster may have encrypted with since the failover';
 
 export const transitPutBack: PutBack = {
   kind: 'key',
@@ -10,9 +12,20 @@ export const transitPutBack: PutBack = {
   },
   async plan(at, rows) {
     const plan = await copyRows(at, rows);
-    return plan.state === 'conflict' ? { ...plan, apply: refuse } : plan;
+    if (plan.state === 'conflict') return { ...plan, apply: refuse };
+    if (!(await destroysVersion(at, rows))) return plan;
+    return { ...plan, action: 'destroy', state: 'conflict', danger: IN_USE };
   },
 };
+
+/** An encryption writes nothing, so an untouched key may be in use. */
+async function destroysVersion({ view }: Mending, rows: LostRows): Promise<boolean> {
+  for (const [key, lost] of rows) {
+    const here = key.startsWith('version/') ? await view.get(key) : undefined;
+    if (here !== undefined && !sameValue(here, lost)) return true;
+  }
+  return false;
+}
 
 function refuse(): never {
   throw badRequest(

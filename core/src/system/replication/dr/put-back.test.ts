@@ -122,3 +122,33 @@ test('an account that was made in the loss window gets its lease back, and ends 
   await clock.advance(65_000);
   assert.equal(sites.accounts.accounts.size, 0);
 });
+
+test('a lost write takes no key material away from this cluster without its cas', async () => {
+  const ciphertexts = new Map<string, unknown>();
+  const names = ['trimmed', 'remade', 'rotated'];
+  const { b, list, putBack, listedCas } = await failover({
+    async before(a) {
+      await a.write('sys/mounts/transit', { type: 'transit' });
+      for (const name of names) await a.write(`transit/keys/${name}`);
+    },
+    async lost(a) {
+      await a.write('transit/keys/trimmed/rotate');
+      await a.write('transit/keys/trimmed/config', { min_decryption_version: 2, min_encryption_version: 2 });
+      await a.write('transit/keys/trimmed/trim', { min_available_version: 2 });
+      await a.write('transit/keys/remade/config', { deletion_allowed: true });
+      await a.send('delete', 'transit/keys/remade');
+      await a.write('transit/keys/remade');
+      await a.write('transit/keys/rotated/rotate');
+    },
+    async since(b) {
+      for (const name of names) {
+        const encrypted = await b.write(`transit/encrypt/${name}`, { plaintext: 'aGk=' });
+        ciphertexts.set(name, encrypted.at('data.ciphertext'));
+      }
+    },
+  });
+  await putBack({ all: true });
+  for (const [name, ciphertext] of ciphertexts) await b.write(`transit/decrypt/${name}`, { ciphertext });
+  assert.deepEqual(await list('action', 'state'), ['destroy conflict', 'destroy conflict', 'write same']);
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back', 'put-back', 'same']);
+});

@@ -69,7 +69,7 @@ async function checkAndSet(core: Core, tx: Tx, write: LostWrite, cas: string | u
       : cas.trim().toLowerCase() !== (await casOf(core, tx, write, plan))
   ) {
     const since = cas === undefined ? 'the failover' : 'the list that this cas is from';
-    return { result: 'conflict', reason: `this cluster has changed it since ${since}` };
+    return { result: 'conflict', reason: plan.danger ?? `this cluster has changed it since ${since}` };
   }
   await plan.apply();
   tx.afterCommit(() =>
