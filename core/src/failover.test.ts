@@ -25,8 +25,8 @@ async function order(cluster: SeveralNodes, verb: string, body: Json = {}): Prom
   return post(cluster, `${DR}/${verb}`, body, 'operation');
 }
 
-async function batchToken(primary: SeveralNodes, command: string): Promise<string> {
-  const policy = `path "${DR}/secondary/${command}" { capabilities = ["update"] }`;
+async function batchToken(primary: SeveralNodes, command: string, rules = ''): Promise<string> {
+  const policy = `path "${DR}/secondary/${command}" { capabilities = ["update"] }\n${rules}`;
   await post(primary, `sys/policies/acl/${command}`, { policy });
   return String(
     (await post(primary, 'auth/token/create-orphan', { type: 'batch', policies: [command] }))['client_token'],
@@ -112,6 +112,13 @@ test('a batch token for promote orders a failover, and the report names what for
   await assert.rejects(post(b, `${DR}/failover`, { force: true }, recovers), /403/);
   await assert.rejects(post(b, `${DR}/follow`, {}, promotes), /403/);
   assert.match(String((await post(b, `${DR}/failover`, { force: true }, promotes))['skipped']), /^link: /);
+});
+
+test('a rule that denies a verb outweighs the grant of promote', async (t) => {
+  const { a, b } = await pair(t);
+  const token = await batchToken(a, 'promote', `path "${DR}/switchover" { capabilities = ["deny"] }`);
+  await inSync(a, b);
+  await assert.rejects(post(b, `${DR}/switchover`, {}, token), /403/);
 });
 
 test('only a token of the new primary lets a cluster follow it', async (t) => {

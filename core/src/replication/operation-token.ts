@@ -31,7 +31,7 @@ const FOR_ALL_TOKENS: ReadonlySet<string> = new Set(['sys/replication/dr/seconda
 const PROMOTE = 'sys/replication/dr/secondary/promote';
 const UPDATE_PRIMARY = 'sys/replication/dr/secondary/update-primary';
 
-/** A batch token that was prepared for Vault's paths orders the verb that does the same. */
+/** A batch token that was prepared for Vault's paths orders the verb that does the same, unless a rule names that verb. */
 export const VERB_GRANTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['sys/replication/dr/failover', [PROMOTE]],
   ['sys/replication/dr/switchover', [PROMOTE]],
@@ -119,7 +119,8 @@ export async function authorizeDrOperation(
       const answer = acl.decide({ operation, path: at, body, wrapTtlMs: undefined });
       return answer.allowed && (!sudo || answer.sudo);
     };
-    if (!grants(path) && !VERB_GRANTS.get(path)?.every(grants)) throw permissionDenied();
+    const inherits = () => VERB_GRANTS.get(path)?.every(grants) && !(path in acl.resultant().exact_paths);
+    if (!grants(path) && !inherits()) throw permissionDenied();
     return { token: entry, tokenText: token, policies, acl };
   });
 }
