@@ -3,14 +3,16 @@
  * `isGuarded` alone.
  */
 import type { World } from '../logical/reach.ts';
+import { durabilityBelow } from '../mounts/durability.ts';
+import { mountPath } from '../mounts/mount-path.ts';
 import { findMount } from '../mounts/table.ts';
 import type { Pass } from './pass.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
 export const DURABILITY_HEADER = 'x-holdfast-durability';
 
-/** A lease is as durable as the mount that made it. */
-const OF_LEASES = /^sys\/(?:leases\/)?(?:renew|revoke)/;
+/** A lease is as durable as the mount that made it, and an import as the mount that it fills. */
+const OF_OTHER_MOUNTS = /^sys\/(?:import\/|(?:leases\/)?(?:renew|revoke))/;
 /** Operators bring secondaries back through these paths. */
 const OF_REPLICATION = 'sys/replication/';
 
@@ -44,7 +46,7 @@ function isGuarded(pass: Pass): boolean {
   const { mount, declaration } = pass.target;
   const { guardsAll } = pass.core.replication.guard;
   if (mount !== SYSTEM_MOUNT) return guardsAll || mount.config.durability !== undefined;
-  if (!guardsAll) return OF_LEASES.test(pass.request.path);
+  if (!guardsAll) return OF_OTHER_MOUNTS.test(pass.request.path);
   return !declaration.outsideTransaction && !pass.request.path.startsWith(OF_REPLICATION) && !activates(pass);
 }
 
@@ -78,8 +80,12 @@ async function confirm(pass: Pass): Promise<void> {
 }
 
 async function durabilityOfMount({ core, request, target, validated }: Pass): Promise<number | undefined> {
-  if (!OF_LEASES.test(request.path)) return target.mount.config.durability;
-  const { lease_id: id, url_lease_id: inPath, prefix } = validated?.fields ?? {};
-  const found = await core.store.read((tx) => findMount(tx, String(id || inPath || prefix)));
-  return found?.mount.config.durability;
+  if (!OF_OTHER_MOUNTS.test(request.path)) return target.mount.config.durability;
+  const { lease_id: id, url_lease_id: inPath, prefix, mount } = validated?.fields ?? {};
+  const path = mountPath(String(id || inPath || prefix || mount || ''));
+  const found = await core.store.read((tx) => findMount(tx, path));
+  if (found !== undefined || !prefix) return found?.mount.config.durability;
+  // Other mounts below the prefix may follow the server.
+  const below = await core.store.read((tx) => durabilityBelow(tx, path));
+  return below && Math.max(below, core.replication.guard.wanted(undefined));
 }

@@ -49,6 +49,19 @@ export async function synchronousMounts(tx: Tx, limit: number): Promise<readonly
   });
 }
 
+/** The most that a mount below `folder` (with its slash) asks for; undefined when none is synchronous. */
+export async function durabilityBelow(tx: Tx, folder: string): Promise<number | undefined> {
+  const [most] = await synchronousMounts(tx, 1);
+  for (let secondaries = most?.secondaries ?? 0; secondaries > 0; secondaries--) {
+    if ((await tx.scan(rankOf(secondaries) + folder, 1)).length > 0) return secondaries;
+  }
+  return undefined;
+}
+
+function rankOf(secondaries: number): string {
+  return `${PREFIX}${RANK_MAX - secondaries}/`;
+}
+
 function keyOf(mount: MountEntry, secondaries: number): string {
-  return `${PREFIX}${RANK_MAX - secondaries}/${mountRequestPath(mount).slice(0, -1)}`;
+  return rankOf(secondaries) + mountRequestPath(mount).slice(0, -1);
 }

@@ -153,3 +153,32 @@ test('the first write after a switchover is synchronous', async () => {
   await sites.settle(b.write(`${DR}/switchover`, {}, 'operation'));
   assert.equal((await sites.settle(put(b))).durability, 'remote:1');
 });
+
+test('an import into a synchronous mount waits, and so does the revocation of a prefix above it', async () => {
+  const { sites, a, b } = await Sites.pair({ durabilityTimeoutMs: 200 });
+  await a.write('sys/mounts/kv/tune', { durability: 'remote:1' });
+  await a.write('sys/mounts/team/accounts', { type: 'accounts', config: { durability: 'remote:1' } });
+  await a.read('team/accounts/creds/app');
+  sites.network.hold(a.address, b.address);
+  const statusOf = async (path: string, body = {}) =>
+    (await sites.settle(a.send('update', path, body))).status;
+  const statuses = [
+    await statusOf('sys/import/secret', { mount: '/kv/', path: 'x', metadata: {} }),
+    await statusOf('sys/leases/revoke-prefix/team'),
+    await statusOf('sys/leases/revoke-prefix/tea'),
+  ];
+  assert.deepEqual(statuses, [504, 504, 204]);
+});
+
+test('the report of a failover tells of a suspension or of refused writes, while they last', async () => {
+  for (const suspendOnPromotion of [true, false]) {
+    const { sites, a, b } = await Sites.pair({ durability: 1, suspendOnPromotion });
+    await sites.part(a, b);
+    await b.vault.core.replication.storeOperationToken('operation');
+    const report = await sites.settle(b.write(`${DR}/failover`, {}, 'operation'));
+    const advice = suspendOnPromotion ? /Synchronous mode is suspended/ : /refuses .* safety -suspend/;
+    assert.match(report.text('data.next'), advice);
+    await sites.rejoin(b, a);
+    assert.doesNotMatch((await b.read(`${DR}/reports/latest`)).text('data.next'), advice);
+  }
+});

@@ -14,6 +14,7 @@ export const SAFETY_TEXT = {
     `this mount has durability remote:${wanted}, and this cluster is no DR primary. Nothing was written. Enable replication, or tune the mount with durability=local`,
   unconfirmed: (holding: number, wanted: number, ms: number) =>
     `durability remote:${wanted} was not reached: ${holding} of ${wanted} secondaries confirmed the write within ${goDuration(ms)}. ${IN_DOUBT}`,
+  blocked: (why: string) => `${why} ${WAY_OUT}.`,
   nothingToSuspend: 'this cluster has neither a write lease nor synchronous mode to suspend',
   suspendedByPromotion:
     'Synchronous mode is suspended until enough secondaries follow this cluster. Until then its writes are durable here alone.',

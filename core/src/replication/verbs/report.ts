@@ -12,6 +12,8 @@ export type Present = {
   readonly state: Report['state'];
   /** The clusters that do not follow this one yet; undefined when the result of the run stands no longer. */
   readonly absent: readonly Peer[] | undefined;
+  /** How the write lease or synchronous mode falls short on this cluster now. */
+  readonly shortfall: string | undefined;
 };
 
 const NOTHING: Missing = {
@@ -128,7 +130,7 @@ function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Mis
   };
 }
 
-function nextOf(run: Run, { state, absent }: Present, missing: Missing | null): readonly string[] {
+function nextOf(run: Run, { state, absent, shortfall }: Present, missing: Missing | null): readonly string[] {
   const command = (words: string) => `"holdfast operator dr ${words}"`;
   if (state === 'waiting' || state === 'interrupted') return [`Run ${command(run.verb)} again to continue.`];
   if (missing === null || absent === undefined) return [];
@@ -137,6 +139,7 @@ function nextOf(run: Run, { state, absent }: Present, missing: Missing | null): 
   const formerAbsent = absent.some(({ clusterId }) => clusterId === run.other?.clusterId);
   const unplanned = run.promotion?.planned === false && formerAbsent;
   return [
+    run.verb === 'failover' && shortfall,
     run.promotion && `Send the clients to ${placeOf(run.self)}.`,
     unplanned &&
       `Keep the clients away from ${nameOf(run.other)}: it takes writes until it hears of the promotion.`,

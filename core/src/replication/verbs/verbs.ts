@@ -7,6 +7,7 @@ import { badRequest, Refusal } from '../../base/refusal.ts';
 import { checkClusterAddr } from '../commands/enable-primary.ts';
 import { checkSecondaryId, listSecondaries } from '../enroll/known-secondaries.ts';
 import type { Runtime } from '../runtime.ts';
+import { SAFETY_TEXT } from '../safety/texts.ts';
 import { peerOf, selfOf } from '../status/peers.ts';
 import { nameOf, reasonOf } from '../status/words.ts';
 import { TEXT } from '../texts.ts';
@@ -173,7 +174,18 @@ async function reportsOf(runtime: Runtime, running: number | undefined): Promise
     return run.waiting === undefined ? 'interrupted' : 'waiting';
   };
   const absent = runs[0] && (await absentAfter(runtime, runs[0]));
-  return runs.map((run, at) => reportOf(run, { state: stateOf(run), absent: at === 0 ? absent : undefined }));
+  const shortfall = absent && (await shortfallOf(runtime));
+  return runs.map((run, at) =>
+    reportOf(run, { state: stateOf(run), absent: at === 0 ? absent : undefined, shortfall }),
+  );
+}
+
+async function shortfallOf(runtime: Runtime): Promise<string | undefined> {
+  if (runtime.role() !== 'primary') return undefined;
+  const { guard } = runtime;
+  const blockage = guard.blockage(await guard.mostWanted());
+  if (blockage !== undefined) return SAFETY_TEXT.blocked(blockage);
+  return guard.suspension()?.reason === 'promotion' ? SAFETY_TEXT.suspendedByPromotion : undefined;
 }
 
 async function absentAfter(runtime: Runtime, { promotion }: Run) {
