@@ -140,7 +140,8 @@ function unusable(reason: string): Refusal {
 function redacted(url: string): string {
   const hide = (all: string, before: string, password: string) =>
     /^'?\{\{password\}\}'?$/.test(password) ? all : `${before}xxxxx`;
-  const login = url.includes('://') ? /^(\w+:\/\/[^:/]*:)([^/]+)(?=@)/ : /^([^:=]*:)(.+)(?=@)/;
+  // A password may hold a slash that nobody escaped. Digits before a slash are a port.
+  const login = url.includes('://') ? /^(\w+:\/\/[^:/[]*:)([^/]+|(?!\d+[/,]).+)(?=@)/ : /^([^:=]*:)(.+)(?=@)/;
   return url.replace(login, hide).replace(/(password\s*=\s*)('(?:[^'\\]|\\.)*'|[^\s&]+)/g, hide);
 }
 
