@@ -11,6 +11,8 @@ export type Proofs = {
   readonly newest?: BackupProof;
   /** The time of the newest proof that passed. */
   readonly verified?: number;
+  /** The proof of the newest state failed. A proof of an older moment does not make up for that. */
+  readonly isOwed?: boolean;
 };
 
 export type StoredBackup = { readonly name: string; readonly settings: Settings; readonly proofs: Proofs };

@@ -160,8 +160,8 @@ export class Schedule {
   /** A proof right behind each full backup would never read an increment, so it goes ahead of it instead. */
   #nextProof(): number {
     const { interval, verify_interval } = this.settings;
-    const { newest, verified = 0 } = this.#proofs;
-    if (newest?.passed !== true) return 0;
+    const { newest, isOwed, verified = 0 } = this.#proofs;
+    if (isOwed || newest?.passed !== true) return 0;
     const [due, full] = [verified + verify_interval, this.#nextFull()];
     const isRightBehind = due > full && due - full < Math.min(interval, verify_interval) / 2;
     return this.archiver.isIncremental && isRightBehind ? full : due;
@@ -197,10 +197,12 @@ export class Schedule {
     const { proof, isDamaged } = await prove(this.#deps, this.archiver, { moment, signal, progress });
     // Once: a destination that damages every file must not push the older ones out of the retention.
     if (isDamaged && moment === undefined) this.#damaged ??= this.archiver.lastFull?.name;
+    const isOwed = moment === undefined ? !proof.passed : this.#proofs.isOwed === true;
     const proofs = {
       ...this.#proofs,
       newest: proof,
-      ...(proof.passed && { verified: Date.parse(proof.time) }),
+      isOwed,
+      ...(proof.passed && !isOwed && { verified: Date.parse(proof.time) }),
     };
     this.#proofs = proofs;
     if (signal.aborted) return;
@@ -255,7 +257,8 @@ export class Schedule {
   #gauge(): void {
     const gauge = (name: string, value: number) =>
       this.#deps.env.metrics.gauge(name, value, { name: this.#name });
-    gauge('holdfast.backup.failing', Number(this.#error() !== '' || this.#proofs.newest?.passed === false));
+    const { isOwed = false, newest } = this.#proofs;
+    gauge('holdfast.backup.failing', Number(this.#error() !== '' || isOwed || newest?.passed === false));
     gauge('holdfast.backup.last_verified_time', Math.floor((this.#proofs.verified ?? 0) / 1000));
     if (!this.archiver.hasLooked) return;
     gauge('holdfast.backup.last_backup_time', Math.floor((this.#lastBackup() ?? 0) / 1000));

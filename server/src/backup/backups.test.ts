@@ -129,7 +129,12 @@ test('a proof names a damaged file, a restore of it changes nothing, and a new f
     [false, true, good.last_verified],
   );
   await until('a new full backup', async () => world.files('.snap').length === 2);
-  assert.equal((await a.task('verify')).proof?.passed, true);
+  const time = world.pass();
+  await put(a, 3);
+  await a.task('run');
+  const older = await a.task('verify', { time });
+  assert.deepEqual([older.proof?.passed, older.last_verified], [true, good.last_verified]);
+  assert.notEqual((await a.task('verify')).last_verified, good.last_verified);
 });
 
 test('after an outage of the destination, or the loss of a file, the log closes the gap', async (t) => {
