@@ -69,7 +69,7 @@ export const certificates = measurement({
 
 export const storedCertificates = measurement({
   about: 'issuing and reading with many stored certificates, beside a server with few, and a CRL of a tenth',
-  sizes: { certificates: 100_000, connections: 32, seconds: 1, rounds: 3 },
+  sizes: { certificates: 100_000, connections: 32, seconds: 3, rounds: 3 },
   async measure(run, { certificates, rounds, ...sizes }) {
     const side = async () => {
       const server = await withAuthorities(await Server.withSecrets(run, 1));
