@@ -26,11 +26,16 @@ export const PARTS: Readonly<Record<string, Part>> = {
   server: { kind: 'test', places: ['server/src'] },
   cli: { kind: 'test', places: ['cli/src'] },
   web: { kind: 'test', places: ['web/src'] },
-  sim: { kind: 'test', places: ['sim/src'] },
-  fuzz: { kind: 'test', places: ['fuzz'] },
-  soak: { kind: 'test', places: ['soak'] },
+  sim: { kind: 'proof', places: ['sim/src'] },
+  fuzz: { kind: 'proof', places: ['fuzz'] },
+  soak: { kind: 'proof', places: ['soak'] },
   bench: { kind: 'test', places: ['bench'] },
   acceptance: { kind: 'test', places: ['acceptance'], realTime: true },
+  manual: {
+    kind: 'proof',
+    places: ['docs-guide', 'operating', 'applications'].map((page) => `acceptance/${page}.test.ts`),
+    realTime: true,
+  },
   hosts: { kind: 'proof', places: ['acceptance/hosts'], realTime: true, alone: 1 },
   nodes: { kind: 'proof', places: ['acceptance/nodes', 'chaos/nodes.test.ts'], realTime: true, alone: 1 },
   packages: { kind: 'proof', places: ['packaging'], realTime: true, alone: 1 },
@@ -54,8 +59,13 @@ export function partOf(file: string): string | undefined {
   return PLACES.find(({ place }) => file === place || file.startsWith(`${place}/`))?.name;
 }
 
+/** How the part of `file` runs it. */
+export function rulesOf(file: string): Partial<Part> {
+  return PARTS[partOf(file) ?? ''] ?? {};
+}
+
 export function runsBehind(file: string): boolean {
-  return PARTS[partOf(file) ?? '']?.behind === true;
+  return rulesOf(file).behind === true;
 }
 
 function testsBelow(place: string): readonly string[] {

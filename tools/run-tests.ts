@@ -8,7 +8,7 @@ import { constants, setPriority, tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ROOT } from './layers.ts';
-import { PARTS, partOf, runsBehind } from './parts.ts';
+import { rulesOf, runsBehind } from './parts.ts';
 import { processesOf } from './shared-processes.ts';
 
 /** More files than this do not fail by chance. */
@@ -63,7 +63,7 @@ async function runOnce(
         `--test-reporter=${REPORTER}`,
         `--test-reporter-destination=${list}`,
         `--test-concurrency=${atOnce}`,
-        ...processesOf(files, (file) => PARTS[partOf(file) ?? '']?.pure === true, folder),
+        ...processesOf(files, (file) => rulesOf(file).pure === true, folder),
       ],
       { cwd: ROOT, stdio, env },
     );

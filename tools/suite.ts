@@ -1,6 +1,6 @@
 /** Runs the tests that a command line asks for, part after part. */
 import { ROOT } from './layers.ts';
-import { asked, PARTS, partOf, runsBehind } from './parts.ts';
+import { asked, PARTS, partOf, rulesOf, runsBehind } from './parts.ts';
 import { run } from './run.ts';
 import { runTests } from './run-tests.ts';
 
@@ -22,15 +22,13 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
   const runFiles = async (what: string, files: readonly string[], atOnce: number): Promise<void> => {
     if (files.length === 0) return;
     console.error(`== ${what}`);
-    const done = await runTests(files, atOnce, (file) => PARTS[partOf(file) ?? '']?.realTime === true);
+    const done = await runTests(files, atOnce, (file) => rulesOf(file).realTime === true);
     // The other parts still run, so that one long run shows every failure.
     if (!done.passed) failed.push(what);
     unsteady.push(...done.unsteady);
   };
   const behind = runFiles('tests that run behind the others', work.files.filter(runsBehind), 1);
-  const together = work.files.filter(
-    (file) => PARTS[partOf(file) ?? '']?.alone === undefined && !runsBehind(file),
-  );
+  const together = work.files.filter((file) => rulesOf(file).alone === undefined && !runsBehind(file));
   await runFiles('tests', together, 2);
   for (const [name, { alone }] of Object.entries(PARTS)) {
     if (alone === undefined) continue;
