@@ -3,6 +3,7 @@
 import type { Backend } from '../../logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { expireSecretIds } from './expiry.ts';
+import { approlePutBack } from './put-back.ts';
 import { approleRenewal } from './renewal.ts';
 import { approleRevived } from './revived.ts';
 import { approleRoutes } from './routes.ts';
@@ -15,6 +16,7 @@ export const approleBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: approleRoutes,
+  putBack: approlePutBack,
   revived: approleRevived,
   renewedTimes: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),

@@ -130,6 +130,10 @@ export function removeSecretIdsOf(ids: Tx, role: Role): void {
   ids.put(REMOVED_ROLES + role.uuid, EMPTY);
 }
 
+export async function isClearingSecretIdsOf(ids: Tx, role: Role): Promise<boolean> {
+  return (await ids.get(REMOVED_ROLES + role.uuid)) !== undefined;
+}
+
 /**
  * Clears away at most `idsMax` secret ids whose role is gone or whose time is over by `now`. Returns how many rows
  * it looked at; 0 when nothing is to be done.

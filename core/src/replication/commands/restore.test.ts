@@ -18,6 +18,7 @@ test('a primary goes back to its snapshot, its secondary follows, and what the s
   assert.equal(await a.read('seed/4'), 'value 4');
   assert.equal(await a.read('later/0'), undefined);
   const [set, ...more] = await a.replication.strandedSets();
+  assert.equal(set?.cause, 'restore');
   assert.deepEqual(more, []);
   assert.deepEqual([set?.to, set?.records, set?.complete], [before.index, 7, true]);
   await world.until('b follows', () => b.inSync(a));

@@ -180,7 +180,7 @@ async function keepWhatIsMissing(runtime: Runtime, staged: Staged, setId: string
   const known = await hashAt(ledger, index);
   const fork = known === hash ? index : undefined;
   const facts = { setId, fork, assumed: Math.min(index, last.index), now: env.clock.now() };
-  const { set, before } = await keepStranded(barrier, ledger, facts);
+  const { set, before } = await keepStranded(barrier, ledger, { ...facts, cause: 'restore' });
   if (before === undefined) runtime.setStrandedSets(runtime.strandedSets() + 1);
   runtime.log.write(
     set.complete ? 'info' : 'warn',

@@ -36,6 +36,8 @@ export type StrandedSet = {
   readonly lastTime: number;
   /** False when the log did not reach back to the fork: then replaced entries were kept as well. */
   readonly complete: boolean;
+  /** Absent when this cluster began to follow another history, and in all sets of release 0.1.0. */
+  readonly cause?: 'restore';
 };
 
 /** One change in a set; values stay sealed. */
@@ -72,6 +74,7 @@ export async function keepStranded(
     readonly fork: number | undefined;
     readonly assumed: number | undefined;
     readonly now: number;
+    readonly cause?: 'restore';
   },
 ): Promise<Kept> {
   const head = ledger.head();
@@ -126,6 +129,7 @@ export async function keepStranded(
     firstTime,
     lastTime,
     complete: facts.fork !== undefined && from === wanted,
+    ...(facts.cause && { cause: facts.cause }),
   };
   await store.transact(async (tx) => {
     // The first one is from before the repair, which may have replaced it since.

@@ -71,6 +71,11 @@ function setsText(data: TreeMap): readonly (string | false)[] {
       first_time: 'First',
       last_time: 'Last',
     }),
+    ...sets.map(
+      (set) =>
+        set.get('cause') === 'restore' &&
+        `The set ${textOf(set.get('id'))} holds the writes that a restore undid.`,
+    ),
     sets.length === 0
       ? 'There are no stranded sets here or on a connected secondary.'
       : 'Choose a set with -id.',
@@ -90,12 +95,13 @@ async function list(call: Call<typeof FLAGS>, client: Client, id: string): Promi
     const writes = rowsOf(data.get('writes'));
     const count = (state: string) => writes.filter((write) => write.get('state') === state).length;
     const others = numberOf(data.get('other_changes'));
+    const keeper = textOf(data.get('kept_by')) || 'this cluster';
     return [
-      `Stranded set ${textOf(data.get('id'))}, kept by ${textOf(data.get('kept_by')) || 'this cluster'}: ${count('ready')} ready, ${count('conflict')} in conflict, ${count('same')} here already.`,
+      `Stranded set ${textOf(data.get('id'))}, kept by ${keeper}: ${count('ready')} ready, ${count('conflict')} in conflict, ${count('same')} here already.`,
       rowsTable(writes, { path: 'Path', action: 'Action', time: 'Time', state: 'State', cas: 'CAS' }),
       count('ready') > 0 && 'Name the paths to put back, or give -all.',
       others > 0 &&
-        `Other changes (tokens, mounts, settings), which cannot be put back: ${others}.\n"${call.program} operator dr revived" lists the revocations among them.`,
+        `Other changes (tokens, mounts, settings), which cannot be put back: ${others}.\nThis counts storage entries: one request often changes several.\n"${call.program} operator dr stranded ${id}" on ${keeper} names them.\n"${call.program} operator dr revived" lists the revocations among them.`,
     ];
   });
   return 0;

@@ -152,3 +152,33 @@ test('a lost write takes no key material away from this cluster without its cas'
   assert.deepEqual(await list('action', 'state'), ['destroy conflict', 'destroy conflict', 'write same']);
   assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back', 'put-back', 'same']);
 });
+
+const role = (site: Site, name: string, role_id: string) => site.write(`auth/apps/role/${name}`, { role_id });
+
+test('an AppRole role comes back with its role id, unless another role has taken that', async () => {
+  const { b, list, putBack } = await failover({
+    before: (a) => a.write('sys/auth/apps', { type: 'approle' }),
+    lost: (a) => role(a, 'shop', 'one').then(() => role(a, 'late', 'two')),
+    since: (b) => role(b, 'other', 'two'),
+  });
+  assert.deepEqual(await list('path'), ['auth/apps/role/shop', 'auth/apps/role/late']);
+  assert.deepEqual(await putBack({ all: true }), ['put-back', 'failed']);
+  assert.deepEqual(await list('state'), ['same', 'ready']);
+  const secret_id = (await b.write('auth/apps/role/shop/secret-id', {})).text('data.secret_id');
+  const login = await b.write('auth/apps/login', { role_id: 'one', secret_id });
+  assert.equal(login.at('auth.metadata.role_name'), 'shop');
+});
+
+test('an AppRole role that this cluster deleted waits until its secret ids are gone', async () => {
+  const { b, putBack, listedCas } = await failover({
+    async before(a) {
+      await a.write('sys/auth/apps', { type: 'approle' });
+      for (const name of ['shop', 'old']) await role(a, name, name);
+    },
+    lost: (a) => role(a, 'shop', 'new').then(() => a.send('delete', 'auth/apps/role/old')),
+  });
+  await b.send('delete', 'auth/apps/role/shop');
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['failed', 'put-back']);
+  await role(b, 'heir', 'old');
+  assert.equal((await b.read('auth/apps/role/heir/role-id')).at('data.role_id'), 'old');
+});

@@ -30,6 +30,7 @@ export function setJson(set: StrandedSet): Json {
     first_time: set.records === 0 ? null : rfc3339(set.firstTime),
     last_time: set.records === 0 ? null : rfc3339(set.lastTime),
     complete: set.complete,
+    ...(set.cause && { cause: set.cause }),
   };
 }
 
