@@ -43,6 +43,8 @@ test('a search finds names in every folder and version of kv, each once however 
     'secret/early/db',
   ];
   assert.deepEqual(await search({ query: 'db' }), all);
+  for (const query of ['web*', '*web*', 'secret/*/web'])
+    assert.deepEqual(await search({ query }), ['secret/team/web']);
   assert.deepEqual(await search({ query: 'db', limit: 1 }), all);
   assert.deepEqual(await search({ query: ' db  BU\u0308RO ' }), ['secret/team/Büro-DB']);
   assert.deepEqual(await search({ query: 'db', path: '/secret/hr', limit: 1 }), ['secret/hr/open/db']);

@@ -52,7 +52,10 @@ export async function searchSecrets(search: Search, world: World): Promise<Found
 /** Every word has to occur. Only a word with a slash looks at the mount too: "secret" would fit all of `secret/`. */
 function matcherOf(query: string): (mount: string, path: string) => boolean {
   const folded = (text: string) => text.normalize('NFC').toLowerCase();
-  const words = folded(query).trim().split(/\s+/);
+  // People type `stripe*`. A word fits anywhere in a name, so a star only parts words.
+  const words = folded(query)
+    .trim()
+    .split(/[\s*]+/);
   return (mount, path) => {
     const name = folded(path);
     return words.every((word) => (word.includes('/') ? folded(mount) + name : name).includes(word));
