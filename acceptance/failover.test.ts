@@ -7,8 +7,10 @@ import { get, inSync, put, type Site, startPair } from './site.ts';
 
 const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 
+const envOf = ({ node, rootToken }: Site) => ({ ...node.clientEnv(rootToken), XDG_CACHE_HOME: node.folder });
+
 async function dr(site: Site, words: string, status = 0): Promise<string> {
-  const env = { ...site.node.clientEnv(site.rootToken), XDG_CACHE_HOME: site.node.folder };
+  const env = envOf(site);
   const done = await runCli(['operator', 'dr', ...words.split(' ')], { env, stdin: site.keys.join('\r\n') });
   assert.equal(done.status, status, done.stderr);
   return done.stdout || done.stderr;
@@ -44,10 +46,14 @@ test('failover, follow and failback: one command each, and a report with the exa
   );
   await a.unseal();
   await until('a is fenced', async () => (await a.drStatus()).role === 'fenced');
+  assert.match(await dr(a, 'revived', 2), /is fenced.*operator dr follow/s);
+  const keyless = await runCli(['operator', 'dr', 'follow'], { env: envOf(a), stdin: '' });
+  assert.match(keyless.stderr, /ordinary tokens in -dr-token/);
   assert.match(await dr(a, 'follow'), /1 record of a never reached b/);
   const { missing } = JSON.parse(await dr(b, 'report -format=json'));
   assert.deepEqual([missing.exact, missing.records], [true, 1]);
 
+  assert.match(await dr(a, `failback -dr-token=${a.rootToken}`, 2), /denied.*the root token included/s);
   const failback = dr(a, 'failback -key-link');
   const attempt = () => a.must('GET', `${CEREMONY}/attempt`);
   await until('the link is made', async () => (await attempt()).started);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { exactNumber } from '@holdfast/core/base/json';
 import { run } from '../cli/src/run.ts';
+import { fakeServer } from '../cli/src/testing/fake-server.ts';
 import { pretendedHost } from '../cli/src/testing/pretended-host.ts';
 import { get, put, startSite } from './site.ts';
 
@@ -65,8 +66,27 @@ test('a mount follows its move, and outlasts its removal until -overwrite', asyn
   assert.equal((await here.call('GET', 'moved/data/own')).status, 404);
 });
 
-test('a wrong token, a closed sys/raw and one cluster on both sides end the run before it begins', async () => {
+test('a wrong token, an unknown authority, -source-raw at a Holdfast and one cluster on both sides end the run before it begins', async () => {
   assert.match((await moveIn([], 'wrong')).stderr, /the old server answers 403/);
-  assert.match((await moveIn(['-source-raw'])).stderr, /raw_storage_endpoint/);
+  assert.match((await moveIn(['-source-raw'])).stderr, /is a Holdfast.*snapshot/);
+  assert.match((await moveIn(['-source-ca-cert='])).stderr, /x509: .*-source-ca-cert/s);
   assert.match((await moveIn([], here.rootToken, here)).stderr, /the same cluster/);
+});
+
+test('a closed sys/raw of a Vault names the setting that opens it', async () => {
+  await using vault = await fakeServer();
+  vault.answer('GET /v1/sys/mounts', { status: 200, body: '{"data":{"sys/":{"uuid":"u"}}}' });
+  vault.answer('GET /v1/sys/import/journal/none', { status: 403, body: '{"errors":["permission denied"]}' });
+  assert.match(
+    (await moveIn([`-source-address=${vault.address}`, '-source-raw'])).stderr,
+    /raw_storage_endpoint/,
+  );
+});
+
+test('the report advises a snapshot for what a Holdfast hides', async () => {
+  await old.must('POST', 'sys/mounts/transit', { type: 'transit' });
+  await old.must('POST', 'transit/keys/app', {});
+  const { stdout } = await moveIn(['-dry-run']);
+  assert.match(stdout, /not exportable.*a snapshot/);
+  assert.doesNotMatch(stdout, /-source-raw/);
 });

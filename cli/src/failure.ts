@@ -42,5 +42,13 @@ export async function orFail<T>(what: string, promise: Promise<T>, code: Failure
   }
 }
 
+/** For `catch`: adds `hint` as a paragraph to a Failure that says `words`. */
+export function hinting(words: RegExp, hint: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof Failure) || !words.test(error.message)) throw error;
+    throw new Failure(error.code, `${error.message.trimEnd()}\n\n${hint}`);
+  };
+}
+
 /** Base of what a request can fail with: an error answer, or no answer. */
 export class RequestError extends Error {}

@@ -160,15 +160,21 @@ async function runCommand(
       return 1;
     }
     if (error instanceof Failure) {
-      screen.error(error.message);
+      screen.error(withWayOut(error.message, program));
       return error.code;
     }
     if (error instanceof RequestError) {
-      screen.error(error.message);
+      screen.error(withWayOut(error.message, program));
       return 2;
     }
     throw error;
   }
+}
+
+/** Any command may meet a fenced cluster, whose refusal names only the steps of Vault's API. */
+function withWayOut(message: string, program: string): string {
+  if (!message.includes('* this cluster is fenced: ')) return message;
+  return `${message.trimEnd()}\n\n"${program} operator dr follow" makes this cluster a standby of the one that serves, in one step.`;
 }
 
 /** Reads the flags. Throws FlagError. */

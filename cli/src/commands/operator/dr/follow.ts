@@ -14,6 +14,8 @@ Usage: {program} operator dr follow [options]
       $ {program} operator dr follow -dry-run
       $ {program} operator dr follow
 
+  A replaced primary also takes one of its ordinary tokens in -dr-token.
+
   In a script, with a prepared token:
 
       $ {program} operator dr follow -cluster=frankfurt -dr-token=- < token.txt

@@ -14,6 +14,8 @@ const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
 const LOOK_MS = 500;
+const WHOSE_KEYS =
+  "A standby takes the primary's key shares. Its own earlier keys ended when it became a standby.";
 
 /** Throws Failure; an attempt that fails is given up, so that the next one can begin. */
 export async function makeToken(call: BaseCall, client: Client, byLink = false): Promise<string> {
@@ -88,6 +90,7 @@ async function collectShares(call: BaseCall, client: Client, attempt: TreeMap): 
       const now = await client.json('GET', ATTEMPT);
       if (textOf(now.get('nonce')) !== nonce) throw posting(error);
       call.terminal.error(`Error posting unseal key: ${error.message}`);
+      if (error.message.includes('generation aborted')) call.terminal.warn(WHOSE_KEYS);
       progress = numberOf(now.get('progress'));
     }
   }

@@ -65,7 +65,7 @@ for (const input of [{ typed: 'wrong\nright' }, { stdin: 'wrong\nright' }]) {
     );
     const { code, text, asked } = await promote(server, input);
     assert.equal(code, 0, text);
-    assert.match(text, /root generation aborted: wrong/);
+    assert.match(text, /root generation aborted: wrong.*the primary's key shares/s);
     assert.equal(
       asked.some(({ method }) => method === 'DELETE'),
       false,

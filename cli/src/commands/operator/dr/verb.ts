@@ -8,7 +8,7 @@ import { placeOf } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
-import { Failure, orFail } from '../../../failure.ts';
+import { Failure, hinting, orFail } from '../../../failure.ts';
 import { type FlagValues, flags } from '../../../flags/flag.ts';
 import { askHidden } from '../../../input/hidden.ts';
 import { printData } from '../../../output/print.ts';
@@ -18,6 +18,7 @@ import { askDr, checksText, hanging } from './answers.ts';
 import { findWhoServes, orSayWhoServes, servingText } from './known-clusters.ts';
 import { makeToken } from './make-token.ts';
 import { printReport } from './report.ts';
+import { tokenHint } from './token-hint.ts';
 
 export const VERB_FLAGS = flags({
   cluster: { kind: 'string', usage: 'Name of the cluster that you mean. Any other cluster refuses.' },
@@ -59,6 +60,9 @@ export const JOIN_FLAGS = flags({
       'Token that may make secondary tokens on the cluster that serves; "-" reads a line of stdin. The default is your token.',
   },
 });
+
+/** A refusal by the cluster that serves names "primary_token", and concerns that token. */
+const OWN_DENIAL = /^(?!.*primary_token).*permission denied/s;
 
 type VerbCall = BaseCall & {
   readonly flags: FlagValues<typeof VERB_FLAGS> &
@@ -127,11 +131,17 @@ async function planText(call: VerbCall, client: Client, plan: Plan): Promise<str
 async function order(call: VerbCall, client: Client, plan: Plan): Promise<Report> {
   const given = await secretOf(call, call.flags['dr-token'], 'DR operation token');
   const fields = await fieldsOf(call, client, plan);
+  if (given === '' && plan.verb === 'follow' && (await isFenced(client)))
+    call.terminal.warn(
+      'In place of key shares, this replaced primary takes one of its ordinary tokens in -dr-token.',
+    );
   const token = given || (await makeToken(call, client.forPreflight(), call.flags['key-link']));
   const body = { ...fields, dr_operation_token: token };
   try {
     for (;;) {
-      const report = await orFail(`Error in the ${plan.verb}`, askDr<Report>(client, plan.verb, body));
+      const report = await orFail(`Error in the ${plan.verb}`, askDr<Report>(client, plan.verb, body)).catch(
+        hinting(OWN_DENIAL, tokenHint(call.program)),
+      );
       if (report.state !== 'waiting') return report;
       call.terminal.warn(report.summary);
     }
@@ -143,6 +153,13 @@ async function order(call: VerbCall, client: Client, plan: Plan): Promise<Report
         .write('sys/replication/dr/secondary/operation-token/delete', { dr_operation_token: token })
         .catch(() => {});
   }
+}
+
+function isFenced(client: Client): Promise<boolean> {
+  return askDr<{ role?: string }>(client.forPreflight(), 'status').then(
+    ({ role }) => role === 'fenced',
+    () => false,
+  );
 }
 
 async function fieldsOf(call: VerbCall, client: Client, plan: Plan): Promise<Struct> {

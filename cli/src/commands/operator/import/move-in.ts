@@ -1,7 +1,7 @@
 /** One run, from the checks to the report. */
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
-import { Failure, orFail, RequestError } from '../../../failure.ts';
+import { Failure, hinting, orFail, RequestError } from '../../../failure.ts';
 import { mapOf, textOf } from '../../../output/tree.ts';
 import { BEGUN, Journal } from './journal.ts';
 import { bringMounts } from './mounts.ts';
@@ -10,13 +10,25 @@ import { policies, reportTheRest, serverSettings } from './parts/system.ts';
 import { type Refused, reconcile, settle } from './reconcile.ts';
 import { Report } from './report.ts';
 import { isExcluded, type Options, type Place, type Run, type Sections } from './section.ts';
-import { Server } from './server.ts';
+import { ItemFailure, Server } from './server.ts';
+
+/** Only Holdfast answers at this path. */
+const EMPTY_JOURNAL = 'sys/import/journal/none';
+const RAW_OF_HOLDFAST =
+  '-source-raw reads only the storage of Vault and OpenBao. Copy a whole Holdfast with a snapshot or by DR replication.';
+const SOURCE_TLS =
+  'The old server has its own TLS flags: -source-ca-cert for its authority, -source-tls-server-name for its name.';
 
 export async function moveIn(call: BaseCall, from: Client, to: Client, options: Options): Promise<ExitCode> {
   const source = new Server(from, 'the old server');
   const target = new Server(to, 'this server');
-  const origin = await orFail('Error reading the old server', originOf(source));
-  const report = new Report(call, options);
+  const origin = await orFail('Error reading the old server', originOf(source)).catch(
+    hinting(/x509:/, SOURCE_TLS),
+  );
+  const fromHoldfast = await orFail('Error reading the old server', isHoldfast(source));
+  if (fromHoldfast && options.readsRaw)
+    throw new Failure(2, `The old server is a Holdfast. ${RAW_OF_HOLDFAST}`);
+  const report = new Report(call, { ...options, fromHoldfast });
   const run: Run = { ...options, source, target, report, origin };
   await orFail('Error checking the servers', check(run));
   try {
@@ -61,10 +73,20 @@ async function originOf(server: Server): Promise<string> {
   return uuid;
 }
 
+/** False also for release 0.1.0, and for a token without sudo. */
+async function isHoldfast(server: Server): Promise<boolean> {
+  try {
+    return (await server.read(EMPTY_JOURNAL)) !== undefined;
+  } catch (error) {
+    if (!(error instanceof ItemFailure)) throw error;
+    return false;
+  }
+}
+
 async function check({ source, target, origin, readsRaw, isDry }: Run): Promise<void> {
   if ((await originOf(target)) === origin)
     throw new Failure(1, '-source-address and -address name the same cluster.');
-  if ((await target.read('sys/import/journal/none')) === undefined) {
+  if ((await target.read(EMPTY_JOURNAL)) === undefined) {
     throw new Failure(
       2,
       'The server at -address lacks sys/import. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.',
@@ -73,7 +95,7 @@ async function check({ source, target, origin, readsRaw, isDry }: Run): Promise<
   if (readsRaw && (await source.list('sys/raw/core')).length === 0) {
     throw new Failure(
       2,
-      'The old server keeps sys/raw closed. Start it with raw_storage_endpoint = true, or leave out -source-raw.',
+      `The old server keeps sys/raw closed. Start it with raw_storage_endpoint = true, or leave out -source-raw.\n${RAW_OF_HOLDFAST}`,
     );
   }
   const journal = await new Journal(target, [origin]).load();

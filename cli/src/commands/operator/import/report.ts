@@ -9,23 +9,26 @@ import { ItemFailure } from './server.ts';
 const CHANGES = ['created', 'updated', 'deleted', 'unchanged'] as const;
 export type Change = (typeof CHANGES)[number];
 
+type ReportOptions = Options & { readonly fromHoldfast: boolean };
 type Remark = { readonly path: string; readonly reason: string };
 
 /** Paths below one reason, without -verbose. */
 const SHOWN_MAX = 10;
 const PROGRESS_MS = { terminal: 100, log: 5000 } as const;
+/** The end of a reason that holds only for Vault and OpenBao. */
+const RAW_ADVICE = /(?:, or give|;) -source-raw.*/;
 const CLEAR_LINE = '\r\x1b[K';
 
 export class Report {
   readonly #call: BaseCall;
-  readonly #options: Options;
+  readonly #options: ReportOptions;
   readonly #counts = new Map<string, Record<Change, number>>();
   readonly #changes: { readonly path: string; readonly change: Change }[] = [];
   readonly #left: Remark[] = [];
   readonly #failed: Remark[] = [];
   #toldAt = performance.now();
 
-  constructor(call: BaseCall, options: Options) {
+  constructor(call: BaseCall, options: ReportOptions) {
     this.#call = call;
     this.#options = options;
   }
@@ -39,7 +42,10 @@ export class Report {
 
   /** Something cannot come along, and another run would not change that. */
   leave(path: string, reason: string): undefined {
-    this.#left.push({ path, reason });
+    const told = this.#options.fromHoldfast
+      ? reason.replace(RAW_ADVICE, '; a snapshot or DR replication brings everything')
+      : reason;
+    this.#left.push({ path, reason: told });
   }
 
   fail(path: string, reason: string): undefined {

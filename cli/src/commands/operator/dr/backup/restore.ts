@@ -82,5 +82,12 @@ function doneText({ program }: BaseCall, restored: BackupRestored): string {
     restored.sealed
       ? 'The server is sealed. Unseal it with the keys of that time.'
       : `"${program} operator dr stranded" lists the later writes.`,
+    'Tokens and other credentials that were revoked after that time work again.',
+    ...(restored.sealed
+      ? []
+      : [
+          `"${program} operator dr revived" lists them, and revokes them with -revoke.`,
+          `"${program} operator dr put-back" brings back the later writes that you choose.`,
+        ]),
   ].join('\n');
 }

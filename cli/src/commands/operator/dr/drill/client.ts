@@ -2,9 +2,10 @@
 import type { DrillStatus } from '@holdfast/api/drill';
 import { pastedText } from '@holdfast/api/text';
 import type { Client } from '../../../../client/client.ts';
-import { Failure } from '../../../../failure.ts';
+import { hinting } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { askDr } from '../long-work.ts';
+import { tokenHint } from '../token-hint.ts';
 
 export const operationTokenFlag = flags({
   'dr-token': {
@@ -24,9 +25,5 @@ export function drillStatus(client: Client): Promise<DrillStatus> {
 
 /** Adds to a refusal of the token where a better one comes from. */
 export function explained<T>(client: Client, answer: Promise<T>): Promise<T> {
-  return answer.catch((error: unknown) => {
-    if (!(error instanceof Failure) || !/permission denied|operation token/i.test(error.message)) throw error;
-    const hint = `A DR secondary needs -dr-token. Key holders make one with "${client.settings.program} operator dr token".`;
-    throw new Failure(2, `${error.message.trimEnd()}\n\n${hint}`);
-  });
+  return answer.catch(hinting(/permission denied|operation token/i, tokenHint(client.settings.program)));
 }

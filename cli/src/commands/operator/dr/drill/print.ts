@@ -2,6 +2,9 @@
 import type { DrillRecord } from '@holdfast/api/drill';
 import { columns, table } from '../../../../output/table.ts';
 
+const API_PATHS =
+  'A check takes an API path. In a versioned key-value engine that has data/ behind the mount: secret/data/app.';
+
 export function recordText(record: DrillRecord): string {
   const { cluster_name, time_to_serve_ms, checks } = record;
   const facts = columns([
@@ -14,11 +17,15 @@ export function recordText(record: DrillRecord): string {
     ...record.warnings.map((warning) => ['Warning', warning]),
   ]);
   const rows = checks.map(({ name, passed, detail }) => [name, passed ? 'passed' : 'FAILED', detail]);
+  const lacksData = checks.some(
+    ({ name, detail }) => detail.startsWith('status 404 instead') && !name.includes('/data/'),
+  );
   return [
     record.passed
       ? `The drill passed: a copy of ${cluster_name} served after ${time_to_serve_ms} ms.`
       : `The drill of ${cluster_name} FAILED: ${record.error}.`,
     facts,
     ...(rows.length > 0 ? [table([['Check', 'Result', 'Detail'], ...rows])] : []),
+    ...(lacksData ? [API_PATHS] : []),
   ].join('\n\n');
 }

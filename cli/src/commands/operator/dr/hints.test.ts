@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from '../../../run.ts';
+import { fakeServer } from '../../../testing/fake-server.ts';
+import { pretendedHost } from '../../../testing/pretended-host.ts';
+
+/** `answers` has the data of each path below sys/replication/dr/, or the text of its 403. */
+async function dr(words: string, answers: Readonly<Record<string, object | string>>): Promise<string> {
+  await using server = await fakeServer();
+  for (const [path, data] of Object.entries(answers)) {
+    const [status, body] = typeof data === 'string' ? [403, { errors: [data] }] : [200, { data }];
+    for (const method of ['GET', 'PUT', 'POST'])
+      server.answer(`${method} /v1/sys/replication/dr/${path}`, { status, body: JSON.stringify(body) });
+  }
+  const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+  await run(host, 'holdfast', ['operator', 'dr', ...words.split(' ')]);
+  return host.out() + host.err();
+}
+
+test('put-back names the set of a restore, and where the other changes are listed', async () => {
+  const answers = {
+    'put-back': { sets: [{ id: '1-a' }, { id: '2-b', cause: 'restore' }] },
+    'put-back/1-a': { id: '1-a', kept_by: 'paris', other_changes: 7 },
+  };
+  assert.deepEqual((await dr('put-back', answers)).match(/\S+(?= holds .* a restore)/g), ['2-b']);
+  assert.match(await dr('put-back -id=1-a', answers), /storage entries.*dr stranded 1-a" on paris/s);
+});
+
+test('a restore warns that revoked tokens work again', async () => {
+  const text = await dr('backup restore main', { 'backup/restore': { sealed: false } });
+  assert.match(text, /work again.*dr revived.*dr put-back/s);
+});
+
+test('a drill explains a refused root token, and a 404 for a path without data/', async () => {
+  assert.match(
+    await dr('drill -dr-token=root', { 'drill/start': 'permission denied' }),
+    /root token included/,
+  );
+  const missing = (name: string) => {
+    const checks = [{ name, detail: 'status 404 instead of 2xx' }];
+    const record = { id: '1', finished: '', root: '', warnings: [], checks };
+    return dr('drill', {
+      'drill/start': { id: '1' },
+      'drill/status': { running: null },
+      'drill/record/1': { record },
+    });
+  };
+  assert.match(await missing('GET secret/shop'), /data\/ behind the mount/);
+  assert.doesNotMatch(await missing('GET secret/data/shop'), /behind the mount/);
+});
