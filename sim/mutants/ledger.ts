@@ -100,7 +100,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     name: 'lost-wake-up',
     file: 'ledger/journal.ts',
     find: 'if (this.#content.head.index > index) return resolve();',
-    replace: 'if (index < 0) return resolve();',
+    replace: 'if (index < 0) return resolve();\nindex = Math.max(index, this.#content.head.index);',
     breaks: 'a follower is not told of what was written while it was away',
   },
   {

@@ -48,6 +48,9 @@ export type MachineOptions = {
 /** How long an API call waits for its answer, ms. */
 const CALL_MS_MAX = 10_000;
 
+/** Long enough that requests arrive meanwhile. */
+const AUDIT_OPEN_MS = 30;
+
 export class Machine {
   readonly name: string;
   readonly address: string;
@@ -243,14 +246,17 @@ export class Machine {
       },
       outside: this.options.outside(process),
       backends: [...BACKENDS, accountsBackend],
-      openAuditDevice: async () => ({
-        write: async (line) => {
-          if (this.auditFails) throw new Fault('the audit disk is full');
-          watch.audited(this, line);
-        },
-        reopen: async () => undefined,
-        close: async () => undefined,
-      }),
+      openAuditDevice: async () => {
+        await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));
+        return {
+          write: async (line) => {
+            if (this.auditFails) throw new Fault('the audit disk is full');
+            watch.audited(this, line);
+          },
+          reopen: async () => undefined,
+          close: async () => undefined,
+        };
+      },
       hostFacts: async () => ({
         clusterPorts: [{ address }],
         certificates: [],
