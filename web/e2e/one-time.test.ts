@@ -1,6 +1,7 @@
 /** The engines for SSH and TOTP in a real browser. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
@@ -87,8 +88,10 @@ test('a TOTP key shows its QR code, gives a code, and validates it once', async 
   await visitor.follow('Create key');
   for (const label of ['Name', 'Issuer', 'Account name']) await visitor.fill(label, 'shop');
   await visitor.press('Create key');
-  await visitor.page.waitForFunction(
-    "document.querySelector('canvas')?.getContext('2d')?.getImageData(0, 0, 1, 1).data[0] === 255",
+  await until('the code is drawn', () =>
+    visitor.page.evaluate<boolean>(
+      "document.querySelector('canvas')?.getContext('2d')?.getImageData(0, 0, 1, 1).data[0] === 255",
+    ),
   );
   await visitor.press('Done');
   await visitor.press('Get code');
