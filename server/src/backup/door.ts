@@ -13,7 +13,7 @@ export type Door = Disposable & { readonly address: string };
 
 export async function openDoor(carry: (question: Question) => Promise<DrillAnswer>): Promise<Door> {
   const server = createServer(async (request, response) => {
-    restoreMethod(request, (listener) => response.once('finish', listener));
+    restoreMethod(request);
     response.setHeader('content-type', 'application/json');
     try {
       const { status, headers, body } = await carry(await questionOf(request));

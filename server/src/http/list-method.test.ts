@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { makeDevCertificates } from '../dev/dev-certificates.ts';
 import { systemClock } from '../process/world.ts';
+import { continueWithList, restoreMethod } from './list-method.ts';
 import { openEdge, RawClient } from './testing/edge.ts';
 
 const head = (method: string, path: string, body = '') => [
@@ -39,6 +43,29 @@ test('LIST in either case is a list, on a connection that goes on', async () => 
     ],
   );
   assert.equal(edge.requests[1]?.remoteAddress, '127.0.0.1');
+});
+
+test('LIST stays LIST when the client sends again before the server has finished the answer', async (t) => {
+  const methods: unknown[] = [];
+  let finish = (): unknown => undefined;
+  const server = createServer((request, response) => {
+    restoreMethod(request);
+    methods.push(request.method);
+    finish();
+    finish = () => response.end();
+    response.writeHead(200, { 'content-length': 2 }).write('{}');
+  });
+  server.on('clientError', (error, socket) => continueWithList(server, error, socket as Socket));
+  let parsers = 0;
+  server.on('connection', () => parsers++);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  using client = new RawClient((server.address() as AddressInfo).port);
+  for (const path of ['a', 'b', 'c', 'd']) {
+    client.send(head('LIST', path));
+    await client.answer();
+  }
+  assert.deepEqual({ methods, parsers }, { methods: ['LIST', 'LIST', 'LIST', 'LIST'], parsers: 2 });
 });
 
 test('a body that begins like a request stays a body', async () => {

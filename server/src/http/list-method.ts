@@ -19,11 +19,12 @@ const UNSERVED = 'LOCK';
 /** The connection as the parser sees it. Requests begin where a chunk does, except those sent ahead (pipelined). */
 class ListConnection extends Duplex {
   readonly #socket: Socket;
-  #betweenRequests = true;
+  /** Behind a complete request the next one begins. Undefined while the parser reads a head. */
+  #latest: Pick<IncomingMessage, 'complete'> | undefined = { complete: true };
 
   /** What only the real connection knows, such as the certificates of TLS. */
   get socket(): Socket {
-    return this.#socket;
+    return this.#socket instanceof ListConnection ? this.#socket.socket : this.#socket;
   }
 
   constructor(socket: Socket) {
@@ -51,9 +52,9 @@ class ListConnection extends Duplex {
     return 'encrypted' in this.#socket && this.#socket.encrypted === true;
   }
 
-  /** The server has answered: what comes next is the head of a request. */
-  answered(): void {
-    this.#betweenRequests = true;
+  /** The end of the answer would be too late a sign: a client may send again before this process hears of it. */
+  parsed(request: IncomingMessage | undefined): void {
+    this.#latest = request;
   }
 
   setTimeout(ms: number, listener?: () => void): this {
@@ -79,8 +80,8 @@ class ListConnection extends Duplex {
 
   /** `chunk` with the method replaced when a request begins in it. */
   #translated(chunk: Buffer): Buffer {
-    if (!this.#betweenRequests) return chunk;
-    this.#betweenRequests = false;
+    if (this.#latest?.complete !== true) return chunk;
+    this.#latest = undefined;
     const method = chunk.subarray(0, 5).toString('latin1');
     const shown = LIST.test(method) ? STAND_IN : method === `${STAND_IN} ` ? UNSERVED : undefined;
     return shown === undefined ? chunk : Buffer.concat([Buffer.from(shown, 'latin1'), chunk.subarray(4)]);
@@ -135,6 +136,8 @@ export function continueWithList(server: Server | HttpsServer, error: ParseError
   if (error.code !== 'HPE_INVALID_METHOD' || error.rawPacket === undefined) return false;
   if (!LIST.test(error.rawPacket.subarray(0, 5).toString('latin1'))) return false;
   releaseParser(socket);
+  // Only the newest stream may translate, or it would take the stand-in for a real LINK.
+  if (socket instanceof ListConnection) socket.parsed(undefined);
   const connection = new ListConnection(socket);
   server.emit(server instanceof HttpsServer ? 'secureConnection' : 'connection', connection);
   connection.begin(error.rawPacket);
@@ -147,9 +150,9 @@ export function socketOf({ socket }: IncomingMessage): Socket {
 }
 
 /** Gives a request its real method back. To be called first for every request. */
-export function restoreMethod(request: IncomingMessage, answered: (listener: () => void) => void): void {
+export function restoreMethod(request: IncomingMessage): void {
   const connection: unknown = request.socket;
   if (!(connection instanceof ListConnection)) return;
   if (request.method === STAND_IN) request.method = 'LIST';
-  answered(() => connection.answered());
+  connection.parsed(request);
 }

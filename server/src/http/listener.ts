@@ -67,7 +67,7 @@ export async function openListener(
   let current = config;
   const secure = config.tls !== undefined;
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    restoreMethod(request, (listener) => response.once('finish', listener));
+    restoreMethod(request);
     connections.busy(request.socket, response);
     lingerWhenCut(request, response);
     limitBody(request, response, current.readTimeoutMs, () => {
