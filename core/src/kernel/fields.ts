@@ -18,6 +18,8 @@ export type Validated = {
   readonly fields: Readonly<Record<string, unknown>>;
   readonly given: ReadonlySet<string>;
   readonly warnings: readonly string[];
+  /** An ignored parameter is near to one that was not given. */
+  readonly isMisspelt: boolean;
 };
 
 const WRONG = Symbol('wrong type');
@@ -220,13 +222,15 @@ export function validateFields(
     }
   }
   const warnings: string[] = [];
+  let slips: readonly string[] = [];
   if (!endpoint.freeForm) {
     const unknown = Object.keys(body)
       .filter((name) => !Object.hasOwn(endpoint.fields, name))
       .sort();
     if (unknown.length > 0) {
       warnings.push(`Endpoint ignored these unrecognized parameters: [${unknown.join(' ')}]`);
-      warnings.push(...meant(endpoint, unknown, given));
+      slips = meant(endpoint, unknown, given);
+      warnings.push(...slips);
     }
     if (replaced.length > 0) {
       warnings.push(
@@ -234,5 +238,5 @@ export function validateFields(
       );
     }
   }
-  return { fields, given, warnings };
+  return { fields, given, warnings, isMisspelt: slips.length > 0 };
 }

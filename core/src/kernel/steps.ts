@@ -284,8 +284,9 @@ function compose(pass: Pass): void {
   if (response === undefined) throw new AssertionError('nothing to answer');
   if (response.bare !== undefined || response.raw !== undefined) return;
   if (response.status === 204) {
-    if (pass.warnings.length === 0) return;
-    // Warnings need a body.
+    // Clients repeat the path's name and send fields of other versions, and Vault still answers 204. Other warnings get a body.
+    const routine = pass.validated?.isMisspelt === false ? pass.validated.warnings : [];
+    if (pass.warnings.every((warning) => routine.includes(warning))) return;
     pass.response = { ...response, status: 200 };
   }
   if (response.envelope !== undefined) {

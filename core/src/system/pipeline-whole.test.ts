@@ -269,3 +269,10 @@ test('a policy about an entity holds for its id in any letter case', async () =>
   const token = limited.body.auth.client_token;
   for (const one of [path, upper]) assert.equal((await ask('read', one, { token })).status, 403, one);
 });
+
+test('a repeated name and a field of another version leave a 204 as it is, as in Vault', async () => {
+  const { ask } = await node();
+  for (const body of [{ role_name: 'r' }, { quite_another_field: true }]) {
+    assert.equal((await ask('update', 'auth/token/roles/r', { body })).status, 204);
+  }
+});
