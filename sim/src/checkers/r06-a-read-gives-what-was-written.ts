@@ -26,6 +26,7 @@ function checkRead(world: World, read: Operation): void {
   const calls = world.operations.all.filter(
     ({ subject, kind }) => subject === read.subject && (kind === 'put' || kind === 'delete'),
   );
+  if (awaitsReplica(world, read) && isLastAcknowledged(calls, got)) return;
   const madeBy = (fact: Fact | undefined) => calls.find((call) => fact !== undefined && call.fact === fact);
   const known = madeBy(facts.at(-1));
   if (known !== undefined) {
@@ -47,6 +48,19 @@ function checkRead(world: World, read: Operation): void {
       `#${read.number} read ${got ?? 'nothing'} of ${read.subject}, which nobody wrote here`,
     );
   }
+}
+
+/** The history already lacks what the database lost. The active node learns of that only when a replica takes over. */
+function awaitsReplica(world: World, { machine }: Operation): boolean {
+  return (
+    world.rolledBack.has(machine.name) &&
+    world.several.some(({ name, database }) => name === machine.name && !database.up)
+  );
+}
+
+function isLastAcknowledged(calls: readonly Operation[], got: string | undefined): boolean {
+  const last = calls.findLast(({ status }) => status === 204);
+  return last !== undefined && writtenBy(last) === got;
 }
 
 function writtenBy(call: Operation): string | undefined {
