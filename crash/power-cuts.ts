@@ -44,13 +44,18 @@ export function testPowerCuts(name: RecorderName): void {
   });
 
   test(`a disk that forgets what ${name} synced is noticed`, async () => {
-    // The same recording, as if every sync in its second half had done nothing.
+    // The same recording, as if the syncs of its second half had done nothing. It ends before the next table is written,
+    // because LevelDB may abort the process at a torn one.
     const { events, files } = recording.trace;
     const half = Math.floor(events.length / 2);
-    const lying = { files, events: events.filter((event, i) => event.kind !== 'sync' || i < half) };
+    const table = events.findIndex(
+      (event, i) => i > half && event.kind === 'create' && event.path.endsWith('.ldb'),
+    );
+    const untilTable = table < 0 ? events : events.slice(0, table);
+    const lying = { files, events: untilTable.filter((event, i) => event.kind !== 'sync' || i < half) };
     const random = seededRandom(SEED);
     let noticed = 0;
-    for (let i = 0; i < LIES; i++) {
+    for (let i = 0; i < LIES && noticed === 0; i++) {
       const image = powerCut(lying, lying.events.length - 1, random);
       if ((await checkImage(recording, image, join(folder, 'lie'))).length > 0) noticed += 1;
     }
