@@ -30,12 +30,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
   fuzz: { kind: 'proof', places: ['fuzz'] },
   soak: { kind: 'proof', places: ['soak'] },
   bench: { kind: 'test', places: ['bench'] },
-  acceptance: { kind: 'test', places: ['acceptance'], realTime: true },
-  manual: {
-    kind: 'proof',
-    places: ['docs-guide', 'operating', 'applications'].map((page) => `acceptance/${page}.test.ts`),
+  smoke: {
+    kind: 'test',
+    places: ['guide', 'failover', 'stored-data', 'node-vault'].map((name) => `acceptance/${name}.test.ts`),
     realTime: true,
   },
+  acceptance: { kind: 'proof', places: ['acceptance'], realTime: true },
   hosts: { kind: 'proof', places: ['acceptance/hosts'], realTime: true, alone: 1 },
   nodes: { kind: 'proof', places: ['acceptance/nodes', 'chaos/nodes.test.ts'], realTime: true, alone: 1 },
   packages: { kind: 'proof', places: ['packaging'], realTime: true, alone: 1 },
