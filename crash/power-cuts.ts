@@ -44,14 +44,12 @@ export function testPowerCuts(name: RecorderName): void {
   });
 
   test(`a disk that forgets what ${name} synced is noticed`, async () => {
-    // The same recording, as if the syncs of its second half had done nothing. It ends before the next table is written,
-    // because LevelDB may abort the process at a torn one.
+    // The recording up to its first table, as if the syncs of the second half had done nothing. LevelDB may abort the process
+    // at a torn table.
     const { events, files } = recording.trace;
-    const half = Math.floor(events.length / 2);
-    const table = events.findIndex(
-      (event, i) => i > half && event.kind === 'create' && event.path.endsWith('.ldb'),
-    );
+    const table = events.findIndex((event) => event.kind === 'create' && event.path.endsWith('.ldb'));
     const untilTable = table < 0 ? events : events.slice(0, table);
+    const half = Math.floor(untilTable.length / 2);
     const lying = { files, events: untilTable.filter((event, i) => event.kind !== 'sync' || i < half) };
     const random = seededRandom(SEED);
     let noticed = 0;
