@@ -4,8 +4,8 @@ import { paceOf } from '../base/pace.ts';
 
 /** From this many records a second on, the load counts as full. */
 const FULL_LOAD_PER_SECOND = 500;
-/** Under full load the work gets a twenty-fifth of the time. `npm run bench -- snapshot` shows what that costs. */
-const REST_PER_WORK = 24;
+/** Under full load the work gets a fortieth of the time. `npm run bench -- snapshot` shows what that costs. */
+const REST_PER_WORK = 39;
 /** The load is measured over at least this time, which is longer than a slow sync of the disk. */
 const WINDOW_MS = 100;
 /** Shorter rests are added up. */
