@@ -16,7 +16,7 @@ import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
 import { requests } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
-import { snapshot, snapshotSlices } from './measurements/snapshot.ts';
+import { snapshot } from './measurements/snapshot.ts';
 import { stalls } from './measurements/stalls.ts';
 import { start } from './measurements/start.ts';
 import { syncs } from './measurements/syncs.ts';
@@ -37,7 +37,6 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'two-cores': twoCores,
     stalls,
     snapshot,
-    'snapshot-slices': snapshotSlices,
   },
   scale: { 'stored-certs': storedCertificates, tokens, policies, secondaries },
   context: { floors, syncs, etcd },
