@@ -1,7 +1,9 @@
 'use strict';
 // Entry of the program for Node.js; `bin/holdfast` starts it with the right flags. Runs what `npm run build` made, or the
 // sources where they changed since.
-const { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } = require('node:fs');
+const { existsSync, openSync, readFileSync, readSync, statSync } = require('node:fs');
+// Asking for `node:module` would load its source maps too.
+const { isBuiltin } = module.constructor;
 const { join } = require('node:path');
 const { Script } = require('node:vm');
 
@@ -9,22 +11,31 @@ const ROOT = join(__dirname, '..');
 const PROGRAM = join(ROOT, 'dist', 'program');
 
 /** Compiled code is good for one release of Node.js on one kind of machine. */
-const COMPILED = join(PROGRAM, `${process.version}-${process.platform}-${process.arch}`);
+const COMPILED = join(PROGRAM, `${process.version}-${process.platform}-${process.arch}.code`);
 
 const loaded = new Map();
 
-/** Parts that were opened and are not loaded yet. */
-const opened = new Map();
+const TEXT = join(PROGRAM, 'program.js');
+/** For each part: start and length of its text and of its compiled code, its first line, and the parts that it needs. */
+const PARTS = join(PROGRAM, 'parts.json');
 
-function open(name) {
-  const compiled = join(COMPILED, name);
-  return { text: openSync(join(PROGRAM, name)), code: existsSync(compiled) ? openSync(compiled) : undefined };
+/** The files stay open. An upgrade replaces them below a running server, which goes on with its own until it is restarted. */
+let opened;
+
+function files() {
+  opened ??= {
+    parts: JSON.parse(readFileSync(PARTS, 'utf8')),
+    text: openSync(TEXT),
+    code: existsSync(COMPILED) ? openSync(COMPILED) : undefined,
+  };
+  return opened;
 }
 
-function readAndClose(descriptor, encoding) {
-  const content = readFileSync(descriptor, encoding);
-  closeSync(descriptor);
-  return content;
+function read(descriptor, [start, length]) {
+  const bytes = Buffer.allocUnsafeSlow(length);
+  if (readSync(descriptor, bytes, 0, length, start) < length)
+    throw new Error(`a file in ${PROGRAM} is cut short`);
+  return bytes;
 }
 
 /** Flags of `bin/holdfast` under which V8 refuses the compiled code of Node's own modules, each with its default. */
@@ -44,7 +55,7 @@ const required = new Set(['node:fs', 'node:path', 'node:url']);
  * forbidden meanwhile, because a context takes that rule when it is made.
  */
 function outside(name) {
-  if (!name.startsWith('node:') || required.has(name)) return require(name);
+  if (!isBuiltin(name) || required.has(name)) return require(name);
   required.add(name);
   const { setFlagsFromString } = require('node:v8');
   setFlagsFromString(given.map((flag) => DEFAULTS.get(flag)).join(' '));
@@ -56,39 +67,50 @@ function outside(name) {
 }
 
 /**
- * `require` of the built program: gives V8 the code that it compiled when the package was made. It lies beside the
- * text that it was made from, so nobody can change the one without the other, and any user may read it.
+ * Gives V8 the code that it compiled when the package was made. That lies beside the text that it was made from, so nobody
+ * can change the one without the other, and any user may read it.
  */
+function compile(name) {
+  const { parts, text, code } = files();
+  const part = parts[name];
+  const cachedData = code === undefined ? undefined : read(code, part.code);
+  // The build writes ASCII only, which V8 keeps as it is.
+  return new Script(read(text, part.text).toString('latin1'), {
+    filename: TEXT,
+    lineOffset: part.line,
+    cachedData,
+  });
+}
+
+/** `require` of the built program. */
 function load(name) {
   if (!name.startsWith('./')) return outside(name);
   const known = loaded.get(name);
   if (known !== undefined) return known.exports;
-  const filename = join(PROGRAM, name);
-  const { text, code } = opened.get(name) ?? open(name);
-  opened.delete(name);
-  const cachedData = code === undefined ? undefined : readAndClose(code);
-  // The build writes ASCII only, which V8 keeps as it is.
-  const script = new Script(readAndClose(text, 'latin1'), { filename, cachedData });
-  const module = { exports: {}, script };
+  const module = { exports: {}, script: compile(name) };
+  module.script.runInThisContext()(module.exports, load, module, TEXT, PROGRAM);
   loaded.set(name, module);
-  script.runInThisContext()(module.exports, load, module, filename, PROGRAM);
   return module.exports;
 }
 
-/** Only a server looks at the sources of this part: they are too many for the start of each command. */
-const SERVER = 'server.js';
+/** `import()` of the built program: others get a turn of the event loop before and after each part. */
+load.inTurns = async (name) => {
+  if (loaded.has(name)) return;
+  for (const needed of files().parts[name].needs) await load.inTurns(needed);
+  await new Promise(setImmediate);
+  load(name);
+  await new Promise(setImmediate);
+};
 
 /**
- * Whether the build is as the sources are. A package has none. In a clone the build wrote down which files it read for
- * each part, and how they were.
+ * Whether the build is as the sources are. A package has none. In a clone the build wrote down which files it read,
+ * and how they were. A server and a command each look at their own: all are too many for a start.
  */
 function isCurrent(command) {
   if (!existsSync(join(ROOT, 'cli', 'src'))) return true;
-  const list = join(ROOT, 'dist', 'sources.json');
+  const list = join(ROOT, 'dist', command === 'server' ? 'server-sources.json' : 'command-sources.json');
   if (!existsSync(list)) return false;
-  return Object.entries(JSON.parse(readFileSync(list, 'utf8'))).every(
-    ([part, files]) => (command !== 'server' && part === SERVER) || files.every(isUnchanged),
-  );
+  return JSON.parse(readFileSync(list, 'utf8')).every(isUnchanged);
 }
 
 function isUnchanged([path, bytes, changed]) {
@@ -99,12 +121,8 @@ function isUnchanged([path, bytes, changed]) {
 async function start() {
   const args = process.argv.slice(2);
   const built = isCurrent(args[0]);
-  if (built && args[0] === 'server') {
-    // An upgrade replaces the files below a running server, which goes on with its own until it is restarted.
-    for (const name of readdirSync(PROGRAM)) if (name.endsWith('.js')) opened.set(`./${name}`, open(name));
-    // The first listener would load it the slow way.
-    outside('node:cluster');
-  }
+  // The first listener would load it the slow way.
+  if (built && args[0] === 'server') outside('node:cluster');
   const { main } = built ? load('./main.js') : await sources();
   process.exitCode = await main(args);
 }
@@ -118,4 +136,4 @@ function sources() {
 
 if (require.main === module) start();
 
-module.exports = { PROGRAM, COMPILED, DEFAULTS, load, loaded };
+module.exports = { PARTS, COMPILED, DEFAULTS, compile, load, loaded };

@@ -8,10 +8,11 @@ import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative } from 'node:path';
 import { HARDENING_FLAGS } from '@holdfast/server/process/hardening';
 import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
-import { rolldown } from 'rolldown';
+import { type OutputChunk, rolldown } from 'rolldown';
 import { ROOT } from '../tools/layers.ts';
 import { licences } from './dependencies.ts';
 import type { Origin } from './origin.ts';
+import { type Module, partsOf } from './parts.ts';
 import { readableByAll } from './tree.ts';
 
 const PROGRAM = 'dist/program';
@@ -19,34 +20,14 @@ const PROGRAM = 'dist/program';
 /** Packages with native code, and openpgp: `dependencies` of package.json has them, and Node.js finds them. */
 const PACKAGES = [/^@node-rs\/bcrypt-/, /^classic-level\/binding/, /^koffi$/, /^openpgp$/];
 
-/** Parts of the program that are loaded on their own, most of them only when they are needed. The first match counts. */
-const PARTS = [
-  { name: 'release', test: /\/src\/release\.ts/ },
-  { name: 'x509-extensions', test: /\/x509\/library\.ts/ },
-  { name: 'commands', test: /\/cli\/src\/(?!index\.ts|commands\/operator\/import\/)/ },
-  { name: 'datagrams', test: /\/process\/datagrams\.ts/ },
-  {
-    name: 'server',
-    test: /\/(?:core|api)\/src\/|\/server\/src\/(?!outside\/databases\/(?:postgresql|mysql|redis)|backup\/s3\/|storage\/postgresql\/)|\/node_modules\/(?:@node-rs|classic-level|abstract-level|module-error|level-|buffer|base64-js|ieee754|is-buffer|maybe-combine)/,
-  },
-  { name: 's3', test: /\/backup\/s3\/|\/node_modules\/(?:aws4|@rgrove)\// },
-  {
-    name: 'postgresql',
-    test: /\/storage\/postgresql\/|\/databases\/postgresql|\/node_modules\/(?:pg|postgres-|split2|xtend)/,
-  },
-  { name: 'import', test: /\/commands\/operator\/import\// },
-  { name: 'qr-code', test: /\/node_modules\/uqr\// },
-  { name: 'mysql', test: /\/databases\/mysql/ },
-  { name: 'redis', test: /\/databases\/redis/ },
-  { name: 'cron', test: /\/node_modules\/croner\// },
-  { name: 'certificates', test: /\/node_modules\// },
-];
-
 export async function buildProgram(origin: Origin): Promise<void> {
   const started = Date.now();
+  const modules = new Map<string, Module>();
+  let parts: ReadonlyMap<string, string> | undefined;
   const bundle = await rolldown({
     cwd: ROOT,
     platform: 'node',
+    preserveEntrySignatures: 'allow-extension',
     input: { main: 'cli/src/index.ts' },
     external: [/^node:/, ...PACKAGES],
     plugins: [
@@ -56,6 +37,13 @@ export async function buildProgram(origin: Origin): Promise<void> {
           source === './binding' && importer?.includes('/classic-level/')
             ? { id: 'classic-level/binding.js', external: true }
             : undefined,
+      },
+      {
+        name: 'parts',
+        moduleParsed: (module) => void modules.set(module.id, module),
+        buildEnd() {
+          parts = partsOf(modules);
+        },
       },
     ],
     transform: { define: { HOLDFAST_BUILD: JSON.stringify(origin) } },
@@ -69,16 +57,20 @@ export async function buildProgram(origin: Origin): Promise<void> {
     comments: { legal: true, annotation: false, jsdoc: false },
     dynamicImportInCjs: false,
     chunkFileNames: '[name].js',
-    codeSplitting: { groups: PARTS },
+    codeSplitting: {
+      includeDependenciesRecursively: false,
+      groups: [{ debugName: 'parts', name: (id) => parts?.get(id) }],
+    },
   });
   await bundle.close();
   const folder = join(ROOT, PROGRAM);
   rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  for (const part of output) {
+  const chunks = output.map((part) => {
     if (part.type !== 'chunk') throw new Error(`${part.fileName}: the program has no files but code`);
-    writeFileSync(join(folder, part.fileName), asFunction(part.code));
-  }
+    return part;
+  });
+  writeParts(folder, chunks);
   writeFileSync(join(folder, 'LICENCES.txt'), licences());
   const flags = [...HARDENING_FLAGS, ...V8_FLAGS, '--hash-seed=1', '--random-seed=1'];
   execFileSync(process.execPath, [...flags, join(ROOT, 'packaging', 'compile-main.ts')], {
@@ -88,11 +80,35 @@ export async function buildProgram(origin: Origin): Promise<void> {
     encoding: 'utf8',
   });
   readableByAll(folder);
-  const parts = output.map((part) => [
-    part.fileName,
-    states('moduleIds' in part ? part.moduleIds : [], started),
-  ]);
-  writeFileSync(join(ROOT, 'dist', 'sources.json'), JSON.stringify(Object.fromEntries(parts)));
+  for (const [user, others] of Object.entries({ server: /^commands$/, command: /^(?:server$|handlers)/ })) {
+    const sources = chunks.filter(({ name }) => !others.test(name)).flatMap(({ moduleIds }) => moduleIds);
+    writeFileSync(join(ROOT, 'dist', `${user}-sources.json`), JSON.stringify(states(sources, started)));
+  }
+}
+
+/** All parts in one file, and a list of where each stands and which others it needs. */
+function writeParts(folder: string, chunks: readonly OutputChunk[]): void {
+  const names = new Set(chunks.map(({ fileName }) => fileName));
+  const list: Record<string, unknown> = {};
+  let all = '';
+  let line = 0;
+  for (const { fileName, code, imports } of chunks) {
+    const text = asFunction(importingInTurns(code));
+    const needs = imports.filter((name) => names.has(name)).map((name) => `./${name}`);
+    list[`./${fileName}`] = { text: [all.length, text.length], line, needs };
+    all += text;
+    line += text.split('\n').length - 1;
+  }
+  writeFileSync(join(folder, 'program.js'), all);
+  writeFileSync(join(folder, 'parts.json'), JSON.stringify(list));
+}
+
+/** The bundler makes a `require` of each `import()`, which would load a part and all that it needs in one go. */
+function importingInTurns(code: string): string {
+  return code.replace(
+    /Promise\.resolve\(\)(?=\.then\(\(\) => [^"\n]*require\(("\.\/[^"]+")\))/g,
+    'require.inTurns($1)',
+  );
 }
 
 type State = readonly [path: string, bytes: number, changed: number];
@@ -113,5 +129,5 @@ function asFunction(code: string): string {
     /[^\0-\x7f]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
-  return `(function (exports, require, module, __filename, __dirname) {${ascii}\n})\n`;
+  return `(function (exports, require, module, __filename, __dirname) {${ascii}\n});\n`;
 }

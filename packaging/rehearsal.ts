@@ -1,10 +1,10 @@
-/** Runs what every start runs, so that V8 compiles it: a server on a socket file, and a command that asks it. */
+/** Runs what every start runs, so that V8 compiles it: a server on a socket file, and commands that ask it. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export type Main = (args: readonly string[]) => Promise<number>;
 
-/** The exit code of `status` for a sealed server. */
+/** The exit code of a command that meets a sealed server. */
 const SEALED = 2;
 
 /** Relative paths, because the path of a socket may have only 107 bytes. */
@@ -24,11 +24,16 @@ listener "unix" {
 /** The server lives in `folder`, and runs until the process ends. */
 export async function rehearse(main: Main, folder: string): Promise<void> {
   process.chdir(folder);
+  process.env['VAULT_MAX_RETRIES'] = '0';
   writeFileSync('server.hcl', CONFIGURATION);
   void main(['server', '-config=server.hcl']).then((code) => {
     throw new Error(`the built server ended with exit code ${code}`);
   });
   while (!existsSync('pid')) await sleep(20);
-  const code = await main(['status', '-address=unix://api']);
-  if (code !== SEALED) throw new Error(`the built command "status" ended with exit code ${code}`);
+  // The second command makes the server load its handlers.
+  for (const command of [['status'], ['secrets', 'list']]) {
+    const code = await main([...command, '-address=unix://api']);
+    if (code !== SEALED)
+      throw new Error(`the built command "${command.join(' ')}" ended with exit code ${code}`);
+  }
 }

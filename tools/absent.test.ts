@@ -16,7 +16,7 @@ import {
 import { commandNames } from '@holdfast/cli/commands/registry';
 import { AUTH_TYPES, ENGINE_TYPES } from '@holdfast/cli/completion/types';
 import { BACKENDS } from '@holdfast/core/backends';
-import { ROUTES } from '@holdfast/core/vault';
+import { HANDLERS } from '@holdfast/core/handlers';
 import { ROOT } from './layers.ts';
 
 const PAGE = join(ROOT, 'docs', 'clients.md');
@@ -68,7 +68,7 @@ test('nothing that is here is said to be missing', () => {
     const absent = kind === 'auth' ? ABSENT_AUTH_METHODS : ABSENT_ENGINES;
     assert.equal(absentAt(absent, name, '/'), undefined, name);
   }
-  for (const { endpoint } of ROUTES) {
+  for (const { endpoint } of HANDLERS.routes) {
     const { backend, path } = endpoint;
     if (backend !== 'sys' && backend !== 'identity') continue;
     assert.equal(absentAt(ABSENT_PATHS, `${backend}/${path}`, '/'), undefined, path);

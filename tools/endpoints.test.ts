@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Access, NodeState } from '@holdfast/api';
-import { ROUTES } from '@holdfast/core/vault';
+import { HANDLERS } from '@holdfast/core/handlers';
 import { declared, misplaced, placeOf, tiedIn } from './endpoints.ts';
 
 /** A family that refuses every call is one list, tied by one line (core/src/system/replication/performance). */
@@ -38,13 +38,13 @@ test('every declaration has its handlers in the file its path names', () => {
 });
 
 test('what is declared is served, and nothing else is', () => {
-  const served = ROUTES.map(({ endpoint }) => title(endpoint)).sort();
+  const served = HANDLERS.routes.map(({ endpoint }) => title(endpoint)).sort();
   assert.deepEqual(served, all.map(({ endpoint }) => title(endpoint)).sort());
   assert.equal(new Set(served).size, served.length, 'a path is declared twice');
 });
 
 test('each declared operation has a handler, and each handler is declared', () => {
-  for (const { endpoint, handlers } of ROUTES) {
+  for (const { endpoint, handlers } of HANDLERS.routes) {
     assert.deepEqual(Object.keys(handlers).sort(), Object.keys(endpoint.operations).sort(), title(endpoint));
   }
 });

@@ -13,6 +13,7 @@ export const ROOT: string = dirname(dirname(fileURLToPath(import.meta.url)));
 export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly what: string }[] = [
   { folders: ['cluster-node'], what: 'one of several over a store: active, or standing by' },
   { folders: ['vault'], what: 'createVault: the whole, wired in one function' },
+  { folders: ['handlers'], what: 'all routes: loaded after the start' },
   { folders: ['backends'], what: 'every type of engine and auth method, one record each' },
   { folders: ['system'], what: 'sys/*: one file per endpoint' },
   { folders: ['kernel'], what: 'the request matrix: every step of every request' },

@@ -1,6 +1,6 @@
-/** What a script pays to start the program: a new server with its Web UI, and the shortest command. */
+/** What a script pays to start the installed program: a new server with its Web UI, and the shortest command. */
 import { join } from 'node:path';
-import { ROOT } from '../../tools/layers.ts';
+import { layTree } from '../../packaging/tree.ts';
 import { must } from '../../tools/need.ts';
 import { measurement } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
@@ -10,11 +10,13 @@ import { cpuMs } from '../rig/usage.ts';
 
 export const launch = measurement({
   about: 'CPU until a new server answers, beside OpenBao, and `holdfast version` beside bare Node.js',
-  sizes: { rounds: 9 },
+  sizes: { rounds: 15 },
   prepare: peerOf,
   async measure(run, { rounds }) {
     // As on a bare machine: each of these names hundreds of authorities that Node.js reads first.
     for (const name of ['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE']) delete process.env[name];
+    const root = join(run.scratch, 'installed');
+    layTree(root);
     const starting = (options: ServerOptions) => async () => {
       await using server = await Server.create(run, 'server', options);
       await server.node.start();
@@ -23,7 +25,7 @@ export const launch = measurement({
     };
     const peer = peerOf(run);
     const other = peer && { name: peer.name, turn: starting({ peer }) };
-    const tellStart = await inTurns(run, rounds, starting({ ui: true }), other);
+    const tellStart = await inTurns(run, rounds, starting({ ui: true, root }), other);
     tellStart('cpuMs', 'CPU until sys/init answers', 'ms', atMost(250));
     const running =
       (program: string, ...args: string[]) =>
@@ -31,7 +33,7 @@ export const launch = measurement({
         ms: 1000 * (await secondsOf(async () => must(program, args))),
       });
     const bare = { name: 'node -e 0', turn: running(process.execPath, '-e', '0') };
-    const tellCommand = await inTurns(run, rounds, running(join(ROOT, 'bin', 'holdfast'), 'version'), bare);
+    const tellCommand = await inTurns(run, rounds, running(join(root, 'bin', 'holdfast'), 'version'), bare);
     tellCommand('ms', 'holdfast version', 'ms', atMost(1.5, 'ratio'));
   },
 });

@@ -17,6 +17,8 @@ export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder' | 'ui'> &
   /** The server's core by default. */
   readonly cores?: string;
   readonly peer?: Peer;
+  /** The folder of an installed Holdfast; this clone by default. */
+  readonly root?: string;
   /** Arguments of Node.js, which `bin/holdfast` does not pass on. */
   readonly nodeFlags?: readonly string[];
   /** A program that runs the server and leaves it its process id. */
@@ -51,7 +53,15 @@ export class Server implements AsyncDisposable {
 
   /** Configured, and not yet started. It ends with the measurement at the latest. */
   static async create(run: Run, name: string, options: ServerOptions = {}): Promise<Server> {
-    const { cores = run.cores.server, peer, nodeFlags = [], prefix = [], env = {}, ...storage } = options;
+    const {
+      cores = run.cores.server,
+      peer,
+      root = ROOT,
+      nodeFlags = [],
+      prefix = [],
+      env = {},
+      ...storage
+    } = options;
     const folder = mkdtempSync(join(run.scratch, `${name}-`));
     const profiled = run.profile !== undefined && peer === undefined;
     const profile = ['--cpu-prof', `--cpu-prof-dir=${run.profile}/${basename(folder)}`];
@@ -67,7 +77,7 @@ export class Server implements AsyncDisposable {
           cores,
           ...(flags.length > 0 ? [process.execPath, ...V8_FLAGS, ...flags] : []),
         ],
-        program: peer?.program ?? join(ROOT, 'bin', flags.length > 0 ? 'holdfast.cjs' : 'holdfast'),
+        program: peer?.program ?? join(root, 'bin', flags.length > 0 ? 'holdfast.cjs' : 'holdfast'),
         env,
       },
     });

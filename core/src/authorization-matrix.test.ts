@@ -17,6 +17,7 @@ import { tokenRoutes } from './auth/token/routes.ts';
 import { BACKENDS } from './backends.ts';
 import { text } from './base/bytes.ts';
 import { Refusal } from './base/refusal.ts';
+import { HANDLERS } from './handlers.ts';
 import type { Core } from './kernel/core.ts';
 import { createGate } from './kernel/gate.ts';
 import { createPipeline } from './kernel/pipeline.ts';
@@ -26,7 +27,6 @@ import type { Json } from './logical/request.ts';
 import { mountable } from './mounts/catalog.ts';
 import { fencedText } from './replication/fence.ts';
 import { systemNode } from './system/testing/system-node.ts';
-import { ROUTES } from './vault.ts';
 
 const STATES: readonly NodeState[] = [
   'uninitialized',
@@ -67,7 +67,7 @@ function mountOf(backend: BackendName): string {
 const OPERATION_TOKEN = 'dr-operation-token';
 const REACHED = 418;
 
-const PROBES: readonly Route[] = ROUTES.map((route) => ({
+const PROBES: readonly Route[] = HANDLERS.routes.map((route) => ({
   ...route,
   handlers: Object.fromEntries(
     Object.keys(route.endpoint.operations).map((operation) => [
@@ -273,7 +273,7 @@ async function openNode() {
 
 /** Every declared operation. */
 function* declaredOperations(): Generator<readonly [Endpoint, OperationName]> {
-  for (const { endpoint } of ROUTES) {
+  for (const { endpoint } of HANDLERS.routes) {
     for (const operation of OPERATIONS) {
       if (endpoint.operations[operation] !== undefined) yield [endpoint, operation];
     }
@@ -322,7 +322,7 @@ test('every caller reaches what the declarations allow in every state, and nothi
 test('an operation that is not declared reaches nobody, and only those who may know hear why', async () => {
   const { node, rootToken } = await openNode();
   const ask = probe(node);
-  for (const { endpoint } of ROUTES) {
+  for (const { endpoint } of HANDLERS.routes) {
     // The one endpoint that takes every path stands behind those of its engine.
     const open = Object.values(endpoint.operations).every(
       ({ access, states = ['active'] }) =>

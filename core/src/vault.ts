@@ -7,7 +7,6 @@ import type { NodeState, OperationName } from '@holdfast/api';
 import type { AuditDevice, OpenDevice } from './audit/device.ts';
 import { createAuditBroker, type MustLog } from './audit/devices.ts';
 import { createLockout } from './auth/lockout/lockout.ts';
-import { BACKENDS } from './backends.ts';
 import { Backups } from './backup/backups.ts';
 import type { BackupDeps, BackupEdge } from './backup/deps.ts';
 import { Drills } from './backup/drill/drills.ts';
@@ -25,15 +24,14 @@ import { type ActiveScope, enterActive } from './kernel/active-scope.ts';
 import type { CorsRules, RequestHandler } from './kernel/answer.ts';
 import type { Core, CoreConfig, Loggers } from './kernel/core.ts';
 import { createGate } from './kernel/gate.ts';
+import { createHandlerTable, type HandlerSource } from './kernel/handler-table.ts';
 import { createInFlight } from './kernel/in-flight.ts';
 import { createPipeline } from './kernel/pipeline.ts';
 import { createRateLimits, limitRates } from './kernel/rate-limits.ts';
 import { roleLeft } from './kernel/reach.ts';
 import { createRelay } from './kernel/relay.ts';
-import { createRouter } from './kernel/router.ts';
 import { tokenDeps } from './kernel/steps.ts';
 import type { Ledger } from './ledger/ledger.ts';
-import type { Backend } from './logical/backend.ts';
 import type { Route } from './logical/context.ts';
 import { pathHelp } from './logical/path-help.ts';
 import { QUOTAS, quotaRules } from './mounts/quotas.ts';
@@ -55,7 +53,10 @@ import { createSeal } from './seal/control.ts';
 import { NoRoom } from './storage/engine.ts';
 import { CORS_KEY, corsRules } from './system/config/cors.ts';
 import { UI_HEADERS_KEY, uiHeaderLines } from './system/config/ui/headers.ts';
-import { systemRoutes } from './system/routes.ts';
+import { healthRoute } from './system/health.ts';
+import { initRoute } from './system/init.ts';
+import { leaderRoute } from './system/leader.ts';
+import { sealStatusRoute } from './system/seal-status.ts';
 import { recordVersion } from './system/version-history.ts';
 import { createRootToken } from './tokens/create.ts';
 
@@ -68,8 +69,8 @@ export type VaultDeps = {
   /** For the doctor. Absent where there is no real network. */
   readonly prober?: Prober;
   readonly outside: Outside;
-  /** Every type of engine and auth method, when there are others than this program's own. */
-  readonly backends?: readonly Backend[];
+  /** A function is called at the first request that is no probe, or when the vault opens. */
+  readonly handlers: HandlerSource;
   readonly openAuditDevice: OpenDevice;
   /** What a standby needs of its host once it is promoted. Absent where nobody can tell. */
   readonly hostFacts?: () => Promise<HostFacts>;
@@ -144,16 +145,13 @@ async function ensureIdentity(tx: Tx, env: Env, name: string | undefined): Promi
   return identity;
 }
 
-function routesOf(backends: readonly Backend[]): readonly Route[] {
-  return [...systemRoutes, ...backends.flatMap(({ routes }) => routes)];
-}
-
-export const ROUTES: readonly Route[] = routesOf(BACKENDS);
+/** What supervisors, load balancers and `status` ask of a server that has just started. */
+const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatusRoute];
 
 /** Builds a sealed vault over an open ledger. */
 export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
-  const { ledger, config, backends = BACKENDS } = deps;
-  const routes = routesOf(backends);
+  const { ledger, config } = deps;
+  const handlers = createHandlerTable(PROBES, deps.handlers);
   // Lives of tokens and leases are counted on it: no step back of the system time may lengthen one (R26).
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock) };
   const log = env.log.named('core');
@@ -256,7 +254,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     }
     restores = await readRestores(
       store,
-      backends.filter(({ secrets }) => secrets?.promisedUntil).map(({ name }) => name),
+      core.backends.filter(({ secrets }) => secrets?.promisedUntil).map(({ name }) => name),
     );
     scope = await enterActive({
       env,
@@ -393,6 +391,8 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     createRootToken: (tx) => createRootToken(tx, tokenDeps(core)),
     async unsealed() {
       sealedFor = undefined;
+      const loading = handlers.load();
+      if (loading !== undefined) await loading;
       if (deps.place === undefined) return serve(false);
       await lookAtCluster();
       deps.place.opened();
@@ -433,7 +433,8 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     config,
     identity: () => identity,
     edge: deps.backupEdge,
-    createCopy: (copied, isolation) => createVault({ ...isolation, ledger: copied, config, backends }),
+    createCopy: (copied, isolation) =>
+      createVault({ ...isolation, ledger: copied, config, handlers: deps.handlers }),
   };
   const backups: Backups = new Backups(backupDeps);
   const drills = new Drills(backupDeps);
@@ -471,11 +472,15 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     drills,
     audit,
     loggers: deps.loggers ?? NO_LOGGERS,
-    backends,
+    get backends() {
+      return handlers.current().backends;
+    },
     epochs: () => withRestores(ledger.epochs(), restores),
     reach: (storage, work) => (scope === undefined ? Promise.reject(roleLeft()) : scope.reach(storage, work)),
     inFlight: createInFlight(env.clock),
-    routes,
+    get routes() {
+      return handlers.current().routes;
+    },
     lockout: createLockout(env),
     metrics: deps.metrics,
     hostInfo: deps.hostInfo,
@@ -487,17 +492,18 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     stepDown: () => deps.place?.stepDown() ?? changeRole('step-down', async () => undefined),
   };
 
-  const router = createRouter(routes);
   const pipeline = createPipeline({
     core,
     gate,
-    router,
-    help: (route, mount, path) => pathHelp(routes, route, mount, path, config.apiLevel),
+    router: handlers,
+    help: (route, mount, path) => pathHelp(core.routes, route, mount, path, config.apiLevel),
   });
+
+  const handle = limitRates(core, rateLimits, pipeline);
 
   return {
     core,
-    handle: limitRates(core, rateLimits, pipeline),
+    handle: (request) => handlers.load(request.path)?.then(() => handle(request)) ?? handle(request),
     cors: () => edge?.cors,
     uiHeaders: () => edge?.uiHeaders,
     ...(deps.place && { forwardedBy: () => (entered && !left ? material : undefined) }),
@@ -521,7 +527,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     },
     answersItself(method, path) {
       const match = path.startsWith('sys/')
-        ? router.find('sys', path.slice(4).replace(/\/+$/, ''))
+        ? handlers.find('sys', path.slice(4).replace(/\/+$/, ''))
         : undefined;
       const operation = OPERATIONS[method];
       const declared = operation && match?.route.endpoint.operations[operation];

@@ -2,10 +2,12 @@
 import type { Env } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { CoreConfig } from '@holdfast/core/kernel/core';
+import type { Handlers } from '@holdfast/core/kernel/handler-table';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
 import type { ServerConfig } from './config/server-config.ts';
-import { type OpenNode, openNode } from './open-node.ts';
+import { bcrypt } from './crypto/password.ts';
+import type { OpenNode } from './open-node.ts';
 import { hostInfo } from './process/host-info.ts';
 import type { ServerLog } from './process/log.ts';
 import type { MetricsRegistry } from './process/metrics.ts';
@@ -46,7 +48,7 @@ export async function openVault(options: {
 }): Promise<OpenVault> {
   const { env, log, registry, edges } = options;
   const { storage } = options.current();
-  const deps: Omit<VaultDeps, 'env' | 'ledger' | 'place'> = {
+  const deps: Omit<VaultDeps, 'env' | 'ledger' | 'place' | 'handlers'> = {
     config: coreConfig(options.current, options.release),
     ...edges,
     ...(log !== undefined && {
@@ -65,13 +67,14 @@ export async function openVault(options: {
   });
   // It outlives what happens to its database.
   if (storage.kind === 'postgresql') {
-    node = await openNode(storage, opened, env, deps);
+    const { openNode } = await import('./open-node.ts');
+    node = await openNode(storage, opened, env, { ...deps, handlers: await loadHandlers() });
     return node;
   }
   const engine = watchEngine(opened, options.storageFailed);
   try {
     const ledger = await openLedger(engine, await engine.acquire(), env);
-    const vault = await createVault({ ...deps, env, ledger });
+    const vault = await createVault({ ...deps, env, ledger, handlers: loadHandlers });
     return {
       vault,
       async close() {
@@ -87,6 +90,12 @@ export async function openVault(options: {
     await engine.close();
     throw error;
   }
+}
+
+async function loadHandlers(): Promise<Handlers> {
+  // An upgrade may take its native code away before the first login.
+  await bcrypt();
+  return (await import('@holdfast/core/handlers')).HANDLERS;
 }
 
 /** Getters, because SIGHUP changes some of it. */

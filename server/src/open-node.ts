@@ -5,6 +5,7 @@ import { uuid } from '@holdfast/core/base/ids';
 import { type ClusterNodeDeps, createClusterNode, type NodeOfCluster } from '@holdfast/core/cluster-node';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import type { PostgresqlConfig } from './config/database-stanza.ts';
+import { postgresqlLeaser } from './storage/postgresql/leaser.ts';
 
 export type OpenNode = {
   readonly vault: NodeOfCluster;
@@ -19,7 +20,6 @@ export async function openNode(
   env: Env,
   vault: ClusterNodeDeps['vault'],
 ): Promise<OpenNode> {
-  const { postgresqlLeaser } = await import('./storage/postgresql/leaser.ts');
   const leaser = postgresqlLeaser(storage, { clock: env.clock, log: env.log.named('storage') });
   const close = async (): Promise<void> => {
     await leaser.close();

@@ -18,7 +18,7 @@ import { createFront, type Front } from './http/front.ts';
 import { type Listener, openListener } from './http/listener.ts';
 import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
-import { readUiFiles } from './http/ui-files.ts';
+import { holdUiFiles, type UiFile, type UiFiles } from './http/ui-files.ts';
 import { descriptorLimit, lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
@@ -202,10 +202,13 @@ function openFront(
 /** The built web interface, or the plain status page while there is none. */
 function openUi(handler: () => RequestHandler | undefined, env: Env): Ui {
   const custom = () => handler()?.uiHeaders?.() ?? {};
-  const files = readUiFiles(fileURLToPath(new URL('../../web/dist', import.meta.url)));
-  const index = files?.get('index.html');
-  if (files === undefined || index === undefined) {
+  const read = holdUiFiles(fileURLToPath(new URL('../../web/dist', import.meta.url)));
+  if (read === undefined)
     return createUi(STATUS_PAGE_FILES, () => statusPage(handler(), env.entropy), custom);
-  }
-  return createUi(files, async () => index, custom);
+  let files: UiFiles | undefined;
+  const get = (name: string) => {
+    files ??= read();
+    return files.get(name);
+  };
+  return createUi({ get }, async () => get('index.html') as UiFile, custom);
 }

@@ -2,6 +2,7 @@
  * Several nodes over one store in one process: real vaults, a lease in memory, one clock. A node can be cut off from the
  * store, and stand still, for a while or for ever.
  */
+
 import { strict as assert } from 'node:assert';
 import type { OperationName } from '@holdfast/api';
 import { text } from '../base/bytes.ts';
@@ -10,6 +11,7 @@ import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster-node.ts';
+import { HANDLERS } from '../handlers.ts';
 import type { HttpAnswer } from '../kernel/answer.ts';
 import type { Json } from '../logical/request.ts';
 import type { Leaser, NodeCard } from '../node/lease.ts';
@@ -165,6 +167,7 @@ export class SeveralNodes {
       card,
       alone: this.#alone,
       vault: {
+        handlers: HANDLERS,
         config,
         network: this.#network(`${name}.test:8201`),
         unwrapAtPrimary: this.#unwrapAtPrimary,

@@ -5,6 +5,7 @@ import { BACKENDS } from '../backends.ts';
 import { text } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import { accountServer, accountsBackend } from '../engines/testing/accounts.ts';
+import { handlersOf } from '../handlers.ts';
 import { DURABILITY_HEADER } from '../kernel/cover.ts';
 import { openLedger } from '../ledger/open.ts';
 import type { Json } from '../logical/request.ts';
@@ -55,7 +56,7 @@ export class Sites extends World {
       ledger: await openLedger(engine, await engine.acquire(), env),
       config,
       outside: this.accounts,
-      backends: [...BACKENDS, accountsBackend],
+      handlers: handlersOf([...BACKENDS, accountsBackend]),
       network: this.network.at(`${name}.test:8201`),
       unwrapAtPrimary: async ({ apiAddress, token }) => {
         const answer = await this.#sites.get(apiAddress)?.send('update', 'sys/wrapping/unwrap', {}, token);

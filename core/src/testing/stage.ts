@@ -1,4 +1,5 @@
 /** The whole vault over a disk in memory, in a pretended world. */
+
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import type { OpenDevice } from '../audit/device.ts';
@@ -7,6 +8,7 @@ import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import { testEnv } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
+import { HANDLERS, handlersOf } from '../handlers.ts';
 import type { CoreConfig } from '../kernel/core.ts';
 import { openLedger } from '../ledger/open.ts';
 import type { Backend } from '../logical/backend.ts';
@@ -81,7 +83,7 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
     ledger: await openLedger(engine, await engine.acquire(), env),
     config: configOf('a', clusterName),
     outside: more.outside ?? nobodyOutside,
-    ...(more.backends && { backends: more.backends }),
+    handlers: more.backends ? handlersOf(more.backends) : HANDLERS,
     network: {
       connect: () => Promise.reject(new Fault('nobody is there')),
       listen: async () => {

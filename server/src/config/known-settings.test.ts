@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BACKENDS } from '@holdfast/core/backends';
 import { SAFETY_DEFAULTS } from '@holdfast/core/replication/safety/settings';
 import { withOwnNames } from './assemble.ts';
 import { parseConfig } from './load.ts';
@@ -544,4 +545,10 @@ test('what is shown of the configuration holds no key material and Vault member 
     redirect_addr: '',
     type: 'file',
   });
+});
+
+test('each auth method that locks users out has a user_lockout stanza', () => {
+  for (const { name } of BACKENDS.filter(({ userOf }) => userOf !== undefined)) {
+    assert.deepEqual(withLine(`user_lockout "${name}" {}`).userLockout.stanzas, { [name]: {} });
+  }
 });

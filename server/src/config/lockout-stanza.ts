@@ -1,16 +1,11 @@
 /** The `user_lockout` stanzas: when users are locked out after wrong passwords, by type of auth method. */
 import type { LockoutStanzas } from '@holdfast/core/auth/lockout/settings';
-import { BACKENDS } from '@holdfast/core/backends';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
 import type { Findings } from './place.ts';
 
-/** What stands for all methods, those that lock users out, and one that only Vault has, whose stanza changes nothing. */
-const TYPES: readonly string[] = [
-  'all',
-  ...BACKENDS.filter(({ userOf }) => userOf !== undefined).map(({ name }) => name),
-  'ldap',
-];
+/** The labels that Vault takes. Only Vault has `ldap`, so that stanza changes nothing. */
+const TYPES: readonly string[] = ['all', 'approle', 'userpass', 'ldap'];
 
 export function readLockouts(reader: BlockReader, findings: Findings): LockoutStanzas | undefined {
   const stanzas: Record<string, LockoutStanzas[string]> = {};

@@ -7,7 +7,6 @@
 import type { Asker } from '@holdfast/core/base/crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
-import { compare, hash } from '@node-rs/bcrypt';
 import { Turns } from './turns.ts';
 
 /** Computations at once; libuv has four threads and disk writes need some. */
@@ -40,13 +39,17 @@ const HASHES: Queue = {
   isFullOfOwn: 'too many new passwords of this mount are waiting; try again',
 };
 
+export function bcrypt(): Promise<typeof import('@node-rs/bcrypt')> {
+  return import('@node-rs/bcrypt');
+}
+
 let running = 0;
 /** Whose turn is next when both wait. */
 let turnOf = CHECKS;
 
 /** bcrypt hash of `password` with `cost` (4..31). Refusal 429 or 503 as in `Crypto`. */
 export function passwordHash(password: string, cost: number, { turn, signal }: Asker): Promise<string> {
-  return limited(HASHES, () => hash(password, { cost }), turn, signal);
+  return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), turn, signal);
 }
 
 /** Whether `password` belongs to `encoded`. False for a malformed hash. Refusal 429 or 503 as in `Crypto`. */
@@ -56,7 +59,7 @@ export function passwordMatches(
   remoteAddress: string,
   signal?: Signal,
 ): Promise<boolean> {
-  return limited(CHECKS, () => compare(password, encoded), remoteAddress, signal);
+  return limited(CHECKS, async () => (await bcrypt()).compare(password, encoded), remoteAddress, signal);
 }
 
 async function limited<T>(queue: Queue, work: () => Promise<T>, who: string, signal?: Signal): Promise<T> {

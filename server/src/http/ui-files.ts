@@ -1,6 +1,6 @@
-/** The files of the built web interface, all in memory. An upgrade may then replace them below a running server. */
+/** The files of the built web interface, in memory from their first use on. An upgrade may replace them below a running server. */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { extname, join, relative, sep } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { UI_FILE_BYTES_MAX, UI_FILES_MAX } from '@holdfast/core/base/limits';
@@ -46,9 +46,22 @@ export function packUiFiles(folder: string): void {
   writeFileSync(join(folder, PACK), serialize(readUiFiles(folder)));
 }
 
+/** Holds on to the build in `folder`, and gives the function that reads it, once. Undefined when there is no build. */
+export function holdUiFiles(folder: string): (() => UiFiles) | undefined {
+  if (!existsSync(join(folder, PACK))) {
+    const files = readUiFiles(folder);
+    return files && (() => files);
+  }
+  const pack = openSync(join(folder, PACK), 'r');
+  return () => {
+    const files = deserialize(readFileSync(pack));
+    closeSync(pack);
+    return files;
+  };
+}
+
 /** All files below `folder`; undefined when there is no build with an index.html. Throws Error over a limit. */
-export function readUiFiles(folder: string): UiFiles | undefined {
-  if (existsSync(join(folder, PACK))) return deserialize(readFileSync(join(folder, PACK)));
+function readUiFiles(folder: string): UiFiles | undefined {
   if (!existsSync(join(folder, 'index.html'))) return undefined;
   const files = new Map<string, Uint8Array>();
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {

@@ -10,7 +10,7 @@ import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
 import { exchange, openEdge } from './testing/edge.ts';
 import { createUi, type Ui } from './ui.ts';
-import { packUiFiles, readUiFiles } from './ui-files.ts';
+import { holdUiFiles, packUiFiles } from './ui-files.ts';
 
 function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: Ui } & Disposable {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
@@ -22,9 +22,9 @@ function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: 
   writeFileSync(join(folder.path, 'assets', 'page-Ab3_-9xZ.js.gz'), 'as gzip');
   writeFileSync(join(folder.path, 'assets', 'app.css'), 'body{}');
   writeFileSync(join(folder.path, 'secret.unknown'), 'x');
-  const unpacked = readUiFiles(folder.path);
+  const unpacked = holdUiFiles(folder.path)?.();
   packUiFiles(folder.path);
-  const files = readUiFiles(folder.path);
+  const files = holdUiFiles(folder.path)?.();
   assert.deepEqual(files, unpacked);
   assert.ok(files);
   const index = files.get('index.html');
@@ -213,8 +213,8 @@ test('no path leaves the folder', async () => {
 
 test('a folder without an index is no build', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
-  assert.equal(readUiFiles(folder.path), undefined);
-  assert.equal(readUiFiles(join(folder.path, 'missing')), undefined);
+  assert.equal(holdUiFiles(folder.path), undefined);
+  assert.equal(holdUiFiles(join(folder.path, 'missing')), undefined);
 });
 
 test('without a build the page tells the state, and nothing it is told becomes markup', async () => {

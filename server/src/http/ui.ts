@@ -1,5 +1,5 @@
 /**
- * Serves the web interface under /ui/. All files are read into memory at the start, so no request path ever becomes a
+ * Serves the web interface under /ui/. All files are in memory, so no request path ever becomes a
  * file name; each answer carries a content security policy under which no injected script runs. Files that the build
  * compressed (`x.js.br`, `x.js.gz` beside `x.js`) are sent so to browsers that take it.
  */
@@ -49,7 +49,7 @@ const ASK_AGAIN = 'no-cache';
  * `custom` the headers that operators set (sys/config/ui/headers), which win over ours.
  */
 export function createUi(
-  files: UiFiles,
+  files: Pick<UiFiles, 'get'>,
   index: () => Promise<UiFile>,
   custom: () => Readonly<Record<string, string>> = () => ({}),
 ): Ui {

@@ -5,6 +5,7 @@ import type { Env, Log } from '@holdfast/core/base/env';
 import type { Outside } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { accountsBackend } from '@holdfast/core/engines/testing/accounts';
+import { handlersOf } from '@holdfast/core/handlers';
 import type { CoreConfig } from '@holdfast/core/kernel/core';
 import { openLedger } from '@holdfast/core/ledger/open';
 import type { Json, Request } from '@holdfast/core/logical/request';
@@ -245,7 +246,7 @@ export class Machine {
         });
       },
       outside: this.options.outside(process),
-      backends: [...BACKENDS, accountsBackend],
+      handlers: handlersOf([...BACKENDS, accountsBackend]),
       openAuditDevice: async () => {
         await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));
         return {

@@ -1,4 +1,5 @@
 /** Whole vaults in memory with the real edge of backups, one folder for their files, and a wall clock that can jump. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +10,7 @@ import type { BackupRow } from '@holdfast/api/backup';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { HANDLERS } from '@holdfast/core/handlers';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
 import { memoryEngine } from '@holdfast/core/storage/memory';
@@ -41,6 +43,7 @@ export function sites(t: TestContext) {
     const engine = memoryEngine();
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const vault = await createVault({
+      handlers: HANDLERS,
       env,
       ledger,
       config: configOf(name, name),
