@@ -35,6 +35,7 @@ import { Precedence } from './node/precedence.ts';
 import { DatabaseAway, DatabaseReach } from './node/reach.ts';
 import { leasedNetwork } from './replication/leased-network.ts';
 import { createScope } from './replication/scope.ts';
+import { KeyProofs } from './seal/key-proofs.ts';
 import type { StorageEngine } from './storage/engine.ts';
 import { createVault, type StandbyVault, type Vault, type VaultDeps } from './vault.ts';
 
@@ -109,6 +110,7 @@ class ClusterNode implements NodeOfCluster {
   readonly #env: Env;
   readonly #log: Env['log'];
   readonly #scope = createScope();
+  readonly #keyProofs = new KeyProofs();
   readonly #database: DatabaseReach;
   readonly #alone: Alone | undefined;
   #life: Life = 'standing-by';
@@ -257,6 +259,7 @@ class ClusterNode implements NodeOfCluster {
         env,
         ledger,
         place,
+        keyProofs: this.#keyProofs,
         network: leasedNetwork(vault.network, place),
       }),
       reign: undefined,

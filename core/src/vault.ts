@@ -50,6 +50,7 @@ import { CLUSTER_KEY } from './replication/snapshot.ts';
 import type { HostFacts } from './replication/status/checks.ts';
 import { createCeremonies } from './seal/ceremonies/token-ceremonies.ts';
 import { createSeal } from './seal/control.ts';
+import { KeyProofs } from './seal/key-proofs.ts';
 import { NoRoom } from './storage/engine.ts';
 import { CORS_KEY, corsRules } from './system/config/cors.ts';
 import { UI_HEADERS_KEY, uiHeaderLines } from './system/config/ui/headers.ts';
@@ -84,6 +85,8 @@ export type VaultDeps = {
   readonly hostInfo: Core['hostInfo'];
   /** Where several nodes share the store: then an unsealed node stands by until `activate`. */
   readonly place?: Place;
+  /** Where one vault after the other runs in a process: they share what it knows of the key holders. */
+  readonly keyProofs?: KeyProofs;
 };
 
 export interface Vault extends RequestHandler {
@@ -156,6 +159,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock) };
   const log = env.log.named('core');
   const gate = createGate();
+  const { keyProofs = new KeyProofs() } = deps;
   const barrier = createBarrier(ledger, env);
   const store: Store = barrier;
 
@@ -407,6 +411,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
       activeSince = undefined;
     },
     swapping: () => swappingFrom !== undefined,
+    proved: (nonce) => keyProofs.note({ nonce, time: env.clock.now() }),
   });
 
   const replication = createReplication({
@@ -417,6 +422,7 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
     outside: deps.outside,
     relay: createRelay({ env, audit }, (request) => pipeline(request)),
     prober: deps.prober,
+    keyProofs,
     changeRole,
     config,
     identity: () => identity,

@@ -5,6 +5,7 @@ import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Env } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import type { Json } from '../logical/request.ts';
+import type { KeyProofs } from '../seal/key-proofs.ts';
 import type { ConnectOptions } from './control.ts';
 import type { Prober } from './doctor/prober.ts';
 import type { ReplicationNetwork } from './network.ts';
@@ -71,6 +72,7 @@ export type ReplicationDeps = {
   readonly config: ReplicationConfig;
   /** Absent where replication runs without a kernel. */
   readonly relay?: Relay;
+  readonly keyProofs?: KeyProofs | undefined;
   readonly outside?: Pick<Outside, 'http'>;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];

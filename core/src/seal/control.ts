@@ -44,8 +44,8 @@ export type NewShares = {
   readonly config: SealConfig;
   /** Raw, or OpenPGP messages. Wipe after use. */
   readonly shares: readonly Bytes[];
-  /** Makes them the shares of this cluster, with what `extra` writes in the same record. */
-  install(extra: (tx: Tx) => void): Promise<void>;
+  /** Makes them the shares of this cluster, with what `extra` writes in the same record. `verified`: a quorum has handed them in. */
+  install(extra: (tx: Tx) => void, verified?: boolean): Promise<void>;
 };
 
 export interface SealControl {
@@ -89,6 +89,8 @@ export type SealHooks = {
   sealing(): Promise<void>;
   /** The barrier is closed in passing, while the data below it is swapped: nobody sealed this node. */
   swapping?(): boolean;
+  /** A quorum has handed in the set of shares with this nonce. */
+  proved?(nonce: string): void;
 };
 
 const ROOT_KEY_BYTES = 32;
@@ -194,6 +196,7 @@ export function createSeal(barrier: BarrierControl, env: Env, hooks: SealHooks):
       case 'complete':
         nonce = '';
         try {
+          hooks.proved?.(config.nonce);
           await open(offer.shares);
         } finally {
           offer.shares.forEach(wipe);
@@ -257,12 +260,13 @@ export function createSeal(barrier: BarrierControl, env: Env, hooks: SealHooks):
         return {
           config,
           shares,
-          async install(extra) {
+          async install(extra, verified) {
             await barrier.transact(async (tx) => {
               putJson(tx, SEAL_CONFIG_KEY, config);
               tx.put(SEALED_ROOT_KEY, sealedRootKey);
               extra(tx);
             });
+            if (verified) hooks.proved?.(config.nonce);
             const { shares: count, threshold } = config;
             log.write('info', 'security barrier rekeyed', { shares: count, threshold });
           },
@@ -272,9 +276,13 @@ export function createSeal(barrier: BarrierControl, env: Env, hooks: SealHooks):
       }
     },
     async rootKeyFromShares(shares) {
+      const config = await readSealConfig(barrier.ledger);
       const rootKey = await rootKeyOf(env, barrier.ledger, shares);
       if (rootKey === undefined) return undefined;
-      if (await barrier.verifyRootKey(rootKey)) return rootKey;
+      if (await barrier.verifyRootKey(rootKey)) {
+        if (config !== undefined) hooks.proved?.(config.nonce);
+        return rootKey;
+      }
       wipe(rootKey);
       return undefined;
     },

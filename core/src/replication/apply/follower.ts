@@ -8,6 +8,7 @@ import { type BarrierControl, KEYRING_KEY } from '../../barrier/barrier.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../base/limits.ts';
 import { Divergence, type Head } from '../../ledger/ledger.ts';
+import type { KeyProofs } from '../../seal/key-proofs.ts';
 import { openBox } from '../enroll/sealed-box.ts';
 import type { FrameOf } from '../frames/frame.ts';
 import { PROTOCOL_VERSION } from '../frames/frame.ts';
@@ -67,6 +68,7 @@ export type FollowerDeps = {
   readonly view: SecondaryView;
   readonly syncBytesPerSecond: number;
   readonly grantor: LeaseGrantor;
+  readonly keyProofs?: KeyProofs | undefined;
   /** Makes what changed in the link durable. */
   readonly saveLink: (link: Link) => Promise<void>;
   readonly saveContact: () => Promise<void>;
@@ -182,6 +184,7 @@ export function createFollower(deps: FollowerDeps): Follower {
     view.clockSkewMs = Math.round(frame.time + roundTripMs / 2 - env.clock.now());
     heard(frame.head, { time: frame.time, asked: env.clock.monotonic() - roundTripMs });
     compareRoots(frame.head);
+    if (frame.keyProof !== undefined) deps.keyProofs?.note(frame.keyProof);
     if (frame.successor !== undefined) deps.succeeded(frame.successor);
     await learn(frame);
   };

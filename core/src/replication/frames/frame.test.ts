@@ -113,7 +113,15 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
   ],
   pong: [
     { kind: 'pong', sequence: 1, time: 2, head: HEAD, ...WHO, successorsAt: [] },
-    { kind: 'pong', sequence: 1, time: 2, head: HEAD, ...WHO, successorsAt: ['c:8201'] },
+    {
+      kind: 'pong',
+      sequence: 1,
+      time: 2,
+      head: HEAD,
+      ...WHO,
+      successorsAt: ['c:8201'],
+      keyProof: { nonce: 'n', time: 3 },
+    },
   ],
   'head-request': [{ kind: 'head-request', id: 1 }],
   'head-answer': [{ kind: 'head-answer', id: 1, head: HEAD, oldest: 4 }],

@@ -5,6 +5,7 @@
 
 import { SECONDARY_ADDRESSES_MAX } from '../../base/limits.ts';
 import type { Head } from '../../ledger/ledger.ts';
+import type { KeyProof } from '../../seal/key-proofs.ts';
 import { WRITE_LEASE_MS_MAX } from '../safety/settings.ts';
 import { readSuccessor, type SaidSuccessor, writeSuccessor } from './successor.ts';
 import { type FrameReader, type FrameWriter, MalformedFrame, readHead, writeHead } from './wire.ts';
@@ -40,6 +41,8 @@ export type Pong = {
   readonly successor?: SaidSuccessor;
   /** The sender asks for a write lease of this length, ms. */
   readonly leaseMs?: number;
+  /** The last quorum of key holders that the sender knows of. Absent from an earlier release. */
+  readonly keyProof?: KeyProof | undefined;
 };
 
 /** The secondary grants the write lease that the pong with this number asked for. */
@@ -84,6 +87,7 @@ export function writePong(to: FrameWriter, frame: Pong): void {
     .list(frame.successorsAt ?? [], (address) => to.text(address));
   writeSuccessor(to, frame.successor);
   to.number(frame.leaseMs ?? 0);
+  to.text(frame.keyProof?.nonce ?? '').number(frame.keyProof?.time ?? 0);
 }
 
 export function readPong(from: FrameReader): Pong {
@@ -97,6 +101,7 @@ export function readPong(from: FrameReader): Pong {
     ...(from.more && { successorsAt: from.list(SIBLING_ADDRESSES_MAX, () => from.text()) }),
     ...readSuccessor(from),
     ...readLease(from),
+    ...readKeyProof(from),
   };
 }
 
@@ -112,4 +117,9 @@ function readLease(from: FrameReader): { readonly leaseMs?: number } {
   const leaseMs = from.more ? from.number() : 0;
   if (leaseMs > WRITE_LEASE_MS_MAX) throw new MalformedFrame('write lease too long');
   return leaseMs === 0 ? {} : { leaseMs };
+}
+
+function readKeyProof(from: FrameReader): { readonly keyProof?: KeyProof } {
+  const keyProof = from.more ? { nonce: from.text(), time: from.number() } : undefined;
+  return keyProof?.nonce ? { keyProof } : {};
 }

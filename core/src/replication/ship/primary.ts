@@ -6,6 +6,7 @@ import type { Env } from '../../base/env.ts';
 import { CONNECT_MS_MAX, HEARTBEAT_MS, LINKS_MAX, LINKS_PER_CERTIFICATE_MAX } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { Head } from '../../ledger/ledger.ts';
+import type { KeyProofs } from '../../seal/key-proofs.ts';
 import { rowOfCopy } from '../copy.ts';
 import { dialAddress } from '../enroll/address.ts';
 import {
@@ -49,6 +50,7 @@ export type PrimaryDeps = {
   readonly network: ReplicationNetwork;
   readonly row: PrimaryRow;
   readonly guard: WriteGuard;
+  readonly keyProofs?: KeyProofs | undefined;
   readonly clusterId: string;
   readonly clusterName: string | undefined;
   /** Of this very process: a copy shows the key of its original, so it could take its own call for that one's. */
@@ -247,6 +249,7 @@ export function createPrimarySide(deps: PrimaryDeps): PrimarySide {
       channel,
       hello,
       leaseMs: deps.guard.settings.writeLease?.ttlMs,
+      keyProofs: deps.keyProofs,
       confirmed: () => deps.guard.wake(),
       self: deps.self,
       successorsAt: () => successorsAt(hello.secondaryId),

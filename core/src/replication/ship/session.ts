@@ -13,6 +13,7 @@ import {
 } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { Head, Ledger } from '../../ledger/ledger.ts';
+import type { KeyProofs } from '../../seal/key-proofs.ts';
 import type { Channel } from '../frames/channel.ts';
 import type { Frame, FrameKind, FrameOf } from '../frames/frame.ts';
 import { STRANDED_VERSION } from '../frames/frame.ts';
@@ -102,6 +103,7 @@ export type SessionDeps = {
   readonly hello: Hello;
   /** Length of the write lease to ask for, ms. */
   readonly leaseMs: number | undefined;
+  readonly keyProofs?: KeyProofs | undefined;
   /** The secondary has confirmed records or granted the lease. */
   readonly confirmed: () => void;
   readonly self: () => { readonly apiAddress: string; readonly clusterAddresses: readonly string[] };
@@ -181,6 +183,7 @@ export function createSession(deps: SessionDeps): Session {
       successorsAt: deps.successorsAt(),
       ...(successor !== undefined && { successor }),
       ...askForLease(ping.sequence),
+      keyProof: deps.keyProofs?.latest(),
     });
   };
 

@@ -28,7 +28,8 @@ test('a new standby has every check at once, and a drill counts for a quarter', 
   assert.match(summary, /^b can take over: yes\. Complete until \d\d:\d\d:\d\d UTC, 0 records behind\.$/);
   assert.deepEqual(
     checks.map(({ name }) => name),
-    CHECK_NAMES,
+    // These clusters open with the root key itself, and have no shares.
+    CHECK_NAMES.filter((name) => name !== 'keys'),
   );
   for (const [days, passed, expected] of [
     [90, true, []],

@@ -4,6 +4,7 @@ import { CHECK_NAMES, type Check, type CheckState, type Verdict } from '@holdfas
 import { SEAL_CONFIG_KEY } from '../../barrier/barrier.ts';
 import { getJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
+import type { SealConfig } from '../../seal/seal-config.ts';
 import { listSecondaries } from '../enroll/known-secondaries.ts';
 import { lastDrill } from '../last-drill.ts';
 import { CHECK_KEY, OPERATION_TOKEN_KEY } from '../rows.ts';
@@ -11,17 +12,17 @@ import type { Runtime } from '../runtime.ts';
 import { guardChecks } from '../safety/status.ts';
 import { checksIn, go, stop, type Trials, warn } from './checks.ts';
 import type { LastCheck } from './dr-status.ts';
+import { keysCheck } from './keys-check.ts';
 import { missingRecords } from './outlook.ts';
 import { storedRoster } from './peers.ts';
 import { protectionOf, protectionText } from './protection.ts';
 import { servingFacts, spoken } from './serving.ts';
 import { type StandbyFacts, standbyChecks, versionCheck } from './standby-checks.ts';
-import { counted, nameOf, timeOrNull, utc } from './words.ts';
+import { counted, daysAgo, daysSince, nameOf, timeOrNull, utc } from './words.ts';
 
 /** In the order of the values of their gauges. */
 export const STATES: readonly CheckState[] = ['go', 'warn', 'stop'];
 
-const DAY_MS = 86_400_000;
 /** A drill every quarter. */
 const DRILL_DAYS_MAX = 92;
 const COMMIT_MS_MAX = 1000;
@@ -45,7 +46,7 @@ export async function verdictOf(runtime: Runtime): Promise<Verdict> {
     ...(serves ? primaryChecks(runtime, facts, stored) : standbyChecks(facts)),
     ...(checksIn(view, now) ?? []),
     ...(copying ? [] : [sealCheck(view.trials), storageCheck(view.trials, stored, now)]),
-    ...(serves || stored === undefined ? [] : [keysCheck(stored), drillCheck(stored, now)]),
+    ...(serves || stored === undefined ? [] : [...keysChecks(runtime, stored, now), drillCheck(stored, now)]),
     ...(serves || view.trials?.audit.length !== 0 ? [] : [go('audit', '', 'The set has no audit device.')]),
   ].toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
   const verdict = {
@@ -98,7 +99,7 @@ async function sealedVerdict({ deps }: Runtime): Promise<Verdict> {
 
 async function readStored(tx: Tx) {
   return {
-    seal: await getJson<{ readonly shares: number; readonly threshold: number }>(tx, SEAL_CONFIG_KEY),
+    seal: await getJson<SealConfig>(tx, SEAL_CONFIG_KEY),
     hasToken: (await tx.get(OPERATION_TOKEN_KEY)) !== undefined,
     check: await getJson<LastCheck>(tx, CHECK_KEY),
     drill: await lastDrill(tx),
@@ -132,11 +133,10 @@ function sealCheck(trials: Trials | undefined): Check {
   );
 }
 
-function keysCheck({ seal, hasToken }: Stored): Check {
-  if (hasToken) return go('keys', '', 'The key holders have made a DR operation token for this cluster.');
-  const shares =
-    seal === undefined ? 'key shares' : `${seal.threshold} of ${counted(seal.shares, 'key share')}`;
-  return go('keys', '', `A failover needs ${shares} of the primary, or a prepared batch token.`);
+function keysChecks({ deps }: Runtime, { seal, hasToken }: Stored, now: number): readonly Check[] {
+  return seal === undefined
+    ? []
+    : [keysCheck({ seal, hasToken, proved: deps.keyProofs?.timeOf(seal.nonce) }, now)];
 }
 
 function storageCheck(trials: Trials | undefined, stored: Stored | undefined, now: number): Check {
@@ -156,7 +156,7 @@ function storageCheck(trials: Trials | undefined, stored: Stored | undefined, no
 function drillCheck({ drill }: Stored, now: number): Check {
   const remedy = 'Run "holdfast operator dr drill" on this cluster.';
   if (drill === undefined) return warn('drill', '', 'This cluster has had no drill.', remedy);
-  const days = Math.max(0, Math.floor((now - drill.time) / DAY_MS));
-  const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${days === 0 ? 'less than a day' : counted(days, 'day')} ago.`;
+  const days = daysSince(drill.time, now);
+  const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${daysAgo(days)}.`;
   return drill.passed && days <= DRILL_DAYS_MAX ? go('drill', '', reason) : warn('drill', '', reason, remedy);
 }

@@ -36,3 +36,13 @@ export function reasonOf(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
 }
+
+const DAY_MS = 86_400_000;
+
+export function daysSince(time: number, now: number): number {
+  return Math.max(0, Math.floor((now - time) / DAY_MS));
+}
+
+export function daysAgo(days: number): string {
+  return `${days === 0 ? 'less than a day' : counted(days, 'day')} ago`;
+}

@@ -177,7 +177,7 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
   async function install({ options, nonce, pgpFingerprints }: Attempt, made: NewShares): Promise<void> {
     await made.install((tx) => {
       if (options.backup) putRekeyBackup(tx, nonce, made.shares, pgpFingerprints ?? []);
-    });
+    }, options.verification);
     made.shares.forEach(wipe);
     cancel();
   }
