@@ -4,6 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { testEnv } from './base/testing/env.ts';
 import type { Json } from './logical/request.ts';
 import { MemoryNetwork } from './replication/testing/memory-network.ts';
+import { INHERITANCE_KEY } from './replication/verbs/inheritance.ts';
 import { type Node, SeveralNodes } from './testing/several-nodes.ts';
 
 const DR = 'sys/replication/dr';
@@ -153,4 +154,32 @@ test('a demoted primary finds its successor, and another standby follows with an
   await order(c, 'follow', await activation(b, c, 'c'));
   await inSync(b, c);
   assert.equal(await toFollow(), 0);
+});
+
+test('a resumed switchover keeps the last cluster address that an attempt gave', async (t) => {
+  const { network, a, b } = await pair(t);
+  network.balance(portOf(b), 'nowhere.test:1');
+  for (const primary_cluster_addr of ['wrong.test:1', 'door.test:1'])
+    await assert.rejects(order(b, 'switchover', { primary_cluster_addr }), /cannot reach/);
+  network.balance('door.test:1', portOf(b));
+  await order(b, 'switchover');
+  await inSync(b, a);
+  assert.match(String((await coreOf(b).replication.status('dr'))['primary_cluster_addr']), /door\.test/);
+});
+
+test('a switchover that broke off behind its promise goes on at a new cluster address', async (t) => {
+  const { network, a, b } = await pair(t);
+  const { barrier } = coreOf(b);
+  const cut = () => network.cut(portOf(a), portOf(b));
+  let armed = true;
+  barrier.ledger.onChange((keys) => {
+    if (armed && keys.includes(INHERITANCE_KEY)) cut();
+  });
+  await assert.rejects(order(b, 'switchover'), /fell silent/);
+  armed = false;
+  network.heal(portOf(a), portOf(b));
+  network.balance(portOf(b), 'nowhere.test:1');
+  network.balance('door.test:1', portOf(b));
+  await order(b, 'switchover', { primary_cluster_addr: 'door.test:1' });
+  await inSync(b, a);
 });

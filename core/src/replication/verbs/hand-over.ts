@@ -37,12 +37,14 @@ const HELLO_MS_MAX: number = CONNECT_MS_MAX + 3000;
 /** Everything that takes time, before the outage begins. */
 export async function prepare(runtime: Runtime, primaryClusterAddr: string): Promise<Inheritance> {
   const kept = await inheritanceOf(runtime);
-  if (kept !== undefined) return kept;
   const { env } = runtime.deps;
   const { setId, link } = following(runtime);
   const { apiAddress, clusterAddresses } = runtime.self();
   const address = dialAddress(primaryClusterAddr) ?? clusterAddresses[0];
   if (address === undefined) throw badRequest(TEXT.noClusterAddress);
+  // The primary may hold the certificates of an earlier attempt already.
+  if (kept !== undefined)
+    return { ...kept, activation: { ...kept.activation, primary_cluster_addr: shownAddress(address) } };
   const { authority, server } = await createSetAuthority(env, setId);
   const id = idFor(primaryIn(link));
   const client = await createSecondaryLeaf(env, authority, id);

@@ -24,6 +24,8 @@ export type Run = {
   readonly finished?: number;
   readonly orderedBy: string;
   readonly attempts: number;
+  /** The last one that an attempt gave. */
+  readonly primaryClusterAddr?: string | undefined;
   readonly self: Peer;
   readonly other: Peer | undefined;
   /** The epoch of this cluster when the run began. */

@@ -75,7 +75,7 @@ export const STEPS: { readonly [name in StepName]: Step } = {
   prepare: {
     text: (_, other) => `Make the new certificates while ${other} still serves.`,
     async act(attempt) {
-      attempt.inheritance = await prepare(attempt.runtime, attempt.order.primaryClusterAddr);
+      attempt.inheritance = await prepare(attempt.runtime, attempt.run.primaryClusterAddr ?? '');
     },
   },
   'hand-over': {
@@ -167,7 +167,7 @@ async function takeOver(attempt: Attempt): Promise<void> {
   const { runtime, order, lastHead, run } = attempt;
   const agreed = lastHead && (await inheritanceOf(runtime))?.agreed;
   await promote(runtime, {
-    primaryClusterAddr: order.primaryClusterAddr,
+    primaryClusterAddr: run.primaryClusterAddr ?? '',
     force: order.force && lastHead === undefined,
     guided: {
       lastHead,

@@ -105,6 +105,7 @@ async function admit(runtime: Runtime, order: Order): Promise<Run | undefined> {
     self: selfOf(runtime),
     other: other && peerOf(other),
     orderedBy: order.orderedBy,
+    primaryClusterAddr: order.primaryClusterAddr || before?.primaryClusterAddr,
     attempts: (before?.attempts ?? 0) + (before?.waiting === undefined ? 1 : 0),
     skipped: plan.obstacles.length > 0 ? plan.obstacles : (before?.skipped ?? []),
     error: undefined,
