@@ -9,7 +9,7 @@ import type { Entry } from '../../storage/engine.ts';
 import { compareKeys } from '../../storage/key-order.ts';
 import { STRANDED_ROWS_MAX } from '../frames/stranded.ts';
 import { STRANDED_PREFIX } from '../rows.ts';
-import type { StrandedSet } from './stranded.ts';
+import { STRANDED_VERSION, type StrandedSet } from './stranded.ts';
 
 /** Answers a `StrandedRequest`. Fault when the keeper cannot. */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;
@@ -50,6 +50,8 @@ export async function keyringIn(rows: StrandedRows, set: StrandedSet): Promise<B
 
 /** The records of a set in order. Fault at the end when some are missing, as when the set is dropped meanwhile. */
 export async function* recordsIn(rows: StrandedRows, set: StrandedSet): AsyncGenerator<LogRecord> {
+  if ((set.version ?? 1) > STRANDED_VERSION)
+    throw new Fault(`it has format ${set.version}, which this version does not know: upgrade Holdfast`);
   let count = 0;
   for await (const { value } of joined(rows, `${set.id}/record/`)) {
     const record = decodeRecord(value);

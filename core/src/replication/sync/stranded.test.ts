@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { utf8 } from '../../base/bytes.ts';
+import { STRANDED_PREFIX } from '../rows.ts';
 import { World } from '../testing/world.ts';
 import {
   dropStranded,
@@ -10,6 +11,7 @@ import {
   listStranded,
   readStranded,
 } from './stranded.ts';
+import { ownStrandedRows, recordsIn, setsIn } from './stranded-rows.ts';
 
 async function tenRecords() {
   const world = new World();
@@ -106,5 +108,33 @@ test('a set that is dropped in part is none', async () => {
   await assert.rejects(dropStranded(a.barrier, set.id), /power/);
   mock.restoreAll();
   assert.deepEqual(await a.barrier.read(listStranded), []);
+  await world.close();
+});
+
+const WRITTEN_BY_0_1_0 =
+  '{"id":"2-eb6e1236416b098e","kept":1,"setId":"s","from":2,"to":2,"head":{"epoch":{"counter":1,"id":"7b7b5a1d12d0753155a4bcc589abc5ad"},"index":2,"hash":"eb6e1236416b098eca6378cfde31bd6629e2e68d6be8db526bea7808194a50b0"},"epoch":{"counter":1,"id":"7b7b5a1d12d0753155a4bcc589abc5ad","clusterId":"cluster-a","fromIndex":1,"fromHash":"0000000000000000000000000000000000000000000000000000000000000000","time":1704067200000},"records":1,"operations":1,"firstTime":1704067200000,"lastTime":1704067200000,"complete":true}';
+
+test('a set of format 1 is read beside one of format 2, and a later format is refused', async () => {
+  const { world, a, first } = await tenRecords();
+  const old = `${STRANDED_PREFIX}${JSON.parse(WRITTEN_BY_0_1_0).id}/set`;
+  await a.barrier.transact(async (tx) => tx.put(old, utf8(WRITTEN_BY_0_1_0)));
+  const { set } = await keepStranded(a.barrier, a.ledger, {
+    setId: 's',
+    fork: first,
+    assumed: undefined,
+    now: 2,
+    cause: 'restore',
+  });
+  const rows = ownStrandedRows(a.barrier);
+  assert.deepEqual(
+    (await setsIn(rows)).map(({ version, cause, records }) => [version, cause, records]),
+    [
+      [2, 'restore', 9],
+      [undefined, undefined, 1],
+    ],
+  );
+  const { version, cause, ...ofFormat1 } = set;
+  assert.equal((await Array.fromAsync(recordsIn(rows, ofFormat1))).length, 9);
+  await assert.rejects(recordsIn(rows, { ...set, version: 3 }).next(), /format 3.*upgrade/);
   await world.close();
 });

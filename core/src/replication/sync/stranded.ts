@@ -20,6 +20,8 @@ import type { Entry } from '../../storage/engine.ts';
 import { deleteAll, STRANDED_PREFIX } from '../rows.ts';
 
 export type StrandedSet = {
+  /** Of docs/formats/stranded-set.md. Absent in version 1. */
+  readonly version?: number;
   readonly id: string;
   /** ms since 1970 when it was kept. */
   readonly kept: number;
@@ -47,6 +49,8 @@ export type StrandedChange = {
   readonly key: string;
   readonly action: 'put' | 'delete';
 };
+
+export const STRANDED_VERSION = 2;
 
 const PIECE_BYTES = 512 * 1024;
 const DIGITS = 16;
@@ -117,6 +121,7 @@ export async function keepStranded(
     next = last.index + 1;
   }
   const set: StrandedSet = {
+    version: STRANDED_VERSION,
     id,
     kept: before?.kept ?? facts.now,
     setId: facts.setId,
