@@ -61,3 +61,9 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "The backup {{ $labels.name }} or its proof fails: see 'holdfast operator dr backup status'"
+      - alert: HoldfastBackupProofStale
+        expr: holdfast_backup_proof_overdue == 1
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: "The backup {{ $labels.name }} has passed no proof for two intervals: run 'holdfast operator dr backup verify'"

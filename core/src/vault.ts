@@ -97,6 +97,8 @@ export interface Vault extends RequestHandler {
 
 /** A vault over a store that several nodes share. */
 export interface StandbyVault extends Vault {
+  /** Past the rate quotas, which are meant for clients: for the probe of a scratch server. */
+  readonly handleUnlimited: Vault['handle'];
   /** Whether a node that stands by answers this itself. */
   answersItself(method: string, path: string): boolean;
   /** What the nodes of this cluster show each other; undefined until this one has read it. */
@@ -510,6 +512,10 @@ export async function createVault(deps: VaultDeps): Promise<StandbyVault> {
   return {
     core,
     handle: (request) => handlers.load(request.path)?.then(() => handle(request)) ?? handle(request),
+    async handleUnlimited(request) {
+      await handlers.load(request.path);
+      return pipeline(request);
+    },
     cors: () => edge?.cors,
     uiHeaders: () => edge?.uiHeaders,
     ...(deps.place && { forwardedBy: () => (entered && !left ? material : undefined) }),

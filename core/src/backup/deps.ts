@@ -50,6 +50,7 @@ export interface Copy {
   readonly core: { readonly barrier: BarrierControl; readonly replication: ReplicationControl };
   reopen(rootKey: Bytes): Promise<void>;
   handle(request: Request): Promise<CopyAnswer>;
+  handleUnlimited(request: Request): Promise<CopyAnswer>;
   close(): Promise<void>;
 }
 

@@ -39,6 +39,7 @@ export class Schedule {
   readonly #deps: BackupDeps;
   readonly #name: string;
   readonly #log: Log;
+  readonly #begun: number;
   readonly #scope = createScope();
   readonly #longWork = new Mutex();
   readonly #running = new Set<Running>();
@@ -52,6 +53,7 @@ export class Schedule {
     this.archiver = new Archiver(deps, settings, this.#scope.signal);
     this.#deps = deps;
     this.#name = name;
+    this.#begun = deps.env.clock.now();
     this.#proofs = proofs;
     this.#log = deps.env.log.named('backup');
   }
@@ -69,7 +71,8 @@ export class Schedule {
   /** Interrupts all work at once, and resolves when it has ended. */
   stop(): Promise<void> {
     // An alert must not go on for a backup that has ended here.
-    this.#deps.env.metrics.gauge('holdfast.backup.failing', 0, { name: this.#name });
+    for (const gauge of ['holdfast.backup.failing', 'holdfast.backup.proof_overdue'])
+      this.#deps.env.metrics.gauge(gauge, 0, { name: this.#name });
     return this.#scope.end();
   }
 
@@ -260,9 +263,17 @@ export class Schedule {
     const { isOwed = false, newest } = this.#proofs;
     gauge('holdfast.backup.failing', Number(this.#error() !== '' || isOwed || newest?.passed === false));
     gauge('holdfast.backup.last_verified_time', Math.floor((this.#proofs.verified ?? 0) / 1000));
+    gauge('holdfast.backup.proof_overdue', Number(this.#isProofOverdue()));
     if (!this.archiver.hasLooked) return;
     gauge('holdfast.backup.last_backup_time', Math.floor((this.#lastBackup() ?? 0) / 1000));
     gauge('holdfast.backup.bytes', this.archiver.catalog.bytes);
+  }
+
+  /** A proof that hangs or never gets its turn does not fail. The second interval is its time to run. */
+  #isProofOverdue(): boolean {
+    const { verify_interval } = this.settings;
+    const ageMs = this.#deps.env.clock.now() - (this.#proofs.verified ?? this.#begun);
+    return verify_interval > 0 && ageMs > 2 * verify_interval;
   }
 
   #mustHaveRoom(): void {

@@ -77,7 +77,7 @@ export async function mustServe(deps: BackupDeps, copy: Copy): Promise<void> {
   const value = uuid(env.entropy);
   const ask = async (method: string, body = EMPTY) => {
     const question = { method, target: '/v1/cubbyhole/probe', headers: { 'x-vault-token': token }, body };
-    const answer = await copy.handle(await edgeOf(deps).readRequest(question, undefined));
+    const answer = await copy.handleUnlimited(await edgeOf(deps).readRequest(question, undefined));
     if (answer.status >= 300) throw new Fault(`the copy refuses to serve: ${text(answer.body).trim()}`);
     return text(answer.body);
   };

@@ -247,3 +247,19 @@ test("Vault's automated snapshots are backups with Vault's defaults", async (t) 
     last_snapshot_error: '',
   });
 });
+
+test('a rate quota fails no proof, and a proof is overdue after two intervals', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.call('POST', 'sys/quotas/rate-limit/few', { path: 'cubbyhole/', rate: 1, interval: '1h' });
+  await a.configure({ verify_interval: '1h' });
+  assert.partialDeepStrictEqual((await a.task('verify')).proof, { passed: true, error: '' });
+  const overdue = (value: number) =>
+    until(
+      `the gauge is ${value}`,
+      async () => world.metrics.value('holdfast.backup.proof_overdue') === value,
+    );
+  world.pass(DAY_MS / 8);
+  await overdue(1);
+  await overdue(0);
+});

@@ -113,6 +113,7 @@ export function sites(t: TestContext) {
   return {
     folder,
     network,
+    metrics: env.metrics,
     start,
     pair,
     files: (ending = '') =>

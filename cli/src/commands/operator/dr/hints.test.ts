@@ -29,6 +29,10 @@ test('put-back names the set of a restore, and where the other changes are liste
 test('a restore warns that revoked tokens work again', async () => {
   const text = await dr('backup restore main', { 'backup/restore': { sealed: false } });
   assert.match(text, /work again.*dr revived.*dr put-back/s);
+  assert.match(
+    await dr('backup restore -force main', { 'backup/restore': {} }),
+    /keys of that time count again/,
+  );
 });
 
 test('a drill explains a refused root token, and a 404 for a path without data/', async () => {

@@ -23,6 +23,10 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
       $ {program} operator dr backup restore -time=2026-03-01T03:12:08Z
 
+  A state from before a rekey needs -force. The server stays unsealed, but the
+  OLD unseal keys count again, and the present ones no longer do. Make sure first
+  that their holders still have them.
+
   When every cluster is gone, initialize and unseal a new server, log in, and
   name the destination. Then unseal it with the keys of the backup:
 
@@ -54,7 +58,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     if (call.host.stderr.isTerminal) await showProgress(call, client, answer);
     const restored = await answer;
     if (call.terminal.format !== 'table') return printTree(call.terminal, restored);
-    call.terminal.output(doneText(call, restored));
+    call.terminal.output(doneText(call, restored, force));
     return 0;
   },
 });
@@ -71,7 +75,7 @@ async function showProgress(call: BaseCall, client: Client, answer: Promise<unkn
   await watch(call.host, () => Promise.race([ended, look()]));
 }
 
-function doneText({ program }: BaseCall, restored: BackupRestored): string {
+function doneText({ program }: BaseCall, restored: BackupRestored, force: boolean): string {
   const { restored_to, files, bytes, index, root } = restored;
   if (restored.dry_run) {
     return `A restore would bring this cluster to ${restored_to}. Files to read: ${files} (${byteSize(bytes)}).`;
@@ -82,6 +86,9 @@ function doneText({ program }: BaseCall, restored: BackupRestored): string {
     restored.sealed
       ? 'The server is sealed. Unseal it with the keys of that time.'
       : `"${program} operator dr stranded" lists the later writes.`,
+    ...(force && !restored.sealed
+      ? ['The unseal keys of that time count again, also if a rekey has replaced them.']
+      : []),
     'Tokens and other credentials that were revoked after that time work again.',
     ...(restored.sealed
       ? []

@@ -20,8 +20,12 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
       $ {program} operator raft snapshot restore backup.snap
 
-  A snapshot with other unseal keys needs -force. The server is sealed afterwards
-  and opens with the keys of the snapshot:
+  A state from before a rekey needs -force. The server stays unsealed, but the
+  OLD unseal keys count again, and the present ones no longer do. Make sure first
+  that their holders still have them.
+
+  The snapshot of another cluster needs -force too. The server is sealed
+  afterwards and opens with the keys of the snapshot:
 
       $ {program} operator raft snapshot restore -force backup.snap
 `,
@@ -60,7 +64,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 /** What to say when it is done. Where the server stands is asked before: afterwards nobody knows. */
 async function doneText(client: Client, path: string, force: boolean): Promise<string> {
   if (force) {
-    return 'Success! The server has the data of the snapshot. If it is sealed now, unseal it with the keys of the snapshot.';
+    return 'Success! The server has the data of the snapshot. Only the unseal keys of the snapshot count from now on. If it is sealed, unseal it with them.';
   }
   const done = 'Success! The server is back at the state of the snapshot.';
   const { readSnapshotMeta } = await import('@holdfast/server/snapshot/inspect');
