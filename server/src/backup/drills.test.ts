@@ -120,3 +120,24 @@ test('a hold that runs out fails the drill, and a real promotion cancels one', a
   assert.match((await recordOf(b, id, a.keys.token)).record.error, /changed its role/);
   assert.equal((await b.vault.core.store.read(lastDrill))?.time, Date.parse(late.record.finished));
 });
+
+test('a token that is revoked during a drill ends in the copy, with the children that it made there', async (t) => {
+  const { a, b, inSync } = await sites(t).pair();
+  const token = (await a.call('POST', 'auth/token/create')).auth.client_token;
+  await inSync();
+  const id = await held(b);
+  const create = (parent: string) =>
+    order(b, 'request', {
+      id,
+      method: 'POST',
+      target: '/v1/auth/token/create',
+      headers: { 'X-Vault-Token': parent },
+    });
+  const child = JSON.parse(atob((await create(token)).body)).auth.client_token;
+  assert.equal((await create(child)).status, 200);
+  await a.call('POST', 'auth/token/revoke', { token });
+  await inSync();
+  const statuses = [];
+  for (const each of [child, token, a.keys.token]) statuses.push((await create(each)).status);
+  assert.deepEqual(statuses, [403, 403, 200]);
+});

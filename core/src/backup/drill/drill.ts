@@ -17,6 +17,7 @@ import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf 
 import { stampOf } from '../moment.ts';
 import { mustServe, type Scratch, withScratch } from '../scratch.ts';
 import { type Check, runChecks } from './checks.ts';
+import { repeatRevocation } from './revocations.ts';
 
 export type DrillOrder = {
   readonly checks: readonly Check[];
@@ -51,6 +52,7 @@ export class Drill {
     requests: 0,
     blocked_calls: 0,
   };
+  #opened = 0;
   #held: { readonly copy: Copy; release(): void } | undefined;
 
   constructor(deps: BackupDeps, order: DrillOrder) {
@@ -124,6 +126,7 @@ export class Drill {
     const { from, holdMs } = this.#order;
     this.#found.copy_ms = await this.#timed(() => this.#copyInto(ledger));
     const copy = await open();
+    this.#opened = this.#deps.env.clock.now();
     this.step = 'promote';
     this.#found.time_to_serve_ms = await this.#timed(async () => {
       // The copy has no link and no host, so the verdict of the real standby counts in place of its own.
@@ -187,6 +190,10 @@ export class Drill {
       const facts = { drill: this.id, operation, path, remote_address: remoteAddress };
       this.#deps.env.log.named('backup').write('info', 'the copy of a drill takes a request', facts);
       this.#found.requests += 1;
+      await repeatRevocation(this.#deps, copy.core.barrier, {
+        token: request.token ?? '',
+        opened: this.#opened,
+      });
       return await copy.handle(request);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;

@@ -8,7 +8,7 @@ import { type BackupDeps, type CopyAnswer, type CopyQuestion, edgeOf } from '../
 import { Drill, type DrillOrder } from './drill.ts';
 import { keepRecord, listRecords, publicKeyOf } from './records.ts';
 
-/** The copy hears of no revocation, so a token lives on in it for this long at most. */
+/** The copy keeps the policies and passwords of its start, for this long at most. */
 const HOLD_MS_MAX = 4 * 3_600_000;
 
 export class Drills {
