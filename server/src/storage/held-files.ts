@@ -7,34 +7,51 @@ import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
 const LOOK_INTERVAL_MS = 500;
+/** The pause doubles up to this while nothing changes. The looks never end, because reads alone start merges too. */
+const IDLE_INTERVAL_MS_MAX = 32_000;
 /** The newest files are merged first. */
 const FILES_MAX = 1000;
 
 export class HeldFiles {
   readonly #folder: string;
+  readonly #list: typeof newestFiles;
   readonly #held = new Map<string, FileHandle>();
   #timer: NodeJS.Timeout | undefined;
+  #pauseMs = 0;
   #turn: Promise<void> = Promise.resolve();
 
-  constructor(folder: string) {
+  constructor(folder: string, list = newestFiles) {
+    this.#list = list;
     this.#folder = folder;
   }
 
-  /** Holds the files from now on. Reads alone start merges too. */
+  /** Holds the files from now on, and expects them to change. */
   hold(): void {
-    this.#timer ??= setInterval(() => this.#look(), LOOK_INTERVAL_MS).unref();
+    if (this.#pauseMs !== LOOK_INTERVAL_MS) this.#lookIn(LOOK_INTERVAL_MS);
   }
 
   /** Gives the room of all deleted files back. */
   release(): Promise<void> {
-    clearInterval(this.#timer);
-    this.#timer = undefined;
+    clearTimeout(this.#timer);
+    this.#pauseMs = 0;
     this.#turn = this.#turn.then(() => this.#holdOnly([]));
     return this.#turn;
   }
 
+  #lookIn(ms: number): void {
+    clearTimeout(this.#timer);
+    this.#pauseMs = ms;
+    this.#timer = setTimeout(() => this.#look(), ms).unref();
+  }
+
   #look(): void {
-    this.#turn = this.#turn.then(async () => this.#holdOnly(await newestFiles(this.#folder)));
+    this.#lookIn(Math.min(2 * this.#pauseMs, IDLE_INTERVAL_MS_MAX));
+    this.#turn = this.#turn.then(async () => {
+      const files = await this.#list(this.#folder);
+      const changed = files.length !== this.#held.size || files.some((file) => !this.#held.has(file));
+      if (changed && this.#pauseMs > 0) this.hold();
+      await this.#holdOnly(files);
+    });
   }
 
   async #holdOnly(files: readonly string[]): Promise<void> {
