@@ -1,7 +1,6 @@
 /** sys/replication/dr/backup/*, and Vault's sys/storage/raft/snapshot-auto/* over the same configurations. */
 import { declare, type Field } from '../endpoint.ts';
-
-const SUDO = { access: 'sudo', outsideTransaction: true } as const;
+import { SUDO_CONTROL } from './sys-states.ts';
 
 const NAME = { name: { type: 'string', in: 'path', description: 'Name of the backup.' } } as const;
 
@@ -59,8 +58,8 @@ const SETTINGS = {
 
 const SETTINGS_OPERATIONS = {
   read: { summary: 'Show the settings, without the secret keys.', access: 'sudo' },
-  update: { summary: 'Create a backup, or change the given settings.', ...SUDO, status: 204 },
-  delete: { summary: 'End a backup. Its files stay.', ...SUDO, status: 204 },
+  update: { summary: 'Create a backup, or change the given settings.', ...SUDO_CONTROL, status: 204 },
+  delete: { summary: 'End a backup. Its files stay.', ...SUDO_CONTROL, status: 204 },
 } as const;
 
 const SOURCE = {
@@ -132,7 +131,7 @@ export const sysBackupRun = declare({
     ...NAME,
     full: { type: 'bool', default: false, description: 'Takes a full backup where an increment would do.' },
   },
-  operations: { update: { summary: 'Start a backup.', ...SUDO } },
+  operations: { update: { summary: 'Start a backup.', ...SUDO_CONTROL } },
 });
 
 export const sysBackupVerify = declare({
@@ -142,7 +141,7 @@ export const sysBackupVerify = declare({
   description: `Reads the files from the destination, restores them into an isolated server, compares its root with
 the one that this cluster had, and lets it serve. Answers at once. The status shows the progress and the proof.`,
   fields: { ...NAME, ...TIME },
-  operations: { update: { summary: 'Start a proof.', ...SUDO } },
+  operations: { update: { summary: 'Start a proof.', ...SUDO_CONTROL } },
 });
 
 export const sysBackupFiles = declare({
@@ -151,7 +150,7 @@ export const sysBackupFiles = declare({
   synopsis: 'Lists the files at a destination, and the times that they can restore.',
   description: 'Changes nothing. A new server names the destination by its fields.',
   fields: SOURCE,
-  operations: { update: { summary: 'List the files.', ...SUDO } },
+  operations: { update: { summary: 'List the files.', ...SUDO_CONTROL } },
 });
 
 export const sysBackupRestore = declare({
@@ -171,7 +170,7 @@ the later writes as a stranded set. A new server names the destination by its fi
     force: { type: 'bool', default: false, description: 'Takes a backup that has other unseal keys.' },
     dry_run: { type: 'bool', default: false, description: 'Only says which files the restore would read.' },
   },
-  operations: { update: { summary: 'Restore a backup.', ...SUDO } },
+  operations: { update: { summary: 'Restore a backup.', ...SUDO_CONTROL } },
 });
 
 export const sysSnapshotAutoConfigs = declare({

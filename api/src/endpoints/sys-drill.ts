@@ -1,9 +1,8 @@
 /** sys/replication/dr/drill/*: the rehearsal of a failover on a copy of the standby. */
 import { declare } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { UNSEALED } from './sys-states.ts';
+import { DR_OPERATION } from './sys-states.ts';
 
-const ON_STANDBY = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 /** Records stay with a cluster when it is promoted. */
 const IN_BOTH_ROLES = {
   access: 'token',
@@ -40,7 +39,7 @@ The copy reaches nothing outside, and replication goes on. Answers at once with 
       description: 'Keeps the copy for drill/request until drill/finish, at most this long.',
     },
   },
-  operations: { update: { summary: 'Start a drill.', ...ON_STANDBY } },
+  operations: { update: { summary: 'Start a drill.', ...DR_OPERATION } },
 });
 
 export const sysDrillRequest = declare({
@@ -56,7 +55,7 @@ export const sysDrillRequest = declare({
     headers: { type: 'kvpairs', sensitive: true, description: 'HTTP headers.' },
     body: { type: 'string', default: '', sensitive: true, description: 'The body in base64.' },
   },
-  operations: { update: { summary: 'Ask the copy.', ...ON_STANDBY } },
+  operations: { update: { summary: 'Ask the copy.', ...DR_OPERATION } },
 });
 
 export const sysDrillFinish = declare({
@@ -70,7 +69,7 @@ export const sysDrillFinish = declare({
     ...ID,
     results: { type: 'any', description: 'List of results, each with name, passed, detail and duration_ms.' },
   },
-  operations: { update: { summary: 'End the drill.', ...ON_STANDBY, status: 204 } },
+  operations: { update: { summary: 'End the drill.', ...DR_OPERATION, status: 204 } },
 });
 
 export const sysDrillStatus = declare({

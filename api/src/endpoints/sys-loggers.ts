@@ -1,8 +1,7 @@
 /** sys/loggers: how much the server writes to its log. */
 import { declare } from '../endpoint.ts';
+import { CONTROL } from './sys-states.ts';
 
-/** What is changed is the node, not its data. */
-const CONTROL = { access: 'token', outsideTransaction: true } as const;
 const LEVEL = {
   type: 'string',
   default: '',

@@ -3,6 +3,7 @@
  * token and with answers in the usual envelope.
  */
 import { declare, type Field, type NodeState } from '../endpoint.ts';
+import { CONTROL } from './sys-states.ts';
 
 /** Not on a DR secondary: its shares are its primary's. */
 const STATES: readonly NodeState[] = ['uninitialized', 'sealed', 'active'];
@@ -13,8 +14,6 @@ const OPEN = {
   unaudited: true,
   outsideTransaction: true,
 } as const;
-
-const WITH_TOKEN = { access: 'token', outsideTransaction: true } as const;
 
 const SHARE_FIELDS = {
   key: {
@@ -84,9 +83,9 @@ export const sysRotateRootInit = declare({
   path: 'rotate/root/init',
   ...REKEY_INIT,
   operations: {
-    read: { summary: 'Show the rekey.', ...WITH_TOKEN },
-    update: { summary: 'Start a rekey.', ...WITH_TOKEN },
-    delete: { summary: 'Cancel the rekey.', status: 204, ...WITH_TOKEN },
+    read: { summary: 'Show the rekey.', ...CONTROL },
+    update: { summary: 'Start a rekey.', ...CONTROL },
+    delete: { summary: 'Cancel the rekey.', status: 204, ...CONTROL },
   },
 });
 
@@ -109,7 +108,7 @@ export const sysRotateRootUpdate = declare({
   path: 'rotate/root/update',
   ...REKEY_UPDATE,
   operations: {
-    update: { summary: 'Hand in a present key share.', ...WITH_TOKEN },
+    update: { summary: 'Hand in a present key share.', ...CONTROL },
   },
 });
 
@@ -136,9 +135,9 @@ export const sysRotateRootVerify = declare({
   path: 'rotate/root/verify',
   ...REKEY_VERIFY,
   operations: {
-    read: { summary: 'Show the verification.', ...WITH_TOKEN },
-    update: { summary: 'Hand in a new key share.', ...WITH_TOKEN },
-    delete: { summary: 'Begin the verification again.', ...WITH_TOKEN },
+    read: { summary: 'Show the verification.', ...CONTROL },
+    update: { summary: 'Hand in a new key share.', ...CONTROL },
+    delete: { summary: 'Begin the verification again.', ...CONTROL },
   },
 });
 

@@ -1,8 +1,8 @@
 /** sys/replication/dr/*: the verdict, the four verbs and their reports. `../failover.ts` has the types of the answers. */
 import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { CLUSTER_ADDR, CONNECT, DR_OPERATION, STATUS } from './sys-replication.ts';
-import { UNSEALED } from './sys-states.ts';
+import { CLUSTER_ADDR, CONNECT, STATUS } from './sys-replication.ts';
+import { DR_OPERATION, UNSEALED } from './sys-states.ts';
 
 const ALSO_SEALED = { ...STATUS, states: ['sealed', ...UNSEALED] } as const;
 const PLAN = { summary: 'Show the plan, and change nothing.', ...STATUS } as const;

@@ -1,7 +1,8 @@
 /** sys/replication/dr/*: what limits the loss of a failover, what mends it afterwards, and the check before an enable. */
 import { declare } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { CONNECT, CONTROL, SUDO_CONTROL } from './sys-replication.ts';
+import { CONNECT } from './sys-replication.ts';
+import { CONTROL, SUDO_CONTROL } from './sys-states.ts';
 
 export const sysReplicationDrSafety = declare({
   backend: 'sys',

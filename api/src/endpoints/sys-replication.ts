@@ -1,7 +1,7 @@
 /** sys/replication/*: disaster-recovery replication. */
 import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { UNSEALED } from './sys-states.ts';
+import { CONTROL, DR_OPERATION, SUDO_CONTROL, UNSEALED } from './sys-states.ts';
 
 export const STATUS = {
   access: 'unauthenticated',
@@ -9,11 +9,8 @@ export const STATUS = {
   outsideTransaction: true,
   states: UNSEALED,
 } as const;
-export const CONTROL = { access: 'token', outsideTransaction: true } as const;
-export const SUDO_CONTROL = { access: 'sudo', outsideTransaction: true } as const;
 /** Ways out of being a primary. Key holders have them on a fenced cluster, too. */
 const LEAVING = { ...CONTROL, states: ['active', 'fenced'], onFenced: 'dr-operation' } as const;
-export const DR_OPERATION = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 
 export const CLUSTER_ADDR = {
   primary_cluster_addr: {
