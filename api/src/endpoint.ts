@@ -53,6 +53,8 @@ export type Field = {
   readonly public?: true;
   /** Of a list whose entries hold commas and lines, such as statements: a text is one entry. */
   readonly whole?: true;
+  /** Of `sys/`: a path in or above the mounts that the request changes. The request is as durable as they are. */
+  readonly locatesMount?: true;
   /** Never shown by UI or logs, hidden at prompts. */
   readonly sensitive?: true;
   readonly deprecated?: true;
@@ -111,6 +113,13 @@ export type Endpoint = {
   readonly operations: { readonly [operation in OperationName]?: OperationDeclaration };
   /** The body is the client's own document (KV v1, cubbyhole): no unknown-parameter warning. */
   readonly freeForm?: true;
+  /** Of `sys/`: the mount that the request changes, where that is always the same. */
+  readonly changesMount?: string;
+  /**
+   * Its success says that a credential has ended, also when it found nothing to write. A token takes along what other mounts
+   * have issued.
+   */
+  readonly revokes?: 'token' | 'certificate';
 };
 
 /** Declares an endpoint; keeps the literal types, from which a handler's fields are inferred. */

@@ -155,6 +155,7 @@ export const tokenRenewAccessor = declare({
 export const tokenRevoke = declare({
   backend: 'token',
   path: 'revoke',
+  revokes: 'token',
   synopsis: 'Revokes a token and all its children.',
   description: `Ends a token at once, with all tokens made with it and theirs, all their leases and cubbyholes.`,
   fields: { token: TOKEN_IN_BODY },
@@ -164,6 +165,7 @@ export const tokenRevoke = declare({
 export const tokenRevokeSelf = declare({
   backend: 'token',
   path: 'revoke-self',
+  revokes: 'token',
   synopsis: 'Revokes the calling token and all its children.',
   description: `Ends the calling token at once, with all tokens made with it and theirs.`,
   fields: {},
@@ -175,6 +177,7 @@ export const tokenRevokeSelf = declare({
 export const tokenRevokeAccessor = declare({
   backend: 'token',
   path: 'revoke-accessor',
+  revokes: 'token',
   synopsis: 'Revokes the token with an accessor and all its children.',
   description: `Ends a token whose accessor is known, with all tokens made with it and theirs.`,
   fields: { accessor: ACCESSOR },
@@ -184,6 +187,7 @@ export const tokenRevokeAccessor = declare({
 export const tokenRevokeOrphan = declare({
   backend: 'token',
   path: 'revoke-orphan',
+  revokes: 'token',
   synopsis: 'Revokes a token and leaves its children.',
   description: `Ends a token and its leases. Its children live on without a parent. Needs sudo.`,
   fields: { token: TOKEN_IN_BODY },

@@ -188,6 +188,7 @@ export const pkiIssuerCertificate = pkiPaths(
 export const pkiRevokeIssuer = pkiPaths([`${ISSUER_PATH}/revoke`], {
   description: 'The issuer stops issuing, and its parent in this mount lists it as revoked.',
   fields: {},
+  revokes: 'certificate',
   operations: { update: byToken('Revoke an issuer') },
 });
 

@@ -21,6 +21,7 @@ const REVOKED = {
 export const pkiRevoke = pkiPaths(['revoke'], {
   description: 'OCSP and the next CRL report the certificate as revoked.',
   fields: REVOKED,
+  revokes: 'certificate',
   operations: { update: byToken('Revoke a certificate') },
 });
 
@@ -30,6 +31,7 @@ export const pkiRevokeWithKey = pkiPaths(['revoke-with-key'], {
     ...REVOKED,
     private_key: { ...textField('The private key of the certificate, PEM.'), sensitive: true },
   },
+  revokes: 'certificate',
   operations: { update: byToken('Revoke a certificate with its key') },
 });
 

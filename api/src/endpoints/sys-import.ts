@@ -7,6 +7,7 @@ import { declare } from '../endpoint.ts';
 const MOUNT = {
   mount: {
     type: 'string',
+    locatesMount: true,
     required: true,
     description: 'Path of the mount, such as secret/ or auth/approle/.',
   },
@@ -76,6 +77,7 @@ may come in several requests. A version without data counts as destroyed.`,
 export const sysImportEntity = declare({
   backend: 'sys',
   path: 'import/entity',
+  changesMount: 'identity/',
   synopsis: 'Stores an entity with its old ids.',
   description: 'Creates or replaces an entity with its aliases.',
   fields: {
@@ -90,6 +92,7 @@ export const sysImportEntity = declare({
 export const sysImportGroup = declare({
   backend: 'sys',
   path: 'import/group',
+  changesMount: 'identity/',
   synopsis: 'Stores a group with its old ids.',
   description:
     'Creates or replaces a group. One request moves 1,000 members; send it again until the answer says "complete".',

@@ -1,9 +1,14 @@
 /** sys/leases: what ends at a time unless it is renewed. With the paths of before Vault 0.8. */
 import { declare, type Field } from '../endpoint.ts';
 
-const LEASE_ID = { type: 'string', description: 'Id of the lease.' } as const satisfies Field;
+const LEASE_ID = {
+  type: 'string',
+  locatesMount: true,
+  description: 'Id of the lease.',
+} as const satisfies Field;
 const URL_LEASE_ID = {
   type: 'string',
+  locatesMount: true,
   in: 'path',
   description: 'Id of the lease, in the path instead of the body.',
 } as const satisfies Field;
@@ -19,6 +24,7 @@ const SYNC = {
 } as const satisfies Field;
 const PREFIX = {
   type: 'string',
+  locatesMount: true,
   in: 'path',
   description: 'Beginning of the lease ids, up to a slash; or one whole id.',
 } as const satisfies Field;

@@ -19,7 +19,12 @@ export const sysReplicationDrSafetySuspend = declare({
   synopsis: 'Lets this primary write without its secondaries.',
   description: `Suspends the write lease and synchronous mode until the missing secondaries have caught up. Response headers,
 status and metrics show it meanwhile. Make sure first that no secondary was promoted.`,
-  fields: {},
+  fields: {
+    mounts: {
+      type: 'list',
+      description: 'Only these mounts give up synchronous mode: secret/, auth/userpass/. All by default.',
+    },
+  },
   operations: { update: { summary: 'Suspend the write lease and synchronous mode.', ...SUDO_CONTROL } },
 });
 

@@ -3,16 +3,13 @@
  * `isGuarded` alone.
  */
 import type { World } from '../logical/reach.ts';
-import { durabilityBelow } from '../mounts/durability.ts';
-import { mountPath } from '../mounts/mount-path.ts';
-import { findMount } from '../mounts/table.ts';
+import type { Demand } from '../replication/safety/write-guard.ts';
+import { changesOtherMounts, demandsOf } from './demand.ts';
 import type { Pass } from './pass.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
 export const DURABILITY_HEADER = 'x-holdfast-durability';
 
-/** A lease is as durable as the mount that made it, and an import as the mount that it fills. */
-const OF_OTHER_MOUNTS = /^sys\/(?:import\/|(?:leases\/)?(?:renew|revoke))/;
 /** Operators bring secondaries back through these paths. */
 const OF_REPLICATION = 'sys/replication/';
 
@@ -43,10 +40,10 @@ export function coveredWorld(pass: Pass, world: World): World {
 }
 
 function isGuarded(pass: Pass): boolean {
-  const { mount, declaration } = pass.target;
-  const { guardsAll } = pass.core.replication.guard;
-  if (mount !== SYSTEM_MOUNT) return guardsAll || mount.config.durability !== undefined;
-  if (!guardsAll) return OF_OTHER_MOUNTS.test(pass.request.path);
+  const { mount, declaration, route } = pass.target;
+  if (!pass.core.replication.guard.guardsAll)
+    return mount.config.durability !== undefined || changesOtherMounts(route.endpoint);
+  if (mount !== SYSTEM_MOUNT) return true;
   return !declaration.outsideTransaction && !pass.request.path.startsWith(OF_REPLICATION) && !activates(pass);
 }
 
@@ -63,29 +60,16 @@ function vouchesForState({ request, response, envelope, target }: Pass): boolean
   if (request.operation === 'read' || request.operation === 'list' || response === undefined) return false;
   const content =
     envelope?.['data'] ?? envelope?.['auth'] ?? envelope?.['wrap_info'] ?? response.bare ?? response.raw;
-  return content === undefined || target.route.endpoint.path.includes('revoke');
+  return content === undefined || target.route.endpoint.revokes !== undefined;
 }
 
-async function admit(pass: Pass): Promise<void> {
-  const { guard } = pass.core.replication;
-  await guard.admit(guard.wanted(await durabilityOfMount(pass)));
-  pass.admitted = true;
+async function admit(pass: Pass): Promise<readonly Demand[]> {
+  const demands = await demandsOf(pass);
+  await pass.core.replication.guard.admit(demands);
+  pass.admitted = demands;
+  return demands;
 }
 
 async function confirm(pass: Pass): Promise<void> {
-  const { guard } = pass.core.replication;
-  if (!pass.admitted) await admit(pass);
-  const ofMount = await durabilityOfMount(pass);
-  if (guard.guardsAll || ofMount !== undefined) pass.durability = await guard.confirm(guard.wanted(ofMount));
-}
-
-async function durabilityOfMount({ core, request, target, validated }: Pass): Promise<number | undefined> {
-  if (!OF_OTHER_MOUNTS.test(request.path)) return target.mount.config.durability;
-  const { lease_id: id, url_lease_id: inPath, prefix, mount } = validated?.fields ?? {};
-  const path = mountPath(String(id || inPath || prefix || mount || ''));
-  const found = await core.store.read((tx) => findMount(tx, path));
-  if (found !== undefined || !prefix) return found?.mount.config.durability;
-  // Other mounts below the prefix may follow the server.
-  const below = await core.store.read((tx) => durabilityBelow(tx, path));
-  return below && Math.max(below, core.replication.guard.wanted(undefined));
+  pass.durability = await pass.core.replication.guard.confirm(pass.admitted ?? (await admit(pass)));
 }

@@ -8,6 +8,7 @@ import type { SecretLease } from '../leases/lease.ts';
 import type { Caller, Context, Route } from '../logical/context.ts';
 import type { AuthBlock, Json, Request, Response } from '../logical/request.ts';
 import { type MountEntry, mountPrefix } from '../mounts/mount.ts';
+import type { Demand } from '../replication/safety/write-guard.ts';
 import { clientId } from '../tokens/client-id.ts';
 import type { Core, SystemContext } from './core.ts';
 import type { Validated } from './fields.ts';
@@ -47,8 +48,8 @@ export type Pass = {
   done: boolean;
   /** Its transaction has writes, and has gone to the storage with them. */
   commits: boolean;
-  /** The write guard has let it write, and how durable that has become. */
-  admitted: boolean;
+  /** The demands under which the write guard has let it write, and how durable that has become. */
+  admitted: readonly Demand[] | undefined;
   durability: string | undefined;
   response: Response | undefined;
   auth: AuthBlock | undefined;
@@ -82,7 +83,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     made: false,
     done: false,
     commits: false,
-    admitted: false,
+    admitted: undefined,
     durability: undefined,
     response: undefined,
     auth: undefined,

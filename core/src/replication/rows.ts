@@ -123,7 +123,12 @@ export type Reign = {
 };
 
 /** A primary writes without its secondaries until they have caught up. A promotion suspends synchronous mode alone. */
-export type Suspension = { readonly reason: 'operator' | 'promotion'; readonly time: number };
+export type Suspension = {
+  readonly reason: 'operator' | 'promotion';
+  readonly time: number;
+  /** Request paths of the only mounts that it covers. */
+  readonly mounts?: readonly string[];
+};
 
 export type RoleRow =
   | { readonly mode: 'disabled' }

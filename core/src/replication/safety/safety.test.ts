@@ -182,3 +182,39 @@ test('the report of a failover tells of a suspension or of refused writes, while
     assert.doesNotMatch((await b.read(`${DR}/reports/latest`)).text('data.next'), advice);
   }
 });
+
+test('a suspension spares a mount that has its secondaries, and those that it does not name', async () => {
+  const { sites, a, b } = await Sites.pair({ durability: 1 });
+  await a.write('sys/mounts/two', { type: 'kv', config: { durability: 'remote:2' } });
+  await a.write(`${DR}/safety/suspend`);
+  assert.equal((await a.write('two/x', { v: 1 })).durability, 'local; wanted=remote:2');
+  assert.equal((await put(a)).durability, 'remote:1');
+
+  await sites.part(a, b);
+  assert.equal((await a.send('update', `${DR}/safety/suspend`, { mounts: 'kv/data' })).status, 400);
+  const suspended = await a.write(`${DR}/safety/suspend`, { mounts: [' /kv'] });
+  assert.deepEqual(suspended.at('data.suspended_mounts'), ['kv/']);
+  assert.equal((await put(a)).durability, 'local; wanted=remote:1');
+  assert.equal((await sites.settle(a.send('update', 'two/x', { v: 2 }))).status, 503);
+  assert.match(String(await a.status('verdict.summary')), /refuses synchronous writes/);
+});
+
+test('the revocation of a token is as durable as the mounts that issue credentials, unless token/ says local', async () => {
+  const { a } = await Sites.pair();
+  const revoked = async () => {
+    const token = (await a.write('auth/token/create')).text('auth.client_token');
+    const first = await a.write('auth/token/revoke', { token });
+    assert.equal((await a.write('auth/token/revoke', { token })).durability, first.durability);
+    return first.durability;
+  };
+  for (const mount of ['kv', 'accounts'])
+    await a.write(`sys/mounts/${mount}/tune`, { durability: 'remote:1' });
+  assert.equal(await revoked(), undefined);
+  await a.read('accounts/creds/app');
+  assert.equal(await revoked(), 'remote:1');
+  await a.write('sys/mounts/accounts/tune', { durability: 'system' });
+  await a.write('sys/auth/people', { type: 'userpass', config: { durability: 'remote:1' } });
+  assert.equal(await revoked(), 'remote:1');
+  await a.write('sys/auth/token/tune', { durability: 'local' });
+  assert.equal(await revoked(), 'local');
+});

@@ -21,13 +21,19 @@ export async function guardStatus(guard: WriteGuard): Promise<Json> {
   return {
     ...(lease && { write_lease: leaseStatus(lease) }),
     ...(required > 0 && { durability: durabilityStatus(guard, required) }),
-    ...(suspension && { safety_suspended: { reason: suspension.reason, time: rfc3339(suspension.time) } }),
+    ...(suspension && {
+      safety_suspended: {
+        reason: suspension.reason,
+        time: rfc3339(suspension.time),
+        partial: suspension.mounts !== undefined,
+      },
+    }),
   };
 }
 
 /** For the verdict of a cluster that serves: it refuses writes, or takes them without its secondaries. */
 export async function guardChecks(guard: WriteGuard): Promise<readonly Check[]> {
-  const blockage = guard.blockage(await guard.mostWanted());
+  const blockage = await guard.blockage();
   if (blockage !== undefined) {
     return [
       stop(

@@ -25,6 +25,9 @@ const PATIENCE_MS = 2000;
 /** A write that the secondaries did not cover: 503 when nothing was written, 504 when it is stored here. */
 export class Uncovered extends Refusal {}
 
+/** A mount that a write changes, and its durability; undefined leaves that to the server. */
+export type Demand = { readonly path: string; readonly secondaries: number | undefined };
+
 export type WriteLease = WriteLeaseSettings & {
   readonly state: 'held' | 'lapsed' | 'unneeded' | 'suspended';
   /** No more than there are secondaries that could be promoted. */
@@ -67,32 +70,27 @@ export class WriteGuard {
     this.guardsAll = deps.settings.durability > 0 || deps.settings.writeLease !== undefined;
   }
 
-  /** Secondaries that a write waits for, given what its mount says. */
-  wanted(ofMount: number | undefined): number {
-    return ofMount ?? (this.#isPrimary() ? this.settings.durability : 0);
-  }
-
   /** The most that the configuration or a mount asks for. */
   async mostWanted(): Promise<number> {
-    const [first] = await this.#deps.barrier.read((tx) => synchronousMounts(tx, 1));
-    return Math.max(first?.secondaries ?? 0, this.wanted(undefined));
+    return this.#wanted(await this.#strictest());
   }
 
   /** Before a commit. Uncovered 503 when it could not be acknowledged. */
-  async admit(wanted: number): Promise<void> {
+  async admit(demands: readonly Demand[]): Promise<void> {
     const { clock, metrics } = this.#deps.env;
+    const wanted = this.#wanted(demands);
     if (wanted > 0 && this.suspension() !== undefined) {
       await this.#waiters.until(
         () => this.suspension() === undefined,
         this.#expectedUntil - clock.monotonic(),
       );
     }
-    if (this.#shortage(wanted) !== undefined) {
+    if (this.#shortage(demands) !== undefined) {
       const since = this.#shortSince.get(wanted) ?? clock.monotonic();
       this.#shortSince.set(wanted, since);
       const patienceMs = this.#isPrimary() ? since + PATIENCE_MS - clock.monotonic() : 0;
-      await this.#waiters.until(() => this.#shortage(wanted) === undefined, patienceMs);
-      const shortage = this.#shortage(wanted);
+      await this.#waiters.until(() => this.#shortage(demands) === undefined, patienceMs);
+      const shortage = this.#shortage(demands);
       if (shortage !== undefined) {
         metrics.increment('vault.replication.dr.writes_refused');
         throw new Uncovered(503, shortage);
@@ -102,11 +100,18 @@ export class WriteGuard {
   }
 
   /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
-  async confirm(wanted: number): Promise<string> {
-    const { env, barrier, sessions, settings } = this.#deps;
+  async confirm(demands: readonly Demand[]): Promise<string | undefined> {
+    if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
     if (!this.mayWrite()) throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
+    const wanted = this.#wanted(demands);
+    const binding = this.#binding(demands);
+    if (binding === wanted || (await this.#isSpared(wanted))) return this.#await(wanted);
+    return `${await this.#await(binding)}; wanted=${durabilityText(wanted)}`;
+  }
+
+  async #await(wanted: number): Promise<string> {
+    const { env, barrier, sessions, settings } = this.#deps;
     if (wanted === 0) return durabilityText(0);
-    if (this.suspension() !== undefined) return `local; wanted=${durabilityText(wanted)}`;
     const { index } = barrier.ledger.head();
     const begun = env.clock.monotonic();
     const holders = () => holding(sessions(), index).length;
@@ -149,15 +154,20 @@ export class WriteGuard {
     return { reason: 'promotion', time: this.#deps.env.clock.now() };
   }
 
-  async suspend(): Promise<void> {
+  /** Without `mounts` it covers all. It always covers the write lease. */
+  async suspend(mounts: readonly string[] = []): Promise<void> {
     if (!this.#isPrimary()) throw badRequest(TEXT.notPrimary);
     if (!this.guardsAll && (await this.mostWanted()) === 0) throw badRequest(SAFETY_TEXT.nothingToSuspend);
     this.#awaitsOutage = await this.#isCovered();
-    await this.#store({ reason: 'operator', time: this.#deps.env.clock.now() });
+    await this.#store({
+      reason: 'operator',
+      time: this.#deps.env.clock.now(),
+      ...(mounts.length > 0 && { mounts }),
+    });
     this.#deps.tell(
       'safety-suspended',
       'warn',
-      'An operator suspended the write lease and synchronous mode.',
+      `An operator suspended the write lease and synchronous mode${mounts.length > 0 ? ' for chosen mounts' : ''}.`,
     );
     this.wake();
   }
@@ -179,9 +189,9 @@ export class WriteGuard {
     await this.#endSuspension();
   }
 
-  /** Why this primary refuses writes now; undefined while it takes all. `wanted` is the most that a write may want. */
-  blockage(wanted: number): string | undefined {
-    if (this.#shortage(wanted) === undefined) return undefined;
+  /** Why this primary refuses writes now; undefined while it takes all. */
+  async blockage(): Promise<string | undefined> {
+    if (this.#shortage(await this.#strictest()) === undefined) return undefined;
     return this.mayWrite()
       ? 'Too few secondaries follow: this cluster refuses synchronous writes.'
       : 'The write lease has lapsed: this primary refuses writes.';
@@ -213,10 +223,45 @@ export class WriteGuard {
     }
   }
 
-  #shortage(wanted: number): string | undefined {
+  /** The server's own demand, and the most demanding mounts down to one that no suspension names. */
+  async #strictest(): Promise<readonly Demand[]> {
+    const count = 1 + (this.suspension()?.mounts?.length ?? 0);
+    return [
+      { path: '', secondaries: undefined },
+      ...(await this.#deps.barrier.read((tx) => synchronousMounts(tx, count))),
+    ];
+  }
+
+  #wanted(demands: readonly Demand[]): number {
+    const ofServer = this.#isPrimary() ? this.settings.durability : 0;
+    return demands.reduce((most, { secondaries = ofServer }) => Math.max(most, secondaries), 0);
+  }
+
+  /** What a suspension leaves of the demands. */
+  #binding(demands: readonly Demand[]): number {
+    const suspension = this.suspension();
+    return this.#wanted(
+      suspension === undefined
+        ? demands
+        : demands.filter(({ path }) => suspension.mounts?.includes(path) === false),
+    );
+  }
+
+  /** Only more demanding mounts lack secondaries: their suspension takes nothing from this write. */
+  async #isSpared(wanted: number): Promise<boolean> {
+    const caughtUp = this.#caughtUp();
+    return wanted <= caughtUp && caughtUp < (await this.mostWanted());
+  }
+
+  #caughtUp(): number {
+    return this.following().filter(({ phase }) => phase === 'stream').length;
+  }
+
+  #shortage(demands: readonly Demand[]): string | undefined {
+    const wanted = this.#binding(demands);
     const lease = this.lease();
     if (lease?.state === 'lapsed') return SAFETY_TEXT.leaseLapsed(lease.grants.length, lease.required);
-    if (wanted === 0 || this.suspension() !== undefined) return undefined;
+    if (wanted === 0) return undefined;
     if (!this.#isPrimary()) return SAFETY_TEXT.notReplicated(wanted);
     const { length } = this.following();
     return length < wanted ? SAFETY_TEXT.tooFew(length, wanted) : undefined;
@@ -225,8 +270,7 @@ export class WriteGuard {
   async #isCovered(): Promise<boolean> {
     const wanted = await this.mostWanted();
     const { required = 0, grants: running = [] } = this.lease() ?? {};
-    const caughtUp = this.following().filter(({ phase }) => phase === 'stream');
-    return caughtUp.length >= Math.max(wanted, required) && running.length >= required;
+    return this.#caughtUp() >= Math.max(wanted, required) && running.length >= required;
   }
 
   #unconfirmed(text: string): Uncovered {
@@ -243,7 +287,7 @@ export class WriteGuard {
   }
 
   async #tellOfShortage(): Promise<void> {
-    const why = this.blockage(await this.mostWanted());
+    const why = await this.blockage();
     if ((why !== undefined) === this.#blocked) return;
     this.#blocked = why !== undefined;
     if (why !== undefined) this.#deps.tell('writes-blocked', 'error', why);

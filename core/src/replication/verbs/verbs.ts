@@ -184,7 +184,7 @@ async function reportsOf(runtime: Runtime, running: number | undefined): Promise
 async function shortfallOf(runtime: Runtime): Promise<string | undefined> {
   if (runtime.role() !== 'primary') return undefined;
   const { guard } = runtime;
-  const blockage = guard.blockage(await guard.mostWanted());
+  const blockage = await guard.blockage();
   if (blockage !== undefined) return SAFETY_TEXT.blocked(blockage);
   return guard.suspension()?.reason === 'promotion' ? SAFETY_TEXT.suspendedByPromotion : undefined;
 }

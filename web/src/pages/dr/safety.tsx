@@ -30,7 +30,11 @@ type Durability = {
 type Safety = {
   readonly write_lease?: WriteLease;
   readonly durability?: Durability;
-  readonly safety_suspended?: { readonly reason: 'operator' | 'promotion'; readonly time: string };
+  readonly safety_suspended?: {
+    readonly reason: 'operator' | 'promotion';
+    readonly time: string;
+    readonly partial: boolean;
+  };
   readonly promotion_wait_ms?: number;
 };
 
@@ -65,6 +69,7 @@ export function SafetyCard() {
         <Notice tone="warning" title="This cluster takes writes without its secondaries.">
           {suspended.reason === 'operator' ? 'An operator' : 'Its promotion'} suspended the safety at{' '}
           {utcText(suspended.time)}. It resumes when they have caught up.
+          {suspended.partial && ' The suspension covers only chosen mounts: the others stay synchronous.'}
         </Notice>
       )}
       <Findings findings={findings} />

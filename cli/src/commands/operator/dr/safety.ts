@@ -14,7 +14,7 @@ export const drSafety = command({
   name: 'operator dr safety',
   synopsis: 'Shows or suspends the write lease and synchronous mode',
   help: `
-Usage: {program} operator dr safety [options]
+Usage: {program} operator dr safety [options] [MOUNT...]
 
   With a write lease or in synchronous mode a primary refuses writes while its
   secondaries are missing. Show where both stand:
@@ -25,6 +25,10 @@ Usage: {program} operator dr safety [options]
   none of them was promoted:
 
       $ {program} operator dr safety -suspend
+
+  Name mounts to keep all others synchronous:
+
+      $ {program} operator dr safety -suspend secret/ auth/userpass/
 `,
   flags: flags({
     resume: { kind: 'bool', usage: 'End a suspension now.' },
@@ -32,16 +36,21 @@ Usage: {program} operator dr safety [options]
   }),
   output: ['format'],
   async run(call) {
-    exactly(0, call.args);
     const { resume, suspend } = call.flags;
+    if (!suspend) exactly(0, call.args);
     if (resume && suspend) throw new Failure(1, 'Give either -suspend or -resume');
     const client = await call.connect();
     const answer =
       resume || suspend
-        ? client.write(`${SAFETY}/${resume ? 'resume' : 'suspend'}`, null)
+        ? client.write(
+            `${SAFETY}/${resume ? 'resume' : 'suspend'}`,
+            call.args.length > 0 ? { mounts: call.args } : null,
+          )
         : client.read(SAFETY);
     await printAnswer(call, 'Error with the write lease and synchronous mode', answer, (data) => [
       columns(safetyRows(data)) || 'Neither a write lease nor synchronous mode is in force.',
+      textsOf(data.get('suspended_mounts')).length > 0 &&
+        `The suspension covers only ${textsOf(data.get('suspended_mounts')).join(', ')}`,
       rowsTable(rowsOf(data.get('mounts')), { path: 'Mount', durability: 'Durability' }),
     ]);
     return 0;
@@ -82,5 +91,5 @@ function durabilityText(durability: TreeMap): string {
 
 function suspensionText(suspension: TreeMap): string {
   const by = suspension.get('reason') === 'promotion' ? 'the promotion' : 'an operator';
-  return `by ${by} at ${textOf(suspension.get('time'))}, until the secondaries have caught up`;
+  return `${suspension.get('partial') === true ? 'for chosen mounts ' : ''}by ${by} at ${textOf(suspension.get('time'))}, until the secondaries have caught up`;
 }

@@ -14,6 +14,7 @@ export async function showSafety({ store, replication }: Core): Promise<Response
       durability: null,
       safety_suspended: null,
       ...(await guardStatus(replication.guard)),
+      suspended_mounts: replication.guard.suspension()?.mounts ?? [],
       mounts: mounts
         .slice(0, MOUNTS_MAX)
         .map(({ path, secondaries }) => ({ path, durability: durabilityText(secondaries) })),

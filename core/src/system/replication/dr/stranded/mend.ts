@@ -4,6 +4,7 @@ import { paceOf } from '../../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import { DURABILITY_HEADER } from '../../../../kernel/cover.ts';
+import { demandOfMount } from '../../../../kernel/demand.ts';
 import type { Response } from '../../../../logical/request.ts';
 import type { Owner } from './lost-changes.ts';
 
@@ -25,17 +26,14 @@ export async function mendEach<T extends { readonly owner: Owner }>(
   readonly outcomes: readonly (Outcome & { readonly item: T })[];
   readonly headers: NonNullable<Response['headers']>;
 }> {
-  const wanted = items.reduce(
-    (most, { owner }) => Math.max(most, guard.wanted(owner.mount.config.durability)),
-    0,
-  );
-  await guard.admit(wanted);
+  const demands = [...new Set(items.map(({ owner }) => owner.mount))].map(demandOfMount);
+  await guard.admit(demands);
   const outcomes = await inBatches(env, items, async (item) => ({
     item,
     ...(await store.transact((tx) => mend(tx, item)).catch(failed)),
   }));
-  const durability = await guard.confirm(wanted);
-  return { outcomes, headers: wanted === 0 ? {} : { [DURABILITY_HEADER]: durability } };
+  const durability = await guard.confirm(demands);
+  return { outcomes, headers: durability === undefined ? {} : { [DURABILITY_HEADER]: durability } };
 }
 
 export async function inBatches<T, U>(

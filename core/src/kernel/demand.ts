@@ -1,0 +1,60 @@
+/** How many secondaries a request needs, by the mounts that its declaration says it changes. */
+import type { Endpoint } from '@holdfast/api';
+import type { Tx } from '../barrier/store.ts';
+import { durabilityBelow, synchronousMounts } from '../mounts/durability.ts';
+import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
+import { mountPath } from '../mounts/mount-path.ts';
+import { findMount } from '../mounts/table.ts';
+import type { Demand } from '../replication/safety/write-guard.ts';
+import { LEASE_PREFIX } from '../tokens/keys.ts';
+import type { Pass } from './pass.ts';
+
+/** Behind so many synchronous mounts without a lease, the next one counts as if it had some. */
+const ISSUERS_MAX = 32;
+
+export function demandOfMount(mount: MountEntry): Demand {
+  return { path: mountRequestPath(mount), secondaries: mount.config.durability };
+}
+
+export function changesOtherMounts({ backend, fields, changesMount, revokes }: Endpoint): boolean {
+  if (backend !== 'sys') return revokes === 'token';
+  return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
+}
+
+export async function demandsOf({ core, target, validated }: Pass): Promise<readonly Demand[]> {
+  const { endpoint } = target.route;
+  const own = demandOfMount(target.mount);
+  if (!changesOtherMounts(endpoint)) return [own];
+  if (endpoint.revokes === 'token')
+    return own.secondaries === 0 ? [own] : [own, ...(await core.store.read(issuers))];
+  const given = Object.entries(endpoint.fields).map(
+    ([name, { locatesMount }]) => locatesMount && validated?.fields[name],
+  );
+  const paths = [endpoint.changesMount, ...given].filter(Boolean).map((path) => mountPath(String(path)));
+  if (paths.length === 0) return [own];
+  return (await core.store.read((tx) => Promise.all(paths.map((path) => demandsAt(tx, path))))).flat();
+}
+
+async function demandsAt(tx: Tx, path: string): Promise<readonly Demand[]> {
+  const found = await findMount(tx, path);
+  if (found !== undefined) return [demandOfMount(found.mount)];
+  // Other mounts below the prefix may follow the server.
+  return [undefined, await durabilityBelow(tx, path)].map((secondaries) => ({ path, secondaries }));
+}
+
+/**
+ * The synchronous mounts whose credentials may end with a token. The token itself cannot tell: its tree may be of any size,
+ * and a repeated revocation no longer finds it.
+ */
+async function issuers(tx: Tx): Promise<readonly Demand[]> {
+  const found: Demand[] = [];
+  for (const [at, mount] of (await synchronousMounts(tx, ISSUERS_MAX + 1)).entries()) {
+    if (
+      at === ISSUERS_MAX ||
+      mount.path.startsWith('auth/') ||
+      (await tx.scan(LEASE_PREFIX + mount.path, 1)).length > 0
+    )
+      found.push(mount);
+  }
+  return found;
+}
