@@ -96,7 +96,7 @@ export const sysReplicationDrGrace = declare({
   path: 'replication/dr/grace',
   synopsis: 'Shows or ends the grace of leases after a crash failover.',
   description: `A lease that looks expired may have been renewed in the loss window. During its grace its secret stays, and its
-holder can renew it. No secret outlives its lease by more than the outage. Tokens get no grace.`,
+holder can renew it. No secret outlives its lease by more than the outage. Tokens share it only with token_grace.`,
   fields: {},
   operations: {
     read: { summary: 'List the leases that have a grace.', ...SUDO_CONTROL },

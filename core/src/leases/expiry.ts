@@ -8,9 +8,10 @@ import type { Store, Tx } from '../barrier/store.ts';
 import { REVOCATION_OF_MANY_ROWS_MAX, REVOCATION_ROWS_MAX } from '../base/limits.ts';
 import { paceOf } from '../base/pace.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
+import { graceAt } from '../tokens/grace.ts';
 import { LEASE_EXPIRES_PREFIX, leaseKey } from '../tokens/keys.ts';
 import { cleanRevoked, closeRevoked, revokedTokens, revokeTree } from '../tokens/revoke.ts';
-import { graceAt, graceEndOf } from './grace.ts';
+import { graceEndOf } from './grace.ts';
 import type { LeaseRow } from './lease.ts';
 import { revokeLeasesOfToken } from './revoke.ts';
 import { prefixJobsPending, stepPrefixJobs } from './revoke-prefix.ts';
@@ -82,11 +83,13 @@ export function createExpiry(store: Store, deps: TokenDeps, revoker: SecretRevok
     if (idle) return 0;
     const cleaned = await store.transact((tx) => cleanStep(tx, deps));
     const due = await store.read(look);
-    const tokens = due.filter(({ id }) => OF_TOKEN.test(id));
+    const over = await withoutGrace(store, deps, due);
+    const tokens = over.filter(({ id }) => OF_TOKEN.test(id));
     if (tokens.length > 0) await endTokens(store, deps, tokens);
-    const secrets = due.filter(({ id }) => !OF_TOKEN.test(id));
-    const begun = (await withoutGrace(store, deps, secrets)).filter((lease) => revoker.begin(lease));
-    return cleaned + tokens.length + begun.length;
+    const begun = over.filter((lease) => !OF_TOKEN.test(lease.id) && revoker.begin(lease));
+    // Tokens in their grace must not make the job rest before it has seen what is due behind them.
+    const passed = after !== undefined && tokens.length === 0 && due.some(({ id }) => OF_TOKEN.test(id));
+    return cleaned + tokens.length + begun.length + Number(passed);
   };
 }
 

@@ -61,6 +61,8 @@ export type ReplicationConfig = {
   /** Bound of the log that is kept for secondaries, bytes. */
   readonly logRetainedBytesMax?: number;
   readonly safety?: SafetySettings;
+  /** Bounds the grace of tokens. */
+  readonly maxLeaseTtlMs?: number;
 };
 
 export type ReplicationDeps = {

@@ -4,6 +4,7 @@ import type { Tx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../base/limits.ts';
 import { openBatch } from './batch.ts';
 import type { TokenDeps } from './deps.ts';
+import { tokenGraceEnd } from './grace.ts';
 import { ACCESSOR_PREFIX, accessorKey, revokedKey, tokenKey } from './keys.ts';
 import { belowRevoked, revokedPrefixes } from './revoked-prefixes.ts';
 import type { TokenEntry } from './token.ts';
@@ -30,7 +31,9 @@ export async function lookupToken(tx: Tx, deps: TokenDeps, text: string): Promis
 /** The live service token with this storage id. */
 export async function lookupTokenById(tx: Tx, deps: TokenDeps, id: string): Promise<TokenEntry | undefined> {
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
-  if (entry === undefined || isExpired(entry, deps.env.clock.now())) return undefined;
+  const now = deps.env.clock.now();
+  if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now))))
+    return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
   return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;
 }
@@ -79,7 +82,8 @@ export async function ancestors(
       const revoked = await getFrozenJson<RevokedToken>(tx, revokedKey(id));
       return { alive: revoked?.children === 'orphan', depth };
     }
-    if (isExpired(entry, now) || belowRevoked(prefixes, entry)) return { alive: false, depth };
+    const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now));
+    if (ended || belowRevoked(prefixes, entry)) return { alive: false, depth };
     id = entry.parent;
   }
   return { alive: id === '', depth };

@@ -122,6 +122,7 @@ test('every setting at the top of the file is taken', () => {
     ['replication { durability_timeout = "750ms" }', (c) => c.replication.safety.durabilityTimeoutMs, 750],
     ['replication { suspend_on_promotion = false }', (c) => c.replication.safety.suspendOnPromotion, false],
     ['replication { lease_grace = 0 }', (c) => c.replication.safety.leaseGraceMs, 0],
+    ['replication { token_grace = true }', (c) => c.replication.safety.tokenGrace, true],
     ['replication { fence { } }', (c) => c.replication.safety.writeLease, { secondaries: 1, ttlMs: 10_000 }],
     [
       'fence { require_secondaries = 2, ttl = "30s" }',

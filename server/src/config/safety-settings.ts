@@ -22,6 +22,7 @@ export function readSafety(reader: BlockReader): SafetySettings {
     suspendOnPromotion: reader.bool('suspend_on_promotion')?.value ?? SAFETY_DEFAULTS.suspendOnPromotion,
     writeLease: fence && readFence(fence),
     leaseGraceMs: reader.duration('lease_grace')?.value ?? SAFETY_DEFAULTS.leaseGraceMs,
+    tokenGrace: reader.bool('token_grace')?.value ?? SAFETY_DEFAULTS.tokenGrace,
   };
 }
 

@@ -4,9 +4,9 @@ import { CHECKS_THAT_REFUSE_PROMOTE } from '@holdfast/api/failover';
 import { putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
-import { beginGrace } from '../../leases/grace.ts';
 import type { Head } from '../../ledger/ledger.ts';
 import type { Response } from '../../logical/request.ts';
+import { beginGrace } from '../../tokens/grace.ts';
 import { type Authority, createSetAuthority } from '../enroll/authority.ts';
 import { saveSecondary } from '../enroll/known-secondaries.ts';
 import { fencedText } from '../fence.ts';
@@ -109,6 +109,7 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
                     contact.complete ?? head.time,
                     facts.time,
                     runtime.guard.settings.leaseGraceMs,
+                    runtime.guard.settings.tokenGrace ? deps.config.maxLeaseTtlMs : undefined,
                   );
                 }
                 saveRole(tx, row);

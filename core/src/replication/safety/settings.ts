@@ -10,6 +10,8 @@ export type SafetySettings = {
   readonly writeLease: WriteLeaseSettings | undefined;
   /** Longest grace of leases after a crash failover; 0 gives none. */
   readonly leaseGraceMs: number;
+  /** Renewable tokens share that grace. */
+  readonly tokenGrace: boolean;
 };
 
 export const SAFETY_DEFAULTS: SafetySettings = {
@@ -18,6 +20,7 @@ export const SAFETY_DEFAULTS: SafetySettings = {
   suspendOnPromotion: true,
   writeLease: undefined,
   leaseGraceMs: 300_000,
+  tokenGrace: false,
 };
 
 export const WRITE_LEASE_DEFAULTS: WriteLeaseSettings = { secondaries: 1, ttlMs: 10_000 };

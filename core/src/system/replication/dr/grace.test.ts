@@ -46,3 +46,31 @@ test('an operator ends the grace, and the configuration bounds it', async () => 
 test('a planned failover loses no renewal, and gives no grace', async () => {
   assert.equal((await afterOutage('demotion')).accounts.size, 0);
 });
+
+test('with token_grace a renewable token and its child outlast the outage, within their maximum', async () => {
+  const { sites, a, b, clock } = await Sites.pair({ tokenGrace: true });
+  const create = async (body: object, parent?: string) =>
+    (await a.write('auth/token/create', { ttl: '11s', ...body }, parent)).text('auth.client_token');
+  const [renewed, idle] = [await create({}), await create({})];
+  const tokens = [
+    renewed,
+    idle,
+    await create({ ttl: '1h' }, idle),
+    await create({ renewable: false }),
+    await create({ explicit_max_ttl: '20s' }),
+  ];
+  const statuses = () =>
+    Promise.all(
+      tokens.map(async (token) => (await b.send('read', 'auth/token/lookup-self', {}, token)).status),
+    );
+  await sites.inSync(a, b);
+  await a.vault.close();
+  await clock.advance(30_000);
+  await b.operate('promote');
+  await clock.advance(2000);
+  assert.deepEqual(await statuses(), [200, 200, 200, 403, 403]);
+  assert.equal((await b.read(`${DR}/grace`)).at('data.leases.length'), 2);
+  await b.write('auth/token/renew-self', { increment: '1h' }, renewed);
+  await clock.advance(11_000);
+  assert.deepEqual(await statuses(), [200, 403, 403, 403, 403]);
+});

@@ -3,8 +3,9 @@ import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
 import { dueLeases } from '../../../leases/expiry.ts';
-import { endGrace, type Grace, graceAt, graceEndOf } from '../../../leases/grace.ts';
+import { graceEndOf } from '../../../leases/grace.ts';
 import { type Json, NO_CONTENT } from '../../../logical/request.ts';
+import { endGrace, type Grace, graceAt } from '../../../tokens/grace.ts';
 import { leaseExpiryKey } from '../../../tokens/keys.ts';
 
 const LEASES_MAX = 10_000;
