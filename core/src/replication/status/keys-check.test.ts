@@ -4,8 +4,8 @@ import { DR, type Site, Sites } from '../../testing/sites.ts';
 import { keysCheck } from './keys-check.ts';
 
 async function ceremony(site: Site, path: string): Promise<void> {
-  const nonce = (await site.write(`${path}/attempt`)).at('nonce');
-  await site.write(`${path}/update`, { nonce, key: site.keys.unseal });
+  const nonce = (await site.write(`${path}/attempt`, {}, '')).at('nonce');
+  await site.write(`${path}/update`, { nonce, key: site.keys.unseal }, '');
 }
 
 async function rekey(site: Site, require_verification: boolean): Promise<void> {

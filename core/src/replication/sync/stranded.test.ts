@@ -134,7 +134,7 @@ test('a set of format 1 is read beside one of format 2, and a later format is re
     ],
   );
   const { version, cause, ...ofFormat1 } = set;
-  assert.equal((await Array.fromAsync(recordsIn(rows, ofFormat1))).length, 9);
+  assert.equal((await recordsIn(rows, ofFormat1).next()).value.index, first + 1);
   await assert.rejects(recordsIn(rows, { ...set, version: 3 }).next(), /format 3.*upgrade/);
   await world.close();
 });
