@@ -138,7 +138,7 @@ async function recover({ dublin, look }: Story, operator: Visitor, token: string
   await operator.caughtUp();
   await operator.walk('/dr/reports');
   await operator.follow('Recover lost writes');
-  await operator.see('Changed here too');
+  await operator.see('this cluster has changed it since the failover');
   await operator.press('Choose all without a conflict');
   await look('recovery', operator);
   await operator.press('Put back');

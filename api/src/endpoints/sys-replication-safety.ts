@@ -52,7 +52,8 @@ export const sysReplicationDrPutBackSet = declare({
   synopsis: 'Compares the writes of a stranded set with this cluster, or puts chosen ones back.',
   description: `A write is "ready" when this cluster has not changed its path since the failover, a "conflict" when it has, and
 "same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
-"cas" that the list shows for it. Values are never shown.`,
+"cas" that the list shows for it. So is a write that is "done": put back, and changed since. Values are never shown. "left" says
+what cannot be put back, and what to do instead.`,
   fields: {
     id: { type: 'string', in: 'path', description: 'Id of the set, or its first letters.' },
     prefix: { type: 'string', default: '', description: 'Only paths that begin with this.' },
@@ -86,7 +87,11 @@ export const sysReplicationDrRevivedRevoke = declare({
   description: `Repeats the lost revocations on this cluster, all or chosen ones.`,
   fields: {
     ids: { type: 'list', description: 'Ids from the list.' },
-    all: { type: 'bool', default: false, description: 'Revoke every revived credential.' },
+    all: {
+      type: 'bool',
+      default: false,
+      description: 'Revoke every revived credential that this cluster has not changed since.',
+    },
   },
   operations: { update: { summary: 'Revoke revived credentials.', ...SUDO_CONTROL } },
 });

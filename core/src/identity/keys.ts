@@ -18,6 +18,9 @@ import { toBase64Url, utf8 } from '../base/bytes.ts';
 
 const ROOT = 'shared/identity/';
 
+/** Whether a key holds an entity or a group, or follows from those. */
+export const isOfMembers = (key: string): boolean => key.startsWith(ROOT) && !key.startsWith(`${ROOT}oidc/`);
+
 export const ENTITIES = `${ROOT}entity/`;
 export const GROUPS = `${ROOT}group/`;
 

@@ -12,7 +12,9 @@ export type LostRows = ReadonlyMap<string, Bytes | undefined>;
 export type PutBackPlan = {
   readonly action: 'write' | 'delete' | 'undelete' | 'destroy';
   readonly state: 'ready' | 'conflict' | 'same';
-  /** Why it is a conflict, when this cluster has not changed the rows. */
+  /** What people call the thing, where its path has only an id. */
+  readonly name?: string | undefined;
+  /** Why it is a conflict, when there is more to say than that this cluster has changed the rows. */
   readonly danger?: string;
   /** Keys beside those of the lost rows whose state `apply` replaces. */
   readonly replaces?: readonly string[];
@@ -68,7 +70,7 @@ export function namedRows(kind: string, stored: string, path: string): PutBack {
   };
 }
 
-/** The same things as credentials. One that an operator has written since the failover is meant to be there. */
+/** The same things as credentials. */
 export function deletedRows(kind: string, stored: string): FindRevived {
   return async ({ view, untouched }, key, lost) =>
     key.startsWith(stored) && lost === undefined && untouched

@@ -76,3 +76,8 @@ export async function deleteRemovedMounts(
     await store.transact((tx) => deleteSome(tx, inUse));
   }
 }
+
+export async function isBeingDeleted(tx: Tx, { uuid }: MountEntry): Promise<boolean> {
+  for (const orders of ORDERS) if ((await tx.get(orders + uuid)) !== undefined) return true;
+  return false;
+}

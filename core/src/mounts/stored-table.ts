@@ -134,6 +134,16 @@ const LIST_KEYS = {
   auth: { shared: 'shared/core/auth', local: 'local/core/auth' },
 } as const;
 
+export function isListKey(key: string): boolean {
+  return Object.values(LIST_KEYS).some(({ shared, local }) => key === shared || key === local);
+}
+
+/** The mounts in the value of such a key, the newest last; undefined when the table is stored as pages. */
+export function mountsOfList(bytes: Bytes): readonly MountEntry[] | undefined {
+  const form = parseForm(bytes);
+  return form.kind === 'list' ? form.mounts : undefined;
+}
+
 function listKey({ table, local }: Part): string {
   return LIST_KEYS[table][local ? 'local' : 'shared'];
 }

@@ -79,7 +79,8 @@ export async function putRole(view: Tx, env: Env, role: Role, before: Role | und
     checkCredential('role_id', roleId);
     const salt = await ensureSalt(view, env);
     const key = ROLE_IDS + keyedHash(env, salt, roleId);
-    if ((await view.get(key)) !== undefined) throw badRequest('role_id already in use');
+    const holder = await getJson<string>(view, key);
+    if (holder !== undefined && holder !== role.name) throw badRequest('role_id already in use');
     if (before !== undefined) view.delete(ROLE_IDS + keyedHash(env, salt, before.roleId));
     putJson(view, key, role.name);
   }

@@ -2,6 +2,8 @@
 import { badRequest } from '../../base/refusal.ts';
 import { copyRows, type LostRows, type Mending, type PutBack, sameValue } from '../../logical/lost-writes.ts';
 
+const BOTH_CHANGED =
+  'both clusters changed this key: overwriting it would make what this cluster has encrypted unreadable';
 const IN_USE = 'it destroys a key version that this cluster may have encrypted with since the failover';
 
 export const transitPutBack: PutBack = {
@@ -12,7 +14,7 @@ export const transitPutBack: PutBack = {
   },
   async plan(at, rows) {
     const plan = await copyRows(at, rows);
-    if (plan.state === 'conflict') return { ...plan, apply: refuse };
+    if (plan.state === 'conflict') return { ...plan, danger: BOTH_CHANGED, apply: refuse };
     if (!(await destroysVersion(at, rows))) return plan;
     return { ...plan, action: 'destroy', state: 'conflict', danger: IN_USE };
   },
@@ -28,7 +30,5 @@ async function destroysVersion({ view }: Mending, rows: LostRows): Promise<boole
 }
 
 function refuse(): never {
-  throw badRequest(
-    'both clusters changed this key: overwriting it would make what this cluster has encrypted unreadable',
-  );
+  throw badRequest(BOTH_CHANGED);
 }

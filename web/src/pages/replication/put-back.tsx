@@ -24,7 +24,9 @@ type Write = {
   readonly path: string;
   readonly action: string;
   readonly time: string | null;
-  readonly state: 'ready' | 'conflict' | 'same';
+  readonly state: 'ready' | 'conflict' | 'same' | 'done';
+  readonly name: string;
+  readonly reason: string;
   readonly cas: string;
 };
 type Results = {
@@ -34,7 +36,8 @@ type Results = {
 
 const STATES: Readonly<Record<Write['state'], Words>> = {
   ready: { text: 'Missing here', tone: 'info' },
-  conflict: { text: 'Changed here too', tone: 'warning' },
+  conflict: { text: 'Conflict', tone: 'warning' },
+  done: { text: 'Put back earlier', tone: 'neutral' },
   same: { text: 'In place', tone: 'success' },
 };
 
@@ -69,7 +72,7 @@ export function PutBack() {
 function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
   const { data, error, loading, again } = useAnswer<{
     readonly writes: readonly Write[];
-    readonly other_changes: number;
+    readonly left: readonly { readonly kind: string; readonly reason: string }[];
   }>(sysReplicationDrPutBackSet, { id });
   const request = `sys/replication/dr/put-back/${id}`;
   const whyNot = useWhyNotMay([request]);
@@ -77,7 +80,7 @@ function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
   const [outcome, setOutcome] = useState<Outcome>();
   const writes = data?.writes ?? [];
   const chosen = writes.filter(({ path }) => picked.has(path));
-  const conflicts = chosen.filter(({ state }) => state === 'conflict').length;
+  const conflicts = chosen.filter(({ state }) => state !== 'ready').length;
   const putBack = async (): Promise<void> => {
     const cas = Object.fromEntries(chosen.map((write) => [write.path, write.cas]));
     setOutcome(
@@ -112,12 +115,11 @@ function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
           onPick={setPicked}
         />
       )}
-      {data !== undefined && data.other_changes > 0 && (
-        <p className="help">
-          The set holds {countedText(data.other_changes, 'other change')}, such as logins, which cannot be put
-          back.
+      {data?.left.map(({ kind, reason }) => (
+        <p key={kind} className="help">
+          {reason}
         </p>
-      )}
+      ))}
       {writes.some(({ state }) => state !== 'same') && (
         <div className="form-actions">
           <Button
@@ -138,7 +140,7 @@ function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
             agree={
               conflicts === 0
                 ? undefined
-                : `Overwrite ${countedText(conflicts, 'newer change')} on this cluster`
+                : `Overwrite what this cluster has at ${countedText(conflicts, 'path')}`
             }
             act={putBack}
           >
@@ -153,17 +155,18 @@ function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
   );
 }
 
-function rowOf({ path, action, time, state }: Write): PickRow {
+function rowOf({ path, name, action, time, state, reason }: Write): PickRow {
   const cells = (
     <>
       <td>{action}</td>
       <td>{time === null ? '–' : utcText(time)}</td>
       <td>
         <Tag tone={STATES[state].tone}>{STATES[state].text}</Tag>
+        {reason && <p className="help">{reason}</p>}
       </td>
     </>
   );
-  return { key: path, label: path, isSettled: state === 'same', cells };
+  return { key: path, label: name ? `${path} (${name})` : path, isSettled: state === 'same', cells };
 }
 
 function outcomeOf({ put_back, results }: Results): Outcome {

@@ -19,6 +19,7 @@ type Credential = {
   readonly name: string;
   readonly path: string;
   readonly revoked_time: string | null;
+  readonly changed_since: boolean;
 };
 type Revived = {
   readonly credentials: readonly Credential[];
@@ -38,7 +39,8 @@ export function RevivedCard() {
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   const [outcome, setOutcome] = useState<Outcome>();
   const credentials = data?.credentials ?? [];
-  const ids = picked.size > 0 ? [...picked] : credentials.map(({ id }) => id);
+  const unchanged = credentials.filter(({ changed_since }) => !changed_since);
+  const ids = picked.size > 0 ? [...picked] : unchanged.map(({ id }) => id);
   const revoke = async (): Promise<void> => {
     const { revoked, results } = dataOf<Results>(
       await call(sysReplicationDrRevivedRevoke, 'update', { ids }, { patient: true }),
@@ -75,9 +77,18 @@ export function RevivedCard() {
           />
           <div className="form-actions">
             <ActionButton
-              label={picked.size > 0 ? 'Revoke the chosen' : 'Revoke all'}
+              label={
+                picked.size > 0
+                  ? 'Revoke the chosen'
+                  : unchanged.length < credentials.length
+                    ? 'Revoke the unchanged'
+                    : 'Revoke all'
+              }
               danger
-              why={whyNot(REVOKE, 'update', 'sudo')}
+              why={
+                whyNot(REVOKE, 'update', 'sudo') ??
+                (ids.length === 0 ? 'Choose credentials first.' : undefined)
+              }
               title={`Revoke ${countedText(ids.length, 'credential')} again?`}
               confirm="Revoke"
               act={revoke}
@@ -91,10 +102,15 @@ export function RevivedCard() {
   );
 }
 
-function rowOf({ id, kind, name, path, revoked_time }: Credential): PickRow {
+function rowOf({ id, kind, name, path, revoked_time, changed_since }: Credential): PickRow {
   const cells = (
     <>
-      <td>{kind}</td>
+      <td>
+        {kind}
+        {changed_since && (
+          <p className="help">Changed here since the failover. Choose it if it should still end.</p>
+        )}
+      </td>
       <td>
         <code>{path}</code>
       </td>

@@ -94,14 +94,26 @@ async function list(call: Call<typeof FLAGS>, client: Client, id: string): Promi
   await printAnswer(call, `Error reading the stranded set ${id}`, answer, (data) => {
     const writes = rowsOf(data.get('writes'));
     const count = (state: string) => writes.filter((write) => write.get('state') === state).length;
+    const has = (field: string) => writes.some((write) => write.get(field));
     const others = numberOf(data.get('other_changes'));
     const keeper = textOf(data.get('kept_by')) || 'this cluster';
     return [
-      `Stranded set ${textOf(data.get('id'))}, kept by ${keeper}: ${count('ready')} ready, ${count('conflict')} in conflict, ${count('same')} here already.`,
-      rowsTable(writes, { path: 'Path', action: 'Action', time: 'Time', state: 'State', cas: 'CAS' }),
+      `Stranded set ${textOf(data.get('id'))}, kept by ${keeper}: ${count('ready')} ready, ${count('conflict')} in conflict, ${count('same') + count('done')} settled.`,
+      rowsTable(writes, {
+        path: 'Path',
+        action: 'Action',
+        time: 'Time',
+        state: 'State',
+        cas: 'CAS',
+        ...(has('name') && { name: 'Name' }),
+        ...(has('reason') && { reason: 'Reason' }),
+      }),
       count('ready') > 0 && 'Name the paths to put back, or give -all.',
       others > 0 &&
-        `Other changes (tokens, mounts, settings), which cannot be put back: ${others}.\nThis counts storage entries: one request often changes several.\n"${call.program} operator dr stranded ${id}" on ${keeper} names them.\n"${call.program} operator dr revived" lists the revocations among them.`,
+        `Other changes, which cannot be put back: ${others}.\nThis counts storage entries: one request often changes several.\n"${call.program} operator dr stranded ${id}" on ${keeper} names them.`,
+      ...rowsOf(data.get('left')).map(
+        (row) => `${textOf(row.get('kind'))} (${numberOf(row.get('changes'))}): ${textOf(row.get('reason'))}`,
+      ),
     ];
   });
   return 0;

@@ -41,6 +41,11 @@ Usage: {program} operator dr revived [options] [ID...]
           credentials.length === 0
             ? 'No revived credential was found.'
             : `These work again. Revoke them: ${call.program} operator dr revived -revoke`,
+          ...credentials.map(
+            (row) =>
+              row.get('changed_since') === true &&
+              `This cluster has changed ${textOf(row.get('name'))} since the failover. If it should still end, name its ID: -revoke ${textOf(row.get('id'))}`,
+          ),
           doubt(data),
         ];
       });

@@ -150,6 +150,7 @@ test('a lost write takes no key material away from this cluster without its cas'
   await putBack({ all: true });
   for (const [name, ciphertext] of ciphertexts) await b.write(`transit/decrypt/${name}`, { ciphertext });
   assert.deepEqual(await list('action', 'state'), ['destroy conflict', 'destroy conflict', 'write same']);
+  assert.match(String(await list('reason')), /^it destroys a key version/);
   assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back', 'put-back', 'same']);
 });
 
@@ -181,4 +182,62 @@ test('an AppRole role that this cluster deleted waits until its secret ids are g
   assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['failed', 'put-back']);
   await role(b, 'heir', 'old');
   assert.equal((await b.read('auth/apps/role/heir/role-id')).at('data.role_id'), 'old');
+});
+
+test('a write that was put back and then deleted comes again only with its cas', async () => {
+  const { b, list, putBack, listedCas } = await failover({ lost: (a) => put(a, 'new', 1) });
+  await putBack({ all: true });
+  await b.send('delete', 'kv/metadata/new');
+  assert.deepEqual(
+    [await list('state'), await putBack({ all: true }), await got(b, 'new')],
+    [['done'], ['done'], undefined],
+  );
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back']);
+});
+
+test('new mounts, entities and groups come back whole, and the answer says why tokens do not', async () => {
+  const login = { role_id: 'one', secret_id: 'two' };
+  const { b, set, list, putBack } = await failover({
+    async lost(a) {
+      await a.write('identity/group', { name: 'shops', policies: ['sell'] });
+      await a.write('sys/mounts/team', { type: 'kv-v2' });
+      await a.write('team/config', { max_versions: 3 });
+      await a.write('team/data/app', { data: { v: 1 } });
+      await a.write('sys/mounts/empty', { type: 'transit' });
+      await a.write('sys/auth/apps', { type: 'approle' });
+      await role(a, 'shop', 'one');
+      await a.write('auth/apps/role/shop/custom-secret-id', { secret_id: 'two' });
+      const entity = (await a.write('auth/apps/login', login)).at('auth.entity_id');
+      await a.write('identity/group/name/shops', { member_entity_ids: [entity] });
+    },
+  });
+  assert.deepEqual(await list('kind'), ['mount', 'mount', 'mount', 'group', 'secret', 'role', 'entity']);
+  assert.match(
+    (await b.write(set, { paths: ['team/data/app'] })).text('data.results.0.reason'),
+    /sys.mounts.team first/,
+  );
+  assert.deepEqual(await putBack({ all: true }), Array(7).fill('put-back'));
+  assert.deepEqual(await list('state'), Array(7).fill('same'));
+  assert.equal((await b.read('team/config')).at('data.max_versions'), 3);
+  assert.equal((await b.read('team/data/app')).at('data.data.v'), 1);
+  assert.deepEqual((await b.write('auth/apps/login', login)).at('auth.identity_policies'), ['sell']);
+  assert.deepEqual((await b.read(set)).rows('data.left', 'kind'), ['token']);
+});
+
+test('a lost mount displaces none, and one that this cluster may have removed stays away', async () => {
+  const { b, list, putBack, listedCas } = await failover({
+    async lost(a) {
+      await a.write('sys/mounts/kv/tune', { description: 'tuned' });
+      await a.write('sys/mounts/both', { type: 'kv' });
+    },
+    async since(b) {
+      for (const path of ['kv', 'accounts']) await b.send('delete', `sys/mounts/${path}`);
+      await b.write('sys/mounts/both', { type: 'transit' });
+    },
+  });
+  assert.deepEqual(await list('path', 'state'), ['sys/mounts/accounts conflict', 'sys/mounts/both conflict']);
+  const path = 'sys/mounts/both';
+  assert.deepEqual(await putBack({ paths: [path], cas: { [path]: (await listedCas())[path] } }), ['failed']);
+  await b.write('sys/remount', { from: 'both', to: 'moved' });
+  assert.deepEqual(await putBack({ all: true }), ['conflict', 'put-back']);
 });

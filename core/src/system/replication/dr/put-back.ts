@@ -9,7 +9,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { type Core, type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import type { KeptSet } from '../../../replication/sync/stranded-survey.ts';
-import { casOf, type LostWrite, lostWrites, planOf } from './put-back/lost-writes.ts';
+import { casOf, type LostWrite, lostWrites, type Plan, planOf } from './put-back/lost-writes.ts';
 import { inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
 import { setJson, wholeId } from './stranded.ts';
 
@@ -32,29 +32,46 @@ async function findSet(core: Core, given: string): Promise<KeptSet> {
   return kept;
 }
 
+function reasonOf({ state, danger }: Plan): string {
+  if (state === 'done') return 'an operator put it back, and this cluster has changed it since';
+  return state === 'conflict' ? (danger ?? 'this cluster has changed it since the failover') : '';
+}
+
 async function compared(core: Core, tx: Tx, write: LostWrite): Promise<Json | undefined> {
   const { path, how, changes } = write;
   const plan = await planOf(core, tx, write);
   if (plan === undefined) return undefined;
-  const { action, state } = plan;
+  const { action, state, name = '' } = plan;
   const cas = await casOf(core, tx, write, plan);
-  const time = changes.reduce((latest, change) => Math.max(latest, change.time ?? 0), 0);
-  return { path, kind: how.kind, action, time: time === 0 ? null : rfc3339(time), state, cas };
+  const time = changes.reduce((latest, change) => Math.max(latest, change.time ?? 0), write.time ?? 0);
+  return {
+    path,
+    name,
+    kind: how.kind,
+    action,
+    time: time === 0 ? null : rfc3339(time),
+    state,
+    reason: reasonOf(plan),
+    cas,
+  };
 }
 
 async function read({ core, fields }: Call): Promise<Response> {
   const kept = await findSet(core, fields.id);
-  const { writes, others } = await lostWrites(core, kept, (path) => path.startsWith(fields.prefix));
+  const { writes, left } = await lostWrites(core, kept, (path) => path.startsWith(fields.prefix));
   const all = await inBatches(core.env, writes, (write) =>
     core.store.read((tx) => compared(core, tx, write)),
   );
   const shown = all.filter((write) => write !== undefined);
+  for (const [at, { owner, changes }] of writes.entries())
+    if (all[at] === undefined) for (const { key } of changes) left.count(owner, key);
   return {
     data: {
       id: kept.set.id,
       kept_by: kept.keeper,
       writes: shown,
-      other_changes: others + all.length - shown.length,
+      other_changes: left.rows().reduce((sum, { changes }) => sum + changes, 0),
+      left: left.rows(),
     },
   };
 }
@@ -63,14 +80,9 @@ async function checkAndSet(core: Core, tx: Tx, write: LostWrite, cas: string | u
   const plan = await planOf(core, tx, write);
   if (plan === undefined) return { result: 'failed', reason: NOTHING };
   if (plan.state === 'same') return { result: 'same', reason: '' };
-  if (
-    cas === undefined
-      ? plan.state === 'conflict'
-      : cas.trim().toLowerCase() !== (await casOf(core, tx, write, plan))
-  ) {
-    const since = cas === undefined ? 'the failover' : 'the list that this cas is from';
-    return { result: 'conflict', reason: plan.danger ?? `this cluster has changed it since ${since}` };
-  }
+  if (cas === undefined && plan.state !== 'ready') return { result: plan.state, reason: reasonOf(plan) };
+  if (cas !== undefined && cas.trim().toLowerCase() !== (await casOf(core, tx, write, plan)))
+    return { result: 'conflict', reason: 'this cluster has changed it since the list that this cas is from' };
   await plan.apply();
   tx.afterCommit(() =>
     core.env.log.named('replication').write('info', 'a stranded write was put back', { path: write.path }),

@@ -94,3 +94,26 @@ test('a certificate that was issued and revoked in the loss window comes back as
   await b.write(`${DR}/put-back/${revoked.text('data.results.0.set')}`, { all: true });
   assert.ok(Number((await b.read(`pki/cert/${serial}`)).at('data.revocation_time')) > 0);
 });
+
+test('a user that was edited here is listed, and ends only by its id', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/people', { type: 'userpass' });
+  for (const user of ['left', 'leaked', 'gone']) await a.write(`auth/people/users/${user}`, hashOf('a'));
+  await sites.part(a, b);
+  for (const user of ['left', 'gone']) await a.send('delete', `auth/people/users/${user}`);
+  await a.write('auth/people/users/leaked/password', hashOf('b'));
+  await b.operate('promote');
+  for (const user of ['left', 'leaked']) await b.write(`auth/people/users/${user}`, { token_ttl: 60 });
+  await b.send('delete', 'auth/people/users/gone');
+  await sites.rejoin(b, a);
+  const listed = async (...fields: string[]) =>
+    (await b.read(`${DR}/revived`)).rows('data.credentials', ...fields);
+  const revoke = async (body: Json) =>
+    (await b.write(`${DR}/revived/revoke`, body)).rows('data.results', 'result');
+  assert.deepEqual(await listed('kind', 'name', 'changed_since'), ['user left true', 'password leaked true']);
+  assert.deepEqual(await revoke({ all: true }), ['skipped', 'skipped']);
+  assert.deepEqual(await revoke({ ids: await listed('id') }), ['revoked', 'revoked']);
+  assert.equal((await b.read('auth/people/users/left')).status, 404);
+  for (const user of ['left', 'leaked']) await b.write(`auth/people/users/${user}`, hashOf('c'));
+  assert.deepEqual(await listed('name'), []);
+});

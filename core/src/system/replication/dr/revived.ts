@@ -12,14 +12,21 @@ import type { RevivedCredential } from '../../../logical/lost-writes.ts';
 import type { Json } from '../../../logical/request.ts';
 import { mountRequestPath } from '../../../mounts/mount.ts';
 import type { KeptSet } from '../../../replication/sync/stranded-survey.ts';
+import { placeOf } from './put-back/lost-writes.ts';
 import { Endings } from './revived/endings.ts';
 import { type LostChange, lostChanges, mendingOf, type Owner } from './stranded/lost-changes.ts';
+import { hasMark, markKey } from './stranded/marks.ts';
+
+/** `changedSince`: this cluster has written it since the failover, so only an operator knows whether it is meant to work. */
+type Found = RevivedCredential & { readonly changedSince?: true };
 
 export type Revived = {
   readonly owner: Owner;
   readonly shown: Json;
   /** Undefined once it has ended here too. */
-  readonly findIn: (tx: Tx) => Promise<RevivedCredential | undefined>;
+  readonly findIn: (tx: Tx) => Promise<Found | undefined>;
+  /** Key of its mark, where the same name can come to life again. */
+  readonly mark: string | undefined;
 };
 
 /** By id, and why there may be more. */
@@ -60,8 +67,8 @@ async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings)
   const pace = paceOf(core.env);
   for (const change of changes) {
     const { owner, key, time } = change;
-    const findIn = (tx: Tx) =>
-      owner.mount === SYSTEM_MOUNT ? endings.revived(tx, change) : ofMount(core, tx, change);
+    const findIn = (tx: Tx): Promise<Found | undefined> =>
+      owner.mount === SYSTEM_MOUNT ? endings.revived(tx, change) : ofMount(core, tx, kept, change);
     const credential = await core.store.read(findIn);
     await pace();
     if (credential === undefined) continue;
@@ -74,17 +81,28 @@ async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings)
       path,
       revoked_time: time === undefined ? null : rfc3339(time),
       set: kept.set.id,
+      changed_since: credential.changedSince === true,
     };
-    revived.set(id, { owner, shown, findIn });
+    const mark = owner.backend && placeOf(owner, key) && markKey(core, kept.set.id, owner.prefix + key);
+    revived.set(id, { owner, shown, findIn, mark });
   }
   if (!kept.set.complete) gaps.push(`The log of the set ${kept.set.id} does not reach back to the failover.`);
   if (endings.unfinishedPrefix)
     gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
 }
 
-async function ofMount(core: Core, tx: Tx, change: LostChange): Promise<RevivedCredential | undefined> {
-  const at = await mendingOf(core, tx, change.owner, [change]);
-  return at && change.owner.backend?.revived?.(at, change.key, change.value);
+async function ofMount(core: Core, tx: Tx, { set }: KeptSet, change: LostChange): Promise<Found | undefined> {
+  const { owner, key, value, was } = change;
+  const at = await mendingOf(core, tx, owner, [change]);
+  if (at === undefined) return undefined;
+  const certain = await owner.backend?.revived?.(at, key, value);
+  if (certain !== undefined || at.untouched || was === '' || (await at.view.get(key)) === undefined)
+    return certain;
+  for (const mended of [owner.prefix + key, placeOf(owner, key)?.path])
+    if (mended !== undefined && (await hasMark(tx, markKey(core, set.id, mended)))) return undefined;
+  // An edit here, of a user's policies for example, may have left the credential as it was.
+  const possible = await owner.backend?.revived?.({ ...at, untouched: true }, key, value);
+  return possible && { ...possible, changedSince: true };
 }
 
 export const replicationDrRevivedRoute = systemRoute(sysReplicationDrRevived, {

@@ -2,56 +2,108 @@
 import type { Tx } from '../../../../barrier/store.ts';
 import { toHex, utf8 } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { isOfMembers } from '../../../../identity/keys.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../../kernel/system-mount.ts';
 import type { PutBack, PutBackPlan } from '../../../../logical/lost-writes.ts';
 import { mountRequestPath } from '../../../../mounts/mount.ts';
+import { mountByUuid } from '../../../../mounts/table.ts';
 import type { KeptSet } from '../../../../replication/sync/stranded-survey.ts';
 import { type LostChange, lostChanges, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
+import { hasMark, markKey, putMark } from '../stranded/marks.ts';
+import { Left } from './left.ts';
+import { IDENTITY_PUT_BACK } from './of-identity.ts';
+import { lostMounts, mountPutBack, pathOfMount } from './of-mounts.ts';
 import { SYSTEM_PUT_BACK } from './of-system.ts';
 
 export type LostWrite = {
   readonly path: string;
   readonly owner: Owner;
-  readonly how: PutBack;
+  readonly how: Omit<PutBack, 'pathOf'>;
   readonly changes: LostChange[];
+  /** Key of its mark. */
+  readonly mark: string;
+  /** Of a write that may have no changes of its own. */
+  readonly time?: number | undefined;
 };
+
+/** `done`: an operator put it back, and this cluster has changed it since. */
+export type Plan = Omit<PutBackPlan, 'state'> & { readonly state: PutBackPlan['state'] | 'done' };
+
+type Place = Pick<LostWrite, 'path' | 'how'>;
 
 const CAS_DIGITS = 16;
 
-/** The writes whose paths are `chosen`, in the order of the log, and how many changes belong to no path. */
+/** The writes whose paths are `chosen`: new mounts, then the others in the order of the log. */
 export async function lostWrites(
   core: Core,
   kept: KeptSet,
   chosen: (path: string) => boolean,
-): Promise<{ readonly writes: readonly LostWrite[]; readonly others: number }> {
-  let others = 0;
+): Promise<{ readonly writes: readonly LostWrite[]; readonly left: Left }> {
+  // A mount that was made anew has the paths of its predecessor.
+  const writes = new Map<string, LostWrite>();
+  const writeAt = (place: Place, owner: Owner, time?: number) => {
+    const name = `${owner.mount.uuid} ${place.path}`;
+    const write = writes.get(name) ?? {
+      ...place,
+      owner,
+      time,
+      changes: [],
+      mark: markKey(core, kept.set.id, place.path),
+    };
+    writes.set(name, write);
+    return write;
+  };
+  const mounts = await lostMounts(core, kept);
+  const ofMounts = new Map<string, LostWrite>();
+  for (const lost of mounts.filter(({ mount }) => chosen(pathOfMount(mount)))) {
+    const { mount, time } = lost;
+    const owner = { mount, backend: undefined, prefix: '', isLost: true };
+    ofMounts.set(mount.uuid, writeAt({ path: pathOfMount(mount), how: mountPutBack(lost) }, owner, time));
+  }
+  const left = new Left();
+  left.add('mount', -mounts.length);
   const wants = (owner: Owner | undefined, key: string) => {
     const place = owner && placeOf(owner, key);
-    if (place === undefined) others += 1;
-    return place !== undefined && chosen(place.path);
+    if (place !== undefined) return chosen(place.path);
+    if (owner?.isLost) return ofMounts.has(owner.mount.uuid);
+    left.count(owner, key);
+    return false;
   };
-  const changes = await lostChanges(core, kept, { wants });
   const pace = paceOf(core.env);
-  const byPath = new Map<string, LostWrite>();
-  for (const change of changes) {
-    const place = placeOf(change.owner, change.key);
-    if (place === undefined) continue;
-    if (!byPath.has(place.path)) byPath.set(place.path, { ...place, owner: change.owner, changes: [] });
-    byPath.get(place.path)?.changes.push(change);
+  for (const change of await lostChanges(core, kept, {
+    wants,
+    lostMounts: mounts.map(({ mount }) => mount),
+  })) {
+    const { owner, key } = change;
+    const place = placeOf(owner, key);
+    if (place !== undefined) writeAt(place, owner).changes.push(change);
+    else ofMounts.get(owner.mount.uuid)?.changes.push({ ...change, key: owner.prefix + key });
     await pace();
   }
-  return { writes: [...byPath.values()], others };
+  return { writes: [...writes.values()], left };
 }
 
 /** Undefined when the write holds nothing to put back. */
 export async function planOf(
   core: Core,
   tx: Tx,
-  { owner, how, changes }: LostWrite,
-): Promise<PutBackPlan | undefined> {
+  { owner, how, changes, mark }: LostWrite,
+): Promise<Plan | undefined> {
   const at = await mendingOf(core, tx, owner, changes);
-  return at && how.plan(at, new Map(changes.map(({ key, value }) => [key, value])));
+  const plan = at && (await how.plan(at, new Map(changes.map(({ key, value }) => [key, value]))));
+  if (plan === undefined || plan.state === 'same') return plan;
+  return {
+    ...plan,
+    state: (await hasMark(tx, mark)) ? 'done' : plan.state,
+    async apply() {
+      await plan.apply();
+      if (owner.isLost && (await mountByUuid(tx, owner.mount, owner.mount.uuid)) === undefined)
+        throw badRequest(`this cluster lacks its mount: put back ${pathOfMount(owner.mount)} first`);
+      putMark(tx, mark);
+    },
+  };
 }
 
 /** Names the state here that a plan replaces. It is a hash over ciphertext, so it tells nothing of a value. */
@@ -59,7 +111,7 @@ export async function casOf(
   core: Core,
   tx: Tx,
   { path, owner, changes }: LostWrite,
-  plan: PutBackPlan,
+  plan: Plan,
 ): Promise<string> {
   const hashes = [path];
   for (const key of new Set([...changes.map(({ key }) => key), ...(plan.replaces ?? [])]))
@@ -67,8 +119,9 @@ export async function casOf(
   return toHex(core.env.crypto.sha256(utf8(hashes.join()))).slice(0, CAS_DIGITS);
 }
 
-function placeOf({ mount, backend }: Owner, key: string): Pick<LostWrite, 'path' | 'how'> | undefined {
-  for (const how of mount === SYSTEM_MOUNT ? SYSTEM_PUT_BACK : [backend?.putBack]) {
+export function placeOf({ mount, backend }: Owner, key: string): Place | undefined {
+  const ofMount = isOfMembers(key) ? IDENTITY_PUT_BACK : [backend?.putBack];
+  for (const how of mount === SYSTEM_MOUNT ? SYSTEM_PUT_BACK : ofMount) {
     const below = how?.pathOf(key, mount);
     if (how !== undefined && below !== undefined) return { path: mountRequestPath(mount) + below, how };
   }

@@ -12,11 +12,13 @@ import {
 } from '../../../../logical/lost-writes.ts';
 import { mountPrefix } from '../../../../mounts/mount.ts';
 import { findMount } from '../../../../mounts/table.ts';
+import { PASSWORD_POLICIES } from '../../../../policy/password-policy.ts';
 import { POLICY_PREFIX } from '../../../../policy/policies.ts';
 import { LEASE_PREFIX, leaseKey } from '../../../../tokens/keys.ts';
 
 export const SYSTEM_PUT_BACK: readonly PutBack[] = [
   namedRows('policy', POLICY_PREFIX, 'policies/acl/'),
+  namedRows('policy', PASSWORD_POLICIES, 'policies/password/'),
   { ...namedRows('lease', LEASE_PREFIX, 'leases/'), plan: planLease },
 ];
 

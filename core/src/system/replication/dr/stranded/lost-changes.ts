@@ -4,13 +4,14 @@ import { viewOf } from '../../../../barrier/view.ts';
 import { type Bytes, toHex } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { Fault, Refusal } from '../../../../base/refusal.ts';
+import { isOfMembers } from '../../../../identity/keys.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../../kernel/system-mount.ts';
 import type { LogRecord, Op } from '../../../../ledger/ledger.ts';
 import type { Backend } from '../../../../logical/backend.ts';
 import type { Mending } from '../../../../logical/lost-writes.ts';
 import type { MountEntry } from '../../../../mounts/mount.ts';
-import { mountByUuid } from '../../../../mounts/table.ts';
+import { mountAt, mountByUuid } from '../../../../mounts/table.ts';
 import { keyringIn, recordsIn, replacedIn } from '../../../../replication/sync/stranded-rows.ts';
 import type { KeptSet } from '../../../../replication/sync/stranded-survey.ts';
 
@@ -19,6 +20,8 @@ export type Owner = {
   readonly mount: MountEntry;
   readonly backend: Backend | undefined;
   readonly prefix: string;
+  /** The loss window made the mount, so this cluster may lack it. */
+  readonly isLost?: boolean;
 };
 
 export type LostChange = {
@@ -36,6 +39,10 @@ export type Fold = {
   /** `owner` is undefined for a key of a mount that this cluster lacks. */
   readonly wants: (owner: Owner | undefined, key: string) => boolean;
   readonly sees?: (record: LogRecord) => void;
+  /** Hears of each key that is wanted, as its first change left it. */
+  readonly first?: (change: LostChange) => void;
+  /** Mounts that own their keys, whether this cluster has them or not. */
+  readonly lostMounts?: readonly MountEntry[];
 };
 
 /** What one request may hold in memory, and what a change costs beside its key and value. */
@@ -68,7 +75,8 @@ export async function mendingOf(
   owner: Owner,
   changes: readonly LostChange[],
 ): Promise<Mending | undefined> {
-  const mount = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(tx, owner.mount, owner.mount.uuid);
+  const here = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(tx, owner.mount, owner.mount.uuid);
+  const mount = here ?? (owner.isLost ? owner.mount : undefined);
   let untouched = true;
   for (const { key, was } of changes) untouched &&= was === (await storedHash(core, tx, owner.prefix + key));
   return mount && { env: core.env, tx, view: viewOf(tx, owner.prefix), mount, untouched };
@@ -77,11 +85,11 @@ export async function mendingOf(
 async function folded(
   core: Core,
   { set, rows }: KeptSet,
-  { wants, sees }: Fold,
+  { wants, sees, first, lostMounts = [] }: Fold,
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);
   const open = keyring && core.barrier.openerOf(keyring);
-  const ownerOf = owners(core);
+  const ownerOf = await owners(core, lostMounts);
   const pace = paceOf(core.env);
   const changes = new Map<string, LostChange>();
   let bytes = 0;
@@ -95,8 +103,10 @@ async function folded(
       throw new Fault('the keys of this cluster do not open it');
     const before = changes.get(op.key);
     const was = before?.was ?? replaced;
+    const change = { owner, key, was, value, time };
+    if (before === undefined) first?.(change);
     if (was === '' && value === undefined) changes.delete(op.key);
-    else changes.set(op.key, { owner, key, was, value, time });
+    else changes.set(op.key, change);
     bytes += sizeOf(changes.get(op.key)) - sizeOf(before);
     if (bytes > FOLDED_BYTES_MAX)
       throw new Refusal(
@@ -116,21 +126,28 @@ function sizeOf(change: LostChange | undefined): number {
   return change === undefined ? 0 : CHANGE_BYTES + change.key.length + (change.value?.length ?? 0);
 }
 
-function owners({ store, backends }: Core): (key: string) => Promise<Owner | undefined> {
+async function owners(
+  { store, backends }: Core,
+  lostMounts: readonly MountEntry[],
+): Promise<(key: string) => Promise<Owner | undefined>> {
+  const identity = await store.read((tx) => mountAt(tx, 'mounts', 'identity/'));
+  const ofMembers = identity && { ...SYSTEM, mount: identity };
   const known = new Map<string, Owner | undefined>();
   return async (key) => {
     const [prefix, area, uuid = ''] = /^\w+\/(logical|auth)\/([^/]+)\//.exec(key) ?? [];
-    if (prefix === undefined) return SYSTEM;
+    if (prefix === undefined) return isOfMembers(key) ? ofMembers : SYSTEM;
     if (known.has(prefix)) return known.get(prefix);
     const [table, kind] = area === 'auth' ? (['auth', 'auth'] as const) : (['mounts', 'secret'] as const);
     // A shared mount may keep rows below `local/` too.
-    const mount = await store.read(
+    const here = await store.read(
       async (tx) =>
         (await mountByUuid(tx, { table, local: false }, uuid)) ??
         mountByUuid(tx, { table, local: true }, uuid),
     );
+    const lost = lostMounts.find((one) => one.uuid === uuid);
+    const mount = here ?? lost;
     const backend = backends.find((one) => one.kind === kind && one.name === mount?.type);
-    known.set(prefix, mount && { mount, backend, prefix });
+    known.set(prefix, mount && { mount, backend, prefix, isLost: lost !== undefined });
     return known.get(prefix);
   };
 }

@@ -12,6 +12,7 @@ export type Outcome = { readonly result: string; readonly reason: string };
 
 /** Transactions that share a commit, or a turn of the disk. */
 const TOGETHER = 16;
+const ROUNDS_MAX = 8;
 
 /** Refusal 400 unless a request names some things or asks for all. */
 export function mustChoose(field: string, named: number, all: boolean): void {
@@ -28,12 +29,22 @@ export async function mendEach<T extends { readonly owner: Owner }>(
 }> {
   const demands = [...new Set(items.map(({ owner }) => owner.mount))].map(demandOfMount);
   await guard.admit(demands);
-  const outcomes = await inBatches(env, items, async (item) => ({
-    item,
-    ...(await store.transact((tx) => mend(tx, item)).catch(failed)),
-  }));
+  const outcomes = new Map<T, Outcome & { readonly item: T }>();
+  // One change may need another: a secret its mount, a group its members.
+  for (let open = items, round = 0; open.length > 0 && round < ROUNDS_MAX; round++) {
+    const tried = await inBatches(env, open, async (item) => ({
+      item,
+      ...(await store.transact((tx) => mend(tx, item)).catch(failed)),
+    }));
+    for (const outcome of tried) outcomes.set(outcome.item, outcome);
+    const left = tried.filter(({ result }) => result === 'failed').map(({ item }) => item);
+    open = left.length < open.length ? left : [];
+  }
   const durability = await guard.confirm(demands);
-  return { outcomes, headers: durability === undefined ? {} : { [DURABILITY_HEADER]: durability } };
+  return {
+    outcomes: [...outcomes.values()],
+    headers: durability === undefined ? {} : { [DURABILITY_HEADER]: durability },
+  };
 }
 
 export async function inBatches<T, U>(

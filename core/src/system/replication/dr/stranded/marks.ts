@@ -1,0 +1,23 @@
+/**
+ * An operator has mended this path of this set. The data cannot tell: a secret that was put back and then deleted looks like
+ * one that never came. The marks are replicated, so they count after a failback too.
+ */
+import type { Tx } from '../../../../barrier/store.ts';
+import { EMPTY, toHex, utf8 } from '../../../../base/bytes.ts';
+import type { Core } from '../../../../kernel/core.ts';
+
+export const MARKS_PREFIX = 'local/core/mended/';
+
+const DIGITS = 32;
+
+export function markKey({ env }: Core, setId: string, path: string): string {
+  return `${MARKS_PREFIX}${setId}/${toHex(env.crypto.sha256(utf8(path))).slice(0, DIGITS)}`;
+}
+
+export async function hasMark(tx: Tx, key: string): Promise<boolean> {
+  return (await tx.get(key)) !== undefined;
+}
+
+export function putMark(tx: Tx, key: string): void {
+  tx.put(key, EMPTY);
+}
