@@ -60,6 +60,12 @@ export function whoServes(clusters: readonly Sighting[]): WhoServes {
   return { serving: { cluster_name, cluster_id, api_address }, summary, clusters };
 }
 
+/** Where a page asks a peer, up to its id. Undefined for an address that a content security policy cannot name. */
+export function servingUrl(apiAddress: string): string | undefined {
+  const origin = /^(https?:\/\/[a-z\d.-]+(?::\d+)?)\/*$/i.exec(apiAddress)?.[1];
+  return origin && `${origin}/v1/sys/replication/dr/serving/`;
+}
+
 export function placeOf({ cluster_name, cluster_id, api_address }: Cluster): string {
   return `${cluster_name || cluster_id}${api_address && ` (${api_address})`}`;
 }

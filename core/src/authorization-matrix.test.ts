@@ -426,6 +426,7 @@ test('the other endpoints that ask for no token are exactly these', () => {
     'read sys/replication/dr/reports/{id}',
     'read sys/replication/dr/secondary/generate-operation-token/attempt',
     'read sys/replication/dr/serving',
+    'read sys/replication/dr/serving/{cluster_id}',
     'read sys/replication/dr/status',
     'read sys/replication/dr/switchover',
     'read sys/replication/dr/topology',

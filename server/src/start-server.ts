@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url';
 import type { Env } from '@holdfast/core/base/env';
 import { SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
-import type { RequestHandler } from '@holdfast/core/kernel/answer';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/network';
 import { thisNode } from '@holdfast/core/system/storage/raft/this-node';
 import type { Vault } from '@holdfast/core/vault';
@@ -200,7 +199,7 @@ function openFront(
 }
 
 /** The built web interface, or the plain status page while there is none. */
-function openUi(handler: () => RequestHandler | undefined, env: Env): Ui {
+function openUi(handler: () => Vault | undefined, env: Env): Ui {
   const custom = () => handler()?.uiHeaders?.() ?? {};
   const read = holdUiFiles(fileURLToPath(new URL('../../web/dist', import.meta.url)));
   if (read === undefined)

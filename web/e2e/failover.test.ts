@@ -23,9 +23,11 @@ describe('a failover with open browsers', () => {
     pair = await SitePair.start();
     await pair.a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
     await put(pair.a, 'before', 'kept');
-    await pair.follow();
     a = await pair.visit(pair.a, '/replication/dr');
     await logIn(a, pair.a.rootToken);
+    // The page is older than the secondary that it is going to ask.
+    await Promise.all([a.page.waitForEvent('worker', { timeout: 120_000 }), pair.follow()]);
+    await a.walk('/replication/dr');
     b = await pair.visit(pair.b, '/dr-secondary');
     await a.see('Equal');
     await b.see('Streaming');
@@ -50,6 +52,7 @@ describe('a failover with open browsers', () => {
     await pair.a.node.stop('SIGKILL');
     await a.see('frankfurt does not answer.');
     await a.see(/This page is as of \d\d:\d\d:\d\d, .* ago\. It goes on trying, and continues by itself\./);
+    await a.see('No cluster that answers serves now.');
     const { link, colours } = await lastValues(a);
     assert.equal(link, `${pair.b.node.address}/ui/`, 'it says where to look now');
     assert.equal(colours.length, 1, 'what was green is grey, as everything else');
@@ -77,6 +80,8 @@ describe('a failover with open browsers', () => {
     const [mine, others] = await shown;
     prompt('the new primary, where it was ordered', mine);
     prompt('the new primary, in another browser', others);
+    await a.see('dublin serves now.');
+    assert.equal((await lastValues(a)).link, `${pair.b.node.address}/ui/`);
     await b.heading('Log in');
     await other.heading('Log in');
     assert.equal(await b.page.getByText(token).count(), 0, 'the operation token is off the page');

@@ -34,7 +34,8 @@ export class Visitor {
     });
     context.on('request', (request) => {
       const url = new URL(request.url());
-      if (url.origin !== address && url.protocol !== 'blob:') {
+      const asksPeer = url.pathname.startsWith('/v1/sys/replication/dr/serving/');
+      if (url.origin !== address && !asksPeer && url.protocol !== 'blob:') {
         this.complaints.push(`asked another host: ${request.url()}`);
       }
     });

@@ -68,6 +68,18 @@ its primary, and at which address.`,
   operations: { read: { summary: 'Show who serves.', ...ALSO_SEALED } },
 });
 
+export const sysReplicationDrServingCluster = declare({
+  backend: 'sys',
+  path: 'replication/dr/serving/{cluster_id}',
+  synopsis: 'Says whether this very cluster serves.',
+  description: `The open page of a dead cluster asks its peers. The answer has only state and epoch, and a page of any origin
+may read it if it knows the id. Any other cluster answers 404.`,
+  fields: {
+    cluster_id: { type: 'string', in: 'path', uuid: true, description: 'Id of the cluster that you mean.' },
+  },
+  operations: { read: { summary: 'Show the state of this cluster.', ...ALSO_SEALED } },
+});
+
 export const sysReplicationDrFailover = declare({
   backend: 'sys',
   path: 'replication/dr/failover',

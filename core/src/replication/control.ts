@@ -1,7 +1,7 @@
 /** What sys/replication/* asks of the replication of this cluster. */
 
 import type { OperationName } from '@holdfast/api';
-import type { Verdict, WhoServes } from '@holdfast/api/failover';
+import type { Sighting, Verdict, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
 import type { Tx } from '../barrier/store.ts';
 import type { Caller } from '../logical/context.ts';
@@ -37,6 +37,9 @@ export interface ReplicationControl {
   /** Both answer on a sealed node, too. */
   verdict(): Promise<Verdict>;
   whoServes(): Promise<WhoServes>;
+  /** These two ask no other cluster, and work while this node is sealed. */
+  ownSighting(): Promise<Sighting | undefined>;
+  peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
   readonly verbs: Verbs;
   /** Members that sys/health adds. */

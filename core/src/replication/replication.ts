@@ -33,7 +33,7 @@ import { safetyStatus } from './safety/status.ts';
 import { ownEntries } from './snapshot.ts';
 import { canaryAgeMs, drStatus, type StatusFacts } from './status/dr-status.ts';
 import { verdictOf } from './status/verdict.ts';
-import { createWhoServes } from './status/who-serves.ts';
+import { createWhoServes, ownSighting, peerAddresses } from './status/who-serves.ts';
 import { dropStranded, exportStranded, listStranded, readStranded } from './sync/stranded.ts';
 import { surveyStranded } from './sync/stranded-survey.ts';
 import { TEXT } from './texts.ts';
@@ -73,6 +73,8 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     status: (mode) => (mode === 'performance' ? Promise.resolve({ mode: 'disabled' }) : status(runtime)),
     verdict: () => runtime.readiness.tried().then(() => verdictOf(runtime)),
     whoServes,
+    ownSighting: () => ownSighting(runtime, () => status(runtime)),
+    peerAddresses: () => peerAddresses(runtime),
     topology: async () => topologyOf(runtime, (await whoServes()).clusters),
     verbs: createVerbs(runtime),
     health: () => health(runtime),

@@ -22,6 +22,7 @@ function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: 
   writeFileSync(join(folder.path, 'assets', 'page-Ab3_-9xZ.js.gz'), 'as gzip');
   writeFileSync(join(folder.path, 'assets', 'app.css'), 'body{}');
   writeFileSync(join(folder.path, 'secret.unknown'), 'x');
+  writeFileSync(join(folder.path, 'lookout.js'), 'void 0;');
   const unpacked = holdUiFiles(folder.path)?.();
   packUiFiles(folder.path);
   const files = holdUiFiles(folder.path)?.();
@@ -34,6 +35,7 @@ function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: 
       files,
       async () => index,
       () => custom,
+      async () => ['https://dublin:8200/', 'https://*', 'https://a; script-src *', ''],
     ),
     [Symbol.dispose]: () => folder.remove(),
   };
@@ -240,4 +242,14 @@ test('without a build the page tells the state, and nothing it is told becomes m
   const page = text((await statusPage(answering(hostile), env.entropy)).bytes);
   assert.doesNotMatch(page, /<script>|<b>|&/);
   assert.ok(STATUS_PAGE_FILES.get('status.css'));
+});
+
+test('only the lookout may connect to peers, and only to one path of a plain address', async () => {
+  using built = builtUi();
+  const sources = async (path: string) =>
+    /connect-src ([^;]*)/.exec(
+      (await built.ui.answer(path, 'GET', {})).headers['content-security-policy'] ?? '',
+    )?.[1];
+  assert.equal(await sources('/ui/lookout.js'), 'https://dublin:8200/v1/sys/replication/dr/serving/');
+  assert.equal(await sources('/ui/'), "'self'");
 });

@@ -5,6 +5,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { extname } from 'node:path';
+import { servingUrl } from '@holdfast/api/who-serves';
 import { notFound, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpAnswer } from '@holdfast/core/kernel/answer';
 import { CODINGS, type Coding, type UiFile, type UiFiles } from './ui-files.ts';
@@ -36,6 +37,9 @@ const HEADERS: Readonly<Record<string, string>> = {
   'cross-origin-resource-policy': 'same-origin',
 };
 
+/** A worker has the policy of its own script. This one alone may ask the peers, and only whether they serve. */
+const LOOKOUT = 'lookout.js';
+
 /** Files whose name changes with their content, as the build names them. */
 const HASHED_NAME = /^assets\/.+-[\w-]{8}\.\w+$/;
 
@@ -52,6 +56,7 @@ export function createUi(
   files: Pick<UiFiles, 'get'>,
   index: () => Promise<UiFile>,
   custom: () => Readonly<Record<string, string>> = () => ({}),
+  peerAddresses: () => Promise<readonly string[]> = async () => [],
 ): Ui {
   return {
     async answer(path, method, headers) {
@@ -60,6 +65,11 @@ export function createUi(
       if (method !== 'GET' && method !== 'HEAD') throw new Refusal(405, []);
       const name = path.slice('/ui/'.length);
       const file = files.get(name);
+      if (file !== undefined && name === LOOKOUT) {
+        const urls = (await peerAddresses()).flatMap((address) => servingUrl(address) ?? []);
+        const policy = `default-src 'none'; connect-src ${urls.join(' ') || "'none'"}`;
+        return fileAnswer(file, headers, 'no-store', { 'content-security-policy': policy, ...custom() });
+      }
       if (file !== undefined && name !== 'index.html') {
         return fileAnswer(file, headers, HASHED_NAME.test(name) ? A_YEAR : ASK_AGAIN, custom());
       }

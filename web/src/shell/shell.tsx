@@ -2,6 +2,7 @@
 
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
+import { useLookout } from '../cluster/lookout.ts';
 import { useAwaited, useCluster } from '../cluster/use-cluster.ts';
 import { saidStore, stopAwaiting } from '../cluster/watch.ts';
 import { Button } from '../components/button.tsx';
@@ -113,9 +114,10 @@ function UnderWay() {
   const cluster = useCluster();
   const awaited = useAwaited();
   const said = useStore(saidStore);
+  const who = useLookout();
   return (
     <div className="under-way">
-      {!cluster.reachable && <Silent />}
+      {!cluster.reachable && <Silent who={who} />}
       {said.length > 0 && (
         <>
           <Warnings lines={said} />

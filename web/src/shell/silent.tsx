@@ -1,17 +1,18 @@
-/** While the server does not answer: how old the page is, and which clusters to look at instead. */
-import { otherClusters, thisCluster } from '../cluster/names.ts';
+/** While the server does not answer: how old the page is, and who serves now. */
+
+import type { WhoServes } from '@holdfast/api/failover';
+import { clusterLabel, otherClusters, thisCluster } from '../cluster/names.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
+import { SIGHTING } from '../cluster/words.ts';
 import { Notice } from '../components/page.tsx';
 import { clockText, durationText } from '../components/time.ts';
 import { UiLink } from '../components/ui-link.tsx';
 import { useNow } from '../components/use-now.ts';
 
-export function Silent() {
-  const { seal, dr, at } = useCluster();
+export function Silent({ who }: { readonly who: WhoServes | undefined }) {
+  const { seal, at } = useCluster();
   const now = useNow();
   const secondsAgo = Math.round((performance.now() - at) / 1000);
-  const others = otherClusters(dr);
-  const isMany = others.length > 1;
   return (
     <Notice tone="danger">
       {/* Read out once; the seconds below go on. */}
@@ -23,6 +24,48 @@ export function Silent() {
         </p>
       )}
       {seal === undefined && <p>This page goes on trying, and continues by itself.</p>}
+      {who?.clusters.some(({ state }) => state !== 'unreachable') ? <Answers who={who} /> : <Links />}
+    </Notice>
+  );
+}
+
+function Answers({ who: { serving, clusters, summary } }: { readonly who: WhoServes }) {
+  if (serving !== null) {
+    const hasRival = clusters.filter(({ state }) => state === 'serving').length > 1;
+    return (
+      <p role="status">
+        <strong>{hasRival ? summary : `${clusterLabel(serving)} serves now.`}</strong> Clients and logins go
+        to <UiLink address={serving.api_address} />.
+      </p>
+    );
+  }
+  return (
+    <>
+      <p role="status">
+        <strong>No cluster that answers serves now.</strong>
+      </p>
+      {clusters.map((other) => (
+        <p key={other.cluster_id}>
+          {clusterLabel(other)} (<UiLink address={other.api_address} />
+          ): {SIGHTING[other.state].text.toLowerCase()}.{' '}
+          {other.state === 'standby' && (
+            <UiLink address={other.api_address} page="dr/failover">
+              Fail over to {clusterLabel(other)}
+            </UiLink>
+          )}
+        </p>
+      ))}
+    </>
+  );
+}
+
+/** This browser reaches no peer, or does not trust their certificates yet. */
+function Links() {
+  const { dr } = useCluster();
+  const others = otherClusters(dr);
+  const isMany = others.length > 1;
+  return (
+    <>
       {others.length > 0 && (
         <p>
           Look at {isMany ? 'the other clusters of the set' : 'the other cluster of the set'} now:{' '}
@@ -42,6 +85,6 @@ export function Silent() {
             </UiLink>
           </p>
         ))}
-    </Notice>
+    </>
   );
 }

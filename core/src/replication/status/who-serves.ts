@@ -15,40 +15,69 @@ const ANSWER_MS_MAX = 2000;
 const SHARED_MS = 1000;
 
 export function createWhoServes(runtime: Runtime, status: () => Promise<Json>): () => Promise<WhoServes> {
-  const { env, barrier, identity } = runtime.deps;
-  let round: { readonly seen: Promise<readonly Sighting[]>; ends: number } | undefined;
+  const { env, barrier } = runtime.deps;
+  let round:
+    | { readonly seen: Promise<readonly Sighting[]>; ends: number; readonly asked: string }
+    | undefined;
 
   const askAll = (peers: readonly Peer[]) => {
-    if (round !== undefined && env.clock.monotonic() < round.ends) return round.seen;
+    const asked = peers.map(({ clusterId }) => clusterId).join();
+    if (round?.asked === asked && env.clock.monotonic() < round.ends) return round.seen;
     const scope = createScope();
     env.timers.sleep(ANSWER_MS_MAX, scope.signal).then(scope.end, () => undefined);
     const seen = Promise.all(peers.map((peer) => sight(runtime, peer, scope.signal))).finally(() => {
-      round = { seen, ends: env.clock.monotonic() + SHARED_MS };
+      round = { seen, asked, ends: env.clock.monotonic() + SHARED_MS };
       return scope.end();
     });
-    round = { seen, ends: Number.POSITIVE_INFINITY };
+    round = { seen, asked, ends: Number.POSITIVE_INFINITY };
     return seen;
   };
 
   return async () => {
-    if (barrier.sealed() || identity() === undefined) {
-      const roster = await storedRoster(barrier.ledger);
-      if (roster === undefined) return whoServes([]);
-      const self = { ...sightingOf(clusterView(roster.self), 'sealed'), this_cluster: true };
-      return whoServes([self, ...(await askAll(roster.peers))]);
-    }
+    const self = await ownSighting(runtime, status);
+    if (self === undefined) return whoServes([]);
+    if (isClosed(runtime))
+      return whoServes([self, ...(await askAll((await storedRoster(barrier.ledger))?.peers ?? []))]);
     const facts = servingFacts(runtime);
     const heard = runtime.role() === 'secondary' && hearsPrimary(facts) ? servingOf(facts) : undefined;
-    const [cluster, peers] = [clusterView(selfOf(runtime)), runtime.peers.known()];
-    const alone = runtime.role() === 'disabled' && { state: 'serving' as const };
-    const self = { ...sightingOf(cluster, { data: await status() }), ...alone, this_cluster: true };
     // Many sites open only the cluster port to each other.
-    const others = (await askAll(peers)).map((seen): Sighting => {
+    const others = (await askAll(runtime.peers.known())).map((seen): Sighting => {
       const linked = seen.state === 'unreachable' && seen.cluster_id === heard?.clusterId;
       return linked ? { ...seen, state: 'serving', epoch: heard.epoch ?? null } : seen;
     });
     return whoServes([self, ...others]);
   };
+}
+
+/** Undefined on a sealed node that belongs to no set. */
+export async function ownSighting(
+  runtime: Runtime,
+  status: () => Promise<Json>,
+): Promise<Sighting | undefined> {
+  if (isClosed(runtime)) {
+    const roster = await storedRoster(runtime.deps.barrier.ledger);
+    return roster && { ...sightingOf(clusterView(roster.self), 'sealed'), this_cluster: true };
+  }
+  const alone = runtime.role() === 'disabled' && { state: 'serving' as const };
+  return {
+    ...sightingOf(clusterView(selfOf(runtime)), { data: await status() }),
+    ...alone,
+    this_cluster: true,
+  };
+}
+
+/** A node that stands by has only the stored list, and the active one stores a new peer a moment late. */
+export async function peerAddresses(runtime: Runtime): Promise<readonly string[]> {
+  const stored = (await storedRoster(runtime.deps.barrier.ledger))?.peers ?? [];
+  return [
+    ...new Set(
+      [...stored, ...(isClosed(runtime) ? [] : runtime.peers.known())].map(({ apiAddress }) => apiAddress),
+    ),
+  ];
+}
+
+function isClosed({ deps }: Runtime): boolean {
+  return deps.barrier.sealed() || deps.identity() === undefined;
 }
 
 /**

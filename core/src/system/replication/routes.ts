@@ -48,7 +48,7 @@ import {
   replicationDrSecondaryStrandedSetRoute,
 } from './dr/secondary/stranded.ts';
 import { replicationDrSecondaryUpdatePrimaryRoute } from './dr/secondary/update-primary.ts';
-import { replicationDrServingRoute } from './dr/serving.ts';
+import { replicationDrServingClusterRoute, replicationDrServingRoute } from './dr/serving.ts';
 import { replicationDrStatusRoute } from './dr/status.ts';
 import { replicationDrStrandedRecordsRoute } from './dr/stranded/records.ts';
 import { replicationDrStrandedRoute, replicationDrStrandedSetRoute } from './dr/stranded.ts';
@@ -112,6 +112,7 @@ export const replicationRoutes: readonly Route[] = [
   replicationDrFailoverRoute,
   replicationDrFollowRoute,
   replicationDrServingRoute,
+  replicationDrServingClusterRoute,
   replicationDrSwitchoverRoute,
   replicationDrVerdictRoute,
   replicationDrReportRoute,

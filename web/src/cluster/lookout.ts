@@ -1,0 +1,86 @@
+/**
+ * Who serves, once the server of this page is dead. The page itself may connect to that server alone. So while the server
+ * lives, the page starts a worker whose policy names the peers, and starts it anew when they change.
+ */
+import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-failover';
+import type { Sighting, WhoServes } from '@holdfast/api/failover';
+import { servingUrl, whoServes } from '@holdfast/api/who-serves';
+import { useEffect, useState } from 'react';
+import { useAnswer } from '../api/use-answer.ts';
+import { list, number, object } from './members.ts';
+import { otherClusters } from './names.ts';
+import { useCluster } from './use-cluster.ts';
+
+type ScriptPolicy = { createScriptURL(url: string): string };
+declare const trustedTypes: { createPolicy(name: string, rules: ScriptPolicy): ScriptPolicy } | undefined;
+
+const SCRIPT = '/ui/lookout.js';
+const PEERS_MS = 30_000;
+const ASK_MS = 2_000;
+const STATES: readonly Sighting['state'][] = ['serving', 'standby', 'replaced', 'sealed'];
+
+/** Undefined while the server answers, and until the peers were asked. */
+export function useLookout(): WhoServes | undefined {
+  const { reachable } = useCluster();
+  const peers = usePeers();
+  const urls = peers
+    .map(({ api_address, cluster_id }) => servingUrl(api_address)?.concat(cluster_id))
+    .join(' ');
+  const [worker, setWorker] = useState<Worker>();
+  const [answers, setAnswers] = useState<readonly unknown[]>();
+  useEffect(() => {
+    const started = urls === '' ? undefined : startWorker();
+    setWorker(started);
+    return () => started?.terminate();
+  }, [urls]);
+  useEffect(() => {
+    if (reachable || worker === undefined) return;
+    const ask = () => worker.postMessage(urls.split(' '));
+    let timer = setTimeout(ask);
+    worker.onmessage = ({ data }) => {
+      setAnswers(list(data));
+      clearTimeout(timer);
+      timer = setTimeout(ask, ASK_MS);
+    };
+    return () => {
+      worker.onmessage = null;
+      clearTimeout(timer);
+      setAnswers(undefined);
+    };
+  }, [reachable, worker, urls]);
+  return answers && whoServes(peers.map((peer, at) => sighted(peer, answers[at])));
+}
+
+/** As the server named them last. */
+function usePeers(): readonly Sighting[] {
+  const { dr, screen, reachable } = useCluster();
+  const when = reachable && (screen === 'sealed' || dr?.mode === 'primary' || dr?.mode === 'secondary');
+  const { data, again } = useAnswer<WhoServes>(
+    sysReplicationDrServing,
+    {},
+    { token: null, everyMs: PEERS_MS, when },
+  );
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the status tells of a new peer first
+  useEffect(again, [JSON.stringify(otherClusters(dr))]);
+  return dr?.mode === 'disabled' ? [] : (data?.clusters.filter((cluster) => !cluster.this_cluster) ?? []);
+}
+
+/** Undefined where an operator's own policy forbids it. */
+function startWorker(): Worker | undefined {
+  const rules: ScriptPolicy = { createScriptURL: () => SCRIPT };
+  try {
+    const policy = typeof trustedTypes === 'undefined' ? rules : trustedTypes.createPolicy('lookout', rules);
+    return new Worker(policy.createScriptURL(SCRIPT));
+  } catch {
+    return undefined;
+  }
+}
+
+function sighted(peer: Sighting, answer: unknown): Sighting {
+  const { state, epoch } = object(answer) ?? {};
+  return {
+    ...peer,
+    state: STATES.find((known) => known === state) ?? 'unreachable',
+    epoch: number(epoch) ?? null,
+  };
+}
