@@ -123,7 +123,12 @@ async function bringFrankfurtBack({ pair, frankfurt, dublin, look }: Story): Pro
   await frankfurt.unseal();
   await operator.follow('Follow dublin');
   await operator.fill('Token of dublin', dublin.rootToken);
+  await givePrepared(operator, 'hvs.mistyped');
+  await operator.see('This cluster refuses the token.');
+  assert.equal(await operator.page.getByText('Operation token accepted').count(), 0);
+  await operator.press('Use another');
   await givePrepared(operator, await operationToken(frankfurt));
+  await operator.see('Operation token accepted');
   await look('follow', operator);
   await order(operator, 'Let frankfurt follow dublin', 'frankfurt');
   await operator.see('frankfurt has followed dublin');

@@ -14,6 +14,7 @@ import { type CheckName, type Plan, type Report, VERBS, type Verb } from '@holdf
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
+import { ServerError } from '../../api/server-error.ts';
 import { dataOf, useAnswer } from '../../api/use-answer.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
@@ -138,11 +139,19 @@ function Steps(props: StepsProps) {
       : [];
   if (isFailover && who.data === undefined && !who.loading) doubts.push(NOBODY_ASKED);
   const needsAdmission = plan.needs.includes('primary_token');
-  const lacks = !token
-    ? 'Step 2 needs the key holders or a token.'
-    : needsAdmission && admission.token === ''
-      ? `Step 2 needs a token of ${there}.`
-      : undefined;
+  // A dry run passes the same authorisation as the order.
+  const trial = useAnswer(
+    ENDPOINTS[plan.verb],
+    { dr_operation_token: token, dry_run: true },
+    { token: null, operation: 'update', when: Boolean(token) && !props.running },
+  );
+  const isRefused = trial.error instanceof ServerError && trial.error.status === 403;
+  const lacks =
+    !token || isRefused
+      ? `Step 2 needs the key holders or ${isRefused ? 'another' : 'a'} token.`
+      : needsAdmission && admission.token === ''
+        ? `Step 2 needs a token of ${there}.`
+        : undefined;
   return (
     <div className="guided">
       <Card title={words.question}>
@@ -164,10 +173,22 @@ function Steps(props: StepsProps) {
       </Card>
       <Card
         title={needsAdmission ? 'Get the consent of both clusters' : 'Get the key shares'}
-        actions={lacks === undefined && <Tag tone="success">Ready</Tag>}
+        actions={
+          lacks === undefined &&
+          trial.answer !== undefined && (
+            <Tag tone="success">{needsAdmission ? 'Operation token accepted' : 'Ready'}</Tag>
+          )
+        }
       >
         {needsAdmission && <AdmissionFields there={there} value={admission} onChange={setAdmission} />}
         <Authorise />
+        {isRefused ? (
+          <Notice tone="danger" live title="This cluster refuses the token.">
+            It takes its own DR operation token, or an orphan batch token whose policy grants the {plan.verb}.
+          </Notice>
+        ) : (
+          <ErrorNotice error={trial.error} title="The token was not checked" />
+        )}
       </Card>
       <Loss plan={plan} />
       <Order
