@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { DR, type Site, Sites } from '../../testing/sites.ts';
 import { keysCheck } from './keys-check.ts';
 
-async function ceremony(site: Site, path: string): Promise<void> {
-  const nonce = (await site.write(`${path}/attempt`, {}, '')).at('nonce');
-  await site.write(`${path}/update`, { nonce, key: site.keys.unseal }, '');
+async function ceremony(site: Site, path: string, token?: string): Promise<void> {
+  const nonce = (await site.write(`${path}/attempt`, {}, token)).at('nonce');
+  await site.write(`${path}/update`, { nonce, key: site.keys.unseal }, token);
 }
 
 async function rekey(site: Site, require_verification: boolean): Promise<void> {
@@ -27,10 +27,11 @@ test('new shares warn until a quorum has used them on either cluster, and stop n
     return (await b.vault.core.replication.verdict()).checks.find(({ name }) => name === 'keys')?.state;
   };
   assert.equal(await state(), 'go');
+  await b.vault.core.replication.storeOperationToken('operation');
   for (const prove of [
     () => rekey(a, true),
     () => ceremony(a, 'sys/generate-root'),
-    () => ceremony(b, `${DR}/secondary/generate-operation-token`),
+    () => ceremony(b, `${DR}/secondary/generate-operation-token`, 'operation'),
     () => b.vault.close().then(() => b.write('sys/unseal', { key: b.keys.unseal })),
   ]) {
     await rekey(a, false);
