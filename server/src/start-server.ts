@@ -209,5 +209,10 @@ function openUi(handler: () => Vault | undefined, env: Env): Ui {
     files ??= read();
     return files.get(name);
   };
-  return createUi({ get }, async () => get('index.html') as UiFile, custom);
+  return createUi(
+    { get },
+    async () => get('index.html') as UiFile,
+    custom,
+    async () => (await handler()?.core.replication.peerAddresses()) ?? [],
+  );
 }

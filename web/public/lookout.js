@@ -10,5 +10,5 @@ async function ask(url) {
   return (await answer.json()).data;
 }
 
-onmessage = async ({ data: urls }) =>
+self.onmessage = async ({ data: urls }) =>
   postMessage(await Promise.all(urls.map((url) => url && ask(url).catch(() => null))));
