@@ -1,4 +1,5 @@
 /** Opens the real server's own parts on the image of a disk, without a socket. */
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { text } from '../core/src/base/bytes.ts';
@@ -7,6 +8,7 @@ import type { Request } from '../core/src/logical/request.ts';
 import { openVault } from '../server/src/compose.ts';
 import { parseConfig } from '../server/src/config/load.ts';
 import { nodeCrypto } from '../server/src/crypto/node-crypto.ts';
+import { directLibraries } from '../server/src/libraries/direct.ts';
 import { NO_CLUSTERING } from '../server/src/no-clustering.ts';
 import { createMetrics } from '../server/src/process/metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from '../server/src/process/world.ts';
@@ -58,7 +60,8 @@ export async function bootImage(
     clock,
     entropy: systemEntropy(),
     timers: systemTimers(),
-    crypto: nodeCrypto(),
+    crypto: nodeCrypto(directLibraries),
+    libraries: directLibraries,
     log: silentLog(),
     metrics: registry,
   };

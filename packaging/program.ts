@@ -2,6 +2,7 @@
  * The program as one folder without TypeScript: `dist/program`, which `bin/holdfast` runs. Native modules and openpgp
  * (whose licence wants it replaceable) stay packages of their own.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +14,7 @@ import { ROOT } from '../tools/layers.ts';
 import { licences } from './dependencies.ts';
 import type { Origin } from './origin.ts';
 import { type Module, partsOf } from './parts.ts';
+import { bundleThreads } from './threads.ts';
 import { readableByAll } from './tree.ts';
 
 const PROGRAM = 'dist/program';
@@ -71,6 +73,8 @@ export async function buildProgram(origin: Origin): Promise<void> {
     return part;
   });
   writeParts(folder, chunks);
+  const threads = await bundleThreads(PACKAGES);
+  for (const { fileName, code } of threads) writeFileSync(join(folder, fileName), asFunction(code));
   writeFileSync(join(folder, 'LICENCES.txt'), licences());
   const flags = [...HARDENING_FLAGS, ...V8_FLAGS, '--hash-seed=1', '--random-seed=1'];
   execFileSync(process.execPath, [...flags, join(ROOT, 'packaging', 'compile-main.ts')], {
@@ -80,8 +84,13 @@ export async function buildProgram(origin: Origin): Promise<void> {
     encoding: 'utf8',
   });
   readableByAll(folder);
-  for (const [user, others] of Object.entries({ server: /^commands$/, command: /^(?:server$|handlers)/ })) {
-    const sources = chunks.filter(({ name }) => !others.test(name)).flatMap(({ moduleIds }) => moduleIds);
+  for (const [user, others] of Object.entries({
+    server: /^commands$/,
+    command: /^(?:server$|handlers)|-main$/,
+  })) {
+    const sources = [...chunks, ...threads]
+      .filter(({ name }) => !others.test(name))
+      .flatMap(({ moduleIds }) => moduleIds);
     writeFileSync(join(ROOT, 'dist', `${user}-sources.json`), JSON.stringify(states(sources, started)));
   }
 }

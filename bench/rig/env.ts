@@ -1,6 +1,8 @@
 /** The real world for parts of the product that run without a server: no log and no metrics. */
+
 import type { Env } from '@holdfast/core/base/env';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import { directLibraries } from '@holdfast/server/libraries/direct';
 import { systemClock, systemEntropy, systemTimers } from '@holdfast/server/process/world';
 
 const silent = { write: () => undefined, named: () => silent };
@@ -9,7 +11,8 @@ export const env: Env = {
   clock: systemClock(),
   entropy: systemEntropy(),
   timers: systemTimers(),
-  crypto: nodeCrypto(),
+  crypto: nodeCrypto(directLibraries),
+  libraries: directLibraries,
   log: silent,
   metrics: { increment: () => undefined, gauge: () => undefined, sample: () => undefined },
 };

@@ -1,4 +1,5 @@
 /** A running server: log, listeners, vault, and what signals ask of them. */
+
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import type { Env } from '@holdfast/core/base/env';
@@ -18,6 +19,7 @@ import { type Listener, openListener } from './http/listener.ts';
 import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, type UiFiles } from './http/ui-files.ts';
+import { threadLibraries } from './libraries/threaded.ts';
 import { descriptorLimit, lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
@@ -25,6 +27,7 @@ import { createMetrics, type MetricsRegistry } from './process/metrics.ts';
 import { reportRuntime } from './process/runtime-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Release } from './release.ts';
+import { openThreadPrograms } from './threads/programs.ts';
 
 export type RunningServer = {
   readonly vault: Vault;
@@ -55,11 +58,13 @@ export async function startServer(options: {
   const gate = gatedSink(options.logSink);
   const log = openLog(config, clock, gate, files);
   const registry = openMetrics(config, clock);
+  openThreadPrograms();
   const env: Env = {
     clock,
     entropy: systemEntropy(),
     timers: systemTimers(),
     crypto: nodeCrypto(),
+    libraries: threadLibraries,
     log,
     metrics: registry,
   };

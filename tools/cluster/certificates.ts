@@ -1,8 +1,10 @@
 /** Throw-away TLS certificates for clusters on this machine. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Certificate } from '../../core/src/base/crypto.ts';
 import { nodeCrypto } from '../../server/src/crypto/node-crypto.ts';
+import { directLibraries } from '../../server/src/libraries/direct.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -34,7 +36,7 @@ export type TlsOptions = {
 
 /** Writes `ca.pem`, `tls.pem` and `tls-key.pem` (for localhost and 127.0.0.1) to `folder`. */
 export async function writeTlsFiles(folder: string, options: TlsOptions = {}): Promise<TlsFiles> {
-  const crypto = nodeCrypto();
+  const crypto = nodeCrypto(directLibraries);
   const now = Date.now();
   const validity = {
     notBefore: options.notBefore ?? now - DAY_MS,

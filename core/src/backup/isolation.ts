@@ -27,14 +27,17 @@ const done = async () => undefined;
 const SILENT: Log = { write: ignore, named: () => SILENT };
 
 /** `blocked` hears of each call that the copy tries to make. */
-export function isolationOf({ clock, entropy, timers, crypto }: Env, blocked: () => void): Isolation {
+export function isolationOf(
+  { clock, entropy, timers, crypto, libraries }: Env,
+  blocked: () => void,
+): Isolation {
   const refuse = async (): Promise<never> => {
     blocked();
     throw new Fault('this server is an isolated copy: it reaches nothing outside');
   };
   const metrics = { increment: ignore, gauge: ignore, sample: ignore };
   return {
-    env: { clock, entropy, timers, crypto, log: SILENT, metrics },
+    env: { clock, entropy, timers, crypto, libraries, log: SILENT, metrics },
     network: { connect: refuse, listen: async () => ({ close: done }) },
     unwrapAtPrimary: refuse,
     outside: {

@@ -1,6 +1,8 @@
 /** What core takes from the world. Only composition roots (server/src/main.ts, sim) make a real one. */
+
 import type { Bytes } from './bytes.ts';
 import type { Crypto } from './crypto.ts';
+import type { Libraries } from './libraries.ts';
 
 export interface Clock {
   /** Wall clock, milliseconds since 1970, may jump. Only for what people read and for TTLs. */
@@ -51,6 +53,7 @@ export type Env = {
   readonly entropy: Entropy;
   readonly timers: Timers;
   readonly crypto: Crypto;
+  readonly libraries: Libraries;
   readonly log: Log;
   readonly metrics: Metrics;
 };

@@ -1,12 +1,13 @@
 /** Puts certificates together and signs them (RFC 5280, section 4). The caller has decided that they may exist. */
 
 import { type Bytes, toHex } from '../base/bytes.ts';
+import type { Profile } from '../base/certificate-profile.ts';
 import { BIT_STRING, element, OCTET_STRING } from '../base/der.ts';
 import type { Entropy, Env } from '../base/env.ts';
 import type { Sign } from '../base/keys.ts';
 import { ALTERNATIVE_NAMES, AUTHORITY_KEY_ID, type Certificate, SUBJECT_KEY_ID } from './certificate.ts';
 import { keyIdOf } from './key-facts.ts';
-import { type Profile, profileExtensions } from './profile.ts';
+import { profileExtensions } from './profile.ts';
 import type { Algorithm } from './signature.ts';
 import { context } from './values.ts';
 import { type Extensions, sequence, writeExtensions, writeInteger, writeTime } from './write-values.ts';
@@ -41,12 +42,12 @@ export function newSerial(entropy: Entropy): bigint {
 
 /** DER. */
 export async function signCertificate(
-  env: Pick<Env, 'crypto'>,
+  env: Pick<Env, 'crypto' | 'libraries'>,
   signer: Signer,
   draft: Draft,
 ): Promise<Bytes> {
   const extensions = writeExtensions([
-    ...(await holderExtensions(draft)),
+    ...(await holderExtensions(env, draft)),
     ...subjectKeyExtension(keyIdOf(env, draft.publicKey)),
     ...(draft.extensions ?? []),
     ...authorityKeyExtension(signer),
@@ -64,8 +65,11 @@ export async function signCertificate(
   return sequence(...(await signedParts(signer, body)));
 }
 
-export async function holderExtensions({ profile, names, subject }: Holder): Promise<Extensions> {
-  const shared = await profileExtensions(profile);
+export async function holderExtensions(
+  env: Pick<Env, 'libraries'>,
+  { profile, names, subject }: Holder,
+): Promise<Extensions> {
+  const shared = await profileExtensions(env, profile);
   // RFC 5280, 4.2.1.6.
   return names === undefined
     ? shared

@@ -1,19 +1,20 @@
 /** Certificate signing requests (RFC 2986). Reading one does not check its signature. */
 
 import { type Bytes, EMPTY } from '../base/bytes.ts';
-import { element, INTEGER, SET } from '../base/der.ts';
+import { INTEGER } from '../base/der.ts';
+import type { Env } from '../base/env.ts';
 import { ALTERNATIVE_NAMES, type Certificate, extensionsOf, factsOf, type Signed } from './certificate.ts';
 import { type OtherName, otherNamesOf, subjectOf } from './names.ts';
 import { type Holder, holderExtensions, type Signature, signedParts } from './sign.ts';
-import { bits, context, objectId, partsOf, sequenceOf, wellFormed } from './values.ts';
-import { sequence, writeExtensions, writeInteger, writeObjectId } from './write-values.ts';
+import { bits, objectId, partsOf, sequenceOf, wellFormed } from './values.ts';
+import { sequence } from './write-values.ts';
 
 export type SigningRequest = Signed &
   Pick<Certificate, 'subject' | 'subjectNames' | 'publicKey' | 'extensions' | 'alternativeNames'> & {
     readonly otherNames: readonly OtherName[];
   };
 
-const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
+export const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
 
 /** Undefined when `der` is none. */
 export function readSigningRequest(der: Bytes): SigningRequest | undefined {
@@ -41,12 +42,15 @@ export function readSigningRequest(der: Bytes): SigningRequest | undefined {
   });
 }
 
-export async function writeSigningRequest(signature: Signature, holder: Holder): Promise<Bytes> {
-  const extensions = await holderExtensions(holder);
-  const asked =
-    extensions.length === 0
-      ? EMPTY
-      : sequence(writeObjectId(EXTENSION_REQUEST), element(SET, writeExtensions(extensions)));
-  const body = sequence(writeInteger(0n), holder.subject, holder.publicKey, element(context(0), asked));
+export async function writeSigningRequest(
+  env: Pick<Env, 'libraries'>,
+  signature: Signature,
+  holder: Holder,
+): Promise<Bytes> {
+  const body = await env.libraries.encodeRequestInfo(
+    holder.subject,
+    holder.publicKey,
+    await holderExtensions(env, holder),
+  );
   return sequence(...(await signedParts(signature, body)));
 }

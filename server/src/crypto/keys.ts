@@ -26,6 +26,12 @@ export function directKeys(): Keys {
   return keysBy(inPlace);
 }
 
+/** SHA-256 of the subject public key info of a DER certificate. Throws Error when it is none. */
+export function spkiFingerprint(certificate: Bytes): Bytes {
+  const spki = new crypto.X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
+  return plain(crypto.createHash('sha256').update(spki).digest());
+}
+
 let operations: KeyOperations | undefined;
 
 const inPlace: Run = async (name, input) => {

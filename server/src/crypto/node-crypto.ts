@@ -1,6 +1,7 @@
 /** core's cryptography over node:crypto. Server and simulation use the same one. */
 import type { Crypto } from '@holdfast/core/base/crypto';
-import { createAuthority, createLeaf, spkiFingerprint } from './certificates.ts';
+import type { CryptoLibraries } from '../libraries/direct.ts';
+import { threadLibraries } from '../libraries/threaded.ts';
 import { threadCiphers } from './ciphers.ts';
 import {
   p521FromPkcs8,
@@ -11,13 +12,13 @@ import {
   x25519Generate,
   x25519Shared,
 } from './curves.ts';
-import { threadKeys } from './keys.ts';
+import { spkiFingerprint, threadKeys } from './keys.ts';
 import { passwordHash, passwordMatches } from './password.ts';
-import { pgpEncrypt, pgpFingerprint } from './pgp.ts';
 import { aeadKey, digest, hkdf, macKey, sha256, textMac } from './symmetric.ts';
 
 /** Stateless but for the queues of password computations and of work with keys, which all share. */
-export function nodeCrypto(): Crypto {
+export function nodeCrypto(libraries: CryptoLibraries = threadLibraries): Crypto {
+  const { createAuthority, createLeaf, pgpEncrypt, pgpFingerprint } = libraries;
   return {
     keys: threadKeys(),
     ciphers: threadCiphers(),

@@ -3,12 +3,14 @@
  * one is so here too, as far as the checkers look: sealed bytes hide their plaintext, a changed bit fails to
  * open, a certificate names the authority that signed it. With `real`, hashing and AES-256-GCM are the server's.
  */
+
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { concat, text, toHex, utf8 } from '@holdfast/core/base/bytes';
 import type { AeadKey, Certificate, Crypto, P521Jwk } from '@holdfast/core/base/crypto';
 import { directCiphers } from '@holdfast/server/crypto/ciphers';
 import { directKeys } from '@holdfast/server/crypto/keys';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import { directLibraries } from '@holdfast/server/libraries/direct';
 import { cheapHash } from './cheap-hash.ts';
 
 const TAG_BYTES = 16;
@@ -24,7 +26,7 @@ export function simCrypto(options: {
   readonly real: boolean;
 }): Crypto {
   const { random, watch } = options;
-  const real = options.real ? nodeCrypto() : undefined;
+  const real = options.real ? nodeCrypto(directLibraries) : undefined;
   const sha256 = real?.sha256 ?? cheapHash;
   const named = (name: string, ...parts: readonly Bytes[]): Bytes => sha256(concat(utf8(name), ...parts));
 

@@ -12,6 +12,7 @@ import type { Json, Request } from '@holdfast/core/logical/request';
 import { UnwrapRefused } from '@holdfast/core/replication/deps';
 import { SAFETY_DEFAULTS, type SafetySettings } from '@holdfast/core/replication/safety/settings';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
+import { directLibraries } from '@holdfast/server/libraries/direct';
 import { apiRequest, dataOf, type Reply, replyOf, succeeded } from './api.ts';
 import { simCrypto } from './crypto.ts';
 import type { SimDisk } from './disk.ts';
@@ -296,6 +297,7 @@ export class Machine {
         real: realCrypto,
         watch: (key, nonce, aad, plaintext) => watch.sealed(this, key, nonce, aad, plaintext),
       }),
+      libraries: directLibraries,
       log: log(''),
       metrics: { increment: () => undefined, gauge: () => undefined, sample: () => undefined },
     };

@@ -4,12 +4,12 @@
  * A responder that says nothing is asked again for a bounded time. Where logins go on without an answer, one that said nothing
  * lately is left alone, so that it does not hold them up. A useless answer concerns one certificate: the next login asks again.
  */
-import { toBase64, toHex } from '../../base/bytes.ts';
+import { concat, toBase64, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { World } from '../../logical/reach.ts';
 import type { Certificate } from '../../x509/certificate.ts';
-import { ocspRequest, readVerdict, type Verdict } from '../../x509/ocsp.ts';
+import { certificateId, readVerdict, type Verdict } from '../../x509/ocsp.ts';
 import { answerOf, reasonOf } from '../jose/answer.ts';
 import { type Memory, OTHERS_MAX, remember } from './memory.ts';
 import { blocksIn, type OcspRules } from './role.ts';
@@ -29,7 +29,7 @@ const AWAY_STATUSES: readonly number[] = [502, 503, 504];
 type Subject = { readonly certificate: Certificate; readonly issuer: Certificate };
 
 function keyOf(env: Pick<Env, 'crypto'>, subject: Subject): string {
-  return toHex(env.crypto.sha256(ocspRequest(env, subject)));
+  return toHex(env.crypto.sha256(concat(...Object.values(certificateId(env, subject)))));
 }
 
 /** What a responder said lately of the certificate, without asking anybody. */
@@ -118,7 +118,7 @@ async function answerOnce(
   subject: Subject,
   { authorities, ageMsMax }: OcspRules,
 ): Promise<{ readonly answer: Verdict | string; readonly isAway: boolean }> {
-  const request = ocspRequest(world.env, subject);
+  const request = await world.env.libraries.encodeOcspRequest(certificateId(world.env, subject));
   const accept = 'application/ocsp-response';
   const caPem = blocksIn(authorities).join('\n');
   const ways = [

@@ -3,6 +3,7 @@
 import { directCiphers } from '../../../../server/src/crypto/ciphers.ts';
 import { directKeys } from '../../../../server/src/crypto/keys.ts';
 import { nodeCrypto } from '../../../../server/src/crypto/node-crypto.ts';
+import { directLibraries } from '../../../../server/src/libraries/direct.ts';
 import { type Bytes, concat, utf8 } from '../bytes.ts';
 import type { Clock, Entropy, Env, Labels, Log, LogLevel, Metrics, Signal, Timers } from '../env.ts';
 
@@ -50,7 +51,8 @@ export function testEnv(seed = 'holdfast'): TestEnv {
     timers,
     entropy: seededEntropy(seed),
     // Keys without threads: what a test started is done when time stands still.
-    crypto: { ...nodeCrypto(), keys: directKeys(), ciphers: directCiphers() },
+    crypto: { ...nodeCrypto(directLibraries), keys: directKeys(), ciphers: directCiphers() },
+    libraries: directLibraries,
     log: recordingLog(),
     metrics: recordingMetrics(),
   };

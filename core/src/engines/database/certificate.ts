@@ -1,5 +1,6 @@
 /** Client certificates as credentials, signed by an authority that the role holds. */
 import { EMPTY, equalConstantTime, fromBase64, toBase64 } from '../../base/bytes.ts';
+import { EXTENDED_KEY_USAGES } from '../../base/certificate-profile.ts';
 import type { Env } from '../../base/env.ts';
 import type { KeyType } from '../../base/keys.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -9,7 +10,6 @@ import { readCertificate } from '../../x509/certificate.ts';
 import { keyFactsOf, traditionalKey } from '../../x509/key-facts.ts';
 import { writeSubject } from '../../x509/names.ts';
 import { pem, pemBlocks } from '../../x509/pem.ts';
-import { EXTENDED_KEY_USAGES } from '../../x509/profile.ts';
 import { newSerial, type Signer, signCertificate } from '../../x509/sign.ts';
 import { algorithmFor } from '../../x509/signature.ts';
 

@@ -78,9 +78,7 @@ async function status(
   const { schedule, isScheduleDisabled } = await needConnection(view, name);
   const password = await getPassword(view, `root/${name}`);
   const next =
-    password?.current && !isScheduleDisabled
-      ? await nextRotation(schedule, password.time, env.clock.now())
-      : undefined;
+    password?.current && !isScheduleDisabled ? await nextRotation(env, schedule, password.time) : undefined;
   const findings = await getFindings(view, name);
   return {
     data: {

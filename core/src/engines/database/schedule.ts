@@ -1,4 +1,6 @@
 /** When a password is rotated: after a period, or on the dates of a cron schedule. */
+import type { Env } from '../../base/env.ts';
+import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest } from '../../base/refusal.ts';
 
 export type Schedule = {
@@ -24,7 +26,8 @@ const WINDOW_MS_MIN = 3_600_000;
 const CRON_LENGTH_MAX = 512;
 
 /** A period replaces a schedule, and the other way round. Refusal 400 for a mistake. */
-export async function changedSchedule(asked: Asked, now: number, old: Schedule = NEVER): Promise<Schedule> {
+export async function changedSchedule(env: Env, asked: Asked, old: Schedule = NEVER): Promise<Schedule> {
+  const now = env.clock.now();
   const periodMs = asked.rotation_period ?? (asked.rotation_schedule ? 0 : old.periodMs);
   const cron = asked.rotation_schedule?.trim() ?? (asked.rotation_period ? '' : old.cron);
   const windowMs = asked.rotation_window ?? (cron === '' ? 0 : old.windowMs);
@@ -39,38 +42,37 @@ export async function changedSchedule(asked: Asked, now: number, old: Schedule =
     throw badRequest('rotation_window is invalid with use of rotation_period; it needs a rotation_schedule');
   if (windowMs !== 0 && windowMs < WINDOW_MS_MIN)
     throw badRequest('rotation_window must be 3600 seconds or more');
-  if (cron !== '') await nextDate(cron, now);
+  if (cron !== '') await nextDate(env, cron, now);
   return { periodMs, cron, windowMs, since: cron === old.cron ? old.since : now };
 }
 
 /** ms since 1970, in the past for a rotation that is due. Undefined is never. */
 export async function nextRotation(
+  env: Env,
   { periodMs, cron, windowMs, since }: Schedule,
   last: number,
-  now: number,
 ): Promise<number | undefined> {
   if (cron === '') return periodMs === 0 ? undefined : last + periodMs;
-  return nextDate(cron, Math.max(last, since, windowMs === 0 ? 0 : now - windowMs));
+  return nextDate(env, cron, Math.max(last, since, windowMs === 0 ? 0 : env.clock.now() - windowMs));
 }
 
 export function seconds(ms: number): number {
   return Math.floor(ms / 1000);
 }
 
-async function nextDate(cron: string, after: number): Promise<number> {
-  const { Cron } = await import('croner');
+/** By schedule: a stretch of time without a date, and the date at its end. Each read of a static password asks for it. */
+const gaps = new RecentlyUsed<{ readonly after: number; readonly date: number }>(1024);
+
+async function nextDate({ libraries }: Env, cron: string, after: number): Promise<number> {
+  const gap = gaps.get(cron);
+  if (gap !== undefined && gap.after <= after && after < gap.date) return gap.date;
   const [, timezone, pattern = ''] = /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(cron) ?? [];
-  try {
-    // The library reads a text with a colon as a single date.
-    if (cron.length > CRON_LENGTH_MAX || pattern.includes(':'))
-      throw new Error('it needs five fields, such as "0 3 * * SAT"');
-    const zone = timezone === undefined ? { utcOffset: 0 } : { timezone };
-    const date = new Cron(pattern, { mode: '5-part', sloppyRanges: true, ...zone }).nextRun(new Date(after));
-    if (date === null) throw new Error('no date fits it');
-    return date.getTime();
-  } catch (failure) {
-    throw badRequest(
-      `could not parse rotation_schedule: ${failure instanceof Error ? failure.message : failure}`,
-    );
-  }
+  // The library reads a text with a colon as a single date.
+  const date =
+    cron.length > CRON_LENGTH_MAX || pattern.includes(':')
+      ? 'it needs five fields, such as "0 3 * * SAT"'
+      : await libraries.nextCronDate(pattern, timezone, after);
+  if (typeof date === 'string') throw badRequest(`could not parse rotation_schedule: ${date}`);
+  gaps.set(cron, { after, date });
+  return date;
 }

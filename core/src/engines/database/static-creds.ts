@@ -44,7 +44,7 @@ async function find({ view, fields, env }: Call, unknown = `unknown role: ${fiel
     role,
     account,
     password,
-    leftMs: ((await nextRotation(role.schedule, password.time, now)) ?? now) - now,
+    leftMs: ((await nextRotation(env, role.schedule, password.time)) ?? now) - now,
   };
 }
 

@@ -41,7 +41,7 @@ async function changed({ view, fields, env }: Call, old: StaticRole | undefined)
     username,
     credential: changedCredential(env, fields, old?.credential),
     statements: fields.rotation_statements ?? old?.statements ?? [],
-    schedule: await changedSchedule(fields, env.clock.now(), old?.schedule),
+    schedule: await changedSchedule(env, fields, old?.schedule),
     skipsImportRotation:
       fields.skip_import_rotation ??
       (old ?? (await getConnection(view, connection)))?.skipsImportRotation ??

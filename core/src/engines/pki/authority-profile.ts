@@ -6,9 +6,9 @@ import type {
   pkiGenerateRoot,
   pkiSignIntermediate,
 } from '@holdfast/api/endpoints/pki-issuers';
+import type { Profile, Subtrees } from '../../base/certificate-profile.ts';
 import { isCidr } from '../../base/cidr.ts';
 import { badRequest } from '../../base/refusal.ts';
-import type { Profile, Subtrees } from '../../x509/profile.ts';
 import { type Holder, isEmptyName } from '../../x509/sign.ts';
 import type { Authority } from './authority.ts';
 import { checkFormat } from './encoding.ts';

@@ -130,7 +130,7 @@ async function intermediate(call: IntermediateCall): Promise<KeyPlan> {
   };
   const finish = async (pair: KeyPair): Promise<Response> => {
     const { key, signature, exported } = await adopt(call, pair);
-    const der = await writeSigningRequest(signature, { ...naming, profile, publicKey: pair.publicKey });
+    const der = await writeSigningRequest(env, signature, { ...naming, profile, publicKey: pair.publicKey });
     return {
       data: {
         csr: inBundle(fields, inFormat(fields, der, 'CERTIFICATE REQUEST'), exported?.private_key),

@@ -3,16 +3,16 @@
 import { ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
-import { badRequest } from '../../base/refusal.ts';
-import type { Json } from '../../logical/request.ts';
-import type { KeyFacts } from '../../x509/key-facts.ts';
 import {
   type CertificatePolicy,
   EXTENDED_KEY_USAGES,
   KEY_USAGES,
   type KeyUsage,
   type Profile,
-} from '../../x509/profile.ts';
+} from '../../base/certificate-profile.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { Json } from '../../logical/request.ts';
+import type { KeyFacts } from '../../x509/key-facts.ts';
 import { isObjectId } from '../../x509/write-values.ts';
 import { defaultsOf, isPlainName, type Settings } from './settings.ts';
 

@@ -2,11 +2,11 @@
 
 import { pkiRole, pkiRoles, ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { putJson } from '../../barrier/json-entry.ts';
+import { EXTENDED_KEY_USAGES } from '../../base/certificate-profile.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
-import { EXTENDED_KEY_USAGES } from '../../x509/profile.ts';
 import { allowedOtherNames } from './allowed-names.ts';
 import { findIssuer, getCatalog } from './catalog.ts';
 import { DOCUMENT_LETTERS_MAX, parseMoment } from './encoding.ts';

@@ -51,7 +51,7 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
     profile: await authorityProfile(call, authority),
   };
   // A CSR cannot lift the name constraints that the signer sets.
-  const constraints = (await profileExtensions(draft.profile)).filter(([id]) => id === NAME_CONSTRAINTS);
+  const constraints = (await profileExtensions(env, draft.profile)).filter(([id]) => id === NAME_CONSTRAINTS);
   const extensions = [...holder.extensions, ...constraints, ...chosenKeyId(fields.skid)];
   const der = await signCertificate(env, signingWith(authority, role), { ...draft, extensions });
   putCertificate(view, draft.serial, der);

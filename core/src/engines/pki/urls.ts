@@ -8,10 +8,10 @@ import {
   URL_SETTINGS,
 } from '@holdfast/api/endpoints/pki-issuers';
 import type { Tx } from '../../barrier/store.ts';
+import type { Profile } from '../../base/certificate-profile.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import type { Json, Response } from '../../logical/request.ts';
-import type { Profile } from '../../x509/profile.ts';
 import { getCatalog, type Issuer } from './catalog.ts';
 import { type Call, configAt, type Settings, warningsOf } from './settings.ts';
 

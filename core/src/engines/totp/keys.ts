@@ -3,7 +3,6 @@ import { totpKey, totpKeys } from '@holdfast/api/endpoints/totp';
 import { putJson } from '../../barrier/json-entry.ts';
 import { type Bytes, toBase64 } from '../../base/bytes.ts';
 import type { Entropy } from '../../base/env.ts';
-import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
@@ -48,7 +47,7 @@ async function update({ view, fields, env }: Call): Promise<Response> {
   const url = keyUrl(key, toBase32(secret));
   return {
     data: {
-      ...(given.qr_size > 0 && { barcode: toBase64(await qrCode(url, given.qr_size, paceOf(env))) }),
+      ...(given.qr_size > 0 && { barcode: toBase64(await qrCode(env, url, given.qr_size)) }),
       url,
     },
   };

@@ -63,9 +63,13 @@ test('the QR code is a sound PNG of the asked size', async () => {
   });
   const png = Buffer.from(String(barcode), 'base64');
   assert.deepEqual([png.readUInt32BE(16), png.readUInt32BE(20)], [2047, 2047]);
-  const end = 41 + png.readUInt32BE(33);
-  assert.equal(png.readUInt32BE(end), crc32(png.subarray(37, end)));
-  assert.equal(inflateSync(png.subarray(41, end)).length, 2047 * 257);
+  const pixels: Buffer[] = [];
+  for (let at = 33, end = 0; at < png.length; at = end + 4) {
+    end = at + 8 + png.readUInt32BE(at);
+    assert.equal(png.readUInt32BE(end), crc32(png.subarray(at + 4, end)));
+    pixels.push(png.subarray(at + 8, end));
+  }
+  assert.equal(inflateSync(Buffer.concat(pixels)).length, 2047 * 257);
 });
 
 test('a refused key is not stored', async () => {

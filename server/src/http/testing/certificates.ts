@@ -1,9 +1,11 @@
 /** Certificate files for tests of TLS. */
+
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
 import { type DevCertificates, makeDevCertificates } from '../../dev/dev-certificates.ts';
+import { directLibraries } from '../../libraries/direct.ts';
 import { systemClock } from '../../process/world.ts';
 
 export type TestCertificates = DevCertificates &
@@ -12,7 +14,10 @@ export type TestCertificates = DevCertificates &
 /** A new authority and a certificate for localhost, in a folder that goes away at the end of the scope. */
 export async function testCertificates(): Promise<TestCertificates> {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-tls-'));
-  const files = await makeDevCertificates(folder.path, [], { crypto: nodeCrypto(), clock: systemClock() });
+  const files = await makeDevCertificates(folder.path, [], {
+    crypto: nodeCrypto(directLibraries),
+    clock: systemClock(),
+  });
   return {
     ...files,
     folder: folder.path,

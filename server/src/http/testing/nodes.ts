@@ -1,10 +1,12 @@
 /** Nodes of one cluster as the edge knows them: a front, a listener and a cluster port each, and who is active. */
+
 import { testEnv } from '@holdfast/core/base/testing/env';
 import type { Elsewhere } from '@holdfast/core/kernel/answer';
 import type { TlsMaterial } from '@holdfast/core/replication/network';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
+import { directLibraries } from '../../libraries/direct.ts';
 import { forwardedRequests } from '../forwarded.ts';
 import { type Edge, type EdgeOptions, openEdge } from './edge.ts';
 
@@ -20,7 +22,7 @@ export type Node = AsyncDisposable & {
 };
 
 export async function clusterMaterial(): Promise<TlsMaterial> {
-  const crypto = nodeCrypto();
+  const crypto = nodeCrypto(directLibraries);
   const times = { notBefore: Date.now() - 3_600_000, notAfter: Date.now() + 3_600_000 };
   const authority = await crypto.createAuthority({ commonName: 'cluster', ...times });
   const identity = await crypto.createLeaf(authority, { commonName: 'node', dnsNames: [], ...times });

@@ -8,7 +8,8 @@ import { checkedLookup } from '../addresses.ts';
 
 export type Link = {
   readonly query: Query;
-  readonly isOpen: () => boolean;
+  /** Resolves when the database or the network ends the link. */
+  readonly ended: Promise<void>;
   /** Also ends a statement that is under way. */
   readonly close: () => void;
 };

@@ -1,7 +1,6 @@
-/** Sessions with databases: one at a time in each lane, kept for a few seconds. A driver is loaded at its first use. */
+/** Sessions with databases: one at a time in each lane, kept for a few seconds. */
 import {
   DatabaseFailure,
-  type DatabaseKind,
   type Databases,
   type DatabaseTarget,
   type Query,
@@ -9,13 +8,8 @@ import {
 import type { Signal } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/ledger/mutex';
 import { orAborted } from '@holdfast/core/replication/scope';
-import { type Driver, type Link, textOf } from './driver.ts';
-
-const DRIVERS: Readonly<Record<DatabaseKind, () => Promise<Driver>>> = {
-  postgresql: () => import('./postgresql.ts'),
-  mysql: () => import('./mysql.ts'),
-  redis: () => import('./redis.ts'),
-};
+import { type Link, textOf } from './driver.ts';
+import { connect } from './threaded.ts';
 
 /** Short, so that a sealed or demoted node soon holds no session, and no firewall forgets an idle one. */
 const IDLE_MS_MAX = 3000;
@@ -77,12 +71,13 @@ async function run<T>(
 async function linkOf(lane: Lane, target: DatabaseTarget, signal: Signal): Promise<Link> {
   const { kept } = lane;
   const text = JSON.stringify(target);
-  if (kept?.target === text && kept.link.isOpen() && performance.now() < kept.until) return kept.link;
+  if (kept?.target === text && performance.now() < kept.until) return kept.link;
   close(lane);
-  const opening = (await DRIVERS[target.kind]()).connect(target);
+  const opening = connect(target);
   try {
     const link = await orAborted(opening, signal);
     lane.kept = { link, target: text, until: performance.now() + target.lifetimeMs };
+    void link.ended.then(() => lane.kept?.link === link && close(lane));
     return link;
   } catch (error) {
     opening.then(

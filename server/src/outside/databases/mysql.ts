@@ -51,10 +51,8 @@ async function sslOf(target: DatabaseTarget, { tls }: MysqlAddress): Promise<Ssl
 }
 
 async function enter(socket: Socket, options: ConnectionOptions): Promise<Link> {
-  let isOpen = true;
-  const ended = () => {
-    isOpen = false;
-  };
+  const end = Promise.withResolvers<void>();
+  const ended = () => end.resolve();
   socket.on('error', ended).on('close', ended);
   try {
     const connection = await createConnection({
@@ -69,7 +67,7 @@ async function enter(socket: Socket, options: ConnectionOptions): Promise<Link> 
     await connection.query({ sql: GREETING, timeout: CONNECT_MS_MAX });
     return {
       query: (text, values) => query(connection, text, values),
-      isOpen: () => isOpen,
+      ended: end.promise,
       close() {
         connection.end().catch(ended);
         setTimeout(() => socket.destroy(), FAREWELL_MS_MAX).unref();

@@ -37,10 +37,7 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
 
 async function enter(config: pg.ClientConfig): Promise<Link> {
   const client = new pg.Client(config);
-  let isOpen = true;
-  client.on('error', () => {
-    isOpen = false;
-  });
+  const ended = new Promise<void>((resolve) => client.on('error', () => resolve()));
   try {
     await client.connect();
     const [[isReplica] = []] = await query(client, GREETING);
@@ -52,7 +49,7 @@ async function enter(config: pg.ClientConfig): Promise<Link> {
   }
   return {
     query: (text, values) => query(client, text, values),
-    isOpen: () => isOpen,
+    ended,
     close: () => void leave(client),
   };
 }

@@ -71,7 +71,7 @@ async function enter(options: RedisOptions, user: string, password: string): Pro
   }
   return {
     query: (command, values) => query(client, command, values),
-    isOpen: () => client.status === 'ready',
+    ended: new Promise((resolve) => client.once('close', () => resolve())),
     close: () => client.disconnect(),
   };
 }

@@ -1,11 +1,40 @@
-/** Extensions by the schemas of `@peculiar/asn1-x509`. profile.ts loads this file for the first certificate. */
-import { AsnConvert } from '@peculiar/asn1-schema';
+/** Extensions and signing requests by the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. */
+import type { Bytes } from '@holdfast/core/base/bytes';
+import {
+  type CertificatePolicy,
+  KEY_USAGES,
+  type Profile,
+  type Subtrees,
+} from '@holdfast/core/base/certificate-profile';
+import { EXTENSION_REQUEST } from '@holdfast/core/x509/signing-request';
+import type { Extensions } from '@holdfast/core/x509/write-values';
+import { Attributes, CertificationRequestInfo } from '@peculiar/asn1-csr';
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';
-import type { CertificatePolicy, Profile, Subtrees } from './profile.ts';
-import type { Extensions } from './write-values.ts';
 
-/** `usage` has the bits of the key usages. */
-export function encodeProfile(profile: Profile, usage: number): Extensions {
+export function derOf(value: object): Bytes {
+  return new Uint8Array(AsnConvert.serialize(value));
+}
+
+export function encodeRequestInfo(subject: Bytes, publicKey: Bytes, extensions: Extensions): Bytes {
+  const asked = extensions.map(
+    ([extnID, { critical, value }]) =>
+      new x509.Extension({ extnID, critical, extnValue: new OctetString(value) }),
+  );
+  const values = [AsnConvert.serialize(new x509.Extensions(asked))];
+  return derOf(
+    new CertificationRequestInfo({
+      subject: AsnConvert.parse(subject, x509.Name),
+      subjectPKInfo: AsnConvert.parse(publicKey, x509.SubjectPublicKeyInfo),
+      attributes: new Attributes(
+        asked.length === 0 ? [] : [new x509.Attribute({ type: EXTENSION_REQUEST, values })],
+      ),
+    }),
+  );
+}
+
+export function encodeProfile(profile: Profile): Extensions {
+  const usage = (profile.keyUsages ?? []).reduce((sum, name) => sum | (1 << KEY_USAGES.indexOf(name)), 0);
   const { extendedKeyUsages = [], distributionPoints = [], policies = [] } = profile;
   const access = [
     ...accessTo(x509.id_ad_ocsp, profile.ocspServers),
@@ -36,8 +65,7 @@ export function encodeProfile(profile: Profile, usage: number): Extensions {
     ],
   ];
   return rows.flatMap(
-    ([id, critical, value]): Extensions =>
-      value ? [[id, { critical, value: new Uint8Array(AsnConvert.serialize(value)) }]] : [],
+    ([id, critical, value]): Extensions => (value ? [[id, { critical, value: derOf(value) }]] : []),
   );
 }
 

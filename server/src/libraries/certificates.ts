@@ -1,10 +1,9 @@
 /** X.509 certificates of a replication set: its own authority and the leaves that nodes show each other. */
 
-import { createHash, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
+import { randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Certificate, CertificateCurve } from '@holdfast/core/base/crypto';
-import { plain } from './symmetric.ts';
 
 /** Key and signature go together: a hash of the curve's strength. */
 const ALGORITHMS = {
@@ -101,12 +100,6 @@ export async function createLeaf(
     webcrypto,
   );
   return { certificate: new Uint8Array(certificate.rawData), privateKey: await exported(keys.privateKey) };
-}
-
-/** SHA-256 of the subject public key info of a DER certificate. Throws Error when it is none. */
-export function spkiFingerprint(certificate: Bytes): Bytes {
-  const spki = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
-  return plain(createHash('sha256').update(spki).digest());
 }
 
 async function exported(key: webcrypto.CryptoKey): Promise<Bytes> {

@@ -1,0 +1,12 @@
+/** Dates of cron schedules, by `croner`. The first named zone loads the tables of `Intl`. */
+import { Cron } from 'croner';
+
+export function nextCronDate(pattern: string, timezone: string | undefined, after: number): number | string {
+  try {
+    const zone = timezone === undefined ? { utcOffset: 0 } : { timezone };
+    const date = new Cron(pattern, { mode: '5-part', sloppyRanges: true, ...zone }).nextRun(new Date(after));
+    return date?.getTime() ?? 'no date fits it';
+  } catch (failure) {
+    return failure instanceof Error ? failure.message : String(failure);
+  }
+}

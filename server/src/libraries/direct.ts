@@ -1,0 +1,29 @@
+/** The libraries on the calling thread, each loaded at its first use: for the library thread, tests and tools. */
+import type { Crypto } from '@holdfast/core/base/crypto';
+import type { Libraries } from '@holdfast/core/base/libraries';
+import { createAuthority, createLeaf } from './certificates.ts';
+import { pgpEncrypt, pgpFingerprint } from './pgp.ts';
+
+export type CryptoLibraries = Pick<
+  Crypto,
+  'createAuthority' | 'createLeaf' | 'pgpEncrypt' | 'pgpFingerprint'
+>;
+
+export const directLibraries: Libraries & CryptoLibraries = {
+  createAuthority,
+  createLeaf,
+  pgpEncrypt,
+  pgpFingerprint,
+  encodeProfile: async (...input) => (await import('./x509.ts')).encodeProfile(...input),
+  encodeRequestInfo: async (...input) => (await import('./x509.ts')).encodeRequestInfo(...input),
+  encodeOcspRequest: async (...input) => (await import('./ocsp.ts')).encodeOcspRequest(...input),
+  decodeOcspResponse: async (...input) => (await import('./ocsp.ts')).decodeOcspResponse(...input),
+  nextCronDate: async (...input) => (await import('./cron.ts')).nextCronDate(...input),
+  async qrModules(text) {
+    const { encode } = await import('uqr');
+    // Readers take any mask. Rating all eight would take five times as long.
+    return encode(text, { ecc: 'M', border: 0, maskPattern: 0 }).data.map((row) =>
+      Uint8Array.from(row, Number),
+    );
+  },
+};

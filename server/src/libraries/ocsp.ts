@@ -1,0 +1,74 @@
+/** The client's side of OCSP (RFC 6960), by the schemas of `@peculiar/asn1-ocsp`. */
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { INTEGER, readElement } from '@holdfast/core/base/der';
+import type { CertificateId, OcspAnswer, OcspVerdict } from '@holdfast/core/base/libraries';
+import * as ocsp from '@peculiar/asn1-ocsp';
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
+import { AlgorithmIdentifier } from '@peculiar/asn1-x509';
+import { derOf } from './x509.ts';
+
+const SHA1 = '1.3.14.3.2.26';
+
+const REFUSALS: Readonly<Record<number, string>> = {
+  1: 'malformed request',
+  2: 'internal error',
+  3: 'try later',
+  5: 'signature required',
+  6: 'unauthorized',
+};
+
+export function encodeOcspRequest(id: CertificateId): Bytes {
+  const requestList = [new ocsp.Request({ reqCert: certIdOf(id) })];
+  return derOf(new ocsp.OCSPRequest({ tbsRequest: new ocsp.TBSRequest({ requestList }) }));
+}
+
+export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspAnswer | string {
+  try {
+    const { responseStatus: status, responseBytes } = AsnConvert.parse(der, ocsp.OCSPResponse);
+    if (status !== 0) return `the responder says "${REFUSALS[status] ?? status}"`;
+    if (responseBytes?.responseType !== ocsp.id_pkix_ocsp_basic) return 'the answer is of an unknown kind';
+    return answerOf(AsnConvert.parse(responseBytes.response.buffer, ocsp.BasicOCSPResponse), id);
+  } catch {
+    // The library says only by throwing that a document is malformed.
+    return 'the answer is no OCSP response';
+  }
+}
+
+function answerOf(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspAnswer {
+  const wanted = textOf(certIdOf(id));
+  const single = basic.tbsResponseData.responses.find(({ certID }) => textOf(certID) === wanted);
+  return {
+    message: new Uint8Array(basic.tbsResponseDataRaw ?? []),
+    algorithm: derOf(basic.signatureAlgorithm),
+    signature: new Uint8Array(basic.signature),
+    certificates: (basic.certs ?? []).map((certificate) => ({
+      der: derOf(certificate),
+      message: new Uint8Array(certificate.tbsCertificateRaw ?? []),
+    })),
+    verdict: single && verdictOf(single),
+  };
+}
+
+function verdictOf({ certStatus, thisUpdate, nextUpdate }: ocsp.SingleResponse): OcspVerdict {
+  return {
+    status: certStatus.revoked ? 'revoked' : certStatus.good === null ? 'good' : 'unknown',
+    thisUpdate: thisUpdate.getTime(),
+    nextUpdate: nextUpdate?.getTime(),
+  };
+}
+
+function certIdOf({ nameHash, keyHash, serial }: CertificateId): ocsp.CertID {
+  return new ocsp.CertID({
+    hashAlgorithm: new AlgorithmIdentifier({ algorithm: SHA1, parameters: null }),
+    issuerNameHash: new OctetString(nameHash),
+    issuerKeyHash: new OctetString(keyHash),
+    serialNumber: new Uint8Array(readElement(serial, INTEGER)?.content ?? []).buffer,
+  });
+}
+
+/** Without the algorithm, which responders write in two ways. */
+function textOf({ issuerNameHash, issuerKeyHash, serialNumber }: ocsp.CertID): string {
+  return [issuerNameHash.buffer, issuerKeyHash.buffer, serialNumber]
+    .map((part) => Buffer.from(part).toString('hex'))
+    .join();
+}

@@ -1,0 +1,43 @@
+/** The open links of the database thread, by number. A driver is loaded at its first use. */
+import {
+  DatabaseFailure,
+  type DatabaseKind,
+  type DatabaseTarget,
+  type Rows,
+} from '@holdfast/core/base/databases';
+import type { Driver, Link } from './driver.ts';
+
+const DRIVERS: Readonly<Record<DatabaseKind, () => Promise<Driver>>> = {
+  postgresql: () => import('./postgresql.ts'),
+  mysql: () => import('./mysql.ts'),
+  redis: () => import('./redis.ts'),
+};
+
+const links = new Map<number, Link & { readonly end: PromiseWithResolvers<void> }>();
+
+export const linkOperations = {
+  async connect(id: number, target: DatabaseTarget): Promise<void> {
+    const link = await (await DRIVERS[target.kind]()).connect(target);
+    const end = Promise.withResolvers<void>();
+    void link.ended.then(end.resolve);
+    links.set(id, { ...link, end });
+  },
+  async query(id: number, text: string, values: readonly string[] | undefined): Promise<Rows> {
+    const link = links.get(id);
+    if (link === undefined) throw new DatabaseFailure('lost', 'the session has ended');
+    // A Buffer would arrive as plain bytes, which have another text.
+    return (await link.query(text, values)).map((row) =>
+      Array.isArray(row) ? row.map((value) => (Buffer.isBuffer(value) ? String(value) : value)) : [],
+    );
+  },
+  /** Answers when either side has ended the link. */
+  async ended(id: number): Promise<void> {
+    await links.get(id)?.end.promise;
+  },
+  async close(id: number): Promise<void> {
+    const link = links.get(id);
+    links.delete(id);
+    link?.end.resolve();
+    link?.close();
+  },
+};

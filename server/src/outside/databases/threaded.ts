@@ -1,0 +1,25 @@
+/** Links whose drivers run on a thread, with their loading, their TLS and the parsing of their rows. */
+import { DatabaseFailure, type DatabaseTarget } from '@holdfast/core/base/databases';
+import { Thread } from '../../threads/thread.ts';
+import { type Link, textOf } from './driver.ts';
+import type { linkOperations } from './links.ts';
+
+/** A lane has two calls under way. The thread outlasts the pause between two hourly leases. */
+const thread = new Thread<typeof linkOperations>('databases', { callsMax: 65_536, idleMsMax: 7_200_000 });
+
+let lastId = 0;
+
+export async function connect(target: DatabaseTarget): Promise<Link> {
+  const id = ++lastId;
+  await thread.call('connect', id, target);
+  // A thread that breaks takes its sockets along.
+  const gone = () => undefined;
+  return {
+    query: (text, values) =>
+      thread.call('query', id, text, values).catch((error) => {
+        throw error instanceof DatabaseFailure ? error : new DatabaseFailure('lost', textOf(error));
+      }),
+    ended: thread.call('ended', id).catch(gone),
+    close: () => void thread.call('close', id).catch(gone),
+  };
+}

@@ -1,0 +1,26 @@
+/** The inner side of a `Thread`. Calls run side by side. */
+import { parentPort } from 'node:worker_threads';
+import { DatabaseFailure, type FailureKind } from '@holdfast/core/base/databases';
+
+export type Operations = Readonly<Record<string, (...input: never[]) => Promise<unknown>>>;
+
+export type Call = { readonly id: number; readonly name: string; readonly input: never[] };
+
+export type Reply = {
+  readonly id: number;
+  readonly value?: unknown;
+  /** An error loses its class on the way between threads. */
+  readonly failure?: { readonly message: string; readonly kind: FailureKind | undefined };
+};
+
+export function serve(operations: Operations): void {
+  const send = (reply: Reply) => parentPort?.postMessage(reply);
+  parentPort?.on('message', async ({ id, name, input }: Call) => {
+    try {
+      send({ id, value: await operations[name]?.(...input) });
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error);
+      send({ id, failure: { message, kind: error instanceof DatabaseFailure ? error.kind : undefined } });
+    }
+  });
+}
