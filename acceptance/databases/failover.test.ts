@@ -67,7 +67,7 @@ async function watch(
     const known = [...issued];
     const users = new Set((await Promise.all(databases.map((database) => database.users()))).flat());
     for (const { name } of known) if (!users.has(name) && !missed.has(name)) missed.set(name, Date.now());
-    return isOver(users) || pause(250, false);
+    return isOver(users) || pause(100, false);
   };
   await until('all short-lived users are dropped', look, 3 * TTL_MS + 180_000);
   return missed;
@@ -91,8 +91,11 @@ test('after a crash failover every user ends, none ends early, and every passwor
   const isOver = (users: ReadonlySet<string>) =>
     issued.length >= USERS && [...users].every((name) => staying.has(name) || !/^v[-_]/i.test(name));
   const watching = watch(databases, issued, isOver);
-  await issue(a, issued, USERS / 4, () => b.node.stop('SIGKILL'));
-  const cutTime = Date.now();
+  let cutTime = 0;
+  await issue(a, issued, USERS / 4, () => {
+    cutTime = Date.now();
+    return b.node.stop('SIGKILL');
+  });
   await a.must('PUT', 'sys/leases/renew', { lease_id: renewed.lease_id, increment: '1h' });
   staying.add(renewed.data.username);
   const lost = await each(async (kind) => {
@@ -136,6 +139,6 @@ test('after a crash failover every user ends, none ends early, and every passwor
     );
   });
   t.diagnostic(
-    `writes were lost for ${crashTime - cutTime} ms, then no cluster served for ${servedTime - crashTime} ms`,
+    `the outage took ${servedTime - cutTime} ms: writes were lost for ${crashTime - cutTime} ms, then no cluster served for ${servedTime - crashTime} ms`,
   );
 });

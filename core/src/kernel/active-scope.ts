@@ -10,7 +10,7 @@ import type { Store } from '../barrier/store.ts';
 import { AssertionError } from '../base/assert.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
-import { createExpiry } from '../leases/expiry.ts';
+import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
 import type { SecretLease } from '../leases/lease.ts';
 import { needsStorage } from '../leases/list.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
@@ -44,8 +44,6 @@ export interface ActiveScope {
   end(): Promise<void>;
 }
 
-/** How often the expiry job looks when nothing is due, ms. A due lease is dead for lookups at once anyway. */
-const EXPIRY_INTERVAL_MS = 1000;
 /** How often lockouts that are over are cleared away, ms (Vault: 15 minutes). */
 const LOCKOUT_INTERVAL_MS = 900_000;
 /** How often orders to delete the data of removed mounts are looked for, ms. */
@@ -120,7 +118,7 @@ export async function enterActive(deps: ActiveDeps): Promise<ActiveScope> {
       ),
   });
   const expire = createExpiry(store, tokens, revoker);
-  leasedJob('lease expiry', async () => ((await expire()) > 0 ? 0 : EXPIRY_INTERVAL_MS));
+  leasedJob('lease expiry', async () => (await expire()).pauseMs);
   job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   for (const { what, step } of backends.flatMap(({ jobs }) => jobs ?? [])) {
     leasedJob(what, (signal) => step(store, env, signal, outside, reach));

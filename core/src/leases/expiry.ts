@@ -24,6 +24,18 @@ const REVOKED_TOKENS_PER_STEP_MAX = 64;
 /** How far a step looks behind secrets whose engines do not answer. */
 const PAGES_PER_STEP_MAX = 25;
 
+/** How often the job looks when no secret is about to end. A token is dead for lookups at its end anyway. */
+export const EXPIRY_INTERVAL_MS = 1000;
+/** Steps lie so far apart for each lease that they meet: looking behind a backlog takes a small share of the time. */
+const PAUSE_MS_PER_LEASE = 0.25;
+
+export type ExpiryStep = {
+  /** How much the step did; 0 when there is nothing that it could begin. */
+  readonly done: number;
+  /** Until the next step. */
+  readonly pauseMs: number;
+};
+
 export type DueLease = { readonly id: string; readonly expireTime: number; readonly key: string };
 
 /** What a key of the index says. */
@@ -53,20 +65,27 @@ export async function dueLeases(
 const OF_TOKEN = /\/h[0-9a-f]{64}$/;
 
 /**
- * Makes the job's step: cleaning behind revoked tokens, revocations of prefixes, ended leases, tidying. A step returns
- * how much it did; 0 when there is nothing that it could begin. Secrets go to the revoker, which asks their engines.
+ * Makes the job's step: cleaning behind revoked tokens, revocations of prefixes, ended leases, tidying.
+ * Secrets go to the revoker, oldest first, which asks their engines.
  * Those that have to wait for it stay in the index, and the next step looks behind them.
  */
-export function createExpiry(store: Store, deps: TokenDeps, revoker: SecretRevoker): () => Promise<number> {
+export function createExpiry(
+  store: Store,
+  deps: TokenDeps,
+  revoker: SecretRevoker,
+): () => Promise<ExpiryStep> {
+  const { clock } = deps.env;
+  const withGrace = createGraces(store, deps);
   let after: string | undefined;
 
-  /** What is due behind the last look: at most as many tokens as a step takes, and the secrets between them. */
+  /** What ends within the next interval, behind the last look: at most as many tokens as a step takes, and the secrets between them. */
   async function look(tx: Tx): Promise<readonly DueLease[]> {
     const found: DueLease[] = [];
     for (let page = 0; page < PAGES_PER_STEP_MAX; page++) {
-      const due = await dueLeases(tx, deps.env.clock.now(), LEASES_PER_STEP_MAX, after);
+      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, LEASES_PER_STEP_MAX, after);
       found.push(...due);
-      after = due.length < LEASES_PER_STEP_MAX ? undefined : due.at(-1)?.key;
+      const last = due[LEASES_PER_STEP_MAX - 1];
+      after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
       if (after === undefined || due.some(({ id }) => OF_TOKEN.test(id))) break;
     }
     return found;
@@ -74,43 +93,56 @@ export function createExpiry(store: Store, deps: TokenDeps, revoker: SecretRevok
 
   return async () => {
     const idle = await store.read(async (tx) => {
-      const due = await dueLeases(tx, deps.env.clock.now(), 1);
+      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, 1);
       const revoked = await revokedTokens(tx, 1);
       return (
         due.length === 0 && revoked.length === 0 && !(await prefixJobsPending(tx)) && !(await tidyPending(tx))
       );
     });
-    if (idle) return 0;
+    if (idle) return { done: 0, pauseMs: EXPIRY_INTERVAL_MS };
     const cleaned = await store.transact((tx) => cleanStep(tx, deps));
-    const due = await store.read(look);
-    const over = await withoutGrace(store, deps, due);
-    const tokens = over.filter(({ id }) => OF_TOKEN.test(id));
+    const found = await withGrace(await store.read(look));
+    const tokens = found.filter(({ id, expireTime }) => expireTime <= clock.now() && OF_TOKEN.test(id));
     if (tokens.length > 0) await endTokens(store, deps, tokens);
-    const begun = over.filter((lease) => !OF_TOKEN.test(lease.id) && revoker.begin(lease));
+    const secrets = found.filter(({ id }) => !OF_TOKEN.test(id));
+    const now = clock.now();
+    const begun = secrets.filter((lease) => lease.expireTime <= now && revoker.begin(lease)).length;
+    const done = cleaned + tokens.length + begun;
     // Tokens in their grace must not make the job rest before it has seen what is due behind them.
-    const passed = after !== undefined && tokens.length === 0 && due.some(({ id }) => OF_TOKEN.test(id));
-    return cleaned + tokens.length + begun.length + Number(passed);
+    const goesOn = after !== undefined && (begun > 0 || secrets.length < found.length);
+    if (goesOn || done > begun) return { done, pauseMs: 0 };
+    const waitsMs = secrets.map(({ expireTime }) => expireTime - now).filter((ms) => ms > 0);
+    const restMs = Math.ceil(found.length * PAUSE_MS_PER_LEASE);
+    return { done, pauseMs: Math.max(restMs, Math.min(EXPIRY_INTERVAL_MS, ...waitsMs)) };
   };
 }
 
-/** Leases that have a grace stay in the index, and a later step comes back to them. */
-async function withoutGrace(
-  store: Store,
-  { env }: TokenDeps,
-  due: readonly DueLease[],
-): Promise<readonly DueLease[]> {
-  const now = env.clock.now();
-  if (due.length === 0 || (await store.read((tx) => graceAt(tx, now))) === undefined) return due;
-  const pace = paceOf(env);
-  const over: DueLease[] = [];
-  // On a busy node each read waits a turn, so one lease after the other would outlast the grace.
-  for (let at = 0; at < due.length; at += LEASES_PER_STEP_MAX) {
-    const page = due.slice(at, at + LEASES_PER_STEP_MAX);
-    const ends = await store.read((tx) => Promise.all(page.map(({ id }) => graceEndOf(tx, id, now))));
-    over.push(...page.filter((_, index) => ends[index] === undefined));
-    await pace();
-  }
-  return over;
+/**
+ * Makes a function that gives each lease the end of its grace as its end. Such leases stay in the index, and each step meets
+ * them again. So it remembers their ends for an interval, within which it notices a revocation.
+ */
+function createGraces(store: Store, { env }: TokenDeps) {
+  const ends = new Map<string, number | undefined>();
+  let since = 0;
+  return async (leases: readonly DueLease[]): Promise<readonly DueLease[]> => {
+    const now = env.clock.now();
+    if (Math.abs(now - since) >= EXPIRY_INTERVAL_MS) {
+      ends.clear();
+      since = now;
+    }
+    if (leases.length === 0 || (await store.read((tx) => graceAt(tx, now))) === undefined) return leases;
+    const unknown = leases.filter(({ key }) => !ends.has(key));
+    const pace = paceOf(env);
+    // On a busy node each read waits a turn, so one lease after the other would outlast the grace.
+    for (let at = 0; at < unknown.length; at += LEASES_PER_STEP_MAX) {
+      const page = unknown.slice(at, at + LEASES_PER_STEP_MAX);
+      await store.read((tx) =>
+        Promise.all(page.map(async ({ id, key }) => ends.set(key, await graceEndOf(tx, id, now)))),
+      );
+      await pace();
+    }
+    return leases.map((lease) => ({ ...lease, expireTime: ends.get(lease.key) ?? lease.expireTime }));
+  };
 }
 
 async function cleanStep(tx: Tx, deps: TokenDeps): Promise<number> {

@@ -1,7 +1,7 @@
 /**
  * Grace after a crash failover. A renewal in the loss window is lost, and during the outage no holder could renew. So a
- * renewable secret gets back the time that it had left when the window began, up to a bound. It never outlives its lease by
- * more than the outage.
+ * renewable secret gets back the time that it had left when the window began, less a reserve for its revocation. So it is
+ * gone before it has outlived its lease by the outage.
  */
 import { getFrozenJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
@@ -10,6 +10,16 @@ import { endWithin, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Lease, LeaseRow } from './lease.ts';
+
+/** The window may begin a heartbeat before the crash. */
+const RESERVE_MS_MIN = 1000;
+/** A database drops some hundred users in this time. */
+const RESERVE_MS_MAX = 5000;
+
+/** A short lease keeps most of the time that it had left. */
+function reserveMs(leftMs: number): number {
+  return Math.min(RESERVE_MS_MAX, RESERVE_MS_MIN + Math.floor(leftMs / 4));
+}
 
 /** When the grace of a lease ends; undefined when it has none, or none any more. */
 export async function graceEnd(
@@ -25,7 +35,8 @@ export async function graceEnd(
   if (grace === undefined) return undefined;
   const maxTtlMs = lease.maxTtlMs || (await findMount(tx, lease.path))?.mount.config.maxLeaseTtlMs;
   const { issueTime, expireTime, lastRenewal: renewed = issueTime, tokenExpireTime = grace.until } = lease;
-  const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime);
+  const latest = expireTime + grace.outageMs - reserveMs(expireTime - grace.from);
+  const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime, latest);
   return endWithin(grace, { renewed, expireTime, limit }, now);
 }
 

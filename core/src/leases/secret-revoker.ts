@@ -50,7 +50,7 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   const taken = new Set<string>();
   let running = 0;
 
-  /** Goes on with the next lease at once: the expiry job looks only once a second. */
+  /** Goes on with the next lease at once, without the expiry job. */
   async function workOff(path: string, line: Line, ended: () => boolean): Promise<void> {
     running += 1;
     line.running += 1;

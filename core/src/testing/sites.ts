@@ -1,8 +1,10 @@
 /** Whole vaults of one replication set over a network in memory, driven through their API. They share an account server. */
+
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../backends.ts';
 import { text } from '../base/bytes.ts';
+import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import { accountServer, accountsBackend } from '../engines/testing/accounts.ts';
 import { handlersOf } from '../handlers.ts';
@@ -33,6 +35,7 @@ const OPERATION_TOKEN = 'hvs.the-operation-token-of-a-test';
 export class Sites extends World {
   readonly accounts = accountServer();
   readonly #sites = new Map<string, Site>();
+  outside: Outside = this.accounts;
   #ids = 0;
 
   /** A primary with `kv/` (version 2) and `accounts/`, and its secondary. Both have `safety`. */
@@ -55,7 +58,7 @@ export class Sites extends World {
       env,
       ledger: await openLedger(engine, await engine.acquire(), env),
       config,
-      outside: this.accounts,
+      outside: this.outside,
       handlers: handlersOf([...BACKENDS, accountsBackend]),
       network: this.network.at(`${name}.test:8201`),
       unwrapAtPrimary: async ({ apiAddress, token }) => {

@@ -18,7 +18,7 @@ import { likeness, MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names
 import { getRole, lifeOf, ROLES, type Role, templateOf } from './role.ts';
 import { AFTERMATH_MS, getSeed } from './seed.ts';
 import { getSeries, isAccountedFor, putSeries, type SeriesId, setUserState, type UserId } from './serials.ts';
-import { endInDatabase, type User } from './user.ts';
+import { endOfLost, type User } from './user.ts';
 
 /** When a connection was last searched, and how many users all searches found. */
 export type Findings = { readonly time: number; readonly count: number };
@@ -34,6 +34,7 @@ type Search = {
   readonly madeBy: number;
   /** By every run of letters in their names that could begin a mark. */
   readonly users: ReadonlyMap<string, DatabaseUser>;
+  adopted: number;
 };
 
 /** A user whose name has the beginning of a mark in it. */
@@ -90,6 +91,7 @@ export async function searchLostUsers(
     users,
     limits,
     madeBy,
+    adopted: 0,
     roles: await rolesOf(world, connection, pace),
   };
   const deadline = world.env.clock.monotonic() + TASK_MS_MAX;
@@ -185,17 +187,19 @@ async function adoptUnknown(search: Search, suspects: readonly Suspect[]): Promi
   await world.writeAll(async (tx) => {
     const view = viewOf(tx, storage);
     const origin = { mountPath: mount.path, mountType: mount.type, storage };
-    for (const { user, expireTime } of lost) {
+    for (const [at, { user, expireTime }] of lost.entries()) {
       setUserState(view, user, 'leased');
       registerOrphanLease(
         tx,
         env,
         { ...origin, path: `${mount.path}creds/${user.role}`, internal: user },
-        expireTime,
+        // Many get the same end. A millisecond between them has the oldest dropped first.
+        expireTime + search.adopted + at,
       );
     }
     await addFindings(view, connection.name, env.clock.now(), lost.length);
   });
+  search.adopted += lost.length;
   env.metrics.increment('holdfast.database.recovered_users', lost.length);
   for (const { user } of lost) {
     env.log.named('database').write('warn', 'found a user whose lease was lost, and gave it a new one', {
@@ -213,7 +217,7 @@ async function identify(search: Search, { id, hash, found }: Suspect): Promise<L
   const maxTime = search.madeBy + search.limits.maxTtlMs;
   return {
     user: { ...id, name: found.name, isUnique: true, role, revocation, maxTime },
-    expireTime: endInDatabase(found, maxTime) ?? best.life.expireTime,
+    expireTime: endOfLost(found, maxTime, best.life.expireTime),
   };
 }
 

@@ -35,9 +35,15 @@ export function expirationFor(expireTime: number): number {
 }
 
 /** The end of the lease, read back from `{{expiration}}`. A date beyond every lease was a constant of the statements. */
-export function endInDatabase({ validUntil }: DatabaseUser, maxTime: number): number | undefined {
+function endInDatabase({ validUntil }: DatabaseUser, maxTime: number): number | undefined {
   if (validUntil === undefined || validUntil > expirationFor(maxTime + MAKING_MS_MAX)) return undefined;
   return validUntil - MARGIN_MS + SLACK_MS;
+}
+
+/** The end of a user without a lease. A date that lies behind `latestEnd` only by its rounding shows no renewal. */
+export function endOfLost(found: DatabaseUser, maxTime: number, latestEnd: number): number {
+  const end = endInDatabase(found, maxTime) ?? latestEnd;
+  return end > latestEnd + 2 * SLACK_MS ? end : Math.min(end, latestEnd);
 }
 
 /** Succeeds for a user that is gone already. One that the database will not drop is locked, where that is possible. */

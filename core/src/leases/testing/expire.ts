@@ -13,7 +13,7 @@ export async function expireDue(
   const tasks: Promise<void>[] = [];
   const run = (task: (ended: () => boolean) => Promise<void>) => void tasks.push(task(() => false));
   const revoker = createSecretRevoker({ env: deps.env, store, revokeSecret, run });
-  const done = await createExpiry(store, deps, revoker)();
+  const { done } = await createExpiry(store, deps, revoker)();
   await Promise.all(tasks);
   return done;
 }

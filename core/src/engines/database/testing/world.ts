@@ -19,7 +19,7 @@ export const CONNECTION = {
 
 const hashed = (password: unknown) => `#${createHash('sha256').update(String(password)).digest('hex')}`;
 
-class AclServer implements Databases {
+export class AclServer implements Databases {
   readonly users = new Map([
     ['engine', hashed('first')],
     ['app', hashed('own')],

@@ -20,14 +20,14 @@ async function afterOutage(how: 'crash' | 'demotion', safety: Partial<SafetySett
   return { b, clock, leases, token, accounts: sites.accounts.accounts };
 }
 
-test('a lease that ended in the outage gets back the time that it had left, and a token does not', async () => {
+test('a lease that ended in the outage gets back most of the time that it had left, and a token does not', async () => {
   const { b, clock, leases, token, accounts } = await afterOutage('crash');
   assert.deepEqual((await b.read(`${DR}/grace`)).rows('data.leases', 'lease_id').sort(), [...leases].sort());
   assert.equal((await b.send('read', 'auth/token/lookup-self', {}, token)).status, 403);
   assert.equal((await b.write('sys/leases/lookup', { lease_id: leases[0] })).at('data.renewable'), true);
   await b.write('sys/leases/renew', { lease_id: leases[0], increment: 100 });
   await b.write('sys/leases/revoke', { lease_id: leases[1], sync: false });
-  await clock.advance(6000);
+  await clock.advance(3000);
   assert.equal(accounts.size, 2, 'a revocation knows no grace');
   await clock.advance(4500);
   assert.equal(accounts.size, 1, 'only the renewed one is left');
