@@ -3,28 +3,22 @@
  * for the server's health, and the server's main thread notes how long it did not look for new work. Its own stall leaves out
  * the time that other programs and threads had the processor.
  */
-import { once } from 'node:events';
-import { connect } from 'node:net';
-import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { Worker } from 'node:worker_threads';
 import { chosen, measurement, type Run } from '../measurement.ts';
 import { atMost, percentile, shown } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import type { Server } from '../rig/server.ts';
 import { secondsOf } from '../rig/turns.ts';
 import { casesOf } from '../stalls/cases.ts';
-import type { LoopFigures } from '../stalls/inside.ts';
+import { watch, watchable } from '../stalls/watch.ts';
 
 export const stalls = measurement({
   about: 'how long one large request holds up the others',
   sizes: { keys: 100_000, entities: 10_000 },
   prepare: (run, { keys }) => dataSet(run, keys, 'flat'),
   async measure(run, sizes) {
-    const cases = chosen(run, casesOf(sizes));
-    const socket = join(run.scratch, 'loop');
-    const server = await watchedServer(run, sizes.keys, socket);
-    const sinceLastLook = await watch(run, server, socket);
+    const cases = chosen(run, casesOf(sizes, run.cleanup));
+    const server = await watchedServer(run, sizes.keys);
+    const sinceLastLook = await watch(run, server);
     const longest = { 'longest own stall': 0, 'longest wait of another client': 0 };
     const failures: string[] = [];
     for (const { name, prepare, run: request } of cases) {
@@ -36,6 +30,9 @@ export const stalls = measurement({
         const waitMs = percentile(pings, 1);
         const p99s = `ping ${shown(percentile(pings, 0.99))}, loop ${shown(loop.p99)}, own ${shown(loop.ownP99)}`;
         run.say(`${name}: took ${shown(tookS)} s; p99 in ms: ${p99s}; loop at most ${shown(loop.max)}`);
+        run.say(
+          `  the longest stall had ${shown(loop.ownMaxCpu)} ms of CPU; collections in it: ${loop.ownMaxCollections.join(', ') || 'none'}`,
+        );
         const beside = { name: 'longest wait of another client', samples: [waitMs] } as const;
         run.report({ name, unit: 'ms', samples: [loop.ownMax], beside });
         longest['longest own stall'] = Math.max(longest['longest own stall'], loop.ownMax);
@@ -52,11 +49,10 @@ export const stalls = measurement({
 });
 
 /** An unsealed server with the mounts that the cases use. */
-async function watchedServer(run: Run, keys: number, socket: string): Promise<Server> {
+async function watchedServer(run: Run, keys: number): Promise<Server> {
   const server = await serverWithSet(run, 'stalls', keys, {
     layout: 'flat',
-    nodeFlags: ['--import', new URL('../stalls/inside.ts', import.meta.url).href],
-    env: { HOLDFAST_BENCH_SOCKET: socket },
+    ...watchable(run),
   });
   await server.open();
   await server.audit();
@@ -64,17 +60,4 @@ async function watchedServer(run: Run, keys: number, socket: string): Promise<Se
   await server.client.call('POST', 'sys/mounts/transit', { type: 'transit' });
   await server.client.call('POST', 'transit/keys/aes', {});
   return server;
-}
-
-async function watch(run: Run, { node }: Server, socket: string) {
-  const pinger = new Worker(new URL('../stalls/pinger.ts', import.meta.url), {
-    workerData: { address: node.address, caFile: node.tls.caFile },
-  });
-  run.cleanup.adopt(pinger, async () => void (await pinger.terminate()));
-  await once(pinger, 'online');
-  return async (): Promise<{ readonly pings: readonly number[]; readonly loop: LoopFigures }> => {
-    pinger.postMessage('times');
-    const [pings] = await once(pinger, 'message');
-    return { pings, loop: JSON.parse(await text(connect(socket))) };
-  };
 }

@@ -1,6 +1,8 @@
 /** What one request may hold up others with: a case prepares what it needs, then runs while the others are watched. */
+
 import { randomBytes } from 'node:crypto';
 import type { Client } from '../rig/client.ts';
+import { firstUseCases } from './first-uses.ts';
 
 export type Case = {
   readonly name: string;
@@ -15,7 +17,7 @@ const POLICY_PATHS = 15_000;
 const BATCH_ITEMS = 7500;
 const GROUP_MEMBERS = 3000;
 
-export function casesOf({ keys, entities }: Sizes): readonly Case[] {
+export function casesOf({ keys, entities }: Sizes, cleanup: AsyncDisposableStack): readonly Case[] {
   let snapshot: Buffer;
   return [
     { name: 'nothing but the pings', run: () => new Promise((resolve) => setTimeout(resolve, 1000)) },
@@ -34,7 +36,7 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
     ...bodyCases(),
     ...transitCases(),
     ...importCases(),
-    qrCodeCase(),
+    ...firstUseCases(cleanup),
     ...pkiCases(keys),
     // Last, because the server deletes the old data for a long time after a restore.
     {
@@ -46,6 +48,10 @@ export function casesOf({ keys, entities }: Sizes): readonly Case[] {
     {
       name: 'snapshot is restored',
       run: (client) => client.call('POST', 'sys/storage/raft/snapshot', snapshot),
+    },
+    {
+      name: 'first certificates of a replication set',
+      run: (client) => client.call('POST', 'sys/replication/dr/primary/enable', {}),
     },
   ];
 }
@@ -213,13 +219,4 @@ function importCases(): readonly Case[] {
         client.call('POST', 'sys/import/journal/large', { entries: each(500, 'x'.repeat(65)) }),
     },
   ];
-}
-
-function qrCodeCase(): Case {
-  const key = { generate: true, issuer: 'Shop', account_name: 'a'.repeat(254), key_size: 128, qr_size: 1024 };
-  return {
-    name: 'TOTP draws a large QR code',
-    prepare: (client) => client.call('POST', 'sys/mounts/totp', { type: 'totp' }),
-    run: (client) => client.call('POST', 'totp/keys/large', key),
-  };
 }

@@ -1,7 +1,8 @@
 /** Loaded into the server before its program: tells how long its main thread did not look for new work. */
 import { existsSync, openSync, readSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { constants, monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
+import { isMainThread } from 'node:worker_threads';
 
 /** Since the question before, ms. */
 export type LoopFigures = {
@@ -10,6 +11,9 @@ export type LoopFigures = {
   /** The same without the time that other programs and threads had the processor. */
   readonly ownP99: number;
   readonly ownMax: number;
+  /** Of the longest one. For its rest the thread slept, such as for a helper of the collector. */
+  readonly ownMaxCpu: number;
+  readonly ownMaxCollections: readonly string[];
 };
 
 const INTERVAL_MS = 1;
@@ -17,40 +21,68 @@ const INTERVAL_MS = 1;
 const SCHEDULER = '/proc/thread-self/schedstat';
 
 const delays = monitorEventLoopDelay({ resolution: INTERVAL_MS });
-delays.enable();
 
 const scheduler = existsSync(SCHEDULER) ? openSync(SCHEDULER, 'r') : undefined;
 const buffer = Buffer.alloc(128);
 
-function waitedMs(): number {
-  if (scheduler === undefined) return 0;
-  const length = readSync(scheduler, buffer, 0, buffer.length, 0);
-  return Number(buffer.toString('latin1', 0, length).split(' ')[1]) / 1e6;
+function moment() {
+  const length = scheduler === undefined ? 0 : readSync(scheduler, buffer, 0, buffer.length, 0);
+  const [ran = 0, waited = 0] = buffer.toString('latin1', 0, length).split(' ').map(Number);
+  return { ran: ran / 1e6, waited: waited / 1e6 };
+}
+
+/** A wait between the two readings would count as a stall. */
+function steadyMoment() {
+  for (;;) {
+    const now = { ...moment(), at: performance.now() };
+    if (moment().waited === now.waited) return now;
+  }
 }
 
 let own: number[] = [];
-let before = { at: performance.now(), waited: waitedMs() };
+let collections: { readonly at: number; readonly kind: string }[] = [];
+let before = steadyMoment();
+let longest = { ms: 0, from: before, to: before };
 
 function look(): void {
-  const now = { at: performance.now(), waited: waitedMs() };
-  own.push(Math.max(0, now.at - before.at - (now.waited - before.waited) - INTERVAL_MS));
+  const now = steadyMoment();
+  const ms = Math.max(0, now.at - before.at - (now.waited - before.waited) - INTERVAL_MS);
+  own.push(ms);
+  if (ms > longest.ms) longest = { ms, from: before, to: now };
   before = now;
 }
 
-setInterval(look, INTERVAL_MS).unref();
-
-createServer((socket) => {
+function takeFigures(): LoopFigures {
   const ms = (ns: number): number => Math.max(0, ns / 1e6 - INTERVAL_MS);
-  own.sort((a, b) => a - b);
-  const figures: LoopFigures = {
+  const { from, to } = longest;
+  const figures = {
     p99: ms(delays.percentile(99)),
     max: ms(delays.max),
-    ownP99: own[Math.floor(own.length * 0.99)] ?? 0,
-    ownMax: own.at(-1) ?? 0,
+    ownP99: Float64Array.from(own).sort()[Math.floor(own.length * 0.99)] ?? 0,
+    ownMax: longest.ms,
+    ownMaxCpu: to.ran - from.ran,
+    ownMaxCollections: collections.filter(({ at }) => from.at <= at && at < to.at).map(({ kind }) => kind),
   };
   delays.reset();
   own = [];
-  socket.end(JSON.stringify(figures));
-})
-  .listen(process.env['HOLDFAST_BENCH_SOCKET'])
-  .unref();
+  collections = [];
+  // The work above is no stall of the next case.
+  before = steadyMoment();
+  longest = { ms: 0, from: before, to: before };
+  return figures;
+}
+
+// Threads inherit the flag that loads this file.
+if (isMainThread) {
+  delays.enable();
+  setInterval(look, INTERVAL_MS).unref();
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const isYoung = entry.toJSON().detail.kind === constants.NODE_PERFORMANCE_GC_MINOR;
+      collections.push({ at: entry.startTime, kind: isYoung ? 'young' : 'full' });
+    }
+  }).observe({ type: 'gc' });
+  createServer((socket) => socket.end(JSON.stringify(takeFigures())))
+    .listen(process.env['HOLDFAST_BENCH_SOCKET'])
+    .unref();
+}
