@@ -5,25 +5,36 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import type { Database } from './level-files.ts';
-import { write } from './level-write.ts';
+import { type NativeBatch, write } from './level-write.ts';
 
 test('a large batch gives others turns, shows whole or not at all, and is synced once', async (t) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));
   await using database: Database = new ClassicLevel(folder.path, { valueEncoding: 'view' });
   const value = Uint8Array.of(7);
-  await write(database, [{ key: 'old', value }]);
-  const batch = database.batch();
+  await database.put('old', value);
+  const batch = database.batch() as unknown as NativeBatch;
   t.mock.method(database, 'batch', () => batch);
-  const written = t.mock.method(batch, 'write');
+  const written = t.mock.method(batch, '_write');
+  const put = t.mock.method(batch, '_put');
   const puts = Array.from({ length: 5000 }, (_, n) => ({ key: `k${n}`, value }));
   const writing = write(database, [{ key: 'old', value: undefined }, ...puts]);
   await new Promise(setImmediate);
-  assert.ok(batch.length > 0 && batch.length < puts.length);
-  assert.deepEqual(await database.keys().all(), ['old']);
+  assert.ok(put.mock.callCount() > 0 && put.mock.callCount() < puts.length);
+  assert.equal(database.getSync('k0'), undefined);
   await writing;
   assert.deepEqual(await database.keys().all(), puts.map(({ key }) => key).sort());
   assert.deepEqual(
     written.mock.calls.map((call) => call.arguments),
     [[{ sync: true }]],
   );
+});
+
+test('a batch holds nothing of the one before it', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));
+  await using database: Database = new ClassicLevel(folder.path, { valueEncoding: 'view' });
+  await database.open();
+  await write(database, [{ key: 'first', value: Uint8Array.of(1) }]);
+  await database.del('first');
+  await write(database, [{ key: 'second', value: Uint8Array.of(2) }]);
+  assert.deepEqual(await database.keys().all(), ['second']);
 });

@@ -1,37 +1,44 @@
-/** Hands one atomic, synced batch to LevelDB. Each row costs the main thread some 3 µs, so a large batch goes in steps. */
+/**
+ * Hands atomic, synced batches to LevelDB, one at a time. A large batch goes in steps.
+ *
+ * All of them pass through one native batch. The binding's public forms copy and inspect each row, and only a
+ * full collection frees a chained batch. So this calls the methods that abstract-level specifies for its implementations.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { assert } from '@holdfast/core/base/assert';
 import type { Write } from '@holdfast/core/storage/engine';
 import type { Database } from './level-files.ts';
 
-const AT_ONCE_MAX = 2560;
-const STEP_WRITES = 512;
+export type NativeBatch = {
+  _put(key: string, value: Uint8Array): void;
+  _del(key: string): void;
+  _clear(): void;
+  _write(options: { readonly sync: boolean }): Promise<void>;
+  close(): Promise<void>;
+};
 
-/** Only a full collection frees a batch that was built in steps. Bulk work would pile them up, so it gets this many. */
-const UNCOLLECTED_MAX = 8;
+/** Some 3 ms. */
+const STEP_WRITES = 2048;
+/** A batch keeps the memory of its largest content, so one that grew beyond this is given up. */
+const KEPT_BYTES_MAX = 32 * 1024 * 1024;
 
-let uncollected = 0;
-const collected = new FinalizationRegistry<undefined>(() => {
-  uncollected -= 1;
-});
+const idle = new WeakMap<Database, NativeBatch>();
 
 export async function write(database: Database, writes: readonly Write[]): Promise<void> {
-  if (writes.length > AT_ONCE_MAX && uncollected < UNCOLLECTED_MAX) return writeInSteps(database, writes);
-  await database.batch(
-    writes.map(({ key, value }) =>
-      value === undefined ? { type: 'del', key } : { type: 'put', key, value },
-    ),
-    { sync: true },
-  );
-}
-
-async function writeInSteps(database: Database, writes: readonly Write[]): Promise<void> {
-  const batch = database.batch();
-  uncollected += 1;
-  collected.register(batch, undefined);
+  // The types of the binding leave these methods out. Its version is pinned, and every test of the engine calls them.
+  const batch = idle.get(database) ?? (database.batch() as unknown as NativeBatch);
+  idle.delete(database);
+  let rows = 0;
+  let bytes = 0;
   for (const { key, value } of writes) {
-    if (batch.length % STEP_WRITES === 0) await nextTurn();
-    if (value === undefined) batch.del(key);
-    else batch.put(key, value);
+    if (value === undefined) batch._del(key);
+    else batch._put(key, value);
+    bytes += key.length + (value?.length ?? 0);
+    if (++rows % STEP_WRITES === 0 && rows < writes.length) await nextTurn();
   }
-  await batch.write({ sync: true });
+  assert(database.status === 'open', 'write to a closed database');
+  await batch._write({ sync: true });
+  if (bytes > KEPT_BYTES_MAX) return batch.close();
+  batch._clear();
+  idle.set(database, batch);
 }

@@ -10,6 +10,7 @@ import {
   symlink,
   writeFile,
 } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
@@ -19,11 +20,10 @@ import { NoRoom } from '@holdfast/core/storage/engine';
 import { engineConformance } from '@holdfast/core/storage/testing/conformance';
 import { ClassicLevel } from 'classic-level';
 import { openLevelEngine } from './level.ts';
+import type { NativeBatch } from './level-write.ts';
 
-/** The one form of LevelDB's `batch` that the engine uses. */
-const LEVEL = ClassicLevel.prototype as unknown as {
-  batch(writes: readonly unknown[], options: unknown): Promise<void>;
-};
+const BATCH: NativeBatch = createRequire(import.meta.url)('classic-level/chained-batch').ChainedBatch
+  .prototype;
 
 async function folder(): Promise<string> {
   return join(await mkdtemp(join(tmpdir(), 'holdfast-level-')), 'data');
@@ -146,7 +146,7 @@ it('makes one synced batch of each commit', async (t) => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const fence = await engine.acquire();
-  const batch = t.mock.method(LEVEL, 'batch');
+  const batch = t.mock.method(BATCH, '_write');
   await engine.commit([{ key: 'a', value: utf8('1') }], fence);
   await engine.commit(
     [
@@ -157,11 +157,8 @@ it('makes one synced batch of each commit', async (t) => {
     fence,
   );
   assert.deepEqual(
-    batch.mock.calls.map(({ arguments: [writes, options] }) => [writes.length, options]),
-    [
-      [1, { sync: true }],
-      [3, { sync: true }],
-    ],
+    batch.mock.calls.map((call) => call.arguments),
+    [[{ sync: true }], [{ sync: true }]],
   );
   await engine.close();
   await rm(join(path, '..'), { recursive: true });
@@ -171,7 +168,7 @@ it('commits nothing any more once the disk has failed, although it would take it
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const fence = await engine.acquire();
-  t.mock.method(LEVEL, 'batch').mock.mockImplementationOnce(async () => {
+  t.mock.method(BATCH, '_write').mock.mockImplementationOnce(async () => {
     throw new Error('IO error: 000003.log: Input/output error');
   });
   const restart = /restart is needed: .*Input\/output error/;
@@ -189,7 +186,7 @@ for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-o
     const engine = await openLevelEngine(path, { type: 'file' });
     const fence = await engine.acquire();
     await engine.commit([{ key: 'a', value: utf8('1') }], fence);
-    const batch = t.mock.method(LEVEL, 'batch');
+    const batch = t.mock.method(BATCH, '_write');
     batch.mock.mockImplementationOnce(async () => {
       throw new Error(`IO error: 000003.log: ${problem}`);
     });
@@ -206,6 +203,8 @@ for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-o
       return error.message.startsWith(problem.toLowerCase());
     });
     assert.deepEqual(await engine.get('a'), utf8('1'));
+    const puts = t.mock.method(BATCH, '_put').mock;
+    const deletions = t.mock.method(BATCH, '_del').mock;
     // Reads that are under way while the folder is opened again get their answers.
     const [, ...reads] = await Promise.all([
       engine.commit([{ key: 'c', value: utf8('3') }], fence),
@@ -213,10 +212,8 @@ for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-o
     ]);
     for (const read of reads) assert.deepEqual(read[0], { key: 'a', value: utf8('1') });
     // What LevelDB may have kept of the refused commit is written over before anything else.
-    assert.deepEqual(batch.mock.calls[1]?.arguments[0], [
-      { type: 'put', key: 'a', value: Buffer.from('1') },
-      { type: 'del', key: 'b' },
-    ]);
+    assert.deepEqual(puts.calls[0]?.arguments, ['a', Buffer.from('1')]);
+    assert.deepEqual(deletions.calls[0]?.arguments, ['b']);
     await engine.close();
     const again = await openLevelEngine(path, { type: 'file' });
     assert.deepEqual(
