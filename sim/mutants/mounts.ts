@@ -35,4 +35,15 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
     breaks: 'requests are routed by an earlier page of the mount table that begins alike and is as long',
     profile: 'paged-mounts',
   },
+  {
+    name: 'a-hint-is-believed',
+    file: 'mounts/stored-table.ts',
+    find: 'over(path, await tree.floorIn(hint, key))',
+    replace: 'hint',
+    also: [
+      { file: 'mounts/stored-table.ts', find: 'set(mount.path, leaf)', replace: 'set(mount.path, mount)' },
+    ],
+    breaks: 'requests are routed to a mount that was found earlier, without a look at its leaf',
+    profile: 'paged-mounts',
+  },
 ];

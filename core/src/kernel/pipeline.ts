@@ -169,7 +169,7 @@ async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   pass.done = row.before.includes('handle');
   if (row.before.length > 0) await runSteps(pass, row.before);
   if (handlerOf(pass).ahead === undefined) {
-    await runInside(pass, row.inside);
+    await inItsTurn(pass.core, handlerOf(pass), () => runInside(pass, row.inside));
   } else if (!(await answeredAtOnce(pass, row.inside))) {
     await reachOutside(pass, row.ahead, stepAside);
     await runInside(pass, row.inside);
@@ -358,7 +358,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
     work.clientId = () => auditRecord(pass).clientId?.() ?? '';
     const begun = clock.monotonic();
     try {
-      await inItsTurn(core, handlerOf(pass), () => runMatrix(pass, stepAside));
+      await runMatrix(pass, stepAside);
     } catch (thrown) {
       const failure = await judged(pass, thrown);
       const counted = await countedFailure(pass, failure);

@@ -7,12 +7,12 @@ import type { Core } from './core.ts';
 
 const lines = new WeakMap<Core, Mutex>();
 
-/** Marks a handler: its request begins when those of all marked handlers before it have ended. */
+/** Marks a handler: its transaction begins when those of all marked handlers before it have ended. */
 export function serial<H extends object>(handler: H): H {
   return Object.assign(handler, { serial: true });
 }
 
-/** Runs a request for `handler`, in line when it is marked. */
+/** Runs the transaction of `handler`, in line when it is marked. */
 export function inItsTurn<T>(core: Core, handler: object, work: () => Promise<T>): Promise<T> {
   if (!('serial' in handler)) return work();
   const line = lines.get(core) ?? new Mutex();

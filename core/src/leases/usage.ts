@@ -21,6 +21,8 @@ const PAUSE_MS = 200;
 /** Of rows that are opened and parsed: a page of them takes some 4 ms, so counting takes a tenth of a core. */
 const OPENED_PAGE_ROWS = 50;
 const OPENED_PAUSE_MS = 40;
+/** After 20 mounts. Each takes a read of the disk, and a gauge is worth a fiftieth of a core. */
+const MOUNTS_PAUSE_MS = 1000;
 /** Most values of one label (Vault's `maximum_gauge_cardinality`); the most frequent ones are shown. */
 const LABEL_VALUES_MAX = 500;
 
@@ -86,7 +88,13 @@ export async function gaugeSecrets(
   signal: Signal,
 ): Promise<void> {
   let secrets = new Map<string, number>();
-  for await (const mount of mountsForJob(store, env, { table: 'mounts', type: 'kv' }, signal)) {
+  for await (const mount of mountsForJob(
+    store,
+    env,
+    { table: 'mounts', type: 'kv' },
+    signal,
+    MOUNTS_PAUSE_MS,
+  )) {
     secrets.set(mount.path, await countRows(store, env, secretsPrefix(mount), signal));
     if (secrets.size === 2 * LABEL_VALUES_MAX) secrets = greatest(secrets);
   }

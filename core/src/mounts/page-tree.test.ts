@@ -36,7 +36,7 @@ for (const [keyLetters, steps] of [
         const items = sorted();
         for (const probe of [key, keyOf(draw())]) {
           assert.deepEqual(
-            await tree.floor(probe),
+            await tree.floorIn(await tree.leafOf(probe), probe),
             items.findLast(([one]) => one <= probe),
           );
         }

@@ -17,10 +17,12 @@ type Page = { readonly height: number; readonly items: readonly Item[] };
 const ROOT = 0;
 /** A longer page is split, letters of JSON: 7 mounts or 100 children. A single longer item has a page to itself. */
 const PAGE_LETTERS_MAX = 4096;
+/** The same for a leaf of bare keys. A mount changes three of them, and no request is routed by one. */
+const KEYS_LETTERS_MAX = 1280;
 /** A new tree leaves room in its pages, so that the next item splits none. */
 const PAGE_LETTERS_FILLED = PAGE_LETTERS_MAX * 0.9;
-/** A shorter page joins its neighbour, so that few items are always few pages. */
-const PAGE_LETTERS_MIN = 1365;
+/** A page under this part of its most joins its neighbour, so that few items are always few pages. */
+const PAGE_PART_MIN = 1 / 3;
 
 /** The place of the greatest key at or before `key` among sorted items; -1 when all are greater. */
 export function placeOf(items: readonly Item[], key: string): number {
@@ -44,10 +46,19 @@ export class PageTree<V> {
     this.#prefix = prefix;
   }
 
-  /** The item with the greatest key at or before `key`. */
-  async floor(key: string): Promise<Item<V> | undefined> {
-    const { items } = await this.#leaf(key);
-    return items[placeOf(items, key)];
+  /** The entry of the leaf where `key` belongs now. */
+  async leafOf(key: string): Promise<string> {
+    return this.#prefix + (await this.#leaf(key)).id;
+  }
+
+  /**
+   * The item with the greatest key at or before `key`, in an entry that `leafOf` once gave. Every stored page is in the
+   * tree, so the item is a current one.
+   */
+  async floorIn(leaf: string, key: string): Promise<Item<V> | undefined> {
+    const page = await this.#tx.parsed(leaf, parsePage);
+    // Leaves hold what `set` and `fill` were given.
+    return page?.height === 0 ? (page.items[placeOf(page.items, key)] as Item<V> | undefined) : undefined;
   }
 
   /** The next items behind `key`, as many as share a leaf; none at the end. */
@@ -91,16 +102,18 @@ export class PageTree<V> {
   /** The leaf where `key` belongs, and the first key of the next one. */
   async #leaf(
     key: string,
-  ): Promise<{ readonly items: readonly Item<V>[]; readonly next: string | undefined }> {
+  ): Promise<{ readonly id: number; readonly items: readonly Item<V>[]; readonly next: string | undefined }> {
     let next: string | undefined;
-    let page = await this.#read(ROOT);
+    let id = ROOT;
+    let page = await this.#read(id);
     while (page.height > 0) {
       const at = Math.max(0, placeOf(page.items, key));
       next = page.items[at + 1]?.[0] ?? next;
-      page = await this.#read(childAt(page, at), page);
+      id = childAt(page, at);
+      page = await this.#read(id, page);
     }
     // Leaves hold what `set` and `fill` were given.
-    return { items: page.items as readonly Item<V>[], next };
+    return { id, items: page.items as readonly Item<V>[], next };
   }
 
   /** What `page` becomes, not yet stored and of any length; undefined when it stays. The pages below it are stored. */
@@ -124,20 +137,23 @@ export class PageTree<V> {
 
   /** Stores the changed child at `at`, split or joined with neighbours. Returns what `parent` becomes, as #changed does. */
   async #withChild(parent: Page, at: number, child: Page, fresh: () => number): Promise<Page | undefined> {
+    const { height } = child;
     let { items } = child;
     let from = at;
-    let letters = lettersOf(items);
+    let json = JSON.stringify(child);
     const ids = [childAt(parent, at)];
-    while (letters < PAGE_LETTERS_MIN && ids.length < parent.items.length) {
+    while (json.length < PAGE_PART_MIN * lettersMaxOf(items) && ids.length < parent.items.length) {
       const isLeft = from > 0;
       const id = childAt(parent, isLeft ? --from : ids.length);
       const neighbour = (await this.#read(id, parent)).items;
       items = isLeft ? [...neighbour, ...items] : [...items, ...neighbour];
-      letters = lettersOf(items);
+      json = JSON.stringify({ height, items });
       ids.push(id);
     }
-    const pieces = split({ height: child.height, items }, letters);
-    const children = pieces.map((piece, index) => this.#put(ids[index] ?? fresh(), piece));
+    const pieces = split({ height, items }, json.length);
+    const children = pieces.map((piece, index) =>
+      this.#put(ids[index] ?? fresh(), piece, pieces.length === 1 ? json : undefined),
+    );
     for (const id of ids.slice(pieces.length)) this.#tx.delete(this.#prefix + id);
     const isOne = ids.length === 1 && children.length === 1;
     if (isOne && keyAt(children, 0) === keyAt(parent.items, at)) return undefined;
@@ -160,8 +176,8 @@ export class PageTree<V> {
   }
 
   /** Returns the item by which a branch names the page. */
-  #put(id: number, page: Page): Item {
-    this.#tx.put(this.#prefix + id, utf8(JSON.stringify(page)));
+  #put(id: number, page: Page, json: string = JSON.stringify(page)): Item {
+    this.#tx.put(this.#prefix + id, utf8(json));
     return [keyAt(page.items, 0), id];
   }
 
@@ -191,10 +207,15 @@ function lettersOf(value: unknown): number {
   return JSON.stringify(value).length;
 }
 
+function lettersMaxOf(items: readonly Item[]): number {
+  return items[0]?.[1] === null ? KEYS_LETTERS_MAX : PAGE_LETTERS_MAX;
+}
+
 /** A page of `letters` as pages of about equal length that are not too long; none for an empty one. */
 function split(page: Page, letters: number): readonly Page[] {
-  if (letters <= PAGE_LETTERS_MAX) return page.items.length === 0 ? [] : [page];
-  return [...cut(page, letters / Math.ceil(letters / PAGE_LETTERS_MAX))];
+  const lettersMax = lettersMaxOf(page.items);
+  if (letters <= lettersMax) return page.items.length === 0 ? [] : [page];
+  return [...cut(page, letters / Math.ceil(letters / lettersMax))];
 }
 
 /** Pages of about `lettersEach`. Branches take two children however long their keys are, so that each level is smaller. */

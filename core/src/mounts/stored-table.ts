@@ -15,7 +15,7 @@ import type { Env } from '../base/env.ts';
 import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { MountEntry } from './mount.ts';
-import { itemsOf, type MountItem, ORDERS, type Order } from './orders.ts';
+import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, ORDERS, type Order } from './orders.ts';
 import { PageTree, placeOf } from './page-tree.ts';
 
 export type Part = Pick<MountEntry, 'table' | 'local'>;
@@ -47,6 +47,9 @@ export const PART_BYTES_MAX: number = 96 * 1024 * 1024;
 const NOTICE = 'mounts v2: upgrade';
 /** Items of a list that `itemsBehind` gives at a time. */
 const LIST_ITEMS_MAX = 128;
+/** Mounts whose leaves are remembered, and the letters of such a mount's path: 4 MB at most. */
+const HINTS_MAX = 16_384;
+const HINT_LETTERS_MAX = 128;
 
 type List = {
   readonly kind: 'list';
@@ -55,7 +58,9 @@ type List = {
   /** Each order is sorted when it is first searched. The barrier forgets it together with the entry. */
   readonly sorted: Map<Order, readonly MountItem[]>;
 };
-type Form = List | { readonly kind: 'pages' };
+/** `leaves` says by path where a mount was last found. That is a hint: the leaf itself proves it, or the tree is searched. */
+type Pages = { readonly kind: 'pages'; readonly leaves: Map<string, string> };
+type Form = List | Pages;
 
 /** Only changes read it, so a new mount does not make requests to other mounts run again. */
 type Head = { readonly bytes: number; readonly lastPage: number };
@@ -63,12 +68,39 @@ type Head = { readonly bytes: number; readonly lastPage: number };
 /** A list is its opening bracket, and each mount with the comma or bracket behind it. */
 const NO_MOUNTS: List = { kind: 'list', mounts: [], bytes: 1, sorted: new Map() };
 
-/** The mount with the greatest key at or before `key`, which is a key of the order by path. */
-export async function mountUpTo(tx: Tx, part: Part, key: string): Promise<MountEntry | undefined> {
+/** The mount at or above `path`, which ends with a slash. */
+export async function mountOfPart(tx: Tx, part: Part, path: string): Promise<MountEntry | undefined> {
+  const key = keyOf(EVERY_MOUNT, path);
   const form = await formOf(tx, part);
-  if (form.kind === 'pages') return (await treeOf(tx, part).floor(key))?.[1] ?? undefined;
-  const items = sortedItems(form, 'path');
-  return items[placeOf(items, key)]?.[1] ?? undefined;
+  if (form.kind === 'list') {
+    const items = sortedItems(form, 'path');
+    return over(path, items[placeOf(items, key)]);
+  }
+  const tree = treeOf(tx, part);
+  const hint = hintFor(form, path);
+  const hinted = hint === undefined ? undefined : over(path, await tree.floorIn(hint, key));
+  if (hinted !== undefined) return hinted;
+  const leaf = await tree.leafOf(key);
+  const mount = over(path, await tree.floorIn(leaf, key));
+  if (mount !== undefined && mount.path.length <= HINT_LETTERS_MAX) {
+    if (form.leaves.size === HINTS_MAX) form.leaves.clear();
+    form.leaves.set(mount.path, leaf);
+  }
+  return mount;
+}
+
+/** Mounts never nest, so one that fits the path is the only one. */
+function over(path: string, item: MountItem | undefined): MountEntry | undefined {
+  const mount = item?.[1];
+  return mount && path.startsWith(mount.path) ? mount : undefined;
+}
+
+function hintFor({ leaves }: Pages, path: string): string | undefined {
+  for (let end = path.indexOf('/'); end >= 0 && end < HINT_LETTERS_MAX; end = path.indexOf('/', end + 1)) {
+    const leaf = leaves.get(path.slice(0, end + 1));
+    if (leaf !== undefined) return leaf;
+  }
+  return undefined;
 }
 
 /** Some of the items that follow `key` of `order`, at least one when there is one. Those of later orders may follow. */
@@ -168,7 +200,7 @@ function parseForm(bytes: Bytes): Form {
   appended = undefined;
   if (known !== undefined && sameBytes(known.bytes, bytes)) return known.list;
   const stored = text(bytes);
-  if (stored === NOTICE) return { kind: 'pages' };
+  if (stored === NOTICE) return { kind: 'pages', leaves: new Map() };
   if (!stored.trimStart().startsWith('[')) {
     throw new Fault('the mount table has a format that this version does not know: upgrade Holdfast');
   }

@@ -15,7 +15,7 @@ import { CORE_PLUGIN_VERSION } from './catalog.ts';
 import { indexDurability } from './durability.ts';
 import type { MountConfig, MountEntry } from './mount.ts';
 import { EVERY_MOUNT, keyOf, type Selection } from './orders.ts';
-import { changePart, itemsBehind, mountUpTo, type Part, type Writing } from './stored-table.ts';
+import { changePart, itemsBehind, mountOfPart, type Part, type Writing } from './stored-table.ts';
 
 export type MountTable = MountEntry['table'];
 
@@ -40,12 +40,9 @@ const BATCH_LETTERS_MAX: number = 256 * 1024;
 
 /** The mount at or above `path` (with trailing slash, without `auth/`). */
 async function mountOver(tx: Tx, table: MountTable, path: string): Promise<MountEntry | undefined> {
-  const key = keyOf(EVERY_MOUNT, path);
-  for (const local of [false, true]) {
-    const mount = await mountUpTo(tx, { table, local }, key);
-    if (mount !== undefined && path.startsWith(mount.path)) return mount;
-  }
-  return undefined;
+  return (
+    (await mountOfPart(tx, { table, local: false }, path)) ?? mountOfPart(tx, { table, local: true }, path)
+  );
 }
 
 /** The row whose path is exactly `path` (with trailing slash, without `auth/`), or undefined. */
@@ -117,7 +114,7 @@ async function ofPartBehind(
   let letters = 0;
   for (const [key, value] of await itemsBehind(tx, part, selection.order, prefix + path)) {
     if (!key.startsWith(prefix) || mounts.length === limit || letters > BATCH_LETTERS_MAX) break;
-    const mount = value ?? (await mountUpTo(tx, part, keyOf(EVERY_MOUNT, key.slice(prefix.length))));
+    const mount = value ?? (await mountOfPart(tx, part, key.slice(prefix.length)));
     if (mount === undefined) continue;
     mounts.push(mount);
     if (value === null && limit > 1) letters += JSON.stringify(mount).length;

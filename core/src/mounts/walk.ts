@@ -38,10 +38,11 @@ export async function* mountsForJob(
   env: Pick<Env, 'timers' | 'clock'>,
   { table, type }: Pick<MountEntry, 'table' | 'type'>,
   signal?: Signal,
+  pauseMs: number = JOB_PAUSE_MS,
 ): AsyncGenerator<MountEntry> {
   let count = 0;
   for await (const mount of eachMount(store, paceOf(env), table, { order: 'type', value: type })) {
     yield mount;
-    if (++count % BATCH_MOUNTS_MAX === 0) await env.timers.sleep(JOB_PAUSE_MS, signal);
+    if (++count % BATCH_MOUNTS_MAX === 0) await env.timers.sleep(pauseMs, signal);
   }
 }

@@ -70,7 +70,7 @@ test('the entries and bytes that a request reads do not grow with the mounts', a
     };
     const cold = await lookUp();
     assert.deepEqual(await lookUp(), { entries: 0, bytes: 0 }, `${mounts} mounts`);
-    assert.equal(cold.entries, mounts <= 2000 ? 1 : 4);
+    assert.equal(cold.entries, mounts <= 2000 ? 1 : 2);
     if (mounts <= 2000) continue;
     assert.ok(cold.bytes < 20_000, `${cold.bytes} bytes at ${mounts} mounts`);
     let written = 0;
