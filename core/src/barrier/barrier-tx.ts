@@ -68,10 +68,9 @@ export class BarrierTx implements Tx {
     const { ledgerTx, cache, env } = this.#parts;
     this.reads += 1;
     const begun = env.clock.monotonic();
-    const pace = paceOf(env);
     const stored = await ledgerTx.get(key);
     // The ledger has hashed it, and the caller will parse it.
-    if ((stored?.length ?? 0) > LARGE_BYTES) await pace();
+    if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
     if (ledgerTx.unchanged(key)) cache.set(key, value);
     env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);

@@ -29,7 +29,7 @@ type Writing = { commits: number; events: number; readonly wanted: boolean };
 const EVENTS_OF_ONE_COMMIT = 2;
 
 export class EntryCache {
-  readonly #entries: RecentlyUsed<Cached>;
+  readonly #entries: RecentlyUsed<Cached | undefined>;
   readonly #writing = new Map<string, Writing>();
   #enabled = false;
 
@@ -91,8 +91,10 @@ export class EntryCache {
   }
 
   forget(key: string): void {
-    this.#entries.delete(key);
     const writing = this.#writing.get(key);
+    // A key that is about to come back keeps its place: each deletion leaves a hole in the map that lookups walk over.
+    if (writing?.wanted) this.#entries.set(key, undefined, cost(key, undefined));
+    else this.#entries.delete(key);
     if (writing !== undefined) writing.events += 1;
   }
 

@@ -10,7 +10,7 @@
  * below 2^-32 (NIST SP 800-38D, 8.3); a new epoch always has a new key.
  */
 import { brief } from '../base/brief.ts';
-import { type Bytes, concat } from '../base/bytes.ts';
+import type { Bytes } from '../base/bytes.ts';
 import type { AeadKey } from '../base/crypto.ts';
 import type { Entropy } from '../base/env.ts';
 
@@ -38,7 +38,18 @@ export function sealEnvelope(
 ): Bytes {
   const header = Uint8Array.of(term >>> 24, term >>> 16, term >>> 8, term, VERSION);
   const nonce = entropy.bytes(NONCE_BYTES);
-  return concat(header, nonce, key.seal(nonce, plaintext, additionalData(header, place)));
+  const start = HEADER_BYTES + NONCE_BYTES;
+  // Only ciphertext enters it.
+  const envelope = brief(start + plaintext.length + TAG_BYTES);
+  envelope.set(header);
+  envelope.set(nonce, HEADER_BYTES);
+  key.seal(
+    envelope.subarray(HEADER_BYTES, start),
+    plaintext,
+    additionalData(header, place),
+    envelope.subarray(start),
+  );
+  return envelope;
 }
 
 /** Term of the key that sealed `envelope`; undefined when it is too short or of an unknown version. */

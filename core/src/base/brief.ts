@@ -2,7 +2,7 @@
  * Arrays for a moment, cut from a common slab: memory of its own costs an array 2 µs, as much as a hash. A piece that is
  * kept keeps its slab, and nobody wipes one. So they are for rows and frames on their way, never for secrets.
  */
-import { type Bytes, utf8 } from './bytes.ts';
+import { type Bytes, utf8, utf8Into } from './bytes.ts';
 
 const SLAB_BYTES = 64 * 1024;
 
@@ -29,10 +29,6 @@ export function briefConcat(first: Bytes, second: Bytes): Bytes {
 
 export function briefUtf8(text: string): Bytes {
   const bytes = brief(text.length);
-  for (let at = 0; at < text.length; at++) {
-    const unit = text.charCodeAt(at);
-    if (unit > 0x7f) return utf8(text);
-    bytes[at] = unit;
-  }
-  return bytes;
+  // Only ASCII fits.
+  return utf8Into(text, bytes) ? bytes : utf8(text);
 }

@@ -2,7 +2,10 @@
 
 import type { Steps } from './pace.ts';
 
-declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+declare const TextEncoder: new () => {
+  encode(text: string): Uint8Array;
+  encodeInto(text: string, into: Uint8Array): { read: number };
+};
 declare const TextDecoder: new (
   label: string,
   options: { fatal: boolean; ignoreBOM: boolean },
@@ -33,6 +36,11 @@ export const EMPTY: Bytes = new Uint8Array(0);
 /** UTF-8 bytes of `text`. */
 export function utf8(text: string): Bytes {
   return encoder.encode(text);
+}
+
+/** Writes the UTF-8 of `text` into `bytes`, and says whether all of it fits. */
+export function utf8Into(text: string, bytes: Bytes): boolean {
+  return encoder.encodeInto(text, bytes).read === text.length;
 }
 
 /** Text of UTF-8 `bytes`. Throws TypeError when they are not valid UTF-8. */

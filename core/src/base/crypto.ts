@@ -10,8 +10,8 @@ import type { HashAlgorithm, Keys } from './keys.ts';
 
 /** An AES-256-GCM key held by the implementation. */
 export interface AeadKey {
-  /** ciphertext || 16-byte tag. `nonce` is 12 bytes and must never repeat under one key. */
-  seal(nonce: Bytes, plaintext: Bytes, aad: Bytes): Bytes;
+  /** ciphertext || 16-byte tag. `nonce` is 12 bytes and must never repeat under one key. `sealed` is room for the result. */
+  seal(nonce: Bytes, plaintext: Bytes, aad: Bytes, sealed?: Bytes): Bytes;
   /** The plaintext, or undefined when the tag does not match. */
   open(nonce: Bytes, sealed: Bytes, aad: Bytes): Bytes | undefined;
 }

@@ -16,15 +16,18 @@ export type Pace = () => Promise<void>;
 /** Gives nobody a turn: for work that is known to be little. */
 export const UNPACED: Pace = async () => undefined;
 
-/** An offline tool holds up nobody, and needs no timers. */
-export function paceOf({
-  clock,
-  timers,
-}: {
-  readonly clock: Clock;
-  readonly timers?: Partial<Timers>;
-}): Pace {
-  let begun = clock.monotonic();
+/** An offline tool holds up nobody, and needs no timers. The first turn counts from `since`. */
+export function paceOf(
+  {
+    clock,
+    timers,
+  }: {
+    readonly clock: Clock;
+    readonly timers?: Partial<Timers>;
+  },
+  since: number = clock.monotonic(),
+): Pace {
+  let begun = since;
   return async () => {
     if (clock.monotonic() - begun < TURN_MS_MAX) return;
     await timers?.sleep?.(0);

@@ -36,12 +36,16 @@ export class RecentlyUsed<V> {
 
   /** An entry above the bound is not kept, and pushes out no other. */
   set(key: string, value: V, weight = 1): void {
-    this.delete(key);
-    if (weight > this.#weightMax) return;
+    if (weight > this.#weightMax) {
+      this.delete(key);
+      return;
+    }
+    const before = this.#links.get(key);
+    if (before !== undefined) this.#unlink(before);
     const link = { key, value, weight, newer: undefined, older: undefined };
     this.#links.set(key, link);
     this.#append(link);
-    this.#weight += weight;
+    this.#weight += weight - (before?.weight ?? 0);
     while (this.#weight > this.#weightMax && this.#oldest !== undefined) this.delete(this.#oldest.key);
   }
 

@@ -19,7 +19,8 @@ export class OwnMemory {
   note(writes: ReadonlyMap<Key, Bytes | undefined>): void {
     for (const [key, value] of writes) {
       this.#forget(key);
-      this.#writes.set(key, value);
+      // A value may be a piece of a slab.
+      this.#writes.set(key, value?.slice());
       this.#bytes += sizeOf(key, value);
     }
     for (const [oldest] of this.#writes) {

@@ -1,7 +1,11 @@
 /** The order of keys: that of their UTF-8 bytes, computed on JavaScript's UTF-16 strings. */
 
+/** The two orders differ only where such units meet. */
+const HIGH_UNIT = /[\ud800-\uffff]/;
+
 /** Negative, zero or positive as `a` comes before, equals or comes after `b`. */
 export function compareKeys(a: string, b: string): number {
+  if (!HIGH_UNIT.test(a)) return a < b ? -1 : Number(a !== b);
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
     const x = a.charCodeAt(i);

@@ -47,11 +47,10 @@ export function aeadKey(key: Bytes): AeadKey {
   if (key.length !== KEY_BYTES) throw new RangeError('AES-256 needs a key of 32 bytes');
   const secret = createSecretKey(key);
   return {
-    seal(nonce, plaintext, aad) {
+    seal(nonce, plaintext, aad, sealed = new Uint8Array(plaintext.length + TAG_BYTES)) {
       if (nonce.length !== NONCE_BYTES) throw new RangeError('AES-GCM needs a nonce of 12 bytes');
       const cipher = createCipheriv(ALGORITHM, secret, nonce, { authTagLength: TAG_BYTES });
       cipher.setAAD(aad);
-      const sealed = new Uint8Array(plaintext.length + TAG_BYTES);
       // Index rows are empty.
       if (plaintext.length > 0) sealed.set(cipher.update(plaintext));
       cipher.final();

@@ -34,9 +34,11 @@ export function simCrypto(options: {
     const name = toHex(named('key', key)).slice(0, 16);
     const inner = real?.aeadKey(key) ?? cheapAead(key.slice());
     return {
-      seal(nonce, plaintext, aad) {
+      seal(nonce, plaintext, aad, room) {
         watch(name, toHex(nonce), aad, plaintext);
-        return inner.seal(nonce, plaintext, aad);
+        const sealed = inner.seal(nonce, plaintext, aad);
+        room?.set(sealed);
+        return room ?? sealed;
       },
       open: (nonce, sealed, aad) => inner.open(nonce, sealed, aad),
     };
