@@ -29,12 +29,14 @@ export const start = measurement({
         const stopS = await secondsOf(() => server.node.stop(signal));
         const readS = await secondsOf(() => server.open().then(() => server.client.call('GET', any())));
         const used = { cpuS: cpuMs(server.pid) / 1000, ...memoryOf(server.pid) };
-        return { stopS, readS, ...used, writeS: readS + (await secondsOf(write)) };
+        const writeS = readS + (await secondsOf(write));
+        return { stopS, readS, ...used, writeS, writeCpuS: cpuMs(server.pid) / 1000 };
       });
       if (signal === 'SIGTERM') tell('stopS', end, 's');
       tell('readS', `first read after ${end}`, 's', atMost(1));
       tell('writeS', `first write after ${end}`, 's');
       tell('cpuS', `CPU until the read after ${end}`, 's');
+      tell('writeCpuS', `CPU until the write after ${end}`, 's');
       tell('rssMb', `RSS after ${end}`, 'MB');
       tell('anonymousMb', `anonymous memory after ${end}`, 'MB');
     }

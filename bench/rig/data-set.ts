@@ -36,7 +36,9 @@ export type Filling = {
 };
 
 const SETTLE_MS_MAX = 600_000;
-const SETTLED_MS = 1000;
+/** A server begins a checkpoint up to 5 s after it has read its index. */
+const SETTLED_MS = 6000;
+const LARGE_SECRETS = 5000;
 
 /** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
 export async function dataSet(run: Run, secrets: number, layout: Layout = 'folders'): Promise<DataSet> {
@@ -52,7 +54,7 @@ export async function dataSet(run: Run, secrets: number, layout: Layout = 'folde
   server.keys = set.keys;
   await server.open();
   for (const n of [0, secrets - 1]) await server.client.call('GET', secretPath(n, layout));
-  await atRest(server.pid, SETTLE_MS_MAX, SETTLED_MS);
+  await atRest(server.pid, SETTLE_MS_MAX, secrets < LARGE_SECRETS ? undefined : SETTLED_MS);
   await server.node.stop();
   return describe(folder, { ...set, commit: run.commit });
 }

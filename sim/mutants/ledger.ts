@@ -203,4 +203,20 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     breaks: 'a rotten index row stays',
     profile: 'bit-rot',
   },
+  {
+    name: 'a-checkpoint-passes-for-the-head',
+    file: 'ledger/checkpoint.ts',
+    find: 'const changed = changes.take(bucket++)?.entries ?? EMPTY;',
+    replace: 'const changed = EMPTY;',
+    also: [
+      { file: 'ledger/checkpoint.ts', find: 'return fits ?', replace: 'return true ?' },
+      // No world has so many entries.
+      {
+        file: 'base/limits.ts',
+        find: 'CHECKPOINT_ENTRIES_MIN = 10_000',
+        replace: 'CHECKPOINT_ENTRIES_MIN = 1',
+      },
+    ],
+    breaks: 'after a crash the sync index lacks what was written since its checkpoint',
+  },
 ];

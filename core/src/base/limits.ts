@@ -141,6 +141,8 @@ export const PARSED_POLICY_CACHE_MAX = 512;
 export const RECENT_WRITES_MAX = 32_768;
 /** Newest log records kept in memory for followers that are close behind, bytes. */
 export const LOG_TAIL_BYTES_MAX: number = 8 * 1024 * 1024;
+/** The same on a disk of one's own, where no node ever puts lost records back from memory. */
+export const LOG_TAIL_ALONE_BYTES_MAX: number = 1024 * 1024;
 /** Rows deleted in one commit when old data is cleared away. */
 export const SWEEP_ROWS_MAX = 1024;
 /** Entries that one `fetch` of the ledger reads at the same time. */
@@ -205,10 +207,10 @@ export const AUDIT_REOPEN_MS = 1000;
 export const AUDIT_REMINDER_MS = 60_000;
 /** Lines that may wait for one audit device; more are refused. */
 export const AUDIT_LINES_WAITING_MAX = 10_000;
-/** From how many entries on a closing ledger writes its index packed: fewer are read quickly row by row. */
+/** From how many entries on a ledger writes its index packed: fewer are read quickly row by row. */
 export const CHECKPOINT_ENTRIES_MIN = 10_000;
 /** Bytes of the packed index in one commit, about. */
-export const CHECKPOINT_BATCH_BYTES: number = 8 * 1024 * 1024;
+export const CHECKPOINT_BATCH_BYTES: number = 512 * 1024;
 /** How long a node holds the lease of its cluster after it won or renewed it, ms: a dead one is replaced in under 2 s. */
 export const LEASE_MS = 1500;
 /** How often its holder renews it, ms: two renewals may fail. */

@@ -50,6 +50,9 @@ async function closed(): Promise<{ readonly disk: MemoryDisk; readonly first: Le
   return { disk: disk.clone(), first };
 }
 
+const many = (folder: string) =>
+  Object.fromEntries(Array.from({ length: 600 }, (_, n) => [`${folder}/${n}`, 'x']));
+
 const packedRows = (disk: MemoryDisk) => Object.keys(rowsOf(disk)).filter((key) => key.includes('/trie/'));
 
 describe('the packed index', () => {
@@ -62,17 +65,56 @@ describe('the packed index', () => {
     assert.deepEqual((await ledger.verify()).corrupted, []);
   });
 
-  it('is not believed at another head, and written anew at the next close', async () => {
+  it('leads to the head by the log after a crash, with the last change of each key', async () => {
     const { disk } = await closed();
     const { ledger } = await reopen(disk);
-    await write(ledger, { 'shared/0/1': undefined, 'shared/more': '1' });
+    await write(ledger, {
+      'shared/0/1': undefined,
+      'shared/0/2': 'a',
+      'shared/new': 'a',
+      'local/brief': 'a',
+    });
+    await write(ledger, {
+      'shared/0/1': 'back',
+      'shared/0/2': undefined,
+      'shared/new': 'b',
+      'local/brief': undefined,
+    });
+    await write(ledger, many('local/more'));
     const crashed = await reopen(disk);
-    assert.ok(crashed.indexRows > 10_000);
-    assert.deepEqual(crashed.ledger.head(), ledger.head());
-    await crashed.ledger.close();
+    assert.equal(crashed.indexRows, 0);
+    assert.deepEqual(crashed.ledger.node('shared', ''), ledger.node('shared', ''));
+    assert.deepEqual(crashed.ledger.node('local', ''), ledger.node('local', ''));
+  });
+
+  it('is not believed when the log behind it is damaged or gone, and written anew at the next close', async () => {
+    const { ledger, disk } = await open((await closed()).disk);
+    await write(ledger, { 'shared/0/1': undefined, 'shared/more': '1' });
+    const damaged = disk.clone();
+    await tamper(damaged, [{ key: 'g/1/log/0000000000000005', value: utf8('rubbish') }]);
+    await ledger.truncateBefore(6);
+    for (const one of [damaged, disk]) {
+      const crashed = await reopen(one);
+      assert.ok(crashed.indexRows > 10_000);
+      assert.deepEqual(crashed.ledger.head(), ledger.head());
+      await crashed.ledger.close();
+      assert.equal((await reopen(one)).indexRows, 0);
+    }
+  });
+
+  it('is written beside commits, and names the records that a start needs', async () => {
+    const { disk } = await closed();
+    await tamper(disk, [{ key: 'g/1/trie/at', value: undefined }]);
+    const { ledger } = await reopen(disk);
+    assert.equal(ledger.checkpoint(), 5);
+    await write(ledger, many('shared/meanwhile'));
+    assert.equal(disk.rows.get('g/1/trie/at'), undefined);
+    await ledger.close();
     const again = await reopen(disk);
     assert.equal(again.indexRows, 0);
-    assert.deepEqual(again.ledger.head(), ledger.head());
+    assert.equal(again.ledger.checkpoint(), 5);
+    await again.ledger.beginRepair();
+    assert.equal(again.ledger.checkpoint(), undefined);
   });
 
   it('forgets buckets that have become empty', async () => {
@@ -84,6 +126,7 @@ describe('the packed index', () => {
       for (let i = 0; i < 400; i++) tx.put(`shared/more/${part}/${i}`, utf8('x'));
       await ledger.commit(tx);
     }
+    await ledger.truncateBefore(ledger.head().index);
     await ledger.close();
     assert.deepEqual(
       packedRows(disk).filter((key) => key.includes('/local/')),
@@ -126,6 +169,7 @@ describe('the packed index', () => {
     const { disk } = await closed();
     const { ledger } = await reopen(disk);
     await write(ledger, { 'shared/0/1': 'changed' });
+    await ledger.truncateBefore(ledger.head().index + 1);
     for (const when of ['before', 'after'] as const) {
       const copy = disk.clone();
       const second = await open(copy, (engine) => failingAt(engine, 1, when));
@@ -137,12 +181,13 @@ describe('the packed index', () => {
     }
   });
 
-  it('is not written for a small ledger, nor twice for one head', async () => {
+  it('is not written for a small ledger, nor again near the same head', async () => {
     const small = await open();
     await write(small.ledger, { 'shared/a': '1' });
     await small.ledger.close();
     assert.deepEqual(packedRows(small.disk), []);
     const { disk } = await closed();
+    await write((await reopen(disk)).ledger, { 'shared/more': '1' });
     const before = rowsOf(disk);
     let commits = 0;
     const again = await open(disk, (engine) =>

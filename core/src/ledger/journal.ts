@@ -6,6 +6,7 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import type { Clock, Entropy, Log, Metrics, Signal, Timers } from '../base/env.ts';
+import { LOG_TAIL_ALONE_BYTES_MAX, LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
 import { NotActive } from '../node/place.ts';
 import type { Fence, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
@@ -36,7 +37,7 @@ type Waiter = {
 export class Journal {
   readonly engine: StorageEngine;
   readonly env: LedgerEnv;
-  readonly tail: LogTail = new LogTail();
+  readonly tail: LogTail;
   readonly recent: RecentWrites = new RecentWrites();
   readonly own: OwnMemory = new OwnMemory();
   /**
@@ -58,11 +59,14 @@ export class Journal {
   /** Reads the sync index, while the content has only its roots; and the reading that is under way. */
   #readIndex: (() => Promise<Content>) | undefined;
   #reading: Promise<void> | undefined;
+  /** Hears that somebody waits for the sync index. */
+  onAwaited: (() => void) | undefined;
 
   constructor(engine: StorageEngine, fence: Fence | undefined, env: LedgerEnv, content: Content) {
     this.engine = engine;
     this.#fence = fence;
     this.env = env;
+    this.tail = new LogTail(fence === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX);
     this.#content = content;
   }
 
@@ -113,7 +117,13 @@ export class Journal {
   }
 
   /** Resolves when the sync index is in memory. After a failure the next call reads it again. */
-  async indexed(): Promise<void> {
+  indexed(): Promise<void> {
+    this.onAwaited?.();
+    return this.indexedAtLeisure();
+  }
+
+  /** The same for work in the background. */
+  async indexedAtLeisure(): Promise<void> {
     this.#reading ??= this.#readIndex?.()
       .then((content) =>
         this.#turn.run(async () => {

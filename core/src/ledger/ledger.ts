@@ -188,6 +188,11 @@ export interface Ledger {
   verify(): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
   /** Rebuilds the sync index from the data, with progress. */
   reindex(progress: (done: number, total: number) => void): Promise<void>;
+  /**
+   * Begins a checkpoint of the sync index in the background, when one is due. Gives the first record that the next start
+   * would read behind its checkpoint. Without that record a start only takes longer.
+   */
+  checkpoint(): number | undefined;
   /** Drops log records up to `index` (exclusive) to keep retention. */
   truncateBefore(index: number): Promise<void>;
 

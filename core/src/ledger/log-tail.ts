@@ -1,6 +1,9 @@
 /** The newest log records in memory, so that followers close behind cost no reads of the engine. */
-import { LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
+import { EMPTY } from '../base/bytes.ts';
 import type { SealedRecord } from './ledger.ts';
+
+/** Holds the place of a dropped record, which may be megabytes. */
+const DROPPED: SealedRecord = { index: 0, hash: '', bytes: EMPTY };
 
 export class LogTail {
   readonly #bytesMax: number;
@@ -9,7 +12,7 @@ export class LogTail {
   #start = 0;
   #bytes = 0;
 
-  constructor(bytesMax: number = LOG_TAIL_BYTES_MAX) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
@@ -19,6 +22,7 @@ export class LogTail {
     this.#bytes += record.bytes.length;
     while (this.#bytes > this.#bytesMax && this.#start < this.#records.length) {
       this.#bytes -= this.#records[this.#start]?.bytes.length ?? 0;
+      this.#records[this.#start] = DROPPED;
       this.#start += 1;
     }
     if (this.#start > 1024 && 2 * this.#start > this.#records.length) {

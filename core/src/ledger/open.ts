@@ -2,9 +2,10 @@
 import { assert } from '../base/assert.ts';
 import { type Bytes, equalConstantTime, toHex } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
+import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Entry, Fence, Key, StorageEngine } from '../storage/engine.ts';
-import { writeCheckpoint } from './checkpoint.ts';
+import { Checkpointer } from './checkpointer.ts';
 import { Committer } from './committer.ts';
 import { emptyContent } from './content.ts';
 import { checkedScan, fetchEntries, scanEntries } from './fetch.ts';
@@ -37,6 +38,9 @@ import { reindex, type Verdict, verify } from './verify.ts';
 
 /** Most log rows read from the engine in one go. */
 const READ_ROWS_MAX = 1024;
+/** So long a large index leaves the processor to the rest of the start and to the first reads, ms. */
+const HEAD_START_MS = 1000;
+const NO_CHECKPOINT = 'could not save the packed index; the next start takes longer';
 
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
@@ -75,6 +79,7 @@ class EngineLedger implements FollowingLedger {
   readonly #generations: Generations;
   readonly #committer: Committer;
   readonly #reader: Reader;
+  readonly #checkpointer: Checkpointer;
   readonly #background = new Set<Promise<void>>();
   #closed = false;
   /** Of index rows that the opening found damaged. */
@@ -86,6 +91,7 @@ class EngineLedger implements FollowingLedger {
     this.#journal = journal;
     this.#generations = generations;
     this.#committer = new Committer(journal);
+    this.#checkpointer = new Checkpointer(journal);
     this.#reader = new Reader(journal, missing);
     if (journal.reads) journal.catchUp = () => (journal.reads ? this.follow() : this.#reader.compare());
   }
@@ -250,7 +256,13 @@ class EngineLedger implements FollowingLedger {
 
   async reindex(progress: (done: number, total: number) => void): Promise<void> {
     await this.#journal.indexed();
-    return reindex(this.#journal, progress);
+    await reindex(this.#journal, progress);
+    this.#checkpointer.reset();
+  }
+
+  checkpoint(): number | undefined {
+    if (!this.#closed) void this.#behind(this.#checkpointer.renew(), NO_CHECKPOINT);
+    return this.#checkpointer.needs;
   }
 
   async truncateBefore(index: number): Promise<void> {
@@ -258,8 +270,9 @@ class EngineLedger implements FollowingLedger {
     while (!done) done = await this.#journal.exclusive(() => truncate(this.#journal, index));
   }
 
-  beginRepair(): Promise<void> {
-    return this.#journal.exclusive(() => beginRepair(this.#journal));
+  async beginRepair(): Promise<void> {
+    await this.#journal.exclusive(() => beginRepair(this.#journal));
+    this.#checkpointer.reset();
   }
 
   repairing(): boolean {
@@ -302,6 +315,7 @@ class EngineLedger implements FollowingLedger {
         const old = this.#journal.content.rows.generation;
         await this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
         this.#journal.replace(content);
+        this.#checkpointer.reset();
         other.#closed = true;
         other.#journal.fail(new Fault('the staged ledger has been adopted'));
         this.#generations.abandon(old);
@@ -327,8 +341,10 @@ class EngineLedger implements FollowingLedger {
       range: (range) =>
         this.#closed ? Promise.reject(new Fault('the ledger is closed')) : engine.range(range),
     };
+    const pace = this.#afterHeadStart();
     journal.indexLater(async () => {
-      const { content, staleIndex } = await readIndex(untilClosed, journal.content, env);
+      const { content, staleIndex, checkpoint } = await readIndex(untilClosed, journal.content, env, pace);
+      this.#checkpointer.reset(checkpoint);
       if (staleIndex) {
         this.#rebuilding = this.#behind(
           this.reindex(() => undefined),
@@ -337,7 +353,24 @@ class EngineLedger implements FollowingLedger {
       }
       return content;
     });
-    void this.#behind(journal.indexed(), 'could not read the sync index; the next write tries again');
+    void this.#behind(
+      journal.indexedAtLeisure(),
+      'could not read the sync index; the next write tries again',
+    );
+  }
+
+  /** Its first turn comes after the head start, or as soon as somebody waits for the index. */
+  #afterHeadStart(): Pace {
+    const journal = this.#journal;
+    const awaited = new Promise<void>((resolve) => {
+      journal.onAwaited = resolve;
+    });
+    const pace = paceOf(journal.env);
+    let over: Promise<void> | undefined;
+    return () => {
+      over ??= Promise.race([awaited, journal.env.timers?.sleep?.(HEAD_START_MS)]);
+      return over.then(pace);
+    };
   }
 
   /** Clears away, in the background, rows that nothing refers to any more. */
@@ -358,24 +391,19 @@ class EngineLedger implements FollowingLedger {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#journal.onAwaited?.();
+    this.#checkpointer.hurry();
     while (this.#background.size > 0) await Promise.all(this.#background);
-    // Where nodes share the store, the next writer has the index in memory, and does not wait for this.
-    if (this.#journal.catchUp === undefined) await this.#saveIndex();
+    // A shared store may be out of reach, and its next writer must not wait for that.
+    if (this.#journal.catchUp === undefined) await this.#journal.settled();
+    await this.#checkpointer.renew().catch((error: unknown) => {
+      this.#journal.env.log.write('warn', NO_CHECKPOINT, { error: String(error) });
+    });
     this.#journal.fail(new Fault('the ledger is closed'));
   }
 
-  async #saveIndex(): Promise<void> {
-    await this.#journal
-      .inTurn(() => writeCheckpoint(this.#journal))
-      .catch((error: unknown) => {
-        // It only saves time at the next opening.
-        this.#journal.env.log.write('warn', 'could not save the packed index; the next start takes longer', {
-          error: String(error),
-        });
-      });
-  }
-
   async #sweepAll(): Promise<void> {
+    if (!this.#journal.isIndexed) await this.#journal.indexedAtLeisure();
     let more = true;
     while (more && !this.#closed) more = await this.#journal.exclusive(() => sweepLog(this.#journal));
     more = true;

@@ -1,5 +1,6 @@
 /** Brings the sync index of a stored generation into memory, from the cheapest rows that give the roots of its head. */
 import { type Bytes, toHex } from '../base/bytes.ts';
+import type { Pace } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { readCheckpoint } from './checkpoint.ts';
 import { type Content, rootsOf } from './content.ts';
@@ -12,14 +13,22 @@ export type Indexed = {
   readonly content: Content;
   /** The data fits the head but its index rows do not: they are to be written anew. */
   readonly staleIndex: boolean;
+  /** The record of the checkpoint that gave the tries. */
+  readonly checkpoint?: number;
 };
 
 /** `content` with its tries. Nobody may write a replicated entry meanwhile. */
-export async function readIndex(engine: Readable, content: Content, env: LedgerEnv): Promise<Indexed> {
+export async function readIndex(
+  engine: Readable,
+  content: Content,
+  env: LedgerEnv,
+  pace?: Pace,
+): Promise<Indexed> {
   const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
   const { rows } = content;
-  const packed = await readCheckpoint(engine, rows, content.head, sha256);
-  if (packed !== undefined) return { content: { ...content, ...packed }, staleIndex: false };
+  const packed = await readCheckpoint(engine, content, sha256, pace);
+  if (packed !== undefined)
+    return { content: { ...content, ...packed.tries }, staleIndex: false, checkpoint: packed.index };
   const shared = await readTrie(engine, rows, 'shared', content.head.sharedRoot, env);
   const local = await readTrie(engine, rows, 'local', content.head.localRoot, env);
   // The roots of what is there: when something is lost, peers are to see that theirs differ.

@@ -242,7 +242,8 @@ export class Reader {
     const empty = emptyContent(rows.generation, sha256);
     // No index describes data that is being repaired: nothing is known of it until that has ended.
     if (repairing) return { ...empty, head, oldest, repairing, damaged, epochs: await this.#epochs(rows) };
-    const packed = await readCheckpoint(engine, rows, head, sha256);
+    // Only a checkpoint of this very head: the writer may truncate the log meanwhile.
+    const packed = (await readCheckpoint(engine, { rows, head, oldest: head.index + 1 }, sha256))?.tries;
     const shared = packed?.shared ?? (await trieOfIndex(engine, rows, 'shared', sha256));
     const local = packed?.local ?? (await trieOfIndex(engine, rows, 'local', sha256));
     // Rows that changed meanwhile are as new as they were when they were read. The records since say how all of them are.

@@ -7,7 +7,7 @@
  *   g/<n>/log/<16 digits>       a log record and its hash
  *   g/<n>/data/<key>            a value
  *   g/<n>/index/<class>/<hex>   by SHA-256 of the key: SHA-256 of the value, then the key
- *   g/<n>/trie/at               the head at which the packed index was written
+ *   g/<n>/trie/at               the head at which the packed index was begun
  *   g/<n>/trie/<class>/<hex>    by the first byte of the key hash: the entries of the index, 64 bytes each
  */
 import { assert } from '../base/assert.ts';

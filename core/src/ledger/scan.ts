@@ -23,14 +23,15 @@ const PAGE_ENTRIES_MAX = 1024;
 /** With fewer changed keys than this a scan ends behind closed doors. */
 const LATE_KEYS_MAX = 256;
 
-/** All rows below `prefix`, page by page. */
+/** All rows below `prefix` from `first` on, page by page. */
 export async function* pagesOf(
   engine: Readable,
   prefix: Key,
   keysOnly = false,
+  first: Key = prefix,
 ): AsyncGenerator<readonly Entry[]> {
   const limit = Math.min(PAGE_ENTRIES_MAX, engine.limits.rangeEntriesMax);
-  let from = prefix;
+  let from = first;
   for (;;) {
     const page = await engine.range({
       from,

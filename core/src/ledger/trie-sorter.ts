@@ -1,6 +1,7 @@
 /** Builds a trie from entries in any order: sorted bucket by bucket, which is far cheaper than as many edits. */
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
+import { atOnce } from '../base/pace.ts';
 import { BUCKETS, compareAt, ENTRY_BYTES, HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
 
 /** Entries of a bucket stand in chunks of this many, so that a bucket grows without a copy. */
@@ -22,7 +23,7 @@ export class TrieSorter {
   readonly #buckets: (Bucket | undefined)[] = new Array(BUCKETS).fill(undefined);
   #count = 0;
 
-  /** Adds an entry; each key hash once. */
+  /** Adds an entry. A trie takes each key hash once. */
   add(keyHash: Bytes, valueHash: Bytes): void {
     const bucket = keyHash[0] as number;
     this.#buckets[bucket] ??= { chunks: [], arrivals: [] };
@@ -35,13 +36,17 @@ export class TrieSorter {
     arrivals.push(this.#count++);
   }
 
-  /** Moves a bucket into `builder`, which has those before it. Undefined for an empty one. */
-  move(bucket: number, builder: TrieBuilder): SortedBucket | undefined {
+  /** Takes a bucket out; undefined for an empty one. Equal key hashes stay in the order of their arrival. */
+  take(bucket: number): SortedBucket | undefined {
     const found = this.#buckets[bucket];
-    if (found === undefined) return undefined;
     this.#buckets[bucket] = undefined;
-    const moved = sorted(found);
-    assert(builder.addPacked(moved.entries), 'trie: a key hash came twice');
+    return found && sorted(found);
+  }
+
+  /** Moves a bucket into `builder`, which has those before it. */
+  move(bucket: number, builder: TrieBuilder): SortedBucket | undefined {
+    const moved = this.take(bucket);
+    if (moved !== undefined) assert(atOnce(builder.addPacked(moved.entries)), 'trie: a key hash came twice');
     return moved;
   }
 

@@ -37,8 +37,8 @@ function trieOf(model: ReadonlyMap<string, string>): Trie {
 }
 
 /** The root computed from the definition, with none of the trie's code. */
-function rootByDefinition(model: ReadonlyMap<string, string>): string {
-  const pairs = [...model].map(([key, value]) => ({ key: toHex(hashOf(key)), value: hashOf(value) }));
+function rootByDefinition(model: ReadonlyMap<string, string>, keyHashOf = hashOf): string {
+  const pairs = [...model].map(([key, value]) => ({ key: toHex(keyHashOf(key)), value: hashOf(value) }));
   pairs.sort((a, b) => (a.key < b.key ? -1 : 1));
   const node = (path: string): Bytes => {
     const under = pairs.filter(({ key }) => key.startsWith(path));
@@ -105,6 +105,25 @@ it('the root follows from the contents alone, whatever was set, deleted and set 
   assert.equal(toHex(trie.root), rootByDefinition(model));
   for (const key of model.keys()) edit.delete(hashOf(key));
   assert.equal(toHex(edit.finish().root), toHex(EMPTY_TRIE.root));
+});
+
+it('deep in a large trie, edits one by one and a builder give the root of the definition', () => {
+  const deep = (key: string) => hashOf(key).fill(0, 0, 2);
+  const model = new Map<string, string>();
+  const edit = new TrieEdit(EMPTY_TRIE, sha256);
+  for (let i = 1; i <= 1400; i++) {
+    for (const key of [`k${i}`, `k${i >> 1}`]) {
+      model.set(key, `v${i}`);
+      edit.set(deep(key), hashOf(`v${i}`));
+    }
+    if (i % 7 === 0 && model.delete(`k${i - 3}`)) edit.delete(deep(`k${i - 3}`));
+    const root = toHex(edit.finish().root);
+    if (![100, 300, 450, 600, 1400].includes(i)) continue;
+    const sorter = new TrieSorter();
+    for (const [key, value] of model) sorter.add(deep(key), hashOf(value));
+    assert.equal(root, rootByDefinition(model, deep));
+    assert.equal(toHex(sorter.finish(sha256).root), root);
+  }
 });
 
 it('a trie stays as it is while edits of it go on', () => {

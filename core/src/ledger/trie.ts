@@ -18,6 +18,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { type Bytes, toHex } from '../base/bytes.ts';
+import { atOnce, type Steps } from '../base/pace.ts';
 
 export const LEAF_ENTRIES_MAX = 32;
 export const HASH_BYTES = 32;
@@ -29,12 +30,17 @@ const LEAF_BYTES_MAX = LEAF_ENTRIES_MAX * ENTRY_BYTES;
 const HASHES_BYTES = BRANCHES * HASH_BYTES;
 /** An edit copies a whole twig: 8 KiB at most. */
 const TWIG_ENTRIES_MAX = 128;
+/** From this depth on a twig takes 16 full leaves. As arrays of their own they would be a million for the collector. */
+const FULL_TWIGS_DEPTH = 4;
+/** Entries that a builder hashes in one step: about a millisecond. */
+const STEP_ENTRIES_MAX = 1024;
 const ZERO_HASH: Bytes = new Uint8Array(HASH_BYTES);
 const EMPTY_LEAF: Bytes = new Uint8Array(0);
 
 type Sha256 = (message: Bytes) => Bytes;
 
 class Inner {
+  readonly depth: number;
   /** By hex digit. */
   readonly children: (TrieTop | undefined)[];
   /** The children's hashes, where `stale` does not say otherwise. */
@@ -46,12 +52,14 @@ class Inner {
   owner: object | undefined;
 
   constructor(
+    depth: number,
     children: (TrieTop | undefined)[],
     hashes: Bytes,
     count: number,
     stale: number,
     owner: object | undefined,
   ) {
+    this.depth = depth;
     this.children = children;
     this.hashes = hashes;
     this.count = count;
@@ -189,6 +197,8 @@ export class TrieEdit {
 
   #set(resting: TrieTop | undefined, keyHash: Bytes, valueHash: Bytes, depth: number): TrieTop {
     if (resting === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
+    const twig = resting instanceof Inner ? undefined : this.#setInTwig(resting, keyHash, valueHash, depth);
+    if (twig !== undefined) return twig;
     const node = unfolded(resting, depth);
     if (node instanceof Inner) {
       const own = this.#own(node);
@@ -204,6 +214,24 @@ export class TrieEdit {
     if (at < 0) return this.#grown(withEntry(node, -at - 1, keyHash, valueHash), depth);
     const changed = node.slice();
     changed.set(valueHash, at * ENTRY_BYTES + HASH_BYTES);
+    return changed;
+  }
+
+  /** Changes a twig with one copy and one hash. Undefined for a leaf, and for a twig that may outgrow its form. */
+  #setInTwig(twig: Bytes, keyHash: Bytes, valueHash: Bytes, depth: number): Bytes | undefined {
+    if (!isTwig(twig) || !fitsTwig(countOf(twig) + 1, depth)) return undefined;
+    const digit = digitAt(keyHash, depth);
+    let from = HASHES_BYTES;
+    while (from < twig.length && digitAt(twig, depth, from) < digit) from += ENTRY_BYTES;
+    let to = from;
+    while (to < twig.length && digitAt(twig, depth, to) === digit) to += ENTRY_BYTES;
+    if (to - from === LEAF_BYTES_MAX) return undefined;
+    const at = position(twig.subarray(from, to), keyHash);
+    // The hashes in front are as long as eight entries.
+    const changed = at < 0 ? withEntry(twig, from / ENTRY_BYTES - at - 1, keyHash, valueHash) : twig.slice();
+    if (at >= 0) changed.set(valueHash, from + at * ENTRY_BYTES + HASH_BYTES);
+    const leaf = changed.subarray(from, to + changed.length - twig.length);
+    changed.set(leafHash(leaf, this.#sha256), digit * HASH_BYTES);
     return changed;
   }
 
@@ -235,7 +263,10 @@ export class TrieEdit {
 
   #own(node: Inner): Inner {
     if (node.owner === this.#owner) return node;
-    return new Inner(node.children.slice(), node.hashes.slice(), node.count, node.stale, this.#owner);
+    // Views of a large twig would keep all of it, should the node not fold again.
+    const isLargeTwig = node.owner === undefined && node.count >= TWIG_ENTRIES_MAX;
+    const children = isLargeTwig ? node.children.map((leaf) => leaf && joined(leaf)) : node.children.slice();
+    return new Inner(node.depth, children, node.hashes.slice(), node.count, node.stale, this.#owner);
   }
 }
 
@@ -279,7 +310,7 @@ export class TrieBuilder {
    * Adds entries, 64 bytes each, that stand in order and share the first byte of their key hash. Whether they
    * do is checked: false when not, and then nothing was added.
    */
-  addPacked(entries: Bytes): boolean {
+  *addPacked(entries: Bytes): Steps<boolean> {
     const bucket = entries[0];
     if (bucket === undefined || entries.length % ENTRY_BYTES !== 0 || bucket <= this.#packedUpTo)
       return false;
@@ -287,7 +318,7 @@ export class TrieBuilder {
       if (entries[at] !== bucket || compareAt(entries, at - ENTRY_BYTES, entries, at) >= 0) return false;
     }
     this.#packedUpTo = bucket;
-    this.#place(bucket, entries);
+    this.#buckets[bucket] = yield* this.#built(entries, 2);
     return true;
   }
 
@@ -295,20 +326,27 @@ export class TrieBuilder {
     if (this.#length > 0) this.#closeBucket();
     const level: (TrieTop | undefined)[] = [];
     for (let at = 0; at < this.#buckets.length; at += BRANCHES) {
-      level.push(above(this.#buckets.slice(at, at + BRANCHES), this.#owner));
+      level.push(above(this.#buckets.slice(at, at + BRANCHES), 1, this.#owner));
     }
-    return finished(above(level, this.#owner) ?? EMPTY_LEAF, this.#sha256);
+    return finished(above(level, 0, this.#owner) ?? EMPTY_LEAF, this.#sha256);
   }
 
   #closeBucket(): void {
-    this.#place(this.#bucket, this.#entries.subarray(0, this.#length));
+    this.#buckets[this.#bucket] = atOnce(this.#built(this.#entries.subarray(0, this.#length), 2));
     this.#length = 0;
   }
 
-  #place(bucket: number, entries: Bytes): void {
-    const node = shaped(entries, 2, this.#owner);
+  /** `entries` as their node at `depth`, hashed and at rest. */
+  *#built(entries: Bytes, depth: number): Steps<TrieTop> {
+    const children: (TrieTop | undefined)[] = [];
+    const isLarge = entries.length > STEP_ENTRIES_MAX * ENTRY_BYTES;
+    for (const part of isLarge ? byDigit(entries, depth) : []) {
+      children.push(part && (yield* this.#built(part, depth + 1)));
+      yield;
+    }
+    const node = isLarge ? inner(children, depth, this.#owner) : shaped(entries, depth, this.#owner);
     if (node instanceof Inner) refresh(node, this.#sha256);
-    this.#buckets[bucket] = folded(node);
+    return folded(node);
   }
 }
 
@@ -320,8 +358,8 @@ function finished(top: TrieTop, sha256: Sha256): Trie {
 function shaped(entries: Bytes, depth: number, owner: object): TrieTop {
   if (entries.length <= LEAF_BYTES_MAX) return entries.slice();
   const parts = byDigit(entries, depth);
-  const folds = entries.length <= TWIG_ENTRIES_MAX * ENTRY_BYTES && parts.every(isLeafOrEmpty);
-  return inner(folds ? parts : parts.map((part) => part && shaped(part, depth + 1, owner)), owner);
+  const folds = fitsTwig(entries.length / ENTRY_BYTES, depth) && parts.every(isLeafOrEmpty);
+  return inner(folds ? parts : parts.map((part) => part && shaped(part, depth + 1, owner)), depth, owner);
 }
 
 /** Views of `entries`, one for each value of their digit number `depth`. */
@@ -341,13 +379,17 @@ function isLeafOrEmpty(node: TrieTop | undefined): boolean {
   return node === undefined || !(node instanceof Inner || isTwig(node));
 }
 
+function fitsTwig(entries: number, depth: number): boolean {
+  return entries <= TWIG_ENTRIES_MAX || depth >= FULL_TWIGS_DEPTH;
+}
+
 function isTwig(node: Bytes): boolean {
   return node.length > LEAF_BYTES_MAX;
 }
 
 /** A node whose hashes are computed, as it rests in memory. */
 function folded(node: TrieTop): TrieTop {
-  if (!(node instanceof Inner) || node.count > TWIG_ENTRIES_MAX || !node.children.every(isLeafOrEmpty))
+  if (!(node instanceof Inner) || !fitsTwig(node.count, node.depth) || !node.children.every(isLeafOrEmpty))
     return node;
   const twig = new Uint8Array(HASHES_BYTES + node.count * ENTRY_BYTES);
   twig.set(node.hashes);
@@ -359,6 +401,7 @@ function folded(node: TrieTop): TrieTop {
 function unfolded(node: TrieTop, depth: number): TrieTop {
   if (node instanceof Inner || !isTwig(node)) return node;
   return new Inner(
+    depth,
     byDigit(entriesIn(node), depth),
     node.subarray(0, HASHES_BYTES),
     countOf(node),
@@ -372,15 +415,15 @@ function entriesIn(node: Bytes): Bytes {
 }
 
 /** The node over 16 children, which are a leaf together when they are few. */
-function above(children: (TrieTop | undefined)[], owner: object): TrieTop | undefined {
-  const node = inner(children, owner);
+function above(children: (TrieTop | undefined)[], depth: number, owner: object): TrieTop | undefined {
+  const node = inner(children, depth, owner);
   if (node.count > LEAF_ENTRIES_MAX) return node;
   return node.count === 0 ? undefined : joined(node);
 }
 
-function inner(children: (TrieTop | undefined)[], owner: object): Inner {
+function inner(children: (TrieTop | undefined)[], depth: number, owner: object): Inner {
   const count = children.reduce((sum, child) => sum + countOf(child), 0);
-  return new Inner(children, new Uint8Array(HASHES_BYTES), count, 0xffff, owner);
+  return new Inner(depth, children, new Uint8Array(HASHES_BYTES), count, 0xffff, owner);
 }
 
 /** The entries below `node` in one array. */
@@ -472,7 +515,7 @@ function digitAt(bytes: Bytes, depth: number, offset = 0): number {
 }
 
 /** Place of `keyHash` among the entries of a leaf, or -(where it would go) - 1. */
-function position(leaf: Bytes, keyHash: Bytes): number {
+export function position(leaf: Bytes, keyHash: Bytes): number {
   let low = 0;
   let high = leaf.length / ENTRY_BYTES - 1;
   while (low <= high) {
@@ -497,10 +540,10 @@ export function compareAt(a: Bytes, at: number, b: Bytes, offset = 0): number {
 function withEntry(leaf: Bytes, at: number, keyHash: Bytes, valueHash: Bytes): Bytes {
   const grown = new Uint8Array(leaf.length + ENTRY_BYTES);
   const offset = at * ENTRY_BYTES;
-  grown.set(leaf.subarray(0, offset));
+  grown.set(leaf);
+  grown.copyWithin(offset + ENTRY_BYTES, offset, leaf.length);
   grown.set(keyHash, offset);
   grown.set(valueHash, offset + HASH_BYTES);
-  grown.set(leaf.subarray(offset), offset + ENTRY_BYTES);
   return grown;
 }
 

@@ -19,7 +19,10 @@ export async function trimLog(
   const sampled = await ledger.read(Math.max(oldest, head - SAMPLE_RECORDS), SHIP_BYTES_MAX);
   const bytes = sampled.reduce((sum, record) => sum + record.bytes.length, 0);
   const recordBytes = sampled.length === 0 ? 0 : bytes / sampled.length;
-  const from = retainFrom({ oldest, head, recordBytes }, followers, bytesMax);
+  // The next start follows the log too, from its checkpoint on.
+  const needs = ledger.checkpoint();
+  const readers = needs === undefined ? followers : [...followers, { needs, silentMs: 0 }];
+  const from = retainFrom({ oldest, head, recordBytes }, readers, bytesMax);
   if (from > oldest) {
     const begun = env.clock.monotonic();
     await ledger.truncateBefore(from);
