@@ -39,7 +39,8 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
     name: 'a-hint-is-believed',
     file: 'mounts/stored-table.ts',
     find: 'over(path, await tree.floorIn(hint, key))',
-    replace: 'hint',
+    // Changes of the table ask for the mount's own path, and go on working.
+    replace: 'hint.path === path ? undefined : hint',
     also: [
       { file: 'mounts/stored-table.ts', find: 'set(mount.path, leaf)', replace: 'set(mount.path, mount)' },
     ],
