@@ -1,7 +1,8 @@
 /** Every measurement by its name, in groups. */
+
 import type { Measurement } from './measurement.ts';
 import { catchUp } from './measurements/catch-up.ts';
-import { certificates, storedCertificates } from './measurements/certificates.ts';
+import { certificates } from './measurements/certificates.ts';
 import { etcd } from './measurements/etcd.ts';
 import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
@@ -19,9 +20,11 @@ import { secondaries } from './measurements/secondaries.ts';
 import { snapshot } from './measurements/snapshot.ts';
 import { stalls } from './measurements/stalls.ts';
 import { start } from './measurements/start.ts';
+import { storedCertificates } from './measurements/stored-certificates.ts';
 import { syncs } from './measurements/syncs.ts';
 import { tokens } from './measurements/tokens.ts';
 import { twoCores } from './measurements/two-cores.ts';
+import { x509 } from './measurements/x509.ts';
 
 const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>> = {
   targets: {
@@ -40,7 +43,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
   },
   scale: { 'stored-certs': storedCertificates, tokens, policies, secondaries },
   context: { floors, syncs, etcd },
-  parts: { launch, postgresql, ledger, 'first-paint': firstPaint },
+  parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };
 
 export const MEASUREMENTS: ReadonlyMap<string, Measurement> = new Map(

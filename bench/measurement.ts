@@ -28,7 +28,7 @@ export type Settings = {
   readonly peer: string | undefined;
   /** Whether the peers are left out. */
   readonly alone: boolean;
-  /** A part of the name of the cases to run. */
+  /** Parts of the names of the cases to run, with | between them. */
   readonly only: string;
   /** The folder for CPU profiles. */
   readonly profile: string | undefined;
@@ -71,7 +71,7 @@ export function measurement<Name extends SizeName>(
 
 /** The cases that `--only` asks for. */
 export function chosen<Case extends { readonly name: string }>(run: Run, cases: readonly Case[]): Case[] {
-  const found = cases.filter(({ name }) => name.includes(run.only));
+  const found = cases.filter(({ name }) => run.only.split('|').some((part) => name.includes(part)));
   if (found.length > 0) return found;
   throw new Error(`--only ${run.only} fits none of: ${cases.map(({ name }) => name).join('; ')}`);
 }

@@ -1,60 +1,45 @@
-/** Certificates a second: beside OpenBao, and in a mount that holds many. */
+/** Certificates a second, beside OpenBao. */
 import { chosen, measurement } from '../measurement.ts';
 import { atLeast } from '../results/figure.ts';
+import { addAuthority, WISH } from '../rig/certificates.ts';
 import { contest } from '../rig/contest.ts';
-import { grow } from '../rig/growth.ts';
-import { callsOf, load } from '../rig/load.ts';
+import { load } from '../rig/load.ts';
 import { peerOf, Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
 
-const WISH = { common_name: 'web.example.com' };
+const KEYS = {
+  'P-256': { key_type: 'ec', key_bits: 256 },
+  'P-384': { key_type: 'ec', key_bits: 384 },
+  'P-521': { key_type: 'ec', key_bits: 521 },
+  Ed25519: { key_type: 'ed25519' },
+  'RSA-2048': { key_type: 'rsa', key_bits: 2048 },
+};
 
-/** Mounts `ec/` and `rsa/`, with the roles `stored` and `unstored`. */
-async function withAuthorities(server: Server): Promise<Server> {
-  const { client } = server;
-  for (const key_type of ['ec', 'rsa']) {
-    const role = { key_type, allowed_domains: 'example.com', allow_subdomains: true, ttl: '24h' };
-    await client.call('POST', `sys/mounts/${key_type}`, { type: 'pki' });
-    await client.call('POST', `${key_type}/root/generate/internal`, { common_name: 'Root CA', key_type });
-    await client.call('POST', `${key_type}/roles/stored`, role);
-    await client.call('POST', `${key_type}/roles/unstored`, { ...role, no_store: true });
-  }
-  return server;
-}
-
-const posts = (path: string, body: object = WISH) => [{ path, body: JSON.stringify(body) }];
+const CASES = [
+  ...Object.entries(KEYS).flatMap(([kind, key]) =>
+    ['issue', 'sign'].map((verb) => ({ name: `${verb} ${kind}, stored`, key, verb, role: 'stored' })),
+  ),
+  { name: 'issue P-256, no_store', key: KEYS['P-256'], verb: 'issue', role: 'unstored' },
+];
 
 export const certificates = measurement({
-  about: 'issuing and signing certificates, beside OpenBao',
+  about: 'issuing and signing certificates with each type of key, beside OpenBao',
   sizes: { connections: 32, seconds: 2, rounds: 3 },
   prepare: peerOf,
   async measure(run, { rounds, ...sizes }) {
     const peer = peerOf(run);
-    const ours = await withAuthorities(await Server.withSecrets(run, 1));
-    const theirs = peer && {
-      ...peer,
-      server: await withAuthorities(await Server.withSecrets(run, 1, { peer })),
-    };
-    const signing = async (key_type: string) => {
-      const { data } = await ours.client.json('POST', 'ec/intermediate/generate/internal', {
-        ...WISH,
-        key_type,
-      });
-      return posts(`${key_type}/sign/stored`, { csr: data.csr });
-    };
-    const cases = chosen(run, [
-      { ...sizes, name: 'issue P-256, stored', calls: posts('ec/issue/stored') },
-      { ...sizes, name: 'issue P-256, no_store', calls: posts('ec/issue/unstored') },
-      { ...sizes, name: 'sign P-256, stored', calls: await signing('ec') },
-      { ...sizes, name: 'sign RSA-2048, stored', calls: await signing('rsa') },
-      {
-        name: 'issue RSA-2048, stored',
-        calls: posts('rsa/issue/stored'),
-        connections: 2,
-        seconds: sizes.seconds + 5,
-      },
-    ]);
-    for (const { name, ...asked } of cases) {
+    const ours = await Server.withSecrets(run, 1);
+    const theirs = peer && { ...peer, server: await Server.withSecrets(run, 1, { peer }) };
+    for (const [at, { name, key, verb, role }] of chosen(run, CASES).entries()) {
+      const mount = `pki-${at}`;
+      for (const server of [ours, theirs?.server]) if (server) await addAuthority(server, mount, key);
+      const { csr } = (
+        await ours.client.json('POST', `${mount}/intermediate/generate/exported`, { ...WISH, ...key })
+      ).data;
+      const calls = [
+        { path: `${mount}/${verb}/${role}`, body: JSON.stringify(verb === 'sign' ? { csr } : WISH) },
+      ];
+      const seeksPrimes = verb === 'issue' && key.key_type === 'rsa';
+      const asked = { calls, ...(seeksPrimes ? { connections: 2, seconds: sizes.seconds + 5 } : sizes) };
       const on = (server: Server) => () => load(run, server, asked);
       await contest(run, {
         name,
@@ -64,48 +49,5 @@ export const certificates = measurement({
         target: atLeast(1, 'ratio'),
       });
     }
-  },
-});
-
-export const storedCertificates = measurement({
-  about: 'issuing and reading with many stored certificates, beside a server with few, and a CRL of a tenth',
-  sizes: { certificates: 100_000, connections: 32, seconds: 3, rounds: 3 },
-  async measure(run, { certificates, rounds, ...sizes }) {
-    const side = async () => {
-      const server = await withAuthorities(await Server.withSecrets(run, 1));
-      const serials: string[] = [];
-      const add = async () => {
-        const { serial_number } = (await server.client.json('POST', 'ec/issue/stored', WISH)).data;
-        if (serials.push(serial_number) % 10 === 0)
-          await server.client.call('POST', 'ec/revoke', { serial_number });
-      };
-      return {
-        server,
-        add,
-        issue: () => load(run, server, { ...sizes, calls: posts('ec/issue/stored') }),
-        read: () =>
-          load(run, server, {
-            ...sizes,
-            calls: callsOf(serials.length, (n) => ({ path: `ec/cert/${serials[n]}` })),
-          }),
-      };
-    };
-    const [many, few] = [await side(), await side()];
-    await grow(run, many.server, certificates, many.add);
-    await few.server.client.many(100, few.add);
-    for (const kind of ['read', 'issue'] as const) {
-      await contest(run, {
-        name: `${kind} a certificate`,
-        rounds,
-        ours: many[kind],
-        other: { name: 'with few', turn: few[kind] },
-      });
-    }
-    const rebuild = async () => {
-      const begun = performance.now();
-      await many.server.client.call('GET', 'ec/crl/rotate');
-      return { ms: performance.now() - begun };
-    };
-    (await inTurns(run, rounds, rebuild, undefined))('ms', 'new CRL with each tenth certificate', 'ms');
   },
 });

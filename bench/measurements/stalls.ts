@@ -3,12 +3,12 @@
  * for the server's health, and the server's main thread notes how long it did not look for new work. Its own stall leaves out
  * the time that other programs and threads had the processor.
  */
-import { chosen, measurement, type Run } from '../measurement.ts';
+import { chosen, measurement } from '../measurement.ts';
 import { atMost, percentile, shown } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import type { Server } from '../rig/server.ts';
 import { secondsOf } from '../rig/turns.ts';
-import { casesOf } from '../stalls/cases.ts';
+import { type Case, casesOf } from '../stalls/cases.ts';
 import { watch, watchable } from '../stalls/watch.ts';
 
 export const stalls = measurement({
@@ -17,11 +17,20 @@ export const stalls = measurement({
   prepare: (run, { keys }) => dataSet(run, keys, 'flat'),
   async measure(run, sizes) {
     const cases = chosen(run, casesOf(sizes, run.cleanup));
-    const server = await watchedServer(run, sizes.keys);
+    const server = await serverWithSet(run, 'stalls', sizes.keys, {
+      layout: 'flat',
+      ui: true,
+      ...watchable(run),
+    });
+    await server.node.start();
     const sinceLastLook = await watch(run, server);
-    const longest = { 'longest own stall': 0, 'longest wait of another client': 0 };
+    const longest = {
+      'most CPU in one stall': 0,
+      'longest own stall': 0,
+      'longest wait of another client': 0,
+    };
     const failures: string[] = [];
-    for (const { name, prepare, run: request } of cases) {
+    for (const { name, prepare, run: request } of [...openingCases(server), ...cases]) {
       try {
         await prepare?.(server.client);
         await sinceLastLook();
@@ -30,11 +39,11 @@ export const stalls = measurement({
         const waitMs = percentile(pings, 1);
         const p99s = `ping ${shown(percentile(pings, 0.99))}, loop ${shown(loop.p99)}, own ${shown(loop.ownP99)}`;
         run.say(`${name}: took ${shown(tookS)} s; p99 in ms: ${p99s}; loop at most ${shown(loop.max)}`);
-        run.say(
-          `  the longest stall had ${shown(loop.ownMaxCpu)} ms of CPU; collections in it: ${loop.ownMaxCollections.join(', ') || 'none'}`,
-        );
         const beside = { name: 'longest wait of another client', samples: [waitMs] } as const;
         run.report({ name, unit: 'ms', samples: [loop.ownMax], beside });
+        run.report({ name: `${name}: CPU`, unit: 'ms', samples: [loop.cpuMax] });
+        if (loop.collections.length > 0) run.say(`  with collections: ${loop.collections.join(', ')}`);
+        longest['most CPU in one stall'] = Math.max(longest['most CPU in one stall'], loop.cpuMax);
         longest['longest own stall'] = Math.max(longest['longest own stall'], loop.ownMax);
         longest[beside.name] = Math.max(longest[beside.name], waitMs);
       } catch (failure) {
@@ -48,16 +57,22 @@ export const stalls = measurement({
   },
 });
 
-/** An unsealed server with the mounts that the cases use. */
-async function watchedServer(run: Run, keys: number): Promise<Server> {
-  const server = await serverWithSet(run, 'stalls', keys, {
-    layout: 'flat',
-    ...watchable(run),
-  });
-  await server.open();
-  await server.audit();
-  await server.client.call('POST', 'sys/mounts/plain', { type: 'kv' });
-  await server.client.call('POST', 'sys/mounts/transit', { type: 'transit' });
-  await server.client.call('POST', 'transit/keys/aes', {});
-  return server;
+/** They leave an unsealed server with the mounts that the other cases use. */
+function openingCases(server: Server): readonly Case[] {
+  return [
+    {
+      name: 'first request after a start',
+      run: (client) => client.call('GET', 'sys/mounts').catch(() => undefined),
+    },
+    { name: 'unseal', run: () => server.unseal() },
+    {
+      name: 'first writes',
+      async run(client) {
+        await server.audit();
+        await client.call('POST', 'sys/mounts/plain', { type: 'kv' });
+        await client.call('POST', 'sys/mounts/transit', { type: 'transit' });
+        await client.call('POST', 'transit/keys/aes', {});
+      },
+    },
+  ];
 }

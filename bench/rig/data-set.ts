@@ -1,4 +1,5 @@
-/** Storage folders with many secrets, kept between runs. A set gets its name only when it is whole. */
+/** Storage folders with many secrets or certificates, kept between runs. A set gets its name only when it is whole. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -16,6 +17,7 @@ import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Run } from '../measurement.ts';
+import { issueModel, serialOf } from './certificates.ts';
 import { type Layout, secretPath } from './secrets.ts';
 import { type Keys, Server, type ServerOptions } from './server.ts';
 import { atRest } from './usage.ts';
@@ -28,10 +30,13 @@ export type DataSet = {
   readonly commit: string;
 };
 
+/** A set of certificates has no secrets. */
+type SetLayout = Layout | 'certificates';
+
 export type Filling = {
   /** A set has no log. A backlog has a record for each secret, as requests leave them. */
   readonly kind: 'set' | 'backlog';
-  readonly layout: Layout;
+  readonly layout: SetLayout;
   readonly count: number;
 };
 
@@ -41,7 +46,7 @@ const SETTLED_MS = 6000;
 const LARGE_SECRETS = 5000;
 
 /** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
-export async function dataSet(run: Run, secrets: number, layout: Layout = 'folders'): Promise<DataSet> {
+export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'folders'): Promise<DataSet> {
   const folder = folderOf(run, secrets, layout);
   if (!existsSync(folder)) await makeSet(run, secrets, layout);
   const set: DataSet = JSON.parse(readFileSync(join(folder, 'set.json'), 'utf8'));
@@ -53,7 +58,11 @@ export async function dataSet(run: Run, secrets: number, layout: Layout = 'folde
   });
   server.keys = set.keys;
   await server.open();
-  for (const n of [0, secrets - 1]) await server.client.call('GET', secretPath(n, layout));
+  for (const n of [0, secrets - 1])
+    await server.client.call(
+      'GET',
+      layout === 'certificates' ? `ec/cert/${serialOf(n, secrets)}` : secretPath(n, layout),
+    );
   await atRest(server.pid, SETTLE_MS_MAX, secrets < LARGE_SECRETS ? undefined : SETTLED_MS);
   await server.node.stop();
   return describe(folder, { ...set, commit: run.commit });
@@ -64,7 +73,7 @@ export async function serverWithSet(
   run: Run,
   name: string,
   secrets: number,
-  { layout = 'folders', ...options }: ServerOptions & { readonly layout?: Layout } = {},
+  { layout = 'folders', ...options }: ServerOptions & { readonly layout?: SetLayout } = {},
 ): Promise<Server> {
   const { keys } = await dataSet(run, secrets, layout);
   const server = await Server.create(run, name, options);
@@ -85,7 +94,9 @@ export function copyStorage(from: string, to: string): void {
 
 /** Writes new secrets into the storage of a stopped server, on two cores. Gives the bytes of a set. */
 export async function fill(run: Run, { node, keys }: Server, filling: Filling): Promise<number> {
-  run.say(`writing ${filling.count.toLocaleString('en-US')} secrets offline`);
+  run.say(
+    `writing ${filling.count.toLocaleString('en-US')} ${filling.layout === 'certificates' ? 'certificates' : 'secrets'} offline`,
+  );
   const heap = [`--max-old-space-size=${Math.floor(totalmem() / 2 ** 21)}`, '--max-semi-space-size=64'];
   const program = [process.execPath, ...heap, join(import.meta.dirname, 'fill-main.ts')];
   const args = [node.dataFolder, keys.share, JSON.stringify(filling)];
@@ -98,10 +109,11 @@ export async function fill(run: Run, { node, keys }: Server, filling: Filling): 
   return Number(bytes);
 }
 
-async function makeSet(run: Run, secrets: number, layout: Layout): Promise<void> {
+async function makeSet(run: Run, secrets: number, layout: SetLayout): Promise<void> {
   const folder = join(run.scratch, 'new-set');
   const options = { dataFolder: join(folder, 'data') };
   await using server = await Server.fresh({ ...run, profile: undefined }, 'set', options);
+  if (layout === 'certificates') await issueModel(server);
   await server.node.stop();
   const bytes = await fill(run, server, { kind: 'set', layout, count: secrets });
   describe(folder, { keys: server.keys, bytes, commit: '' });
@@ -113,6 +125,7 @@ function describe(folder: string, set: DataSet): DataSet {
   return set;
 }
 
-function folderOf(run: Run, secrets: number, layout: Layout): string {
+function folderOf(run: Run, secrets: number, layout: SetLayout): string {
+  if (layout === 'certificates') return join(run.data, `certificates-${secrets}`);
   return join(run.data, `secrets-${secrets}${layout === 'flat' ? '-flat' : ''}`);
 }

@@ -1,4 +1,5 @@
-/** Writes new KV v2 secrets into a stopped server's storage through the product's own code, and prints the bytes of a set. */
+/** Writes new KV v2 secrets or certificates into a stopped server's storage through the product's own code, and prints the bytes of a set. */
+
 import { join } from 'node:path';
 import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
 import { viewOf } from '@holdfast/core/barrier/view';
@@ -13,9 +14,10 @@ import { findMount } from '@holdfast/core/mounts/table';
 import { createSeal } from '@holdfast/core/seal/control';
 import { openLevelEngine } from '@holdfast/server/storage/level';
 import { DATABASE_FOLDER } from '@holdfast/server/storage/open-storage';
+import { certificateModel } from './certificate-model.ts';
 import type { Filling } from './data-set.ts';
 import { env } from './env.ts';
-import { multiply } from './multiply.ts';
+import { type Model, multiply } from './multiply.ts';
 import { secretName, secretPath, VALUE } from './secrets.ts';
 
 const RECORDS_AT_ONCE = 1024;
@@ -39,7 +41,7 @@ const prefix = mountPrefix(mount);
 const settings = await barrier.read((tx) => loadSettings(viewOf(tx, prefix)));
 const { history } = withNewVersion(newHistory(env.clock.now()), settings, env.clock.now());
 
-const nameOf = (n: number): string => secretName(n, layout);
+const nameOf = (n: number): string => secretName(n, layout === 'flat' ? layout : 'folders');
 
 function writeSecret(n: number): Promise<void> {
   return barrier.transact(async (tx) => {
@@ -47,6 +49,11 @@ function writeSecret(n: number): Promise<void> {
     storeVersion(place, nameOf(n), 1, await encodeDocument(env, { value: VALUE }));
     storeHistory(place, nameOf(n), history);
   });
+}
+
+async function secretModel(): Promise<Model> {
+  await writeSecret(0);
+  return { name: nameOf(0), nameOf, copyOf: ({ value }) => value };
 }
 
 let toldAt = performance.now();
@@ -58,8 +65,8 @@ function progress(text: string): void {
 }
 
 if (kind === 'set') {
-  await writeSecret(0);
-  process.stdout.write(String(await multiply(barrier, count, nameOf, progress)));
+  const model = await (layout === 'certificates' ? certificateModel(barrier, count) : secretModel());
+  process.stdout.write(String(await multiply(barrier, count, model, progress)));
 } else {
   for (let first = 0; first < count; first += RECORDS_AT_ONCE) {
     const length = Math.min(RECORDS_AT_ONCE, count - first);

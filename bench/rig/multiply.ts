@@ -1,5 +1,5 @@
 /**
- * Makes many secrets of one, on the ledger's path for a first copy: a new generation gets values in key order, then index rows
+ * Makes many secrets or certificates of one, on the ledger's path for a first copy: a new generation gets values in key order, then index rows
  * in hash order, and no log. LevelDB only appends, so the cost of a secret does not depend on their number.
  */
 import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/barrier/barrier';
@@ -14,14 +14,20 @@ import { env } from './env.ts';
 /** Entries in a commit. A new cluster has far fewer altogether. */
 const BATCH = 4096;
 
-/**
- * Gives a new cluster with the secret `nameOf(0)` all those up to `count`, each under its own nonces. The names come in key
- * order. Gives the bytes of their keys and ciphertext.
- */
+export type Model = {
+  /** It stands in the key of each entry that is multiplied. */
+  readonly name: string;
+  /** The names of the copies, in key order. */
+  nameOf(n: number): string;
+  /** The value of a copy; undefined leaves it out. */
+  copyOf(entry: Entry, n: number): Bytes | undefined;
+};
+
+/** Puts `count` copies in the place of a model in a new cluster, each under its own nonces. Gives the bytes of their keys and ciphertext. */
 export async function multiply(
   barrier: BarrierControl,
   count: number,
-  nameOf: (n: number) => string,
+  model: Model,
   progress: (text: string) => void,
 ): Promise<number> {
   const { ledger } = barrier;
@@ -34,16 +40,20 @@ export async function multiply(
   assert(filling !== undefined, 'a staged ledger can be filled');
   let bytes = 0;
   for (const entry of [...(await stored('local')), ...(await stored('shared'))]) {
-    const [before = '', after] = entry.key.split(nameOf(0));
+    const [before = '', after] = entry.key.split(model.name);
     const plain = after === undefined ? undefined : await barrier.read((tx) => tx.get(entry.key));
     if (plain === undefined) {
       await filling.add([entry]);
       continue;
     }
-    bytes += count * (entry.key.length + entry.value.length);
     for (let first = 0; first < count; first += BATCH) {
       const length = Math.min(BATCH, count - first);
-      await filling.add(Array.from({ length }, (_, n) => sealed(before + nameOf(first + n) + after, plain)));
+      const copies = Array.from({ length }, (_, n) => first + n).flatMap((n) => {
+        const value = model.copyOf({ key: entry.key, value: plain }, n);
+        return value === undefined ? [] : [sealed(before + model.nameOf(n) + after, value)];
+      });
+      for (const { key, value } of copies) bytes += key.length + value.length;
+      await filling.add(copies);
       progress(`${before.split('/').at(-2)}: ${first + length} of ${count}`);
     }
   }

@@ -1,4 +1,4 @@
-/** Requests that load a library. The databases are real; the bucket only takes files and lists none. */
+/** Requests that load a library. The databases are real; the bucket keeps one file. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,6 +11,7 @@ import type { Case } from './cases.ts';
 
 export function firstUseCases(cleanup: AsyncDisposableStack): readonly Case[] {
   return [
+    { name: 'first page of the UI', run: (client) => client.call('GET', '/ui/') },
     firstPost('QR code, of the largest size', 'totp/keys/large', async (client) => {
       await client.call('POST', 'sys/mounts/totp', { type: 'totp' });
       return { generate: true, issuer: 'Shop', account_name: 'a'.repeat(254), key_size: 128, qr_size: 2048 };
@@ -56,13 +57,14 @@ function firstPost(what: string, path: string, bodyFor: (client: Client) => Prom
 function bucketCase(cleanup: AsyncDisposableStack): Case {
   const path = 'sys/storage/raft/snapshot-auto/config/bucket';
   const configure = firstPost('call to S3', path, async () => {
-    let file: Buffer;
+    let file = { key: '', bytes: Buffer.alloc(0) };
     const port = await freePort();
     const bucket = createServer(async (request, response) => {
-      if (request.method === 'PUT') file = await buffer(request);
-      response.end(
-        request.url?.includes('list-type') ? '<ListBucketResult/>' : request.method === 'GET' ? file : '',
-      );
+      const { method, url = '' } = request;
+      if (method === 'PUT') file = { key: url.replace('/backups/', ''), bytes: await buffer(request) };
+      const entry = `<Contents><Key>${file.key}</Key><Size>${file.bytes.length}</Size></Contents>`;
+      if (url.includes('list-type')) response.end(`<ListBucketResult>${entry}</ListBucketResult>`);
+      else response.end(method === 'GET' ? file.bytes : '');
     });
     await once(cleanup.use(bucket).listen(port, '127.0.0.1'), 'listening');
     return {

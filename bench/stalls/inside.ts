@@ -11,9 +11,10 @@ export type LoopFigures = {
   /** The same without the time that other programs and threads had the processor. */
   readonly ownP99: number;
   readonly ownMax: number;
-  /** Of the longest one. For its rest the thread slept, such as for a helper of the collector. */
-  readonly ownMaxCpu: number;
-  readonly ownMaxCollections: readonly string[];
+  /** The most processor time between two looks. It leaves out sleeps too, as for a lock whose holder waits for the processor. */
+  readonly cpuMax: number;
+  /** Within that time. */
+  readonly collections: readonly string[];
 };
 
 const INTERVAL_MS = 1;
@@ -25,29 +26,30 @@ const delays = monitorEventLoopDelay({ resolution: INTERVAL_MS });
 const scheduler = existsSync(SCHEDULER) ? openSync(SCHEDULER, 'r') : undefined;
 const buffer = Buffer.alloc(128);
 
-function moment() {
-  const length = scheduler === undefined ? 0 : readSync(scheduler, buffer, 0, buffer.length, 0);
-  const [ran = 0, waited = 0] = buffer.toString('latin1', 0, length).split(' ').map(Number);
-  return { ran: ran / 1e6, waited: waited / 1e6 };
+function waitedMs(): number {
+  if (scheduler === undefined) return 0;
+  const length = readSync(scheduler, buffer, 0, buffer.length, 0);
+  return Number(buffer.toString('latin1', 0, length).split(' ')[1]) / 1e6;
 }
 
 /** A wait between the two readings would count as a stall. */
-function steadyMoment() {
+function moment() {
   for (;;) {
-    const now = { ...moment(), at: performance.now() };
-    if (moment().waited === now.waited) return now;
+    const { user, system } = process.threadCpuUsage();
+    const now = { ran: (user + system) / 1000, waited: waitedMs(), at: performance.now() };
+    if (waitedMs() === now.waited) return now;
   }
 }
 
 let own: number[] = [];
 let collections: { readonly at: number; readonly kind: string }[] = [];
-let before = steadyMoment();
+let before = moment();
 let longest = { ms: 0, from: before, to: before };
 
 function look(): void {
-  const now = steadyMoment();
-  const ms = Math.max(0, now.at - before.at - (now.waited - before.waited) - INTERVAL_MS);
-  own.push(ms);
+  const now = moment();
+  own.push(Math.max(0, now.at - before.at - (now.waited - before.waited) - INTERVAL_MS));
+  const ms = now.ran - before.ran;
   if (ms > longest.ms) longest = { ms, from: before, to: now };
   before = now;
 }
@@ -55,19 +57,20 @@ function look(): void {
 function takeFigures(): LoopFigures {
   const ms = (ns: number): number => Math.max(0, ns / 1e6 - INTERVAL_MS);
   const { from, to } = longest;
+  const sorted = Float64Array.from(own).sort();
   const figures = {
     p99: ms(delays.percentile(99)),
     max: ms(delays.max),
-    ownP99: Float64Array.from(own).sort()[Math.floor(own.length * 0.99)] ?? 0,
-    ownMax: longest.ms,
-    ownMaxCpu: to.ran - from.ran,
-    ownMaxCollections: collections.filter(({ at }) => from.at <= at && at < to.at).map(({ kind }) => kind),
+    ownP99: sorted[Math.floor(own.length * 0.99)] ?? 0,
+    ownMax: sorted.at(-1) ?? 0,
+    cpuMax: longest.ms,
+    collections: collections.filter(({ at }) => from.at <= at && at < to.at).map(({ kind }) => kind),
   };
   delays.reset();
   own = [];
   collections = [];
   // The work above is no stall of the next case.
-  before = steadyMoment();
+  before = moment();
   longest = { ms: 0, from: before, to: before };
   return figures;
 }

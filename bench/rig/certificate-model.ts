@@ -1,0 +1,46 @@
+/** Copies of the certificate of `issueModel`, each with a serial number and a valid signature of its own. */
+import { createPrivateKey, sign } from 'node:crypto';
+import type { BarrierControl } from '@holdfast/core/barrier/barrier';
+import { viewOf } from '@holdfast/core/barrier/view';
+import { assert } from '@holdfast/core/base/assert';
+import { BIT_STRING, element } from '@holdfast/core/base/der';
+import { authorityFor } from '@holdfast/core/engines/pki/authority';
+import { pairOf } from '@holdfast/core/engines/pki/catalog';
+import { CERTIFICATE_PREFIX, getCertificate, REVOKED_PREFIX } from '@holdfast/core/engines/pki/stored';
+import { mountPrefix } from '@holdfast/core/mounts/mount';
+import { findMount } from '@holdfast/core/mounts/table';
+import { sequence } from '@holdfast/core/x509/write-values';
+import { REVOKED_EVERY, serialOf } from './certificates.ts';
+import { env } from './env.ts';
+import type { Model } from './multiply.ts';
+
+export function certificateModel(barrier: BarrierControl, count: number): Promise<Model> {
+  return barrier.transact(async (tx): Promise<Model> => {
+    const found = await findMount(tx, 'ec/certs');
+    assert(found !== undefined, 'the storage has no mount for the certificates');
+    const view = viewOf(tx, mountPrefix(found.mount));
+    const [name = ''] = await view.list(REVOKED_PREFIX);
+    const model = await getCertificate(view, name);
+    assert(model !== undefined, 'the mount has no revoked certificate');
+    const authority = await authorityFor({ view, env }, 'default');
+    // The entry of the root would break the key order of the copies.
+    view.delete(CERTIFICATE_PREFIX + authority.issuer.serial);
+    const { privateKey } = await pairOf(view, authority.key);
+    const signer = createPrivateKey({ key: Buffer.from(privateKey), format: 'der', type: 'pkcs8' });
+    const body = Buffer.from(model.message);
+    const serialAt = body.indexOf(name, 0, 'hex');
+    return {
+      name,
+      nameOf: (n) => serialOf(n, count),
+      copyOf({ key, value }, n) {
+        if (!key.includes(CERTIFICATE_PREFIX)) return n % REVOKED_EVERY === 0 ? value : undefined;
+        body.write(serialOf(n, count), serialAt, 'hex');
+        return sequence(
+          body,
+          model.algorithm,
+          element(BIT_STRING, Uint8Array.of(0), sign('sha256', body, signer)),
+        );
+      },
+    };
+  });
+}

@@ -1,0 +1,34 @@
+/** The PKI mounts of measurements, and the certificates of a data set. */
+import type { Server } from './server.ts';
+
+export const WISH = { common_name: 'web.example.com' };
+
+/** Of a data set, one in so many is revoked. */
+export const REVOKED_EVERY = 10;
+
+type KeyFields = { readonly key_type: string; readonly key_bits?: number };
+
+/** A mount with a root, and the roles `stored` and `unstored`. They last long, since data sets are kept. */
+export async function addAuthority({ client }: Server, mount: string, key: KeyFields): Promise<void> {
+  const role = { ...key, allowed_domains: 'example.com', allow_subdomains: true, ttl: '43800h' };
+  await client.call('POST', `sys/mounts/${mount}`, { type: 'pki', config: { max_lease_ttl: '87600h' } });
+  await client.call('POST', `${mount}/root/generate/internal`, {
+    ...key,
+    common_name: 'Root CA',
+    ttl: '87600h',
+  });
+  await client.call('POST', `${mount}/roles/stored`, role);
+  await client.call('POST', `${mount}/roles/unstored`, { ...role, no_store: true });
+}
+
+/** Mounts `ec/`, with the revoked certificate that a data set has copies of. */
+export async function issueModel(server: Server): Promise<void> {
+  await addAuthority(server, 'ec', { key_type: 'ec' });
+  const { serial_number } = (await server.client.json('POST', 'ec/issue/stored', WISH)).data;
+  await server.client.call('POST', 'ec/revoke', { serial_number });
+}
+
+/** Spread over the range of random serial numbers, so that new certificates fall between them. */
+export function serialOf(n: number, count: number): string {
+  return ((BigInt(count + n) << 158n) / BigInt(count)).toString(16);
+}
