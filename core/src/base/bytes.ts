@@ -70,11 +70,14 @@ export function* joined(parts: readonly Bytes[]): Steps<Bytes> {
   let at = 0;
   let step = STEP_BYTES;
   for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-    if (at < step) continue;
-    step = at + STEP_BYTES;
-    yield;
+    for (let from = 0; from < part.length; from += STEP_BYTES) {
+      const piece = part.length > STEP_BYTES ? part.subarray(from, from + STEP_BYTES) : part;
+      whole.set(piece, at);
+      at += piece.length;
+      if (at < step) continue;
+      step = at + STEP_BYTES;
+      yield;
+    }
   }
   return whole;
 }

@@ -16,7 +16,7 @@ import {
   HTTP_FORM_BYTES_MAX,
   HTTP_QUERY_PARAMETERS_MAX,
 } from '@holdfast/core/base/limits';
-import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
+import { inTurns, LARGE_BYTES, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/logical/request';
 
@@ -63,6 +63,38 @@ export class BodyAborted extends Error {
   override readonly name = 'BodyAborted';
 }
 
+/** A client has to send this share of the length that it declares, before the server sets room aside for all of it. */
+const EARNEST_SHARE: number = 1 / 32;
+
+/** A large body goes into one buffer as it comes. Thousands of kept chunks would double its memory, and slow the collector. */
+class Received {
+  readonly #declared: number;
+  readonly #chunks: Uint8Array[] = [];
+  #length = 0;
+  #buffer: Uint8Array | undefined;
+
+  /** The HTTP parser delivers no more than `declared`, unless that is 0. */
+  constructor(declared: number) {
+    this.#declared = declared;
+  }
+
+  add(chunk: Uint8Array): void {
+    if (this.#buffer === undefined) this.#chunks.push(chunk);
+    else this.#buffer.set(chunk, this.#length);
+    this.#length += chunk.length;
+    const isLarge = this.#declared >= LARGE_BYTES && this.#declared <= HTTP_BODIES_BYTES_MAX;
+    if (this.#buffer || !isLarge || this.#length < this.#declared * EARNEST_SHARE) return;
+    this.#buffer = new Uint8Array(this.#declared);
+    this.#length = 0;
+    for (const early of this.#chunks.splice(0)) this.add(early);
+  }
+
+  whole(pace: Pace): Uint8Array | Promise<Uint8Array> {
+    const single = this.#chunks.length === 1 ? this.#chunks[0] : this.#buffer?.subarray(0, this.#length);
+    return single ?? inTurns(joined(this.#chunks), pace);
+  }
+}
+
 /**
  * The whole body. `bytesMax` 0 is no limit. Throws Refusal 413 as soon as it is certain that the body is too
  * large, Refusal 503 when all bodies together are, BodyAborted when the client went away.
@@ -80,7 +112,7 @@ export function readBody(
       reject(bodyTooLarge());
       return;
     }
-    const chunks: Uint8Array[] = [];
+    const received = new Received(declared);
     let length = 0;
     const stop = (error: Error): void => {
       request.off('data', onData);
@@ -98,12 +130,12 @@ export function readBody(
         stop(new Refusal(503, 'too many request bodies at once, try again'));
       else {
         length += chunk.length;
-        chunks.push(chunk);
+        received.add(chunk);
       }
     };
     const onEnd = (): void => {
       request.off('close', onClose);
-      resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : inTurns(joined(chunks), pace));
+      resolve(received.whole(pace));
     };
     const onClose = (): void => stop(new BodyAborted('client closed the connection'));
     request.on('data', onData);
@@ -114,7 +146,7 @@ export function readBody(
 }
 
 /** Bytes that are looked at in one step. */
-const STEP_BYTES: number = 1024 * 1024;
+const STEP_BYTES: number = 64 * 1024;
 
 /** Paths whose bodies are declared member by member; all others may hold what is the client's own. */
 const DECLARED = /^(?:sys(?!\/import\/)|auth|identity)\//;

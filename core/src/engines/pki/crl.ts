@@ -2,9 +2,9 @@
 
 import { ISSUER_PATH } from '@holdfast/api/endpoints/pki-fields';
 import { pkiConfigCrl, pkiCrl, pkiRotateCrl } from '@holdfast/api/endpoints/pki-revocation';
-import { type Bytes, EMPTY, toBase64 } from '../../base/bytes.ts';
+import { type Bytes, EMPTY, joined, toBase64, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { paceOf } from '../../base/pace.ts';
+import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { goDuration, parseDuration } from '../../base/time.ts';
 import { type Route, routes } from '../../logical/context.ts';
@@ -76,8 +76,13 @@ async function answer(call: ListCall, path: string, list: SignedList | undefined
     list && notModified(call, Math.max(list.head.thisUpdate, (await getCatalog(call.view)).changeTime));
   if (known) return known;
   const isOfIssuer = path.startsWith(ISSUER_PATH);
-  const inPem = async () => (list ? (await listPem(call.env, list.der)) + (isOfIssuer ? '\n' : '') : '');
-  if (path.endsWith('/pem')) return rawAnswer('application/x-pem-file', await inPem());
+  const end = isOfIssuer ? '\n' : '';
+  const inPem = async () => (list ? (await listPem(call.env, list.der)) + end : '');
+  if (path.endsWith('/pem'))
+    return rawAnswer(
+      'application/x-pem-file',
+      list ? await inTurns(pemBytes(list.der, end), paceOf(call.env)) : EMPTY,
+    );
   if (path.startsWith('cert/'))
     return { data: { certificate: await inPem(), ...shownRevocation(undefined) } };
   return isOfIssuer && !path.endsWith('/der')
@@ -91,12 +96,30 @@ const PEM_STEP_BYTES: number = 48 * 1024;
 /** As `pemOf`, for many megabytes. */
 export async function listPem(env: Env, der: Bytes): Promise<string> {
   const pace = paceOf(env);
-  let lines = '';
-  for (let at = 0; at < der.length; at += PEM_STEP_BYTES) {
-    lines += toBase64(der.subarray(at, at + PEM_STEP_BYTES)).replace(/.{1,64}/g, '$&\n');
+  let whole = '';
+  for (const part of pemParts(der)) {
+    whole += part;
     await pace();
   }
-  return `-----BEGIN X509 CRL-----\n${lines}-----END X509 CRL-----`;
+  return whole;
+}
+
+/** A text of megabytes would become bytes in one step. */
+function* pemBytes(der: Bytes, end: string): Steps<Bytes> {
+  const parts: Bytes[] = [];
+  for (const part of pemParts(der)) {
+    parts.push(utf8(part));
+    yield;
+  }
+  return yield* joined([...parts, utf8(end)]);
+}
+
+function* pemParts(der: Bytes): Generator<string> {
+  yield '-----BEGIN X509 CRL-----\n';
+  for (let at = 0; at < der.length; at += PEM_STEP_BYTES) {
+    yield toBase64(der.subarray(at, at + PEM_STEP_BYTES)).replace(/.{1,64}/g, '$&\n');
+  }
+  yield '-----END X509 CRL-----';
 }
 
 function rotating(kind: ListKind) {

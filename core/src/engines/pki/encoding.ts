@@ -23,8 +23,16 @@ export function parseSerial(given: string): string | undefined {
   return /^[0-9a-f]{1,128}$/i.test(digits) ? serialHex(BigInt(`0x${digits}`)) : undefined;
 }
 
+const COLON = 0x3a;
+
 export function withColons(hex: string): string {
-  return hex.replace(/..(?!$)/g, '$&:');
+  // A list has up to a million, and a pattern takes several times as long.
+  const codes: number[] = [];
+  for (let at = 0; at < hex.length; at++) {
+    if (at > 0 && at % 2 === 0) codes.push(COLON);
+    codes.push(hex.charCodeAt(at));
+  }
+  return String.fromCharCode(...codes);
 }
 
 /** Certificates have four digits for a year. */

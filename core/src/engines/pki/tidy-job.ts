@@ -13,8 +13,9 @@ import { type MountEntry, mountPrefix } from '../../mounts/mount.ts';
 import { mountsForJob } from '../../mounts/walk.ts';
 import { createScope, type Scope } from '../../replication/scope.ts';
 import type { Place } from './catalog.ts';
+import { keyCount } from './counts.ts';
 import { configAt } from './settings.ts';
-import { CERTIFICATE_PREFIX, keyPages, REVOKED_PREFIX } from './stored.ts';
+import { CERTIFICATE_PREFIX, REVOKED_PREFIX } from './stored.ts';
 import { advanceRun, beginRun, getRun, type TidyRun } from './tidy-run.ts';
 
 export const autoTidyConfig = configAt('config/auto-tidy', AUTO_TIDY_SETTINGS);
@@ -82,7 +83,11 @@ async function tidyMount({ store, env, signal, activeTime }: Duty, mount: MountE
     if (outcome.state !== 'Finished') continue;
     env.log.write('info', 'tidy of certificates finished', { mount: mount.path, checked: outcome.checked });
     env.metrics.increment('vault.secrets.pki.tidy.success');
-    await storedCounts({ env, read: (work) => store.read((tx) => work(viewOf(tx, prefix))) }, mount);
+    await storedCounts(
+      { env, read: (work) => store.read((tx) => work(viewOf(tx, prefix))) },
+      mount,
+      outcome.time,
+    );
   }
   return 0;
 }
@@ -110,13 +115,16 @@ async function dueTime(
   );
 }
 
-/** Counts by keys: a counter in storage would make all issues of a mount conflict. Null unless the mount asks for counts. */
-export async function storedCounts(world: Pick<World, 'read' | 'env'>, mount: MountEntry): Promise<Json> {
+/** Null unless the mount asks for counts. */
+export async function storedCounts(
+  world: Pick<World, 'read' | 'env'>,
+  mount: MountEntry,
+  since = 0,
+): Promise<Json> {
   const config = await world.read(autoTidyConfig.get);
   const count = async (prefix: string, metric: string): Promise<number | null> => {
     if (!config.maintain_stored_certificate_counts) return null;
-    let total = 0;
-    for await (const keys of keyPages(world, prefix)) total += keys.length;
+    const total = await keyCount(world, mount.uuid, prefix, since);
     if (config.publish_stored_certificate_count_metrics)
       world.env.metrics.gauge(metric, total, { mount_point: mount.path });
     return total;
