@@ -83,14 +83,16 @@ test('after a crash failover every user ends, none ends early, and every passwor
   await a.must('POST', 'sys/mounts/database', { type: 'database' });
   await each((kind, database) => setUp(a, kind, database));
   const strangers = await each((kind, database) => database.addUser(`v-root-${kind}-AbCdEfGh1234`));
-  const renewed = await a.must('GET', 'database/creds/postgresql');
-  await inSync(a, b);
 
   const issued: Issued[] = [];
   const staying = new Set(strangers.map(({ username }) => username));
   const isOver = (users: ReadonlySet<string>) =>
     issued.length >= USERS && [...users].every((name) => staying.has(name) || !/^v[-_]/i.test(name));
   const watching = watch(databases, issued, isOver);
+  await issue(a, issued, USERS / 4 - 2 * CLIENTS);
+  // Just before the cut, so that its lease lasts until its renewal.
+  const renewed = await a.must('GET', 'database/creds/postgresql');
+  await inSync(a, b);
   let cutTime = 0;
   await issue(a, issued, USERS / 4, () => {
     cutTime = Date.now();
