@@ -188,9 +188,10 @@ test('a write that was put back and then deleted comes again only with its cas',
   const { b, list, putBack, listedCas } = await failover({ lost: (a) => put(a, 'new', 1) });
   await putBack({ all: true });
   await b.send('delete', 'kv/metadata/new');
+  await b.write('sys/remount', { from: 'kv', to: 'moved' });
   assert.deepEqual(
-    [await list('state'), await putBack({ all: true }), await got(b, 'new')],
-    [['done'], ['done'], undefined],
+    [await list('state'), await putBack({ all: true }), (await b.read('moved/data/new')).status],
+    [['done'], ['done'], 404],
   );
   assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back']);
 });

@@ -98,7 +98,7 @@ async function ofMount(core: Core, tx: Tx, { set }: KeptSet, change: LostChange)
   const certain = await owner.backend?.revived?.(at, key, value);
   if (certain !== undefined || at.untouched || was === '' || (await at.view.get(key)) === undefined)
     return certain;
-  for (const mended of [owner.prefix + key, placeOf(owner, key)?.path])
+  for (const mended of [owner.prefix + key, placeOf(owner, key)?.id])
     if (mended !== undefined && (await hasMark(tx, markKey(core, set.id, mended)))) return undefined;
   // An edit here, of a user's policies for example, may have left the credential as it was.
   const possible = await owner.backend?.revived?.({ ...at, untouched: true }, key, value);

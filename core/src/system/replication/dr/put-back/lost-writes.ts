@@ -31,7 +31,8 @@ export type LostWrite = {
 /** `done`: an operator put it back, and this cluster has changed it since. */
 export type Plan = Omit<PutBackPlan, 'state'> & { readonly state: PutBackPlan['state'] | 'done' };
 
-type Place = Pick<LostWrite, 'path' | 'how'>;
+/** `id` stays when the mount moves, and differs for a mount that was made anew at the same path. */
+type Place = Pick<LostWrite, 'path' | 'how'> & { readonly id: string };
 
 const CAS_DIGITS = 16;
 
@@ -41,18 +42,16 @@ export async function lostWrites(
   kept: KeptSet,
   chosen: (path: string) => boolean,
 ): Promise<{ readonly writes: readonly LostWrite[]; readonly left: Left }> {
-  // A mount that was made anew has the paths of its predecessor.
   const writes = new Map<string, LostWrite>();
   const writeAt = (place: Place, owner: Owner, time?: number) => {
-    const name = `${owner.mount.uuid} ${place.path}`;
-    const write = writes.get(name) ?? {
+    const write = writes.get(place.id) ?? {
       ...place,
       owner,
       time,
       changes: [],
-      mark: markKey(core, kept.set.id, place.path),
+      mark: markKey(core, kept.set.id, place.id),
     };
-    writes.set(name, write);
+    writes.set(place.id, write);
     return write;
   };
   const mounts = await lostMounts(core, kept);
@@ -60,7 +59,10 @@ export async function lostWrites(
   for (const lost of mounts.filter(({ mount }) => chosen(pathOfMount(mount)))) {
     const { mount, time } = lost;
     const owner = { mount, backend: undefined, prefix: '', isLost: true };
-    ofMounts.set(mount.uuid, writeAt({ path: pathOfMount(mount), how: mountPutBack(lost) }, owner, time));
+    ofMounts.set(
+      mount.uuid,
+      writeAt({ id: mount.uuid, path: pathOfMount(mount), how: mountPutBack(lost) }, owner, time),
+    );
   }
   const left = new Left();
   left.add('mount', -mounts.length);
@@ -123,7 +125,8 @@ export function placeOf({ mount, backend }: Owner, key: string): Place | undefin
   const ofMount = isOfMembers(key) ? IDENTITY_PUT_BACK : [backend?.putBack];
   for (const how of mount === SYSTEM_MOUNT ? SYSTEM_PUT_BACK : ofMount) {
     const below = how?.pathOf(key, mount);
-    if (how !== undefined && below !== undefined) return { path: mountRequestPath(mount) + below, how };
+    if (how !== undefined && below !== undefined)
+      return { id: `${mount.uuid}/${below}`, path: mountRequestPath(mount) + below, how };
   }
   return undefined;
 }

@@ -64,7 +64,7 @@ async function madeBetween(
     .map((mount) => ({ mount, time: last.time, isCertain: true }));
   const mount = late.find(({ uuid }) => uuid === early.at(-1)?.uuid);
   if (mount === undefined) return made;
-  const wasPutBack = await hasMark(tx, markKey(core, set.id, pathOfMount(mount)));
+  const wasPutBack = await hasMark(tx, markKey(core, set.id, mount.uuid));
   if (!wasPutBack && (await mountByUuid(tx, mount, mount.uuid)) !== undefined) return made;
   return [
     { mount, time: first.time, isCertain: first.was === (await storedHash(core, tx, first.key)) },

@@ -10,8 +10,9 @@ export const MARKS_PREFIX = 'local/core/mended/';
 
 const DIGITS = 32;
 
-export function markKey({ env }: Core, setId: string, path: string): string {
-  return `${MARKS_PREFIX}${setId}/${toHex(env.crypto.sha256(utf8(path))).slice(0, DIGITS)}`;
+/** `name` begins with the uuid of a mount or with its storage, so that a mark outlasts a move. */
+export function markKey({ env }: Core, setId: string, name: string): string {
+  return `${MARKS_PREFIX}${setId}/${toHex(env.crypto.sha256(utf8(name))).slice(0, DIGITS)}`;
 }
 
 export async function hasMark(tx: Tx, key: string): Promise<boolean> {
