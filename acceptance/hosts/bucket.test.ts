@@ -1,9 +1,9 @@
-/** Backups into a real S3 server that checks signatures, and drills, as operators run them. */
+/** Backups into a real S3 server over TLS that checks signatures, and drills, as operators run them. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
 import { Bucket } from '@holdfast/server/backup/s3/bucket';
 import { askS3, PART_BYTES } from '@holdfast/server/backup/s3/request';
+import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
@@ -20,8 +21,11 @@ import { get, inSync, operationToken, promote, put, type Site, startPair, startS
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-bucket-'));
 const address = `127.0.0.1:${await freePort()}`;
+const tls = await writeTlsFiles(folder);
+const AUTHORITY = `aws_s3_ca_certificate=@${tls.caFile}`;
 const settings = mergeSettings(DEFAULTS, {
-  aws_s3_endpoint: `http://${address}`,
+  aws_s3_endpoint: `https://${address}`,
+  aws_s3_ca_certificate: readFileSync(tls.caFile, 'utf8'),
   aws_s3_bucket: 'backups',
   aws_access_key_id: 'holdfast',
   aws_secret_access_key: randomBytes(24).toString('base64'),
@@ -39,16 +43,23 @@ const cleanup = new AsyncDisposableStack();
 before(async () => {
   cleanup.defer(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'data'));
-  const minio = spawn(needMinio(), ['server', '--quiet', '--address', address, join(folder, 'data')], {
-    stdio: 'ignore',
-    env: {
-      HOME: folder,
-      MINIO_ROOT_USER: settings.aws_access_key_id,
-      MINIO_ROOT_PASSWORD: settings.aws_secret_access_key,
-      MINIO_BROWSER: 'off',
-      MINIO_UPDATE: 'off',
+  const certs = join(folder, 'certs');
+  cpSync(tls.certFile, join(certs, 'public.crt'));
+  cpSync(tls.keyFile, join(certs, 'private.key'));
+  const minio = spawn(
+    needMinio(),
+    ['server', '--quiet', '--certs-dir', certs, '--address', address, join(folder, 'data')],
+    {
+      stdio: 'ignore',
+      env: {
+        HOME: folder,
+        MINIO_ROOT_USER: settings.aws_access_key_id,
+        MINIO_ROOT_PASSWORD: settings.aws_secret_access_key,
+        MINIO_BROWSER: 'off',
+        MINIO_UPDATE: 'off',
+      },
     },
-  });
+  );
   const ended = once(minio, 'exit');
   cleanup.defer(async () => {
     minio.kill('SIGKILL');
@@ -89,6 +100,8 @@ test('a pair rehearses, fails over and is lost; the bucket brings back a chosen 
   needPrograms('curl');
   const { a, b } = await startPair(t);
   const configure = ['backup', 'configure', '-to=s3://backups/prod', 'offsite', 'increment_interval=1s'];
+  assert.match(await dr(a, configure, 2), /certificate/);
+  configure.push(AUTHORITY);
   assert.match(await dr(a, [...configure, 'aws_secret_access_key=wrong'], 2), /SignatureDoesNotMatch/);
   assert.match(await dr(a, [...configure, 'aws_s3_bucket=absent'], 2), /NoSuchBucket/);
   assert.ok(!(await dr(a, configure)).includes(AWS.AWS_SECRET_ACCESS_KEY));
@@ -133,9 +146,9 @@ test('a pair rehearses, fails over and is lost; the bucket brings back a chosen 
 
   const c = await startSite(t, 'c');
   const from = '-from=s3://backups/prod';
-  assert.match(await dr(c, ['backup', 'list', from]), /every moment from/);
+  assert.match(await dr(c, ['backup', 'list', from, AUTHORITY]), /every moment from/);
   const restored = JSON.parse(
-    await dr(c, ['backup', 'restore', '-format=json', '-force', from, `-time=${time}`]),
+    await dr(c, ['backup', 'restore', '-format=json', '-force', from, `-time=${time}`, AUTHORITY]),
   );
   assert.deepEqual([restored.root.slice(0, merkle_root.length), restored.sealed], [merkle_root, true]);
   await c.unseal(a.keys);

@@ -28,6 +28,8 @@ export class Visitor {
     page.on('pageerror', (error) => this.complaints.push(String(error)));
     page.on('console', (message) => {
       // The browser logs each answer of 400 and above, and each lost connection, as an error; those are expected.
+      // A peer that is starting answers the lookout without the header for other origins.
+      if (/dr\/serving\/.*CORS/.test(message.text())) return;
       if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) {
         this.complaints.push(message.text());
       }
