@@ -4,6 +4,7 @@ import { badRequest, Refusal } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Json, Response } from '../../logical/request.ts';
+import { tokenGraceEnd } from '../../tokens/grace.ts';
 import { lookupByAccessor, lookupToken, lookupTokenById } from '../../tokens/lookup.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
 import { callerOf, depsOf, inheritedPolicies } from './deps.ts';
@@ -36,6 +37,8 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
 /** The parent is left out: who knew it could climb. */
 async function tokenJson(call: Context, entry: TokenEntry, text: string): Promise<Json> {
   const now = call.env.clock.now();
+  // Clients take a ttl of 0 for a token that never ends.
+  const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
   const inherited = await inheritedPolicies(call.tx, entry);
   return {
     id: text,
@@ -49,7 +52,7 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
     creation_time: Math.floor(entry.creationTime / 1000),
     creation_ttl: seconds(entry.creationTtlMs),
     expire_time: entry.expireTime === undefined ? null : rfc3339(entry.expireTime),
-    ttl: entry.expireTime === undefined ? 0 : seconds(entry.expireTime - now),
+    ttl: end === undefined ? 0 : seconds(end - now),
     explicit_max_ttl: seconds(entry.explicitMaxTtlMs),
     entity_id: entry.entityId,
     type: entry.type,

@@ -70,6 +70,7 @@ test('with token_grace a renewable token and its child outlast the outage, withi
   await clock.advance(2000);
   assert.deepEqual(await statuses(), [200, 200, 200, 403, 403]);
   assert.equal((await b.read(`${DR}/grace`)).at('data.leases.length'), 2);
+  assert.ok(Number((await b.write('auth/token/lookup', { token: idle })).at('data.ttl')) > 0);
   await b.write('auth/token/renew-self', { increment: '1h' }, renewed);
   await clock.advance(11_000);
   assert.deepEqual(await statuses(), [200, 403, 403, 403, 403]);
