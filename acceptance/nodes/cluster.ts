@@ -18,14 +18,18 @@ export type Nodes = {
 };
 
 /** A started cluster of `count` nodes, initialised through the first and unsealed, on a database with a synchronous standby. */
-export async function startNodes(t: Cleanup, count: number): Promise<Nodes> {
+export async function startNodes(
+  t: Cleanup,
+  count: number,
+  options: Partial<NodeOptions> = {},
+): Promise<Nodes> {
   const database = await PostgresqlServer.start();
   t.after(() => database[Symbol.asyncDispose]());
   const replica = await database.replica();
   t.after(() => replica[Symbol.asyncDispose]());
   await database.setSynchronous(true);
   const sites: Site[] = [];
-  for (let at = 0; at < count; at++) sites.push(await startNode(t, `node-${at}`, database.url()));
+  for (let at = 0; at < count; at++) sites.push(await startNode(t, `node-${at}`, database.url(), options));
   await initialize(sites);
   return { database, sites, active: () => activeOf(sites) };
 }

@@ -1,12 +1,9 @@
 /** The four verbs between two clusters of two nodes, under a write lease and in synchronous mode. Standby nodes take the orders. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { activationToken, get, inSync, operationToken, type Site } from '../site.ts';
-import { initialize, startNode, unseal } from './cluster.ts';
-
-type Nodes = { readonly sites: readonly Site[] };
+import { type Nodes, startNodes, unseal } from './cluster.ts';
 
 const DR = 'sys/replication/dr';
 const extraConfig = `replication { durability = "remote:1" }
@@ -46,17 +43,9 @@ async function write(nodes: Nodes, value: string, durability = 'remote:1'): Prom
 }
 
 test('switchover, failover, follow and failback lose no synchronous write', async (t) => {
-  const start = async (cluster: string): Promise<Nodes> => {
-    const database = await PostgresqlServer.start();
-    t.after(() => database[Symbol.asyncDispose]());
-    const sites: Site[] = [];
-    for (const at of [0, 1])
-      sites.push(await startNode(t, `${cluster}-${at}`, database.url(), { cluster, extraConfig }));
-    await initialize(sites);
-    return { sites };
-  };
+  const start = (cluster: string) => startNodes(t, 2, { cluster, extraConfig });
   const [a, b] = await Promise.all([start('a'), start('b')]);
-  const [first, heir, waiting] = [await nodeOf(a, true), await nodeOf(b, true), await nodeOf(b, false)];
+  const [first, heir, waiting] = [await a.active(), await b.active(), await nodeOf(b, false)];
   const token = await activationToken(first, 'b');
   await heir.must('POST', `${DR}/secondary/enable`, { token, ca_file: first.node.tls.caFile });
   for (const site of b.sites) Object.assign(site, { keys: first.keys, rootToken: first.rootToken });
