@@ -3,13 +3,13 @@
  * the simulation does so in place. Everything stands in one function that needs nothing from this file, because worker
  * threads get its text.
  */
-import type { KeyType, OaepOptions, SignatureScheme } from '@holdfast/core/base/keys';
+import type { KeyPair, KeyType, OaepOptions, SignatureScheme } from '@holdfast/core/base/keys';
 import type { DigestSignatures } from './digest-signatures.ts';
 
 type NodeCrypto = typeof import('node:crypto');
 
 export type KeyOperations = {
-  generate(type: KeyType): Uint8Array;
+  generate(type: KeyType): KeyPair;
   /** Undefined when the message or salt is too long for the key. */
   sign(
     privateKey: Uint8Array | import('node:crypto').KeyObject,
@@ -191,12 +191,15 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
 
   return {
     generate(type) {
-      const privateKey = type.startsWith('rsa-')
-        ? crypto.generateKeyPairSync('rsa', { modulusLength: Number(type.slice(4)) }).privateKey
+      const { privateKey, publicKey } = type.startsWith('rsa-')
+        ? crypto.generateKeyPairSync('rsa', { modulusLength: Number(type.slice(4)) })
         : type.startsWith('ecdsa-')
-          ? crypto.generateKeyPairSync('ec', { namedCurve: CURVES[type] as string }).privateKey
-          : crypto.generateKeyPairSync(type as 'ed25519').privateKey;
-      return privateKey.export({ type: 'pkcs8', format: 'der' });
+          ? crypto.generateKeyPairSync('ec', { namedCurve: CURVES[type] as string })
+          : crypto.generateKeyPairSync(type as 'ed25519');
+      return {
+        privateKey: new Uint8Array(privateKey.export({ type: 'pkcs8', format: 'der' })),
+        publicKey: new Uint8Array(publicKey.export({ type: 'spki', format: 'der' })),
+      };
     },
 
     sign(given, scheme, message) {

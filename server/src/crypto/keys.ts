@@ -2,7 +2,7 @@
 import * as crypto from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Asker } from '@holdfast/core/base/crypto';
-import type { CertificateFacts, Jwk, Key, KeyKind, KeyPair, Keys } from '@holdfast/core/base/keys';
+import type { CertificateFacts, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
@@ -49,11 +49,9 @@ function keysBy(run: Run): Keys {
     readCertificate,
     toPem,
     toJwk,
-    generate: async (type, asker) => plain(await run('generate', [type], asker)),
+    generate: async (type, asker) => (await run('generate', [type], asker)).privateKey,
     sign: async (...input) => fitted(await run('sign', input)),
-    // A key that was just made has both halves.
-    generatePair: async (type, asker) =>
-      quickPair(type) ?? (read(await run('generate', [type], asker)) as KeyPair),
+    generatePair: async (type, asker) => quickPair(type) ?? run('generate', [type], asker),
     signing: (privateKey) => {
       // Threads share an opened key, with the numbers that OpenSSL works out at its first use.
       const key = objectOf(privateKey);
