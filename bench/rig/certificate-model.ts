@@ -4,14 +4,12 @@ import type { BarrierControl } from '@holdfast/core/barrier/barrier';
 import { viewOf } from '@holdfast/core/barrier/view';
 import { assert } from '@holdfast/core/base/assert';
 import { BIT_STRING, element } from '@holdfast/core/base/der';
-import { authorityFor } from '@holdfast/core/engines/pki/authority';
-import { pairOf } from '@holdfast/core/engines/pki/catalog';
+import { getCatalog, pairOf } from '@holdfast/core/engines/pki/catalog';
 import { CERTIFICATE_PREFIX, getCertificate, REVOKED_PREFIX } from '@holdfast/core/engines/pki/stored';
 import { mountPrefix } from '@holdfast/core/mounts/mount';
 import { findMount } from '@holdfast/core/mounts/table';
 import { sequence } from '@holdfast/core/x509/write-values';
 import { REVOKED_EVERY, serialOf } from './certificates.ts';
-import { env } from './env.ts';
 import type { Model } from './multiply.ts';
 
 export function certificateModel(barrier: BarrierControl, count: number): Promise<Model> {
@@ -22,10 +20,14 @@ export function certificateModel(barrier: BarrierControl, count: number): Promis
     const [name = ''] = await view.list(REVOKED_PREFIX);
     const model = await getCertificate(view, name);
     assert(model !== undefined, 'the mount has no revoked certificate');
-    const authority = await authorityFor({ view, env }, 'default');
+    const {
+      issuers: [root],
+      keys: [rootKey],
+    } = await getCatalog(view);
+    assert(root !== undefined && rootKey !== undefined, 'the mount has no root');
     // The entry of the root would break the key order of the copies.
-    view.delete(CERTIFICATE_PREFIX + authority.issuer.serial);
-    const { privateKey } = await pairOf(view, authority.key);
+    view.delete(CERTIFICATE_PREFIX + root.serial);
+    const { privateKey } = await pairOf(view, rootKey);
     const signer = createPrivateKey({ key: Buffer.from(privateKey), format: 'der', type: 'pkcs8' });
     const body = Buffer.from(model.message);
     const serialAt = body.indexOf(name, 0, 'hex');
