@@ -52,7 +52,7 @@ const TASK_MS_MAX = 10_000;
 /** Below the last reservation: its block, and the requests that were under way. */
 const LOOK_BACK = 5000;
 const EPOCHS_MAX = 8;
-/** A first search that comes so soon after a promotion sees the users as they were at the promotion. */
+/** A first search that begins so soon after a promotion sees the users as they were at the promotion. */
 const PROMPT_MS = 10_000;
 /** The pause between two searches is as long as the failover is past, within these bounds. */
 const PAUSE_MS_MIN = 5000;
@@ -71,6 +71,7 @@ export async function searchLostUsers(
   const open = await openSeries(world, connection);
   if (open.length === 0 || connection.details.self_managed) return undefined;
   const pace = paceOf(world.env);
+  const begun = world.env.clock.now();
   const users = await indexed(
     await asRoot(world, connection, (session) => dialectOf(connection).users(session), { isAside: true }),
     pace,
@@ -82,7 +83,7 @@ export async function searchLostUsers(
   const promotion = world.epochs().at(-1)?.time ?? 0;
   const listed = world.env.clock.now();
   const isFirst = ((await world.read((view) => getFindings(view, connection.name)))?.time ?? 0) <= promotion;
-  const madeBy = isFirst && listed < promotion + PROMPT_MS ? promotion : listed;
+  const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
   const search = {
     world,
     mount,

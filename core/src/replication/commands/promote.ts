@@ -106,7 +106,8 @@ export function promote(runtime: Runtime, options: PromoteOptions): Promise<Resp
                 if (!facts.planned && contact !== undefined) {
                   await beginGrace(
                     tx,
-                    contact.complete ?? head.time,
+                    // After a restart the stored contact may be older than the last record.
+                    Math.max(contact.complete ?? 0, head.time),
                     facts.time,
                     runtime.guard.settings.leaseGraceMs,
                     runtime.guard.settings.tokenGrace ? deps.config.maxLeaseTtlMs : undefined,
