@@ -1,5 +1,5 @@
 /**
- * Pure functions of libraries that take long to load or to run. A server has a thread for them (decision 0054), so each may
+ * Pure functions of libraries that take long to load or to run. A server has a thread for them (decision 0053), so each may
  * reject with Refusal 503 when too many calls wait, and with Fault when the thread broke.
  */
 import type { Bytes } from './bytes.ts';
