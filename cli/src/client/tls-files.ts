@@ -31,6 +31,8 @@ export function tlsFiles(names: TlsNames): TlsFiles {
     names,
     options: () => ({
       ...authorities(names),
+      // Go trusts each certificate that it is given: also an intermediate, or that of the server itself.
+      allowPartialTrustChain: true,
       ...(names.clientCert === '' ? {} : { cert: read(names.clientCert), key: read(names.clientKey) }),
       ...(names.serverName === '' ? {} : { servername: names.serverName }),
       ...(names.skipVerify ? { rejectUnauthorized: false } : {}),

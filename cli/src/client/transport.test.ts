@@ -133,25 +133,31 @@ test('a plain-text server asked over TLS says so in the words of Go', async () =
   assert.equal(cause, `Get "${url}": http: server gave HTTP response to HTTPS client`);
 });
 
-test('TLS: unknown authorities are refused, named ones and -tls-skip-verify accepted', async () => {
-  const pair = selfSigned();
-  const server = createTlsServer(pair, (_request, response) => response.end('secret'));
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/v1/x`;
-  const caCert = join(folder, 'ca.pem');
-  writeFileSync(caCert, pair.cert);
-  try {
-    assert.match(
-      await causeOf(exchange(settings(), get(url))),
-      /x509: certificate signed by unknown authority$/,
-    );
-    for (const names of [{ caCert }, { caCertBytes: pair.cert }, { caPath: folder }, { skipVerify: true }]) {
-      // The folder holds sockets of other tests as well; only files count.
-      const tls = tlsFiles({ ...NO_TLS, ...names });
-      assert.equal((await exchange(settings({ tls }), get(url))).body, 'secret');
+for (const [kind, issuer] of Object.entries({ roots: undefined, 'certificates below a root': 'root' }))
+  test(`TLS: unknown ${kind} are refused, named ones and -tls-skip-verify accepted`, async () => {
+    const pair = selfSigned(issuer);
+    const server = createTlsServer(pair, (_request, response) => response.end('secret'));
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/v1/x`;
+    const caCert = join(folder, 'ca.pem');
+    writeFileSync(caCert, pair.cert);
+    try {
+      assert.match(
+        await causeOf(exchange(settings(), get(url))),
+        /x509: certificate signed by unknown authority$/,
+      );
+      for (const names of [
+        { caCert },
+        { caCertBytes: pair.cert },
+        { caPath: folder },
+        { skipVerify: true },
+      ]) {
+        // The folder holds sockets of other tests as well; only files count.
+        const tls = tlsFiles({ ...NO_TLS, ...names });
+        assert.equal((await exchange(settings({ tls }), get(url))).body, 'secret');
+      }
+    } finally {
+      server.closeAllConnections();
+      server.close();
     }
-  } finally {
-    server.closeAllConnections();
-    server.close();
-  }
-});
+  });

@@ -3,13 +3,12 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 
 export type SelfSigned = { readonly cert: string; readonly key: string };
 
-export function selfSigned(): SelfSigned {
+/** Under the name of another `issuer` it passes for a certificate of an unknown authority. */
+export function selfSigned(issuer = 'test'): SelfSigned {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const ecdsaWithSha256 = der(0x30, Buffer.from('06082a8648ce3d040302', 'hex'));
-  const name = der(
-    0x30,
-    der(0x31, der(0x30, Buffer.from('0603550403', 'hex'), der(0x0c, Buffer.from('test')))),
-  );
+  const name = (text: string) =>
+    der(0x30, der(0x31, der(0x30, Buffer.from('0603550403', 'hex'), der(0x0c, Buffer.from(text)))));
   const validity = der(
     0x30,
     der(0x17, Buffer.from('200101000000Z')),
@@ -27,9 +26,9 @@ export function selfSigned(): SelfSigned {
     Buffer.from('a003020102', 'hex'), // version 3
     Buffer.from('020101', 'hex'), // serial number 1
     ecdsaWithSha256,
-    name,
+    name(issuer),
     validity,
-    name,
+    name('test'),
     publicKey.export({ type: 'spki', format: 'der' }),
     der(0xa3, der(0x30, altName, authority)),
   );

@@ -14,7 +14,7 @@ import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/deps';
 import type { ApiAccess } from '@holdfast/core/replication/doctor/prober';
 import { checkedLookup, hostOf } from '../outside/addresses.ts';
-import { trustingMachine } from '../outside/authorities.ts';
+import { trusting, trustingMachine } from '../outside/authorities.ts';
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
@@ -67,7 +67,9 @@ export async function trustOf(
   try {
     return {
       secureContext:
-        ca === undefined ? await trustingMachine(client) : createSecureContext({ ...client, ca: [...ca] }),
+        ca === undefined
+          ? await trustingMachine(client)
+          : createSecureContext({ ...client, ...trusting([...ca]) }),
     };
   } catch {
     throw badRequest('client_cert_pem and client_key_pem must be a certificate and its key in PEM');

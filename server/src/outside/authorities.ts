@@ -28,6 +28,11 @@ export async function trustingMachine(options: SecureContextOptions = {}): Promi
   return anonymous;
 }
 
+/** Trusts each of these certificates in their place, as Go does: also an intermediate, or that of the server itself. */
+export function trusting<Pem extends string | string[]>(ca: Pem): { ca: Pem; allowPartialTrustChain: true } {
+  return { ca, allowPartialTrustChain: true };
+}
+
 /** As PEM, for a library that takes no context. */
 export function machineAuthorities(): Promise<readonly string[]> {
   known ??= read();

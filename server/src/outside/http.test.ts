@@ -84,6 +84,16 @@ test('a server proves itself by the authorities that are given, and by the name 
   const get = (host: string, ca: object) =>
     httpOutside.http({ method: 'GET', url: `https://${host}:${port}/`, ...ca }, never);
   assert.equal(text((await get('localhost', { caPem })).body), 'hello');
+  assert.equal((await get('localhost', { caPem: pem('CERTIFICATE', leaf.certificate) })).status, 200);
+  const sibling = await crypto.createLeaf(authority, {
+    commonName: 'localhost',
+    dnsNames: ['localhost'],
+    ...times,
+  });
+  await assert.rejects(
+    get('localhost', { caPem: pem('CERTIFICATE', sibling.certificate) }),
+    /does not answer: /,
+  );
   await assert.rejects(get('localhost', {}), /localhost:\d+ does not answer: /);
   await assert.rejects(get('127.0.0.1', { caPem }), /does not answer: /);
 });

@@ -10,7 +10,7 @@ import {
 } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { checkedLookup, hostOf } from './addresses.ts';
-import { trustingMachine } from './authorities.ts';
+import { trusting, trustingMachine } from './authorities.ts';
 import { readPodFiles } from './pod-files.ts';
 import { validation } from './validation.ts';
 
@@ -58,7 +58,7 @@ async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<Ht
   const host = hostOf(url);
   const body = question.bytes ?? question.body;
   const { caPem: ca } = question;
-  const trust = url.protocol === 'https:' && (ca ? { ca } : { secureContext: await trustingMachine() });
+  const trust = url.protocol === 'https:' && (ca ? trusting(ca) : { secureContext: await trustingMachine() });
   return new Promise((resolve, reject) => {
     const options = {
       method: question.method,

@@ -5,6 +5,7 @@ import { type ConnectionOptions, checkServerIdentity, createSecureContext } from
 import { DatabaseFailure, type DatabaseTarget, failedAs, type Query } from '@holdfast/core/base/databases';
 import { pem, pemBlocks } from '@holdfast/core/x509/pem';
 import { checkedLookup } from '../addresses.ts';
+import { trusting } from '../authorities.ts';
 
 export type Link = {
   readonly query: Query;
@@ -73,7 +74,7 @@ export function certificatesOf({ tls }: DatabaseTarget): { ca?: string; cert?: s
   } catch (error) {
     throw new Error(`the client certificate or its key is unusable: ${textOf(error)}`);
   }
-  return { ...(tls.ca !== '' && { ca: tidyPem(tls.ca) }), ...own };
+  return { ...(tls.ca !== '' && trusting(tidyPem(tls.ca))), ...own };
 }
 
 /** The client dials an address, and the certificate has the name. */

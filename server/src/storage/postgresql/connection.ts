@@ -10,7 +10,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
-import { trustingMachine } from '../../outside/authorities.ts';
+import { trusting, trustingMachine } from '../../outside/authorities.ts';
 import { Hosts, mostTelling, type Reached } from './hosts.ts';
 import { passwordFromFile } from './password-file.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
@@ -248,7 +248,7 @@ export async function tlsOptions(
   const options = {
     rejectUnauthorized: checksChain,
     ...(tls.mode !== 'verify-full' && { checkServerIdentity: () => undefined }),
-    ...(own && { ca: readTlsFile('sslrootcert', tls.rootCertificate) }),
+    ...(own && trusting(readTlsFile('sslrootcert', tls.rootCertificate))),
     ...(tls.certificate !== undefined && { cert: readTlsFile('sslcert', tls.certificate) }),
     ...(tls.key !== undefined && { key: readTlsFile('sslkey', tls.key) }),
     ...(tls.keyPassword !== undefined && { passphrase: tls.keyPassword }),
