@@ -67,6 +67,9 @@ test('a value of an entity never widens a role', () => {
 test('a certificate without principals needs the consent of its role', () => {
   for (const valid_principals of ['', ' , '])
     assert.throws(() => terms({ allowed_users: 'a' }, { valid_principals }), /empty valid principals/);
+  const all = { allowed_users: '*', allowed_domains: '*', allow_host_certificates: true };
+  for (const cert_type of ['user', 'host'])
+    assert.throws(() => terms(all, { cert_type }), /empty valid principals/);
   assert.deepEqual(terms({ allow_empty_principals: true }, {}).principals, []);
 });
 

@@ -100,12 +100,12 @@ function principalsOf(application: Application, type: Terms['type']): readonly s
   const principals = [...new Set(itemsOf(askedPrincipals(application, type)))].sort();
   if (principals.length > PRINCIPALS_MAX)
     throw badRequest(`a certificate has at most ${PRINCIPALS_MAX} principals`);
-  // Only the role's own star allows all: one that a template gives is a name like any other.
-  if (role[list] === '*') return principals;
   if (principals.length === 0) {
     if (role.allow_empty_principals) return principals;
     throw badRequest('empty valid principals not allowed by role');
   }
+  // Only the role's own star allows all: one that a template gives is a name like any other.
+  if (role[list] === '*') return principals;
   const names = role[`${list}_template`]
     ? rendered(role[list], identity, role.allow_commas_in_identity_templates)
     : role[list];
