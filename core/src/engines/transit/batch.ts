@@ -7,7 +7,7 @@ import type { Env, Signal } from '../../base/env.ts';
 import { exactNumberText } from '../../base/json.ts';
 import { mapInTurns, paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { Response } from '../../logical/request.ts';
+import type { Request, Response } from '../../logical/request.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
 
 /** Items and letters of one step: some 5 ms of work on the main thread. */
@@ -181,6 +181,12 @@ export function isLarge(items: readonly Item[]): boolean {
   return (
     items.length > STEP_ITEMS_MAX || items.reduce((sum, item) => sum + lettersOf(item), 0) > LARGE_LETTERS_MIN
   );
+}
+
+/** Whether a request is large by the count of its items alone, which shows before anybody reads them. */
+export function hasManyItems({ body }: Request): boolean {
+  const input = body['batch_input'];
+  return Array.isArray(input) && input.length > STEP_ITEMS_MAX;
 }
 
 function lettersOf({ texts }: Item): number {

@@ -7,7 +7,16 @@ import { reaching } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { mountPrefix } from '../../mounts/mount.ts';
 import { base64Bytes } from './base64.ts';
-import { answerItems, attempt, batchItems, type Item, inSteps, isLarge, single } from './batch.ts';
+import {
+  answerItems,
+  attempt,
+  batchItems,
+  hasManyItems,
+  type Item,
+  inSteps,
+  isLarge,
+  single,
+} from './batch.ts';
 import { encryptItems, type Ring } from './cipher.ts';
 import { upsertDisabled } from './config-keys.ts';
 import { type Made, makeKey, type NewKey, putMade } from './create.ts';
@@ -38,6 +47,7 @@ export const encryptRoute = route(
       reach: encrypt,
       handle: finish,
       async atOnce(call) {
+        if (hasManyItems(call.request)) return undefined;
         const question = await read(call);
         return isLong(question) ? undefined : finish(call, await encrypt(question, makerOf(call)));
       },

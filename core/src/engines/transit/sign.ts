@@ -4,11 +4,11 @@ import { type Context, route } from '../../logical/context.ts';
 import { answerItems, attemptAll, inSteps, single, textItems } from './batch.ts';
 import { getVersions, requireKey } from './key.ts';
 import { checkOptions, signatureOptions, signItem } from './signature.ts';
-import { type Work, working } from './working.ts';
+import { type LongWork, workingLong } from './working.ts';
 
 type Call = Context<typeof transitSign> | Context<typeof transitSignAlgorithm>;
 
-async function sign({ env, view, fields }: Call): Promise<Work> {
+async function sign({ env, view, fields }: Call): Promise<LongWork> {
   const options = signatureOptions(fields);
   const key = await requireKey(view, fields.name, 'signing key not found');
   checkOptions(key, options, 'signing');
@@ -19,7 +19,6 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
     : single({ input, context });
   const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
   return {
-    isLong: true,
     async answer(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         attemptAll(env, step, async (item) => {
@@ -34,5 +33,5 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
   };
 }
 
-export const signRoute = route(transitSign, { update: working(sign) });
-export const signAlgorithmRoute = route(transitSignAlgorithm, { update: working(sign) });
+export const signRoute = route(transitSign, { update: workingLong(sign) });
+export const signAlgorithmRoute = route(transitSignAlgorithm, { update: workingLong(sign) });

@@ -61,3 +61,19 @@ test('work on many versions or derived keys gives other requests a turn after ea
     assert.ok(turns >= count, `${request}: ${turns} turns`);
   }
 });
+
+test('a batch is read once, whatever its size', async () => {
+  const { write } = await transitWorld();
+  await write('keys/signing', { type: 'ed25519' });
+  const item = { input: base64('x'), plaintext: base64('x') };
+  const { ciphertext } = await write('encrypt/k', item);
+  async function readings(path: string, length: number): Promise<number> {
+    let count = 0;
+    const batch_input = Array.from({ length }, () => ({ ...item, ciphertext }));
+    Object.defineProperty(batch_input[0], 'reference', { get: () => String(++count) });
+    await write(path, { batch_input });
+    return count;
+  }
+  for (const path of ['encrypt/k', 'decrypt/k', 'rewrap/k', 'hmac/k', 'sign/signing'])
+    assert.deepEqual([await readings(path, 1), await readings(path, 129)], [1, 1], path);
+});

@@ -6,8 +6,9 @@
 import type { Endpoint } from '@holdfast/api';
 import type { Env, Signal } from '../../base/env.ts';
 import type { Context, Handler } from '../../logical/context.ts';
-import { reaching } from '../../logical/reach.ts';
+import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
+import { hasManyItems } from './batch.ts';
 
 /** What is left to do when everything was read. It reads nothing more. */
 export type Work = {
@@ -15,12 +16,25 @@ export type Work = {
   readonly answer: (env: Env, signal?: Signal) => Promise<Response>;
 };
 
+export type LongWork = Pick<Work, 'answer'>;
+
+const THE_LONG_WAY = {
+  reach: (work: LongWork, { env, signal }: World) => work.answer(env, signal),
+  handle: async (_: unknown, answer: Response) => answer,
+};
+
+export function workingLong<E extends Endpoint>(
+  read: (context: Context<E>) => Promise<LongWork>,
+): Handler<E> {
+  return reaching<E, LongWork, Response>({ ...THE_LONG_WAY, ask: read });
+}
+
 export function working<E extends Endpoint>(read: (context: Context<E>) => Promise<Work>): Handler<E> {
   return reaching<E, Work, Response>({
+    ...THE_LONG_WAY,
     ask: read,
-    reach: (work, { env, signal }) => work.answer(env, signal),
-    handle: async (_, answer) => answer,
     async atOnce(context) {
+      if (hasManyItems(context.request)) return undefined;
       const work = await read(context);
       return work.isLong ? undefined : work.answer(context.env);
     },
