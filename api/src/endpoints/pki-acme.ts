@@ -1,16 +1,6 @@
 /** PKI: the ACME server (RFC 8555), with a directory for the mount, for each role and for each issuer. */
 import { LIST_PAGE } from './paging.ts';
-import {
-  byAnyone,
-  byToken,
-  choiceField,
-  durationField,
-  flagField,
-  ISSUER_PATH,
-  listField,
-  pkiPaths,
-  textField,
-} from './pki-fields.ts';
+import { byAnyone, byToken, field, ISSUER_PATH, pkiPaths } from './pki-fields.ts';
 
 const inDirectories = (...paths: readonly string[]) =>
   ['', 'roles/{role}/', `${ISSUER_PATH}/`, `${ISSUER_PATH}/roles/{role}/`].flatMap((before) =>
@@ -18,28 +8,26 @@ const inDirectories = (...paths: readonly string[]) =>
   );
 
 export const ACME_SETTINGS = {
-  enabled: flagField('The mount answers ACME clients. Needs the path in config/cluster.'),
-  eab_policy: choiceField(
+  enabled: field.flag('The mount answers ACME clients. Needs the path in config/cluster.'),
+  eab_policy: field.choice(
     'Whether accounts need a key from acme/new-eab.',
     'not-required',
     'new-account-required',
     'always-required',
   ),
-  default_directory_policy: {
-    ...textField('For directories without a role: sign-verbatim, forbid, or role:<name>.'),
-    default: 'sign-verbatim',
-    name: true,
-  },
-  allowed_roles: listField('Roles with a directory. * allows all.'),
-  allowed_issuers: listField('Issuers that sign for ACME. * allows all.'),
-  allow_role_ext_key_usage: flagField(
+  default_directory_policy: field.nameOr(
+    'For directories without a role: sign-verbatim, forbid, or role:<name>.',
+    'sign-verbatim',
+  ),
+  allowed_roles: field.list('Roles with a directory. * allows all.'),
+  allowed_issuers: field.list('Issuers that sign for ACME. * allows all.'),
+  allow_role_ext_key_usage: field.flag(
     'Certificates get the extended key usages of their role. Otherwise ServerAuth alone.',
   ),
-  dns_resolver: {
-    ...textField('IP address and port of the DNS server for challenges. Empty takes that of the system.'),
-    name: true,
-  },
-  max_ttl: durationField('Longest lifetime of a certificate.', '2160h'),
+  dns_resolver: field.name(
+    'IP address and port of the DNS server for challenges. Empty takes that of the system.',
+  ),
+  max_ttl: field.duration('Longest lifetime of a certificate.', '2160h'),
 } as const;
 
 export const pkiConfigAcme = pkiPaths(['config/acme'], {
@@ -71,9 +59,9 @@ export const pkiAcmeMessage = pkiPaths(
   {
     description: 'A resource of RFC 8555. The key of an account signs each request.',
     fields: {
-      protected: textField('Header of the JWS, base64url.'),
-      payload: textField('Payload of the JWS, base64url.'),
-      signature: textField('Signature of the JWS, base64url.'),
+      protected: field.text('Header of the JWS, base64url.'),
+      payload: field.text('Payload of the JWS, base64url.'),
+      signature: field.text('Signature of the JWS, base64url.'),
     },
     operations: { update: byAnyone('Send a signed ACME request') },
   },

@@ -1,15 +1,20 @@
 /** Fields that several endpoints of PKI share, and the form of an endpoint that has several paths. */
 import type { Endpoint, Field } from '../endpoint.ts';
 
-export const textField = (description: string) => ({ type: 'string', description }) as const;
-export const listField = (description: string) => ({ type: 'list', description }) as const;
-export const flagField = (description: string, value = false) =>
-  ({ type: 'bool', default: value, description }) as const;
-export const durationField = (description: string, value: string | number = 0) =>
-  ({ type: 'duration', default: value, description }) as const;
-/** The first choice is the default. */
-export const choiceField = (description: string, ...choices: readonly [string, ...string[]]) =>
-  ({ type: 'string', default: choices[0], choices, description }) as const;
+export const field = {
+  text: (description: string) => ({ type: 'string', description }) as const,
+  name: (description: string) => ({ type: 'string', description, name: true }) as const,
+  /** With `value` as its default. */
+  nameOr: (description: string, value: string) =>
+    ({ type: 'string', description, default: value, name: true }) as const,
+  list: (description: string) => ({ type: 'list', description }) as const,
+  flag: (description: string, value = false) => ({ type: 'bool', default: value, description }) as const,
+  duration: (description: string, value: string | number = 0) =>
+    ({ type: 'duration', default: value, description }) as const,
+  /** The first choice is the default. */
+  choice: (description: string, ...choices: readonly [string, ...string[]]) =>
+    ({ type: 'string', default: choices[0], choices, description }) as const,
+};
 
 export const byToken = (summary: string) => ({ summary, access: 'token' }) as const;
 export const byAnyone = (summary: string) => ({ summary, access: 'unauthenticated' }) as const;
@@ -40,7 +45,7 @@ export type PkiEndpoint<S extends Shared> = Pick<
 > & {
   readonly operations: S['operations'];
   readonly fields: S['fields'] & {
-    readonly [name in Exclude<Parameter, keyof S['fields']>]: ReturnType<typeof textField>;
+    readonly [name in Exclude<Parameter, keyof S['fields']>]: ReturnType<typeof field.text>;
   };
 };
 
@@ -62,25 +67,25 @@ export function pkiPaths<const S extends Shared>(
 export const ISSUER_PATH = 'issuer/{issuer_ref}';
 
 export const ISSUER_FIELD = {
-  issuer_ref: { ...textField(PARAMETERS.issuer_ref), default: 'default', name: true },
+  issuer_ref: { ...field.text(PARAMETERS.issuer_ref), default: 'default', name: true },
 } as const;
 
 export const CSR_FIELD = {
-  csr: { ...textField('The certificate signing request, PEM.'), public: true },
+  csr: { ...field.text('The certificate signing request, PEM.'), public: true },
 } as const;
 
 export const SUBJECT_FIELDS = {
-  organization: listField('O of the subject.'),
-  ou: listField('OU of the subject.'),
-  country: listField('C of the subject: two letters.'),
-  province: listField('ST of the subject.'),
-  locality: listField('L of the subject.'),
-  street_address: listField('Street address of the subject.'),
-  postal_code: listField('Postal code of the subject.'),
+  organization: field.list('O of the subject.'),
+  ou: field.list('OU of the subject.'),
+  country: field.list('C of the subject: two letters.'),
+  province: field.list('ST of the subject.'),
+  locality: field.list('L of the subject.'),
+  street_address: field.list('Street address of the subject.'),
+  postal_code: field.list('Postal code of the subject.'),
 } as const;
 
 export const KEY_FIELDS = {
-  key_type: choiceField('Type of the key.', 'rsa', 'ec', 'ed25519'),
+  key_type: field.choice('Type of the key.', 'rsa', 'ec', 'ed25519'),
   key_bits: {
     type: 'int',
     default: 0,
@@ -94,39 +99,39 @@ export const SIGNATURE_FIELDS = {
     default: 0,
     description: 'Hash of an RSA signature: 256, 384 or 512. 0 means 256.',
   },
-  use_pss: flagField('An RSA issuer signs with PSS.'),
+  use_pss: field.flag('An RSA issuer signs with PSS.'),
 } as const;
 
 export const USAGE_FIELDS = {
-  key_usage: listField('Key usages. DigitalSignature, KeyAgreement and KeyEncipherment when absent.'),
-  ext_key_usage: listField('Extended key usages by name, such as ServerAuth.'),
-  ext_key_usage_oids: listField('Extended key usages by object id.'),
+  key_usage: field.list('Key usages. DigitalSignature, KeyAgreement and KeyEncipherment when absent.'),
+  ext_key_usage: field.list('Extended key usages by name, such as ServerAuth.'),
+  ext_key_usage_oids: field.list('Extended key usages by object id.'),
 } as const;
 
 export const BACKDATING_FIELD = {
-  not_before_duration: durationField('A certificate is valid from so long before it was made.', 30),
+  not_before_duration: field.duration('A certificate is valid from so long before it was made.', 30),
 } as const;
 
 /** Of every request for a certificate. */
 export const WISH_FIELDS = {
-  common_name: { ...textField('Common name of the subject.'), name: true },
-  alt_names: listField('More host names and email addresses.'),
-  ip_sans: listField('IP addresses among the alternative names.'),
-  uri_sans: listField('URIs among the alternative names.'),
-  other_sans: listField('Other alternative names, each as <oid>;UTF8:<value>.'),
-  exclude_cn_from_sans: flagField('The common name stays out of the alternative names.'),
-  serial_number: textField(
+  common_name: field.name('Common name of the subject.'),
+  alt_names: field.list('More host names and email addresses.'),
+  ip_sans: field.list('IP addresses among the alternative names.'),
+  uri_sans: field.list('URIs among the alternative names.'),
+  other_sans: field.list('Other alternative names, each as <oid>;UTF8:<value>.'),
+  exclude_cn_from_sans: field.flag('The common name stays out of the alternative names.'),
+  serial_number: field.text(
     'The serialNumber attribute of the subject. The server draws the number of the certificate.',
   ),
-  ttl: durationField('Lifetime of the certificate. 0 takes that of the role or the mount.'),
-  not_after: { ...textField('End of the lifetime in place of ttl, as 2030-12-31T23:59:59Z.'), name: true },
-  format: choiceField(
+  ttl: field.duration('Lifetime of the certificate. 0 takes that of the role or the mount.'),
+  not_after: field.name('End of the lifetime in place of ttl, as 2030-12-31T23:59:59Z.'),
+  format: field.choice(
     'Encoding of the answer. pem_bundle joins key, certificate and chain.',
     'pem',
     'der',
     'pem_bundle',
   ),
-  private_key_format: choiceField(
+  private_key_format: field.choice(
     'der is PKCS#1 or SEC 1, in the encoding that format names.',
     'der',
     'pkcs8',
@@ -134,11 +139,11 @@ export const WISH_FIELDS = {
 } as const;
 
 export const URL_FIELDS = {
-  issuing_certificates: listField('Certificates name these URLs as the place of their issuer.'),
-  crl_distribution_points: listField('Certificates name these URLs as the place of their CRL.'),
-  ocsp_servers: listField('Certificates name these OCSP responders.'),
+  issuing_certificates: field.list('Certificates name these URLs as the place of their issuer.'),
+  crl_distribution_points: field.list('Certificates name these URLs as the place of their CRL.'),
+  ocsp_servers: field.list('Certificates name these OCSP responders.'),
 } as const;
 
-export const TEMPLATING_FIELD = flagField(
+export const TEMPLATING_FIELD = field.flag(
   'URLs may hold {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}}.',
 );

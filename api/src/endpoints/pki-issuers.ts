@@ -5,29 +5,26 @@ import {
   byAnyone,
   byToken,
   CSR_FIELD,
-  choiceField,
-  flagField,
+  field,
   ISSUER_FIELD,
   ISSUER_PATH,
   KEY_FIELDS,
-  listField,
   pkiPaths,
   SIGNATURE_FIELDS,
   SUBJECT_FIELDS,
   TEMPLATING_FIELD,
-  textField,
   URL_FIELDS,
   WISH_FIELDS,
 } from './pki-fields.ts';
 
-const KEY_NAME = { key_name: { ...textField('A name for the key.'), name: true } } as const;
-const ISSUER_NAME = { issuer_name: { ...textField('A name for the issuer.'), name: true } } as const;
+const KEY_NAME = { key_name: field.name('A name for the key.') } as const;
+const ISSUER_NAME = { issuer_name: field.name('A name for the issuer.') } as const;
 
 const NEW_KEY = {
   ...KEY_FIELDS,
   ...KEY_NAME,
-  managed_key_name: textField('For the type kms, which this server refuses.'),
-  managed_key_id: textField('For the type kms, which this server refuses.'),
+  managed_key_name: field.text('For the type kms, which this server refuses.'),
+  managed_key_id: field.text('For the type kms, which this server refuses.'),
 } as const;
 
 const AUTHORITY = {
@@ -35,13 +32,13 @@ const AUTHORITY = {
   ...SUBJECT_FIELDS,
   ...SIGNATURE_FIELDS,
   ...BACKDATING_FIELD,
-  key_usage: listField('Key usages beside CertSign and CRLSign.'),
+  key_usage: field.list('Key usages beside CertSign and CRLSign.'),
 } as const;
 
 const GENERATION = {
   ...AUTHORITY,
   ...NEW_KEY,
-  key_ref: { ...textField('Name or id of the key, for the type existing.'), default: 'default', name: true },
+  key_ref: field.nameOr('Name or id of the key, for the type existing.', 'default'),
 } as const;
 
 const CONSTRAINTS = {
@@ -49,14 +46,14 @@ const CONSTRAINTS = {
     type: 'int',
     description: 'How many authorities may stand below this one. -1 is no limit.',
   },
-  permitted_dns_domains: listField('The authority signs only for these domains.'),
-  excluded_dns_domains: listField('The authority never signs for these domains.'),
-  permitted_ip_ranges: listField('The authority signs only for these CIDR ranges.'),
-  excluded_ip_ranges: listField('The authority never signs for these CIDR ranges.'),
-  permitted_email_addresses: listField('The authority signs only for these mailboxes or their domains.'),
-  excluded_email_addresses: listField('The authority never signs for these mailboxes or their domains.'),
-  permitted_uri_domains: listField('The authority signs only for URIs in these domains.'),
-  excluded_uri_domains: listField('The authority never signs for URIs in these domains.'),
+  permitted_dns_domains: field.list('The authority signs only for these domains.'),
+  excluded_dns_domains: field.list('The authority never signs for these domains.'),
+  permitted_ip_ranges: field.list('The authority signs only for these CIDR ranges.'),
+  excluded_ip_ranges: field.list('The authority never signs for these CIDR ranges.'),
+  permitted_email_addresses: field.list('The authority signs only for these mailboxes or their domains.'),
+  excluded_email_addresses: field.list('The authority never signs for these mailboxes or their domains.'),
+  permitted_uri_domains: field.list('The authority signs only for URIs in these domains.'),
+  excluded_uri_domains: field.list('The authority never signs for URIs in these domains.'),
 } as const;
 
 export const pkiGenerateRoot = pkiPaths(
@@ -74,7 +71,7 @@ export const pkiGenerateIntermediate = pkiPaths(
     description: 'Makes a request for another authority to sign. cross-sign uses the key of key_ref.',
     fields: {
       ...GENERATION,
-      add_basic_constraints: flagField('The request says CA:TRUE, as Active Directory expects.'),
+      add_basic_constraints: field.flag('The request says CA:TRUE, as Active Directory expects.'),
     },
     operations: { update: byToken('Generate the CSR of an intermediate') },
   },
@@ -88,12 +85,12 @@ export const pkiSignIntermediate = pkiPaths(['root/sign-intermediate', `${ISSUER
     ...AUTHORITY,
     ...CONSTRAINTS,
     issuer_name: {
-      ...textField('Has no effect: an issuer gets its name after its import.'),
+      ...field.text('Has no effect: an issuer gets its name after its import.'),
       deprecated: true,
     },
-    use_csr_values: flagField('Subject, names and extensions come from the request.'),
-    skid: textField('The subject key identifier in hexadecimal, to match that of another certificate.'),
-    enforce_leaf_not_after_behavior: flagField(
+    use_csr_values: field.flag('Subject, names and extensions come from the request.'),
+    skid: field.text('The subject key identifier in hexadecimal, to match that of another certificate.'),
+    enforce_leaf_not_after_behavior: field.flag(
       'The issuer refuses a lifetime beyond its own, as it does for leaves.',
     ),
   },
@@ -104,8 +101,8 @@ const SELF_ISSUED = {
   description: 'Signs the self-issued certificate of another authority, and keeps its values.',
   fields: {
     ...ISSUER_FIELD,
-    certificate: { ...textField('The certificate, PEM.'), public: true },
-    require_matching_certificate_algorithms: flagField('Both keys must be of one type.'),
+    certificate: { ...field.text('The certificate, PEM.'), public: true },
+    require_matching_certificate_algorithms: field.flag('Both keys must be of one type.'),
   },
 } as const;
 
@@ -132,8 +129,8 @@ export const pkiImportIssuers = pkiPaths(
     description:
       'Each certificate becomes an issuer and finds its key. Only config/ca and import/bundle take keys.',
     fields: {
-      pem_bundle: { ...textField('Certificates and unencrypted private keys, PEM.'), sensitive: true },
-      certificate: textField('A signed certificate and its chain, PEM.'),
+      pem_bundle: { ...field.text('Certificates and unencrypted private keys, PEM.'), sensitive: true },
+      certificate: field.text('A signed certificate and its chain, PEM.'),
     },
     operations: { update: byToken('Import issuers') },
   },
@@ -147,18 +144,18 @@ export const pkiIssuers = pkiPaths(['issuers'], {
 
 export const ISSUER_SETTINGS = {
   ...ISSUER_NAME,
-  leaf_not_after_behavior: choiceField(
+  leaf_not_after_behavior: field.choice(
     'For a certificate that would outlive the issuer.',
     'err',
     'truncate',
     'permit',
     'always_enforce_err',
   ),
-  usage: listField('Any of read-only, issuing-certificates, crl-signing, ocsp-signing. All when absent.'),
-  manual_chain: listField(
+  usage: field.list('Any of read-only, issuing-certificates, crl-signing, ocsp-signing. All when absent.'),
+  manual_chain: field.list(
     'The issuers of the chain, beginning with "self". The server finds them when it is empty.',
   ),
-  revocation_signature_algorithm: textField(
+  revocation_signature_algorithm: field.text(
     'For CRLs and OCSP, such as SHA384WithRSA. Empty goes by the key.',
   ),
   ...URL_FIELDS,
@@ -193,8 +190,8 @@ export const pkiRevokeIssuer = pkiPaths([`${ISSUER_PATH}/revoke`], {
 });
 
 const DEFAULT_ISSUER = {
-  default: { ...textField('Name or id of the default issuer.'), name: true },
-  default_follows_latest_issuer: flagField('Each new issuer with a key becomes the default.'),
+  default: field.name('Name or id of the default issuer.'),
+  default_follows_latest_issuer: field.flag('Each new issuer with a key becomes the default.'),
 } as const;
 
 export const pkiConfigIssuers = pkiPaths(['config/issuers'], {
@@ -236,13 +233,16 @@ export const pkiGenerateKey = pkiPaths(
 
 export const pkiImportKey = pkiPaths(['keys/import'], {
   description: 'Issuers with the same public key can sign from then on.',
-  fields: { ...KEY_NAME, pem_bundle: { ...textField('One unencrypted private key, PEM.'), sensitive: true } },
+  fields: {
+    ...KEY_NAME,
+    pem_bundle: { ...field.text('One unencrypted private key, PEM.'), sensitive: true },
+  },
   operations: { update: byToken('Import a key') },
 });
 
 export const pkiConfigKeys = pkiPaths(['config/keys'], {
   description: 'The default key serves the requests that name none.',
-  fields: { default: { ...textField('Name or id of the default key.'), name: true } },
+  fields: { default: field.name('Name or id of the default key.') },
   operations: { read: byToken('Read the default key'), update: byToken('Set the default key') },
 });
 
@@ -258,16 +258,12 @@ export const pkiConfigUrls = pkiPaths(['config/urls'], {
 });
 
 export const CLUSTER_SETTINGS = {
-  path: {
-    ...textField(
-      'URL of this mount, as https://vault.example.com/v1/pki. Use a name that follows a failover.',
-    ),
-    name: true,
-  },
-  aia_path: {
-    ...textField('URL at which clients fetch certificates and CRLs of this mount. It may be plain http.'),
-    name: true,
-  },
+  path: field.name(
+    'URL of this mount, as https://vault.example.com/v1/pki. Use a name that follows a failover.',
+  ),
+  aia_path: field.name(
+    'URL at which clients fetch certificates and CRLs of this mount. It may be plain http.',
+  ),
 } as const;
 
 export const pkiConfigCluster = pkiPaths(['config/cluster'], {

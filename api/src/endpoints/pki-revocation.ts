@@ -1,19 +1,9 @@
 /** PKI: revocation, CRLs, OCSP, and the removal of expired certificates. */
-import {
-  byAnyone,
-  byToken,
-  choiceField,
-  durationField,
-  flagField,
-  ISSUER_PATH,
-  listField,
-  pkiPaths,
-  textField,
-} from './pki-fields.ts';
+import { byAnyone, byToken, field, ISSUER_PATH, pkiPaths } from './pki-fields.ts';
 
 const REVOKED = {
-  serial_number: { ...textField('Serial number in hexadecimal, with colons or hyphens.'), pasted: true },
-  certificate: textField(
+  serial_number: { ...field.text('Serial number in hexadecimal, with colons or hyphens.'), pasted: true },
+  certificate: field.text(
     'The certificate in place of its number, PEM. An issuer of this mount must have signed it.',
   ),
 } as const;
@@ -29,32 +19,31 @@ export const pkiRevokeWithKey = pkiPaths(['revoke-with-key'], {
   description: 'The holder of a certificate revokes it by showing its key.',
   fields: {
     ...REVOKED,
-    private_key: { ...textField('The private key of the certificate, PEM.'), sensitive: true },
+    private_key: { ...field.text('The private key of the certificate, PEM.'), sensitive: true },
   },
   revokes: 'certificate',
   operations: { update: byToken('Revoke a certificate with its key') },
 });
 
 /** Vault gives these durations back as they were written. */
-const period = (description: string, value: string) =>
-  ({ ...textField(description), default: value, name: true }) as const;
+const period = field.nameOr;
 
 export const CRL_SETTINGS = {
   expiry: period('Lifetime of a CRL.', '72h'),
-  disable: flagField('CRLs list no certificates.'),
-  auto_rebuild: flagField(
+  disable: field.flag('CRLs list no certificates.'),
+  auto_rebuild: field.flag(
     'A CRL stays the same until its grace period. Otherwise each revocation makes a new one.',
   ),
   auto_rebuild_grace_period: period('The server replaces a CRL so long before its end.', '12h'),
-  enable_delta: flagField('Delta CRLs list the revocations since the complete one. Needs auto_rebuild.'),
+  enable_delta: field.flag('Delta CRLs list the revocations since the complete one. Needs auto_rebuild.'),
   delta_rebuild_interval: period('The server replaces a delta CRL after this time.', '15m'),
-  ocsp_disable: flagField('The OCSP responder answers "unauthorized".'),
+  ocsp_disable: field.flag('The OCSP responder answers "unauthorized".'),
   ocsp_expiry: period('Lifetime of an OCSP answer. 0 names no end.', '12h'),
-  unified_crl: flagField('For clients of Vault: every CRL here covers the whole replication set.'),
-  unified_crl_on_existing_paths: flagField(
+  unified_crl: field.flag('For clients of Vault: every CRL here covers the whole replication set.'),
+  unified_crl_on_existing_paths: field.flag(
     'For clients of Vault: the unified paths and the others give the same.',
   ),
-  cross_cluster_revocation: flagField(
+  cross_cluster_revocation: field.flag(
     'For clients of Vault: every revocation here reaches the whole replication set.',
   ),
 } as const;
@@ -102,13 +91,13 @@ const OWN_LIST = {
     default: -1,
     description: 'Makes it a delta of the list with this number. -1 makes a complete one.',
   },
-  next_update: durationField('Lifetime of the list.', '72h'),
-  format: choiceField('Encoding of the answer.', 'pem', 'der'),
+  next_update: field.duration('Lifetime of the list.', '72h'),
+  format: field.choice('Encoding of the answer.', 'pem', 'der'),
 } as const;
 
 export const pkiResignCrls = pkiPaths([`${ISSUER_PATH}/resign-crls`], {
   description: 'Joins lists that this issuer signed in several places.',
-  fields: { ...OWN_LIST, crls: listField('The lists, each in PEM.') },
+  fields: { ...OWN_LIST, crls: field.list('The lists, each in PEM.') },
   operations: { update: byToken('Combine CRLs') },
 });
 
@@ -124,7 +113,7 @@ export const pkiSignRevocationList = pkiPaths([`${ISSUER_PATH}/sign-revocation-l
 
 export const pkiOcspByPost = pkiPaths(['ocsp', 'unified-ocsp'], {
   description: 'The responder of RFC 6960. The body has the type application/ocsp-request.',
-  fields: { req: textField('The request in base64, where the body is JSON.') },
+  fields: { req: field.text('The request in base64, where the body is JSON.') },
   operations: { update: byAnyone('Ask for the status of a certificate') },
 });
 
@@ -137,31 +126,31 @@ export const pkiOcspByGet = pkiPaths(['ocsp/{req...}', 'unified-ocsp/{req...}'],
 const UNUSED = 'For clients of Vault: this server stores nothing of the kind.';
 
 export const TIDY_SETTINGS = {
-  tidy_cert_store: flagField('Removes expired certificates.'),
-  tidy_revoked_certs: flagField('Removes expired certificates that were revoked, also from the CRL.'),
-  tidy_revoked_cert_issuer_associations: flagField('Counts the revoked certificates whose issuer is gone.'),
-  tidy_expired_issuers: flagField('Removes expired issuers, except the default. Their keys stay.'),
-  tidy_acme: flagField('Removes expired ACME orders and unused accounts.'),
-  tidy_cert_metadata: flagField('Removes the metadata of expired certificates.'),
-  safety_buffer: durationField('A certificate stays so long after its end.', '72h'),
-  issuer_safety_buffer: durationField('An issuer stays so long after its end.', '8760h'),
-  acme_account_safety_buffer: durationField(
+  tidy_cert_store: field.flag('Removes expired certificates.'),
+  tidy_revoked_certs: field.flag('Removes expired certificates that were revoked, also from the CRL.'),
+  tidy_revoked_cert_issuer_associations: field.flag('Counts the revoked certificates whose issuer is gone.'),
+  tidy_expired_issuers: field.flag('Removes expired issuers, except the default. Their keys stay.'),
+  tidy_acme: field.flag('Removes expired ACME orders and unused accounts.'),
+  tidy_cert_metadata: field.flag('Removes the metadata of expired certificates.'),
+  safety_buffer: field.duration('A certificate stays so long after its end.', '72h'),
+  issuer_safety_buffer: field.duration('An issuer stays so long after its end.', '8760h'),
+  acme_account_safety_buffer: field.duration(
     'An account without orders is revoked after this time, and removed after the same again.',
     '720h',
   ),
-  pause_duration: durationField('A rest after each certificate.'),
-  tidy_move_legacy_ca_bundle: flagField(UNUSED),
-  tidy_revocation_queue: flagField(UNUSED),
-  tidy_cross_cluster_revoked_certs: flagField(UNUSED),
-  tidy_cmpv2_nonce_store: flagField(UNUSED),
-  revocation_queue_safety_buffer: durationField(UNUSED, '48h'),
+  pause_duration: field.duration('A rest after each certificate.'),
+  tidy_move_legacy_ca_bundle: field.flag(UNUSED),
+  tidy_revocation_queue: field.flag(UNUSED),
+  tidy_cross_cluster_revoked_certs: field.flag(UNUSED),
+  tidy_cmpv2_nonce_store: field.flag(UNUSED),
+  revocation_queue_safety_buffer: field.duration(UNUSED, '48h'),
 } as const;
 
 export const pkiTidy = pkiPaths(['tidy'], {
   description: 'Runs in the background, and goes on after a restart or a failover.',
   fields: {
     ...TIDY_SETTINGS,
-    tidy_revocation_list: { ...flagField('The older name of tidy_revoked_certs.'), deprecated: true },
+    tidy_revocation_list: { ...field.flag('The older name of tidy_revoked_certs.'), deprecated: true },
   },
   operations: { update: byToken('Remove expired certificates') },
 });
@@ -179,21 +168,21 @@ export const pkiTidyCancel = pkiPaths(['tidy-cancel'], {
 });
 
 export const AUTO_TIDY_SETTINGS = {
-  enabled: flagField('Tidy runs by itself.'),
-  interval_duration: durationField('From the end of one run to the next.', '12h'),
+  enabled: field.flag('Tidy runs by itself.'),
+  interval_duration: field.duration('From the end of one run to the next.', '12h'),
   ...TIDY_SETTINGS,
-  min_startup_backoff_duration: durationField(
+  min_startup_backoff_duration: field.duration(
     'A run that is overdue when the server starts waits at least so long.',
     '5m',
   ),
-  max_startup_backoff_duration: durationField(
+  max_startup_backoff_duration: field.duration(
     'A run that is overdue when the server starts waits at most so long.',
     '15m',
   ),
-  maintain_stored_certificate_counts: flagField(
+  maintain_stored_certificate_counts: field.flag(
     'tidy-status counts the stored and the revoked certificates.',
   ),
-  publish_stored_certificate_count_metrics: flagField('These counts also become metrics, after each run.'),
+  publish_stored_certificate_count_metrics: field.flag('These counts also become metrics, after each run.'),
 } as const;
 
 export const pkiConfigAutoTidy = pkiPaths(['config/auto-tidy'], {
