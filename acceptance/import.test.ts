@@ -1,5 +1,6 @@
 /** How `operator import` decides between two servers. The old one is a Holdfast here; hosts/openbao has a real OpenBao. */
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { after, test } from 'node:test';
 import { exactNumber } from '@holdfast/core/base/json';
 import { run } from '../cli/src/run.ts';
@@ -89,4 +90,22 @@ test('the report advises a snapshot for what a Holdfast hides', async () => {
   const { stdout } = await moveIn(['-dry-run']);
   assert.match(stdout, /not exportable.*a snapshot/);
   assert.doesNotMatch(stdout, /-source-raw/);
+});
+
+test('equal secrets have nothing in common in the journal', async () => {
+  await old.must('POST', 'sys/mounts/plain', { type: 'kv' });
+  for (const name of ['a', 'b']) await old.must('POST', `plain/${name}`, { pin: '1234' });
+  await moveIn();
+  const uuid = async (site: typeof old, path: string) =>
+    (await site.must('GET', 'sys/mounts')).data[path].uuid;
+  const section = hash(
+    'sha256',
+    JSON.stringify([await uuid(old, 'sys/'), await uuid(here, 'plain/'), '', '']),
+  );
+  const { a, b } = (await here.must('GET', `sys/import/journal/${section.slice(0, 32)}`)).data.entries;
+  assert.deepEqual(
+    a.split(' ').filter((part: string) => b.includes(part)),
+    [],
+  );
+  assert.match((await moveIn()).stdout, /Changes: 0/);
 });

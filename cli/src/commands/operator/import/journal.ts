@@ -1,16 +1,24 @@
 /** What earlier runs brought: for each item a fingerprint of it on either server. This server keeps the journal. */
-import { hash } from 'node:crypto';
+import { createHmac, hash, randomBytes } from 'node:crypto';
 import { compactJson } from '../../../output/json.ts';
 import { mapOf, type Tree, textOf } from '../../../output/tree.ts';
 import type { Server } from './server.ts';
 
-export type Entry = { readonly source: string; readonly target: string };
+export type Entry = { readonly source: string; readonly target: string; readonly salt: string };
 
 /** Stands in the journal while a write is under way, so that the next run takes its result for an import's own. */
-export const BEGUN: Entry = { source: 'begun', target: 'begun' };
+export const BEGUN: Entry = { source: 'begun', target: 'begun', salt: '' };
 
-export function fingerprint(tree: Tree | undefined): string {
-  return hash('sha256', compactJson(tree ?? null)).slice(0, 32);
+/** Items hold secrets. With a salt for each entry, equal secrets look different, and no table of known hashes fits. */
+export function newSalt(): string {
+  return randomBytes(16).toString('base64url');
+}
+
+export function fingerprint(salt: string, tree: Tree | undefined): string {
+  return createHmac('sha256', salt)
+    .update(compactJson(tree ?? null))
+    .digest('hex')
+    .slice(0, 32);
 }
 
 export class Journal {
@@ -20,7 +28,7 @@ export class Journal {
 
   constructor(target: Server, section: readonly string[]) {
     this.#target = target;
-    this.#path = `sys/import/journal/${fingerprint(section)}`;
+    this.#path = `sys/import/journal/${hash('sha256', compactJson(section)).slice(0, 32)}`;
   }
 
   async load(): Promise<this> {
@@ -28,8 +36,8 @@ export class Journal {
     do {
       const page = await this.#target.read(this.#path, { after });
       for (const [name, text] of mapOf(page?.get('entries'))) {
-        const [source = '', target = ''] = textOf(text).split(' ');
-        this.entries.set(name, { source, target });
+        const [source = '', target = '', salt = ''] = textOf(text).split(' ');
+        this.entries.set(name, { source, target, salt });
       }
       after = textOf(page?.get('next'));
     } while (after !== '');
@@ -40,7 +48,7 @@ export class Journal {
   async record(changes: readonly (readonly [string, Entry | undefined])[]): Promise<void> {
     if (changes.length === 0) return;
     const entries = new Map(
-      changes.map(([name, entry]) => [name, entry ? `${entry.source} ${entry.target}` : '']),
+      changes.map(([name, entry]) => [name, entry ? `${entry.source} ${entry.target} ${entry.salt}` : '']),
     );
     await this.#target.write(this.#path, { entries });
   }

@@ -7,7 +7,7 @@
  *   changed, gone  changed        conflict: stays, unless -overwrite
  */
 import type { TreeMap } from '../../../output/tree.ts';
-import { BEGUN, type Entry, fingerprint, Journal } from './journal.ts';
+import { BEGUN, type Entry, fingerprint, Journal, newSalt } from './journal.ts';
 import { inParallel } from './parallel.ts';
 import type { Change } from './report.ts';
 import { type Item, isExcluded, type Place, type Section } from './section.ts';
@@ -76,12 +76,13 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   const item = isThere ? await section.load(name) : undefined;
   if (isThere && item === undefined) return undefined;
   const known = journal.entries.get(name);
-  const source = fingerprint(item?.content);
+  const salt = known?.salt ?? '';
+  const source = fingerprint(salt, item?.content);
   const path = pathOf(work, name);
   if (known?.source === source && !place.overwrites)
     return void place.report.count(place.mount, path, 'unchanged');
   const present = await presentOf(work, name);
-  const target = fingerprint(present);
+  const target = fingerprint(salt, present);
   if (known?.source === source && known.target === target)
     return void place.report.count(place.mount, path, 'unchanged');
   const isUntouched = known
@@ -106,25 +107,30 @@ async function carryOut(work: Work, steps: readonly Step[]): Promise<readonly Re
   }
   await journal.record(steps.map(({ name }) => [name, BEGUN]));
   const entries = await inParallel(steps, async (step): Promise<readonly [string, Entry | undefined]> => {
+    const salt = newSalt();
     try {
-      const entry = await apply(work, step);
+      const entry = await apply(work, step, salt);
       count(step);
       return [step.name, entry];
     } catch (error) {
       if (!(error instanceof ItemFailure)) throw error;
       refused.push({ ...step, work, reason: error.message });
       // A part of it may be written. The next run tries again, unless somebody mends the item here meanwhile.
-      return [step.name, { ...BEGUN, target: fingerprint(await presentOf(work, step.name)) }];
+      return [step.name, { ...BEGUN, salt, target: fingerprint(salt, await presentOf(work, step.name)) }];
     }
   });
   await journal.record(entries);
   return refused;
 }
 
-async function apply(work: Work, { name, item, present }: Step): Promise<Entry | undefined> {
+async function apply(work: Work, { name, item, present }: Step, salt: string): Promise<Entry | undefined> {
   if (item !== undefined) {
     await item.write(present);
-    return { source: fingerprint(item.content), target: fingerprint(await presentOf(work, name)) };
+    return {
+      salt,
+      source: fingerprint(salt, item.content),
+      target: fingerprint(salt, await presentOf(work, name)),
+    };
   }
   if (present !== undefined)
     await (work.section.remove?.(name) ?? work.place.target.delete(pathOf(work, name)));
