@@ -4,7 +4,7 @@ import type { BarrierControl } from '@holdfast/core/barrier/barrier';
 import { viewOf } from '@holdfast/core/barrier/view';
 import { assert } from '@holdfast/core/base/assert';
 import { BIT_STRING, element } from '@holdfast/core/base/der';
-import { getCatalog, pairOf } from '@holdfast/core/engines/pki/catalog';
+import { getCatalog, isHeld, pairOf } from '@holdfast/core/engines/pki/catalog';
 import { CERTIFICATE_PREFIX, getCertificate, REVOKED_PREFIX } from '@holdfast/core/engines/pki/stored';
 import { mountPrefix } from '@holdfast/core/mounts/mount';
 import { findMount } from '@holdfast/core/mounts/table';
@@ -24,7 +24,7 @@ export function certificateModel(barrier: BarrierControl, count: number): Promis
       issuers: [root],
       keys: [rootKey],
     } = await getCatalog(view);
-    assert(root !== undefined && rootKey !== undefined, 'the mount has no root');
+    assert(root !== undefined && rootKey !== undefined && isHeld(rootKey), 'the mount has no root');
     // The entry of the root would break the key order of the copies.
     view.delete(CERTIFICATE_PREFIX + root.serial);
     const { privateKey } = await pairOf(view, rootKey);

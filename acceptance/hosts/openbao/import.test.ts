@@ -102,7 +102,7 @@ test('a dry run writes nothing, and tells what the run then does and leaves behi
     'database/config/shop',
     'pki/key/ID',
     'secret/metadata/app',
-    'ssh/config/ca',
+    'ssh/issuer/ID',
     'totp/keys/shop',
     'transit/keys/locked',
   ];
@@ -162,6 +162,10 @@ test('both servers answer alike, with the same ids, accessors, version numbers a
     ...['config/shop', 'roles/reader', 'static-roles/app'].map((path) => `database/${path}`),
     ...exported.map((name) => `transit/keys/${name}`),
     'kv/deep/down/old',
+    'pki/key/of-root',
+    'pki/config/keys',
+    'ssh/config/ca',
+    'ssh/issuer/next',
     'ssh/roles/ca',
     'ssh/config/zeroaddress',
   );

@@ -142,7 +142,12 @@ export const sysImportSecretId = declare({
 const KEY = {
   ...MOUNT,
   ...ID,
-  private_key: { type: 'string', required: true, sensitive: true, description: 'The private key in PEM.' },
+  private_key: {
+    type: 'string',
+    sensitive: true,
+    description: 'The private key in PEM. Without it the mount awaits the key.',
+  },
+  name: { type: 'string', default: '', description: 'Its name.' },
 } as const;
 
 export const sysImportSshIssuer = declare({
@@ -152,7 +157,6 @@ export const sysImportSshIssuer = declare({
   description: 'Roles may name their issuer by its id.',
   fields: {
     ...KEY,
-    name: { type: 'string', default: '', description: 'Its name.' },
     public_key: { type: 'string', required: true, public: true, description: 'The public key.' },
   },
   operations: { update: { summary: 'Store an issuer.', access: 'sudo', status: 204 } },
@@ -162,8 +166,12 @@ export const sysImportPkiKey = declare({
   backend: 'sys',
   path: 'import/pki-key',
   synopsis: 'Stores a PKI key with its old id.',
-  description: 'The issuers of this key can sign from then on.',
-  fields: { ...KEY },
+  description: 'The issuers of this key can sign once the private key is here.',
+  fields: {
+    ...KEY,
+    key_type: { type: 'string', choices: ['rsa', 'ec', 'ed25519'], description: 'Type of an awaited key.' },
+    subject_key_id: { type: 'string', default: '', description: 'The mount knows an awaited key by it.' },
+  },
   operations: { update: { summary: 'Store a key.', access: 'sudo', status: 204 } },
 });
 

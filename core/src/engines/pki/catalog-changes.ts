@@ -1,13 +1,13 @@
 /** Adds and removes issuers and keys. A mount holds each certificate and each key once. */
 
 import { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
-import { concat, equalConstantTime } from '../../base/bytes.ts';
+import { concat, equalConstantTime, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import type { KeyPair } from '../../base/keys.ts';
 import { paceOf } from '../../base/pace.ts';
 import type { Certificate } from '../../x509/certificate.ts';
-import { type KeyFacts, keyFactsOf } from '../../x509/key-facts.ts';
+import { type KeyFacts, keyFactsOf, keyIdOf } from '../../x509/key-facts.ts';
 import { isSignedAnyhowBy } from '../../x509/signature.ts';
 import {
   type Catalog,
@@ -15,13 +15,15 @@ import {
   getCatalog,
   ISSUER_USAGES,
   type Issuer,
+  isHeld,
   issuerCertificate,
   keyOfIssuer,
+  type ListedKey,
   type NamedKey,
   type Place,
   shortHash,
 } from './catalog.ts';
-import { serialHex } from './encoding.ts';
+import { serialHex, withColons } from './encoding.ts';
 import { checkCount, defaultsOf } from './settings.ts';
 
 export type Added<T> = { readonly entry: T; readonly isNew: boolean };
@@ -35,18 +37,36 @@ export async function addKey(
   const { view, env } = place;
   const catalog = await getCatalog(view);
   const keyHash = shortHash(env, pair.publicKey);
-  const known = catalog.keys.find((key) => key.keyHash === keyHash);
+  const known = catalog.keys.filter(isHeld).find((key) => key.keyHash === keyHash);
   if (known !== undefined) return { entry: known, isNew: false };
+  const subjectKeyId = subjectKeyIdOf(env, pair);
+  const awaited = catalog.keys.find(
+    (key) => !isHeld(key) && (key.id === id || key.subjectKeyId === subjectKeyId),
+  );
   // Callers made the pair, or read it by keyPairIn.
-  const entry = { ...(keyFactsOf(pair.publicKey) as KeyFacts), id, name, keyHash };
+  const entry = {
+    ...(keyFactsOf(pair.publicKey) as KeyFacts),
+    id: awaited?.id ?? id,
+    name: name || (awaited?.name ?? ''),
+    keyHash,
+  };
   view.put(`key/${entry.id}`, concat(pair.publicKey, pair.privateKey));
   await changeCatalog(place, {
-    keys: checkCount('the list of keys', [...catalog.keys, entry]),
+    keys: withKey(catalog, entry),
     defaultKey: catalog.defaultKey || entry.id,
     defaultIssuer:
       catalog.defaultIssuer || (catalog.issuers.find((issuer) => issuer.keyHash === keyHash)?.id ?? ''),
   });
   return { entry, isNew: true };
+}
+
+/** The keys of the catalog, with a new or a changed one. */
+export function withKey({ keys }: Catalog, key: ListedKey): readonly ListedKey[] {
+  return checkCount('the list of keys', [...keys.filter(({ id }) => id !== key.id), key]);
+}
+
+export function subjectKeyIdOf(env: Env, { publicKey }: KeyPair): string {
+  return withColons(toHex(keyIdOf(env, publicKey)));
 }
 
 export async function addIssuer(
@@ -123,7 +143,7 @@ export async function removeIssuers(place: Place, removed: readonly Issuer[]): P
   });
 }
 
-export async function removeKeys(place: Place, removed: readonly NamedKey[]): Promise<void> {
+export async function removeKeys(place: Place, removed: readonly ListedKey[]): Promise<void> {
   const { keys, defaultKey } = await getCatalog(place.view);
   const ids = new Set(removed.map(({ id }) => id));
   for (const id of ids) place.view.delete(`key/${id}`);

@@ -34,9 +34,14 @@ export type Issuer = {
 
 export type NamedKey = KeyFacts & { readonly id: string; readonly name: string; readonly keyHash: string };
 
+/** An import brought all of this key but its secret. The key takes over id and name when it arrives. */
+export type AwaitedKey = Pick<NamedKey, 'id' | 'name' | 'type'> & { readonly subjectKeyId: string };
+
+export type ListedKey = NamedKey | AwaitedKey;
+
 export type Catalog = {
   readonly issuers: readonly Issuer[];
-  readonly keys: readonly NamedKey[];
+  readonly keys: readonly ListedKey[];
   /** Ids, or ''. */
   readonly defaultIssuer: string;
   readonly defaultKey: string;
@@ -48,6 +53,9 @@ export type Catalog = {
 export type Place = Pick<Context, 'view' | 'env'>;
 
 export const ISSUER_USAGES = ['crl-signing', 'issuing-certificates', 'ocsp-signing', 'read-only'] as const;
+
+export const KEY_AWAITED =
+  'the import left the private key at the old server; write your copy to keys/import, or import with -source-raw';
 
 const CATALOG = 'catalog';
 const NOTHING: Catalog = {
@@ -73,7 +81,7 @@ function isDefault(reference: string): boolean {
   return reference.toLowerCase() === 'default';
 }
 
-function referred<T extends Issuer | NamedKey>(
+function referred<T extends Issuer | ListedKey>(
   all: readonly T[],
   defaultId: string,
   reference: string,
@@ -88,7 +96,7 @@ export function findIssuer(catalog: Catalog, reference = 'default'): Issuer | un
   return referred(catalog.issuers, catalog.defaultIssuer, reference);
 }
 
-export function findKey(catalog: Catalog, reference = 'default'): NamedKey | undefined {
+export function findKey(catalog: Catalog, reference = 'default'): ListedKey | undefined {
   return referred(catalog.keys, catalog.defaultKey, reference);
 }
 
@@ -106,12 +114,16 @@ export function requireIssuer(catalog: Catalog, reference = 'default', before?: 
   return findIssuer(catalog, reference) ?? missing('issuer', reference, before);
 }
 
-export function requireKey(catalog: Catalog, reference = 'default', before?: string): NamedKey {
+export function requireKey(catalog: Catalog, reference = 'default', before?: string): ListedKey {
   return findKey(catalog, reference) ?? missing('key', reference, before);
 }
 
+export function isHeld(key: ListedKey): key is NamedKey {
+  return 'keyHash' in key;
+}
+
 export function keyOfIssuer({ keys }: Catalog, issuer: Issuer): NamedKey | undefined {
-  return keys.find(({ keyHash }) => keyHash === issuer.keyHash);
+  return keys.find((key): key is NamedKey => isHeld(key) && key.keyHash === issuer.keyHash);
 }
 
 export function authorityOf({ subjectHash, keyHash }: Issuer): string {
@@ -168,7 +180,7 @@ export function chainDers(view: Tx, chain: readonly Issuer[]): Promise<readonly 
 }
 
 /** The answer to a LIST of issuers or keys. */
-export function listById<T extends Issuer | NamedKey>(
+export function listById<T extends Issuer | ListedKey>(
   all: readonly T[],
   page: Page,
   info: (one: T) => Json,

@@ -11,7 +11,7 @@ import { newSerial, signCertificate } from '../../x509/sign.ts';
 import { algorithmFor } from '../../x509/signature.ts';
 import { writeSigningRequest } from '../../x509/signing-request.ts';
 import { authorityProfile, authorityRole, authorityWarnings } from './authority-profile.ts';
-import { findIssuer, freeName, getCatalog, pairOf, requireKey } from './catalog.ts';
+import { findIssuer, freeName, getCatalog, isHeld, KEY_AWAITED, pairOf, requireKey } from './catalog.ts';
 import { addIssuer, addKey } from './catalog-changes.ts';
 import { inBundle, inFormat, shownPrivateKey, withColons } from './encoding.ts';
 import { followLatest } from './import.ts';
@@ -53,6 +53,7 @@ async function keySource({
       'invalid parameter for the kms/existing path parameter, key_type nor key_bits arguments can be set in this mode',
     );
   const key = requireKey(catalog, fields.key_ref, 'failed to lookup public key from existing key: ');
+  if (!isHeld(key)) throw badRequest(KEY_AWAITED);
   return { key, pair: await pairOf(view, key) };
 }
 

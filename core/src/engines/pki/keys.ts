@@ -7,24 +7,25 @@ import {
   pkiKey,
   pkiKeys,
 } from '@holdfast/api/endpoints/pki-issuers';
-import { toHex } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
-import { keyIdOf, traditionalKey } from '../../x509/key-facts.ts';
+import { traditionalKey } from '../../x509/key-facts.ts';
 import {
   changeCatalog,
   findKey,
   freeName,
   getCatalog,
+  isHeld,
+  KEY_AWAITED,
+  type ListedKey,
   listById,
-  type NamedKey,
   pairOf,
   requireKey,
 } from './catalog.ts';
-import { addKey, removeKeys } from './catalog-changes.ts';
-import { pemOf, withColons } from './encoding.ts';
+import { addKey, removeKeys, subjectKeyIdOf, withKey } from './catalog-changes.ts';
+import { pemOf } from './encoding.ts';
 import { importedBlocks, importedPair } from './import.ts';
 import { type KeyPlan, noManagedKeys, wantedKey, withNewKey } from './new-key.ts';
 import { type Call, warningsOf } from './settings.ts';
@@ -42,7 +43,7 @@ export const keyRoutes: readonly Route[] = [
   })),
 ];
 
-function shown({ id, name, type }: NamedKey): Json {
+function shown({ id, name, type }: ListedKey): Json {
   return { key_id: id, key_name: name, key_type: type };
 }
 
@@ -56,15 +57,16 @@ async function list({ view, fields }: Call<typeof pkiKeys>): Promise<Response> {
 
 async function read({ view, env, fields }: Call<typeof pkiKey>): Promise<Response> {
   const key = requireKey(await getCatalog(view), fields.key_ref);
-  const { publicKey } = await pairOf(view, key);
-  return { data: { ...shown(key), subject_key_id: withColons(toHex(keyIdOf(env, publicKey))) } };
+  if (!isHeld(key))
+    return { data: { ...shown(key), subject_key_id: key.subjectKeyId }, warnings: [KEY_AWAITED] };
+  return { data: { ...shown(key), subject_key_id: subjectKeyIdOf(env, await pairOf(view, key)) } };
 }
 
 async function rename(call: Call<typeof pkiKey>): Promise<Response> {
   const catalog = await getCatalog(call.view);
   const old = requireKey(catalog, call.fields.key_ref);
   const key = { ...old, name: freeName(catalog, 'key', call.fields.key_name, old.id) };
-  await changeCatalog(call, { keys: catalog.keys.map((other) => (other === old ? key : other)) });
+  await changeCatalog(call, { keys: withKey(catalog, key) });
   return {
     data: shown(key),
     warnings: warningsOf(
@@ -78,7 +80,7 @@ async function remove(call: Call<typeof pkiKey>): Promise<Response> {
   const catalog = await getCatalog(call.view);
   const key = findKey(catalog, call.fields.key_ref);
   if (key === undefined) return NO_CONTENT;
-  const user = catalog.issuers.find(({ keyHash }) => keyHash === key.keyHash);
+  const user = catalog.issuers.find(({ keyHash }) => isHeld(key) && keyHash === key.keyHash);
   if (user !== undefined) throw badRequest(`Failed to Delete Key.  Key in Use by Issuer: ${user.id}`);
   await removeKeys(call, [key]);
   return {
@@ -106,11 +108,13 @@ async function generate(call: Call<typeof pkiGenerateKey>, path: string): Promis
 }
 
 async function importKey(call: Call<typeof pkiImportKey>): Promise<Response> {
-  const name = freeName(await getCatalog(call.view), 'key', call.fields.key_name);
+  const catalog = await getCatalog(call.view);
   const [block, ...more] = importedBlocks(call.fields.pem_bundle ?? '');
   if (block === undefined || more.length > 0)
     throw badRequest('only a single key can be present within the pem_bundle for importing');
-  const { entry, isNew } = await addKey(call, await importedPair(call.env, block, 0), name);
+  const { entry, isNew } = await addKey(call, await importedPair(call.env, block, 0), call.fields.key_name);
+  // An awaited key may come under its own name.
+  freeName(catalog, 'key', call.fields.key_name, isNew ? entry.id : '');
   return {
     data: shown(entry),
     warnings: warningsOf(!isNew && 'Key already imported, use key/ endpoint to update name.'),

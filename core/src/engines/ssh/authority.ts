@@ -12,6 +12,7 @@ import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
 import {
   DEFAULT_REF,
+  findByKey,
   findIssuer,
   getIssuers,
   type Issuer,
@@ -29,15 +30,23 @@ import { givenKey } from './openssh/wire.ts';
 type Given = Fields<typeof sshConfigCa>;
 type Halves = Pick<Issuer, 'publicKey' | 'privateKey'>;
 
+const CONFIGURED = 'keys are already configured; delete them before reconfiguring';
+
 const configure = reaching<typeof sshConfigCa, Given, Halves>({
   async ask({ view, fields }) {
-    await unconfigured(view);
+    await unconfigured(view, fields);
     return fields;
   },
   reach: halvesOf,
   async handle({ view, env, fields }, halves) {
-    const id = uuid(env.entropy);
-    putIssuers(view, { ...withIssuer(await unconfigured(view), { ...halves, id, name: '' }), defaultId: id });
+    const before = await unconfigured(view, fields);
+    const awaiting = findIssuer(before, DEFAULT_REF);
+    if (awaiting && awaiting !== findByKey(before, halves.publicKey)) throw badRequest(CONFIGURED);
+    const issuer = {
+      ...(awaiting ?? { ...halves, id: uuid(env.entropy), name: '' }),
+      privateKey: halves.privateKey,
+    };
+    putIssuers(view, { ...withIssuer(before, issuer), defaultId: issuer.id });
     return fields.private_key ? NO_CONTENT : { data: { public_key: halves.publicKey } };
   },
 });
@@ -47,9 +56,10 @@ const add = reaching<typeof sshIssuersImport, Given, Halves>({
   reach: halvesOf,
   async handle({ view, env, fields }, halves) {
     const before = await getIssuers(view);
-    const digits = halves.publicKey.split(/\s+/)[1];
-    const known = before.all.find(({ publicKey }) => publicKey.split(/\s+/)[1] === digits);
-    const issuer = known ?? { ...halves, id: uuid(env.entropy), name: fields.issuer_name ?? '' };
+    const known = findByKey(before, halves.publicKey);
+    const issuer = known
+      ? { ...known, privateKey: halves.privateKey }
+      : { ...halves, id: uuid(env.entropy), name: fields.issuer_name ?? '' };
     putIssuers(view, { ...withIssuer(before, issuer), ...(fields.set_default && { defaultId: issuer.id }) });
     const warnings = ['An issuer with the provided public key already exists, returning the existing issuer'];
     return { data: shownIssuer(issuer), ...(known && { warnings }) };
@@ -79,15 +89,19 @@ export function submittedHalves({ crypto }: Env, publicText: string, privateText
   const pair = givenKey('Unable to parse private_key as an SSH private key', privateText, (file) =>
     readPrivateKey(crypto.keys, file),
   );
-  const line = publicKeyLine(
-    givenKey('Unable to parse public_key as an SSH public key', publicText, readPublicKey),
-  );
-  if (line !== publicKeyLine(pair.publicKey))
+  const publicKey = submittedLine(publicText);
+  if (publicKeyLine(readPublicKey(publicKey)) !== publicKeyLine(pair.publicKey))
     throw badRequest('public_key is not the public half of private_key');
+  return { publicKey, privateKey: toBase64(pair.privateKey) };
+}
+
+export function submittedLine(text: string): string {
+  const line = publicKeyLine(
+    givenKey('Unable to parse public_key as an SSH public key', text, readPublicKey),
+  );
   // Terraform compares the text with what it gave, and hosts trust every line of it.
-  const given = withoutMark(publicText);
-  const isPlain = given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd());
-  return { publicKey: isPlain ? given : line, privateKey: toBase64(pair.privateKey) };
+  const given = withoutMark(text);
+  return given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd()) ? given : line;
 }
 
 async function halvesOf(given: Given, world: World): Promise<Halves> {
@@ -106,9 +120,10 @@ async function halvesOf(given: Given, world: World): Promise<Halves> {
   return { publicKey: publicKeyLine(pair.publicKey), privateKey: toBase64(pair.privateKey) };
 }
 
-async function unconfigured(view: Tx): Promise<Issuers> {
+/** An authority without its private half takes that half. */
+async function unconfigured(view: Tx, given: Given): Promise<Issuers> {
   const issuers = await getIssuers(view);
-  if (findIssuer(issuers, DEFAULT_REF))
-    throw badRequest('keys are already configured; delete them before reconfiguring');
+  const present = findIssuer(issuers, DEFAULT_REF);
+  if (present && (present.privateKey || !given.private_key)) throw badRequest(CONFIGURED);
   return issuers;
 }

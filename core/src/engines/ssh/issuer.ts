@@ -10,7 +10,7 @@ export type Issuer = {
   readonly name: string;
   /** The line as it was given, with its comment. */
   readonly publicKey: string;
-  /** PKCS#8 DER as base64. Secret. */
+  /** PKCS#8 DER as base64. Secret. Empty where an import could bring only the public half. */
   readonly privateKey: string;
 };
 
@@ -35,6 +35,11 @@ export function putIssuers(view: Tx, issuers: Issuers): void {
 export function findIssuer({ all, defaultId }: Issuers, ref: string): Issuer | undefined {
   const wanted = ref.toLowerCase() === DEFAULT_REF ? defaultId : lowerUuid(ref);
   return all.find(({ id }) => id === wanted) ?? all.find(({ name }) => name === ref);
+}
+
+export function findByKey({ all }: Issuers, line: string): Issuer | undefined {
+  const digits = line.split(/\s+/)[1];
+  return all.find(({ publicKey }) => publicKey.split(/\s+/)[1] === digits);
 }
 
 /** Refusal 400 when there is none. */

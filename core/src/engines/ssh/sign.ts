@@ -82,6 +82,10 @@ async function approve<Key extends KeyShape>(
   };
   const terms = termsOf(application);
   const issuer = issuerOf(await getIssuers(call.view), role.issuer_ref ?? DEFAULT_REF);
+  if (issuer.privateKey === '')
+    throw badRequest(
+      'the import brought only the public key of this authority; write both halves to issuers/import, or import with -source-raw',
+    );
   const signer = {
     privateKey: fromBase64(issuer.privateKey) ?? EMPTY,
     publicKey: readPublicKey(issuer.publicKey),

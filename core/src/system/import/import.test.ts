@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import { mountedWorld } from '../../kernel/testing/mounted.ts';
 import type { Json } from '../../logical/request.ts';
+import { addMount } from '../../mounts/lifecycle.ts';
 import { importRoutes } from './routes.ts';
 
 async function importing() {
-  const { ask } = await mountedWorld(importRoutes);
+  const { ask, store, deps } = await mountedWorld(importRoutes);
   return {
+    mount: (path: string, type: string) =>
+      store.transact((tx) => addMount(tx, deps, { table: 'mounts', path, type })),
     write: (path: string, body: Json) => ask('update', path, { body }),
     read: async (path: string, query = {}) => Object((await ask('read', path, { query })).data),
   };
@@ -69,4 +73,49 @@ test('a large group arrives in several requests, and a large journal in pages', 
     [Object.keys({ ...first.entries, ...last.entries }).sort(), last.next],
     [ids.slice(0, 600), ''],
   );
+});
+
+test('a PKI key without its secret keeps id and name for the copy that comes later', async () => {
+  const { write, read, mount } = await importing();
+  for (const path of ['old', 'pki']) await mount(path, 'pki');
+  const made = Object((await write('old/keys/generate/exported', { key_type: 'ec', key_name: 'k' })).data);
+  const shown = await read('old/key/k');
+  const bring = () => write('sys/import/pki-key', { ...shown, mount: 'pki', id: made.key_id, name: 'k' });
+  const root = () => write('pki/root/generate/existing', { key_ref: 'k', common_name: 'Root' });
+  await bring();
+  assert.deepEqual(await read('pki/key/k'), shown);
+  assert.match(String((await root()).errors), /write your copy/);
+  await write('pki/keys/import', { pem_bundle: made.private_key, key_name: 'k' });
+  await bring();
+  assert.equal(Object((await root()).data).key_id, made.key_id);
+});
+
+test('an SSH authority without its secret shows its public key, and takes only its own private one', async () => {
+  const { write, read, mount } = await importing();
+  const [own, other] = [1, 2].map(() => {
+    const { privateKey, publicKey } = generateKeyPairSync('ed25519');
+    const point = publicKey.export({ type: 'spki', format: 'der' }).subarray(-32);
+    return {
+      public_key: `ssh-ed25519 ${Buffer.concat([Buffer.from('\0\0\0\vssh-ed25519\0\0\0 '), point]).toString('base64')}`,
+      private_key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
+    };
+  });
+  const half = { public_key: own?.public_key };
+  for (const [at, path] of Object.entries({ a: 'config/ca', b: 'issuers/import' })) {
+    await mount(at, 'ssh');
+    const bring = () => write('sys/import/ssh-issuer', { ...half, mount: at, id: 'i' });
+    await bring();
+    await write(`${at}/roles/r`, {
+      key_type: 'ca',
+      allow_user_certificates: true,
+      allow_empty_principals: true,
+    });
+    assert.deepEqual(await read(`${at}/config/ca`), half);
+    assert.match(String((await write(`${at}/sign/r`, half)).errors), /only the public key/);
+    for (const body of [{}, { ...other }])
+      assert.match(String((await write(`${at}/config/ca`, body)).errors), /already configured/);
+    await write(`${at}/${path}`, { ...own });
+    await bring();
+    assert.equal((await write(`${at}/sign/r`, half)).status, 200);
+  }
 });

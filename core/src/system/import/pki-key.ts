@@ -1,24 +1,63 @@
 /** sys/import/pki-key. */
 import { sysImportPkiKey } from '@holdfast/api/endpoints/sys-import';
 import { badRequest } from '../../base/refusal.ts';
-import { findKey, getCatalog } from '../../engines/pki/catalog.ts';
-import { addKey } from '../../engines/pki/catalog-changes.ts';
+import {
+  type AwaitedKey,
+  changeCatalog,
+  findKey,
+  freeName,
+  getCatalog,
+  isHeld,
+  type NamedKey,
+  type Place,
+} from '../../engines/pki/catalog.ts';
+import { addKey, withKey } from '../../engines/pki/catalog-changes.ts';
 import { blocksIn } from '../../engines/pki/encoding.ts';
 import { importedPair } from '../../engines/pki/import.ts';
-import { systemRoute } from '../../kernel/core.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
 import { idOf, placeAt } from './given.ts';
 
 export const pkiKeyRoute = systemRoute(sysImportPkiKey, {
   async update({ tx, env, fields }) {
     const { view } = await placeAt(tx, fields.mount, 'pki');
+    const place = { view, env };
     const id = idOf(fields.id);
-    const [block] = blocksIn(fields.private_key);
-    if (block === undefined) throw badRequest('private_key holds no PEM block');
-    const holder = findKey(await getCatalog(view), id);
-    const { entry, isNew } = await addKey({ view, env }, await importedPair(env, block, 0), '', id);
-    if (entry.id !== id) throw badRequest(`the mount has this key as ${entry.id}`);
-    if (isNew && holder !== undefined) throw badRequest('another key has this id');
+    const known = findKey(await getCatalog(view), id);
+    const held = known && isHeld(known) ? known : undefined;
+    const key = fields.private_key
+      ? await privateKey(place, id, fields.private_key, held)
+      : (held ?? awaitedKey(fields));
+    const catalog = await getCatalog(view);
+    const name = freeName(catalog, 'key', fields.name, id);
+    await changeCatalog(place, { keys: withKey(catalog, { ...key, name }) });
     return NO_CONTENT;
   },
 });
+
+async function privateKey(
+  place: Place,
+  id: string,
+  pem: string,
+  held: NamedKey | undefined,
+): Promise<NamedKey> {
+  const [block] = blocksIn(pem);
+  if (block === undefined) throw badRequest('private_key holds no PEM block');
+  const { entry, isNew } = await addKey(place, await importedPair(place.env, block, 0), '', id);
+  if (entry.id !== id) throw badRequest(`the mount has this key as ${entry.id}`);
+  if (isNew && held !== undefined) throw badRequest('another key has this id');
+  return entry;
+}
+
+function awaitedKey({
+  id,
+  name,
+  key_type: type,
+  subject_key_id,
+}: SystemContext<typeof sysImportPkiKey>['fields']): AwaitedKey {
+  if (type !== 'rsa' && type !== 'ec' && type !== 'ed25519')
+    throw badRequest('a key without private_key needs its key_type');
+  if (!/^[0-9a-f:]{0,128}$/i.test(subject_key_id))
+    throw badRequest('subject_key_id must be hexadecimal, with colons');
+  return { id, name, type, subjectKeyId: subject_key_id.toLowerCase() };
+}

@@ -1,4 +1,4 @@
-/** PKI: issuers under their old ids, certificates with their revocations, roles, settings, and from sys/raw the keys. */
+/** PKI: issuers under their old ids, certificates with their revocations, roles, settings, and from sys/raw the private keys. */
 import { pkiRole } from '@holdfast/api/endpoints/pki';
 import { pkiConfigAcme } from '@holdfast/api/endpoints/pki-acme';
 import {
@@ -9,7 +9,7 @@ import {
 } from '@holdfast/api/endpoints/pki-issuers';
 import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-revocation';
 import { numberOf, textOf } from '../../../../output/tree.ts';
-import { pick, without } from '../members.ts';
+import { pick, plus, without } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
 import { listed, named, reference, single } from '../settings.ts';
 
@@ -44,7 +44,7 @@ export async function* pki(place: Place): AsyncIterable<Section> {
       'the old server lists no issuers, as Vault before 1.11; upgrade it, or import your copy of the authority',
     );
   }
-  for (const endpoint of [...pkiConfigIssuers, ...(place.raw ? pkiConfigKeys : [])]) {
+  for (const endpoint of [...pkiConfigIssuers, ...pkiConfigKeys]) {
     yield reference(place, endpoint, 'default');
   }
   yield certificates(place);
@@ -59,23 +59,23 @@ export async function* pki(place: Place): AsyncIterable<Section> {
   }
 }
 
-async function keyOf({ target, report, mount, raw }: Place, id: string): Promise<Item | undefined> {
+async function keyOf(place: Place, id: string): Promise<Item | undefined> {
+  const { target, report, mount, raw } = place;
   const path = `${mount}key/${id}`;
+  const shown = await listed(place, `key/${id}`);
+  if (shown === undefined) return undefined;
+  if (shown.has('managed_key_id'))
+    return report.leave(path, 'an HSM or a KMS holds the key; make a new issuer here');
   if (raw === undefined)
-    return report.leave(
+    report.leave(
       path,
       'the private key is hidden, so its issuer signs nothing here; write your copy to keys/import, or give -source-raw',
     );
-  const content = pick(await raw.json(`config/key/${id}`), ['name', 'private_key']);
-  if (!textOf(content.get('private_key')).includes('PRIVATE KEY'))
-    return report.leave(path, 'an HSM or a KMS holds the key; make a new issuer here');
-  return {
-    content,
-    async write() {
-      await target.write('sys/import/pki-key', { mount, id, private_key: content.get('private_key') });
-      await target.write(path, { key_name: content.get('name') });
-    },
-  };
+  const content = plus(pick(shown, ['key_type', 'subject_key_id']), {
+    name: shown.get('key_name'),
+    private_key: (await raw?.json(`config/key/${id}`))?.get('private_key'),
+  });
+  return { content, write: () => target.write('sys/import/pki-key', plus(content, { mount, id })) };
 }
 
 async function issuerOf(place: Place, id: string): Promise<Item | undefined> {

@@ -1,56 +1,70 @@
-/** SSH roles, and from sys/raw the authority of Vault or the issuers of OpenBao. */
+/** SSH roles, and the authority of Vault or the issuers of OpenBao. Only sys/raw shows their private keys. */
+import { randomUUID } from 'node:crypto';
 import { sshConfigCa, sshConfigIssuers, sshRole, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
-import { pick, plus } from '../members.ts';
-import type { RawStorage } from '../raw-storage.ts';
+import type { Tree } from '../../../../output/tree.ts';
 import type { Place, Section } from '../section.ts';
-import { named, reference, single } from '../settings.ts';
+import { listed, named, reference, single } from '../settings.ts';
+
+const HIDDEN_KEY =
+  'the private key is hidden, so the authority signs nothing here; write your copy to issuers/import, or give -source-raw';
 
 export async function* ssh(place: Place): AsyncIterable<Section> {
-  const { source, report, mount, raw } = place;
   yield named(place, sshRole);
   yield reference(place, sshZeroAddress, 'roles');
-  const ids = await source.list(`${mount}issuers`);
-  if (raw !== undefined) {
-    yield issuers(place, raw, ids);
-    yield ids.length > 0 ? reference(place, sshConfigIssuers, 'default') : authority(place, raw);
-  } else if (ids.length > 0 || (await source.read(`${mount}config/ca`))) {
-    report.leave(
-      `${mount}config/ca`,
-      'the private key is hidden; submit your copy, let the hosts trust a new one, or give -source-raw',
-    );
-  }
+  const ids = await place.source.list(`${place.mount}issuers`);
+  yield issuers(place, ids);
+  yield ids.length > 0 ? reference(place, sshConfigIssuers, 'default') : authority(place);
 }
 
-function issuers({ target, mount }: Place, raw: RawStorage, ids: readonly string[]): Section {
+function issuers(place: Place, ids: readonly string[]): Section {
+  const { target, mount } = place;
   return {
     folder: 'issuer/',
     names: async () => ids,
     async load(id) {
-      const content = pick(await raw.json(`config/issuer/${id}`), [
-        'id',
-        'name',
-        'public_key',
-        'private_key',
-      ]);
-      return { content, write: () => target.write('sys/import/ssh-issuer', plus(content, { mount })) };
+      const content = await keyAt(place, `issuer/${id}`, `config/issuer/${id}`, 'private_key');
+      return (
+        content && { content, write: () => target.write('sys/import/ssh-issuer', { ...content, mount, id }) }
+      );
     },
   };
 }
 
-function authority(place: Place, raw: RawStorage): Section {
-  const half = async (which: string) => (await raw.json(`config/ca_${which}_key`)).get('key');
+function authority(place: Place): Section {
+  const { target, mount } = place;
   return {
     ...single(place, sshConfigCa),
     isBuiltIn: () => false,
     async load(path) {
-      const content = { public_key: await half('public'), private_key: await half('private') };
-      return {
-        content,
-        async write(present) {
-          if (present !== undefined) await place.target.delete(`${place.mount}issuer/default`);
-          await place.target.write(place.mount + path, content);
-        },
-      };
+      const content = await keyAt(place, path, 'config/ca_private_key', 'key');
+      return (
+        content && {
+          content,
+          async write() {
+            const id = (await target.read(`${mount}config/issuers`))?.get('default') ?? randomUUID();
+            await target.write('sys/import/ssh-issuer', { ...content, mount, id });
+            await target.write(`${mount}config/issuers`, { default: id });
+          },
+        }
+      );
     },
   };
+}
+
+/** The private half is `member` of the storage's `entry`. */
+async function keyAt(
+  place: Place,
+  path: string,
+  entry: string,
+  member: string,
+): Promise<Record<string, Tree | undefined> | undefined> {
+  const { raw, report, mount } = place;
+  const shown = await listed(place, path);
+  return (
+    shown && {
+      name: shown.get('issuer_name'),
+      public_key: shown.get('public_key'),
+      private_key: raw ? (await raw.json(entry)).get(member) : report.leave(mount + path, HIDDEN_KEY),
+    }
+  );
 }
