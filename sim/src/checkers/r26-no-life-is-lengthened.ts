@@ -7,7 +7,8 @@ const FREEZE_MS_MAX = 12_000;
 
 export const R26: Invariant = {
   id: 'R26',
-  sentence: 'No restart, failover or jump of a clock lengthens a token by more than the clocks differ.',
+  sentence:
+    'No restart, failover or jump of a clock lengthens a token by more than the clocks differ, unless `token_grace` is on.',
   watch: (world) => {
     let lowest = Number.POSITIVE_INFINITY;
     let highest = Number.NEGATIVE_INFINITY;
