@@ -1,6 +1,5 @@
 /** Network addresses as Vault's configuration writes them: `127.0.0.1:8200`, `[::]:8200`, `:8200`, CIDR lists. */
 import { BlockList, isIP } from 'node:net';
-import { networkInterfaces } from 'node:os';
 
 export const API_PORT = 8200;
 export const CLUSTER_PORT = 8201;
@@ -73,34 +72,4 @@ export function addressIn(set: BlockList, address: string): boolean {
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '');
   const family = isIP(plain);
   return family !== 0 && set.check(plain, family === 6 ? 'ipv6' : 'ipv4');
-}
-
-const PRIVATE: readonly string[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10'];
-
-/**
- * Fills in the address templates of Vault that operators use: `{{ GetPrivateIP }}`, `{{ GetPublicIP }}` and
- * `{{ GetInterfaceIP "eth0" }}`. Throws Error with a sentence when there is no such address or template.
- */
-export function fillAddressTemplate(text: string): string {
-  return text.replace(/\{\{\s*(.*?)\s*\}\}/g, (_, call: string) => {
-    const named = /^GetInterfaceIP\s+"([^"]+)"$/.exec(call);
-    const set = parseAddressSet(PRIVATE);
-    if (!(set instanceof BlockList)) throw new Error('the private ranges are malformed');
-    const all = Object.entries(networkInterfaces())
-      .filter(([name]) => named === null || name === named[1])
-      .flatMap(([, addresses]) => addresses ?? [])
-      .filter((address) => address.family === 'IPv4' && (named !== null || !address.internal))
-      .map((address) => address.address);
-    let found: string[];
-    if (named !== null) found = all;
-    else if (call === 'GetPrivateIP') found = all.filter((address) => addressIn(set, address));
-    else if (call === 'GetPublicIP') found = all.filter((address) => !addressIn(set, address));
-    else
-      throw new Error(
-        `unknown address template "{{ ${call} }}"; GetPrivateIP, GetPublicIP and GetInterfaceIP are known`,
-      );
-    const [first] = found;
-    if (first === undefined) throw new Error(`no address found for "{{ ${call} }}"`);
-    return first;
-  });
 }

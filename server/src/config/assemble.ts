@@ -4,6 +4,7 @@ import { assert } from '@holdfast/core/base/assert';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address.ts';
+import { fillAddressTemplate } from './address-template.ts';
 import { parseBool } from './block-reader.ts';
 import { databaseOf } from './database-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
@@ -172,7 +173,7 @@ function addressesOf(
     placed: Placed<string> | undefined,
   ): URL | undefined => {
     const variable = variables.find((name) => (environment[name] ?? '') !== '');
-    const text = variable === undefined ? (placed?.value ?? '') : (environment[variable] ?? '');
+    const text = variable === undefined ? (placed?.value ?? '') : filledFrom(variable, environment, findings);
     if (text === '') return undefined;
     const url = parseAddress(text);
     if (url === undefined) {
@@ -200,6 +201,16 @@ function addressesOf(
   // The cluster port always speaks TLS, whatever the address says (Vault rewrites it as well).
   const clusterAddr = cluster === undefined ? derivedClusterAddr(apiAddr) : addressText(cluster, 'https:');
   return { apiAddr, clusterAddr };
+}
+
+/** '' after a mistake. */
+function filledFrom(variable: string, environment: Environment, findings: Findings): string {
+  try {
+    return fillAddressTemplate(environment[variable] ?? '');
+  } catch (error) {
+    findings.outsideProblem(`${variable}: ${error instanceof Error ? error.message : String(error)}`);
+    return '';
+  }
 }
 
 function parseAddress(text: string): URL | undefined {

@@ -4,14 +4,8 @@ import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
 import { REQUEST_BODY_BYTES_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { accountId } from './accounts.ts';
-import {
-  API_PORT,
-  fillAddressTemplate,
-  hostPortText,
-  isLoopback,
-  parseAddressSet,
-  parseHostPort,
-} from './address.ts';
+import { API_PORT, hostPortText, isLoopback, parseAddressSet, parseHostPort } from './address.ts';
+import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Findings, Place, Placed } from './place.ts';
 import { type ProxyProtocolConfig, readProxyProtocol } from './proxy-protocol.ts';

@@ -79,7 +79,7 @@ test('a mistake at the top of the file is reported with its place and a hint', (
     ],
     [
       'api_addr = "http://{{ GetPrivatIP }}:8200"',
-      '1:1: unknown address template "{{ GetPrivatIP }}"; GetPrivateIP, GetPublicIP and GetInterfaceIP are known',
+      '1:1: address template "{{ GetPrivatIP }}": unknown function "GetPrivatIP"; did you mean "GetPrivateIP"?',
     ],
     [
       'enable_unauthenticated_access = ["rekei"]',

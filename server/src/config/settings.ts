@@ -7,7 +7,7 @@ import { member } from '@holdfast/core/base/hcl/blocks';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import type { WriteLeaseSettings } from '@holdfast/core/replication/safety/settings';
 import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
-import { fillAddressTemplate } from './address.ts';
+import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader, parseBool } from './block-reader.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
