@@ -171,10 +171,30 @@ async function runCommand(
   }
 }
 
-/** Any command may meet a fenced cluster, whose refusal names only the steps of Vault's API. */
+/** Failures that any command may meet, and whose text names no remedy of the command line. */
+const WAYS_OUT: readonly (readonly [RegExp, string])[] = [
+  [
+    /\* this cluster is fenced: /,
+    '"{program} operator dr follow" makes this cluster a standby of the one that serves, in one step.',
+  ],
+  // Only at the end of the text: a command with other flags for TLS has added its own remedy.
+  [
+    /x509: certificate signed by unknown authority$/,
+    'Set VAULT_CACERT or -ca-cert to the PEM file of the authority that signed the certificate of the server.',
+  ],
+  [
+    /x509: Hostname\/IP does not match .*$/,
+    'Call the server by a name in its certificate, or give that name in VAULT_TLS_SERVER_NAME or -tls-server-name.',
+  ],
+  [
+    /server gave HTTP response to HTTPS client$/,
+    'The server speaks plain HTTP: begin VAULT_ADDR or -address with http://.',
+  ],
+];
+
 function withWayOut(message: string, program: string): string {
-  if (!message.includes('* this cluster is fenced: ')) return message;
-  return `${message.trimEnd()}\n\n"${program} operator dr follow" makes this cluster a standby of the one that serves, in one step.`;
+  const way = WAYS_OUT.find(([words]) => words.test(message))?.[1];
+  return way === undefined ? message : `${message.trimEnd()}\n\n${way.replace('{program}', program)}`;
 }
 
 /** Reads the flags. Throws FlagError. */

@@ -18,7 +18,7 @@ export type TlsNames = {
 
 export type TlsFiles = {
   readonly names: TlsNames;
-  /** Options of a TLS connection. Throws Failure 2 when a file cannot be read. */
+  /** Options of a TLS connection. Throws Failure 2 when a file cannot be read or used. */
   options(): SecureContextOptions & { servername?: string; rejectUnauthorized?: boolean };
 };
 
@@ -33,7 +33,7 @@ export function tlsFiles(names: TlsNames): TlsFiles {
       ...authorities(names),
       // Go trusts each certificate that it is given: also an intermediate, or that of the server itself.
       allowPartialTrustChain: true,
-      ...(names.clientCert === '' ? {} : { cert: read(names.clientCert), key: read(names.clientKey) }),
+      ...(names.clientCert === '' ? {} : clientPair(names)),
       ...(names.serverName === '' ? {} : { servername: names.serverName }),
       ...(names.skipVerify ? { rejectUnauthorized: false } : {}),
     }),
@@ -41,15 +41,35 @@ export function tlsFiles(names: TlsNames): TlsFiles {
 }
 
 function authorities(names: TlsNames): SecureContextOptions {
-  if (names.caCert !== '') return { ca: read(names.caCert) };
+  if (names.caCert !== '') return { ca: names.skipVerify ? read(names.caCert) : certificates(names.caCert) };
   if (names.caCertBytes !== '') return { ca: names.caCertBytes };
   if (names.caPath !== '') {
     const entries = attempt(names.caPath, () => readdirSync(names.caPath)).map((name) =>
       join(names.caPath, name),
     );
-    return { ca: entries.filter((entry) => statSync(entry).isFile()).map(read) };
+    return { ca: entries.filter((entry) => statSync(entry, { throwIfNoEntry: false })?.isFile()).map(read) };
   }
   return {};
+}
+
+/** Node passes over what is no PEM, and the error would then blame the server's certificate. */
+function certificates(path: string): string {
+  const pem = read(path);
+  if (/^\uFEFF?-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/m.test(pem)) return pem;
+  throw new Failure(2, `failed to setup TLS config: ${path} holds no PEM certificate in UTF-8`);
+}
+
+function clientPair({ clientCert, clientKey }: TlsNames): SecureContextOptions {
+  const pair = { cert: certificates(clientCert), key: read(clientKey) };
+  try {
+    process.getBuiltinModule('node:tls').createSecureContext(pair);
+  } catch {
+    throw new Failure(
+      2,
+      `failed to setup TLS config: ${clientKey} must hold the private key of ${clientCert}, as PEM without a passphrase`,
+    );
+  }
+  return pair;
 }
 
 function read(path: string): string {

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer as createPlainServer, type Server } from 'node:http';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { run } from '../run.ts';
+import { pretendedHost } from '../testing/pretended-host.ts';
+import { selfSigned } from '../testing/self-signed.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'holdfast-tls-'));
+after(() => rmSync(folder, { recursive: true }));
+
+const pair = selfSigned();
+const address = await listening(createServer(pair, (_request, response) => response.end('{"data":{"a":1}}')));
+
+async function listening(server: Server): Promise<string> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  after(() => server.close());
+  return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+function file(name: string, content: string | Buffer): string {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+}
+
+/** The error of a read with these variables; '' after a success. */
+async function errorWith(env: Readonly<Record<string, string>>): Promise<string> {
+  const host = pretendedHost({ env: { VAULT_ADDR: address, VAULT_TOKEN: 't', ...env } });
+  const code = await run(host, 'vault', ['read', 'a/b']);
+  assert.equal(code, host.err() === '' ? 0 : 2);
+  return host.err();
+}
+
+const VAULT_CACERT = file('ca.pem', pair.cert);
+
+test('a failed handshake names the variable that mends it', async () => {
+  assert.match(await errorWith({}), /unknown authority\n\nSet VAULT_CACERT /);
+  assert.match(
+    await errorWith({ VAULT_CACERT, VAULT_TLS_SERVER_NAME: 'other' }),
+    /\n\n.* VAULT_TLS_SERVER_NAME /,
+  );
+  assert.match(
+    await errorWith({ VAULT_ADDR: await listening(createPlainServer()) }),
+    /\n\n.* with http:\/\//,
+  );
+});
+
+test('a file of authorities without a PEM certificate gets the blame itself', async () => {
+  for (const content of [
+    '',
+    pair.key,
+    new X509Certificate(pair.cert).raw,
+    Buffer.from(pair.cert, 'utf16le'),
+  ]) {
+    assert.match(await errorWith({ VAULT_CACERT: file('wrong', content) }), /wrong holds no PEM certificate/);
+  }
+  const windows = `\uFEFF${pair.cert.replaceAll('\n', '\r\n')}`;
+  assert.equal(await errorWith({ VAULT_CACERT: file('windows.pem', windows) }), '');
+});
+
+test('a folder of authorities may hold a link that leads nowhere', async () => {
+  mkdirSync(join(folder, 'all'));
+  symlinkSync('gone.pem', join(folder, 'all', 'dead.0'));
+  file('all/ca.pem', pair.cert);
+  assert.equal(await errorWith({ VAULT_CAPATH: join(folder, 'all') }), '');
+});
+
+test('a client key that does not fit its certificate is named', async () => {
+  const withKey = (key: string) =>
+    errorWith({ VAULT_CACERT, VAULT_CLIENT_CERT: VAULT_CACERT, VAULT_CLIENT_KEY: file('key.pem', key) });
+  for (const key of [pair.cert, selfSigned().key]) {
+    assert.match(await withKey(key), /key.pem must hold the private key of .*ca.pem/);
+  }
+  assert.equal(await withKey(pair.key), '');
+});
