@@ -360,3 +360,12 @@ test('a connection that does not finish its handshake in time is ended, whatever
     await new Promise((resolve) => socket.once('close', resolve));
   }
 });
+
+test('a DER certificate is refused with the way to PEM', async () => {
+  using files = await testCertificates();
+  const der = join(files.folder, 'cert.der');
+  writeFileSync(der, new X509Certificate(readFileSync(files.certFile)).raw);
+  for (const named of [{ certFile: der }, { clientCaFile: der }]) {
+    assert.throws(() => loadTls(tlsConfig(files, named), 0), /cert.der holds a DER certificate: make it PEM/);
+  }
+});

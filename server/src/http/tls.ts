@@ -121,11 +121,17 @@ function read(file: string): Buffer {
 }
 
 function parseCertificate(file: string, pem: Buffer): X509Certificate {
+  let certificate: X509Certificate;
   try {
-    return new X509Certificate(pem);
+    certificate = new X509Certificate(pem);
   } catch {
     throw new Error(`${file} holds no PEM certificate`);
   }
+  // Node parses DER too, and its TLS then fails on it, or trusts nobody.
+  if (!pem.includes('-----BEGIN')) {
+    throw new Error(`${file} holds a DER certificate: make it PEM with "openssl x509 -inform der"`);
+  }
+  return certificate;
 }
 
 function parseKey(file: string, pem: Buffer): ReturnType<typeof createPrivateKey> {
