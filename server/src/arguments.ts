@@ -4,6 +4,7 @@ import { ABSENT_SERVER_OPTIONS, absentAt, notInHoldfast } from '@holdfast/api/ab
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseDuration } from '@holdfast/core/base/time';
 import { parseBool } from './config/block-reader.ts';
+import type { LogConfig } from './config/server-config.ts';
 import { parseLogFormat, parseLogLevel } from './process/log-line.ts';
 
 export type ServerArguments = {
@@ -12,6 +13,8 @@ export type ServerArguments = {
   readonly logLevel: string | undefined;
   readonly logFormat: string | undefined;
   readonly logFile: string | undefined;
+  /** Only the members that a flag gave. */
+  readonly logRotation: Partial<Pick<LogConfig, 'rotateBytes' | 'rotateMs' | 'maxFiles'>>;
   /** Whether the banner goes to the log's stream instead of the standard output. */
   readonly combineLogs: boolean;
   readonly dev: DevArguments | undefined;
@@ -53,6 +56,9 @@ const FLAGS: Readonly<
   'log-level': { kind: 'text', help: 'trace, debug, info, warn or error. Also VAULT_LOG_LEVEL.' },
   'log-format': { kind: 'text', help: 'standard or json. Also VAULT_LOG_FORMAT.' },
   'log-file': { kind: 'text', help: 'File to which log lines go as well. Also VAULT_LOG_FILE.' },
+  'log-rotate-bytes': { kind: 'int', help: 'Begin a new log file after so many bytes; 0 is no limit.' },
+  'log-rotate-duration': { kind: 'duration', help: 'Begin a new log file after this time, 24h by default.' },
+  'log-rotate-max-files': { kind: 'int', help: 'Older log files to keep; 0 keeps all, -1 none.' },
   'exit-on-core-shutdown': {
     kind: 'bool',
     help: 'Accepted for old scripts: the process always ends when its storage fails.',
@@ -87,9 +93,6 @@ const FLAGS: Readonly<
   'dev-kv-v1': { kind: 'bool', help: 'Mount version 1 of the KV engine at secret/.' },
   recovery: { kind: 'bool' },
   experiment: { kind: 'list', use: 'ignored' },
-  'log-rotate-bytes': { kind: 'int', use: 'ignored' },
-  'log-rotate-duration': { kind: 'text', use: 'ignored' },
-  'log-rotate-max-files': { kind: 'int', use: 'ignored' },
   'non-voter': { kind: 'bool', use: 'ignored' },
   'dev-latency': { kind: 'int', use: 'ignored' },
   'dev-latency-jitter': { kind: 'int', use: 'ignored' },
@@ -146,12 +149,20 @@ export function parseArguments(
   }
   const devAsked =
     bool('dev') || ['dev-ha', 'dev-transactional', 'dev-tls', 'dev-kv-v1'].some((name) => bool(name));
+  const [bytes, duration, files] = ['bytes', 'duration', 'max-files'].map((name) =>
+    text(`log-rotate-${name}`),
+  );
   return {
     help: bool('help') || bool('h'),
     configPaths: texts.get('config') ?? [],
     logLevel: text('log-level'),
     logFormat: text('log-format'),
     logFile: text('log-file'),
+    logRotation: {
+      ...(bytes !== undefined && { rotateBytes: Number(bytes) }),
+      ...(duration !== undefined && { rotateMs: parseDuration(duration) ?? 0 }),
+      ...(files !== undefined && { maxFiles: Number(files) }),
+    },
     combineLogs: bool('combine-logs'),
     ignored: [...texts.keys()].filter((name) => FLAGS[name]?.use === 'ignored'),
     dev: devAsked

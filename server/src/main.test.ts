@@ -425,3 +425,18 @@ test('SIGTERM while the server starts ends it, and the next start finds nothing 
   await server.says(STARTED);
   assert.equal(readFileSync(pidFile, 'utf8'), String(server.child.pid));
 });
+
+test('the flags for rotation bound the log files', async () => {
+  using home = serverHome();
+  await using server = new ServerProcess(home.path, [
+    '-dev',
+    `-dev-listen-address=127.0.0.1:${await freePort()}`,
+    `-log-file=${home.path}/logs/`,
+    '-log-rotate-bytes=1',
+    '-log-rotate-max-files=2',
+  ]);
+  await server.says(STARTED);
+  server.signal('SIGTERM');
+  assert.equal(await server.exited, 0);
+  assert.equal(readdirSync(join(home.path, 'logs')).length, 3);
+});

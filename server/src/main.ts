@@ -163,7 +163,8 @@ function readConfig(
   if (dev === undefined && args.configPaths.length === 0) {
     throw new ArgumentError('Must specify at least one config path using -config');
   }
-  return loadConfig(args.configPaths, flags, occasion, dev);
+  const config = loadConfig(args.configPaths, flags, occasion, dev);
+  return { ...config, log: { ...config.log, ...args.logRotation } };
 }
 
 function bannerFacts(server: RunningServer, facts: Release): ReadonlyMap<string, string> {

@@ -57,11 +57,14 @@ export function isLoopback(host: string): boolean {
 export function parseAddressSet(entries: readonly string[]): BlockList | { readonly wrong: string } {
   const set = new BlockList();
   for (const entry of entries) {
-    const [address = '', prefix, more] = entry.split('/');
+    const [written = '', prefix, more] = entry.trim().split('/');
+    // Vault takes an address with a port or in brackets, and looks at the address alone.
+    const address = (isIP(written) === 0 && parseHostPort(written, 0)?.host) || written;
     const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
     const width = family === 'ipv6' ? 128 : 32;
     const bits = prefix === undefined ? width : /^\d{1,3}$/.test(prefix) ? Number(prefix) : -1;
-    if (isIP(address) === 0 || more !== undefined || bits < 0 || bits > width) return { wrong: entry };
+    if (isIP(address) === 0 || /^:\d+$/.test(written) || more !== undefined || bits < 0 || bits > width)
+      return { wrong: entry };
     set.addSubnet(address, bits, family);
   }
   return set;

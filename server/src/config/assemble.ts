@@ -148,7 +148,7 @@ export function storageOf(
     assert(type !== 'postgresql', 'the stanza of a database without its settings');
     return { kind: 'memory', type };
   }
-  const path = (type === 'raft' && environment['VAULT_RAFT_PATH']) || stanza.path?.value || '';
+  const path = folderVariable(stanza, environment) ?? stanza.path?.value ?? '';
   if (path === '') {
     findings.problem(stanza.place, `storage "${type}" needs "path", the folder of its files`);
     return undefined;
@@ -160,6 +160,11 @@ export function storageOf(
     path,
     nodeId: environment['VAULT_RAFT_NODE_ID'] || stanza.nodeId?.value || '',
   };
+}
+
+/** The folder that the environment puts in the place of `path`. */
+export function folderVariable({ type }: StorageStanza, environment: Environment): string | undefined {
+  return (type === 'raft' && environment['VAULT_RAFT_PATH']) || undefined;
 }
 
 function addressesOf(
@@ -175,7 +180,9 @@ function addressesOf(
     const variable = variables.find((name) => (environment[name] ?? '') !== '');
     const text = variable === undefined ? (placed?.value ?? '') : filledFrom(variable, environment, findings);
     if (text === '') return undefined;
-    const url = parseAddress(text);
+    // The cluster port has one scheme, so `host:port` says all.
+    const bare = setting === 'cluster_addr' && /^[^/]+:\d+$/.test(text);
+    const url = parseAddress(bare ? `https://${text}` : text);
     if (url === undefined) {
       const what = variable ?? `"${setting}"`;
       report(

@@ -64,6 +64,12 @@ export class BlockReader {
     return this.#scalar(name, 'a text', (value) => scalarText(value));
   }
 
+  /** A text that counts as not set when it is empty: templates leave one where a variable is not set. */
+  given(name: string): Placed<string> | undefined {
+    const text = this.string(name);
+    return text?.value === '' ? undefined : text;
+  }
+
   bool(name: string): Placed<boolean> | undefined {
     return this.#scalar(name, 'true or false', (value) =>
       // An empty text is false in Vault: templates leave one where a variable is not set.
@@ -79,7 +85,8 @@ export class BlockReader {
   int(name: string, min: number, max: number = Number.MAX_SAFE_INTEGER): Placed<number> | undefined {
     const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
     return this.#scalar(name, `a whole number ${range}`, (value) => {
-      const text = value.kind === 'bool' ? undefined : scalarText(value);
+      const written = value.kind === 'bool' ? undefined : scalarText(value);
+      const text = written === '' ? '0' : written;
       const number = text !== undefined && /^-?\d+$/.test(text.trim()) ? Number(text) : Number.NaN;
       return number >= min && number <= max ? number : undefined;
     });
@@ -105,7 +112,10 @@ export class BlockReader {
 
   /** One of `options`, in any case. */
   choice<const T extends string>(name: string, options: readonly T[]): Placed<T> | undefined {
-    const list = options.map((option) => `"${option}"`).join(', ');
+    const list = options
+      .filter((option) => option !== '')
+      .map((option) => `"${option}"`)
+      .join(', ');
     return this.#scalar(name, `one of ${list}`, (value) => {
       const text = scalarText(value)?.toLowerCase();
       return options.find((option) => option === text);

@@ -553,3 +553,49 @@ test('each auth method that locks users out has a user_lockout stanza', () => {
     assert.deepEqual(withLine(`user_lockout "${name}" {}`).userLockout.stanzas, { [name]: {} });
   }
 });
+
+test('a unix socket speaks TLS only when the listener asks for it', () => {
+  const tlsOf = (lines: string) =>
+    read(`storage "inmem" {}\nlistener "unix" {\n address = "/run/h.sock"\n${lines}\n}`).listeners[0]?.tls;
+  assert.equal(tlsOf(''), undefined);
+  assert.equal(tlsOf('tls_cert_file = "c"\ntls_key_file = "k"')?.certFile, 'c');
+  for (const line of [
+    'tls_cert_file = "c"',
+    'tls_disable = false',
+    'tls_require_and_verify_client_cert = true',
+  ]) {
+    assert.throws(() => tlsOf(line), /"tls_key_file" is required/, line);
+  }
+});
+
+test('the empty texts that templates leave in a listener count as not set', () => {
+  const names = ['address', 'cluster_address', 'role', 'chroot_namespace', 'x_forwarded_for_hop_skips'];
+  const { address, clusterAddress, metrics } = listenerWith(names.map((name) => `${name} = ""`).join('\n'));
+  assert.deepEqual([address, clusterAddress, metrics], ['127.0.0.1:8200', '127.0.0.1:8201', 'served']);
+  assert.equal(withLine('log_rotate_max_files = ""').log.maxFiles, 0);
+});
+
+test('a proxy may be written with its port or in brackets, and a port alone is nobody', () => {
+  const proxies = (list: string) => listenerWith(`x_forwarded_for_authorized_addrs = "${list}"`).forwardedFor;
+  assert.deepEqual(proxies('10.0.0.1:8200, [::1], [fd00::2]:443')?.authorized.rules.toSorted(), [
+    'Subnet: IPv4 10.0.0.1/32',
+    'Subnet: IPv6 ::1/128',
+    'Subnet: IPv6 fd00::2/128',
+  ]);
+  for (const wrong of [':8200', 'proxy:8200']) assert.throws(() => proxies(wrong), /neither an IP address/);
+});
+
+test('cluster_addr needs no scheme', () => {
+  for (const address of ['10.0.0.1:8201', 'vault-0:8201', '[fd00::1]:8201']) {
+    assert.equal(withLine(`cluster_addr = "${address}"`).clusterAddr, `https://${address}`);
+  }
+});
+
+test('tls_ca_file, which Vault passes over, gets a warning', () => {
+  const lines = 'tls_cert_file = "c"\ntls_key_file = "k"\ntls_ca_file = "ca"';
+  const { warnings } = read(`storage "inmem" {}\nlistener "tcp" {\n${lines}\n}`);
+  assert.match(
+    warnings.join('\n'),
+    /^c.hcl:5:1: "tls_ca_file" in listener "tcp" has no effect: put the chain/,
+  );
+});

@@ -91,7 +91,7 @@ export function readListener(
   const reader = new BlockReader(file, block.body, ` in listener "${type}"`, findings);
   const addresses =
     type === 'tcp' ? readTcp(reader, block.place, findings) : readUnix(reader, block.place, findings);
-  const tls = readTls(reader, block.place, findings);
+  const tls = readTls(reader, block.place, findings, type === 'tcp');
   const limits = readLimits(reader, findings);
   const switches = readSwitches(reader, findings);
   const forwardedFor = readForwardedFor(reader, findings);
@@ -138,9 +138,9 @@ type Addresses = Pick<ListenerConfig, 'endpoint' | 'address' | 'clusterAddress'>
 
 function readTcp(reader: BlockReader, place: Place, findings: Findings): Addresses | undefined {
   reader.string('type');
-  const written = reader.string('address') ?? { value: `127.0.0.1:${API_PORT}`, place };
+  const written = reader.given('address') ?? { value: `127.0.0.1:${API_PORT}`, place };
   const main = readAddress(written, API_PORT, 'address', findings);
-  const cluster = reader.string('cluster_address');
+  const cluster = reader.given('cluster_address');
   const clusterPort = main === undefined || main.port === 0 ? 0 : main.port + 1;
   const clusterMain =
     cluster === undefined
@@ -172,8 +172,8 @@ function readAddress(text: Placed<string>, port: number, name: string, findings:
 
 function readUnix(reader: BlockReader, place: Place, findings: Findings): Addresses | undefined {
   reader.string('type');
-  const path = reader.string('address');
-  const mode = reader.string('socket_mode');
+  const path = reader.given('address');
+  const mode = reader.given('socket_mode');
   const uid = readId(reader.string('socket_user'), 'user', findings);
   const gid = readId(reader.string('socket_group'), 'group', findings);
   const bits =
@@ -244,7 +244,7 @@ function readSwitches(reader: BlockReader, findings: Findings) {
     if (setting?.value === true) findings.problem(setting.place, `"${name}" = true is not supported: ${why}`);
   };
   const hidden = telemetry?.bool('disallow_metrics')?.value ?? false;
-  const role = reader.choice('role', ['default', 'metrics_only'])?.value;
+  const role = reader.choice('role', ['default', 'metrics_only', ''])?.value;
   const alone = (telemetry?.bool('metrics_only')?.value ?? false) || role === 'metrics_only';
   telemetry?.finish();
   const profiling = reader.block('profiling');
@@ -311,7 +311,10 @@ function ignoreProxyProtocol(reader: BlockReader): undefined {
 }
 
 function rejectOthers(reader: BlockReader): void {
-  reader.refused('chroot_namespace', 'there are no namespaces below root');
+  const namespace = reader.given('chroot_namespace');
+  if (namespace !== undefined && !/^(?:root)?\/?$/.test(namespace.value)) {
+    reader.refused('chroot_namespace', 'there are no namespaces below root');
+  }
   reader.ignored('disable_request_limiter', 'limits of connections and requests are always on');
   reader.ignored('purpose', 'every listener serves the whole API');
   reader.ignored('agent_api', 'it is for agents, not for servers');

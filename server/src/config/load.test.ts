@@ -174,6 +174,18 @@ test('a folder with the data of Vault is left alone, one that is ours already is
   }
 });
 
+test('the folder in VAULT_RAFT_PATH is the one that must be free of the data of Vault', () => {
+  using old = folderWith({ 'vault.db': '' });
+  using empty = folderWith({});
+  const file = join(empty.path, 'c.hcl');
+  const start = (path: string, variable: string) => {
+    writeFileSync(file, `storage "raft" {\n  path = "${path}"\n}\n${LISTENER}`);
+    return loadConfig([file], { VAULT_RAFT_PATH: variable }).storage;
+  };
+  assert.throws(() => start(empty.path, old.path), /VAULT_RAFT_PATH: .* holds the data of a Vault/);
+  assert.partialDeepStrictEqual(start(old.path, empty.path), { path: empty.path });
+});
+
 test('the pid file is as it was after a look at the configuration', () => {
   using folder = folderWith({ 'old.pid': '7' });
   for (const name of ['old.pid', 'new.pid']) {

@@ -50,7 +50,7 @@ export function parseConfig(
   sources: readonly ConfigText[],
   environment: Environment,
   findings: Findings = new Findings(),
-  check?: (settings: Settings, findings: Findings) => void,
+  check?: typeof checkMachine,
 ): ServerConfig {
   let settings: Settings = { listeners: [] };
   let unread = findings.any;
@@ -75,7 +75,7 @@ export function parseConfig(
   }
   // What follows from a file that could not be read would only distract.
   if (unread) findings.stopOnProblems();
-  check?.(settings, findings);
+  check?.(settings, environment, findings);
   const names = sources.map(({ file }) => file);
   return assemble(settings, names, environment, findings);
 }

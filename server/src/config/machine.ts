@@ -6,18 +6,12 @@ import { closeSync, existsSync, openSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { DATABASE_FOLDER } from '../compose.ts';
 import { tlsFileErrors } from '../http/tls.ts';
+import { type Environment, folderVariable } from './assemble.ts';
 import type { Findings } from './place.ts';
 import type { Settings } from './settings.ts';
 
-export function checkMachine(settings: Settings, findings: Findings): void {
-  const folder = settings.storage?.path;
-  const foreign = folder && foreignData(folder.value);
-  if (folder !== undefined && foreign !== undefined) {
-    findings.problem(
-      folder.place,
-      `"path": ${folder.value} holds the data of a Vault or OpenBao server (${foreign}), which this server cannot read: name an empty folder, and copy the secrets over as docs/moving-in.md shows`,
-    );
-  }
+export function checkMachine(settings: Settings, environment: Environment, findings: Findings): void {
+  checkFolder(settings, environment, findings);
   for (const { tls, place } of settings.listeners) {
     if (tls === undefined) continue;
     for (const error of tlsFileErrors(tls)) findings.problem(error.place ?? place, error.text);
@@ -28,6 +22,17 @@ export function checkMachine(settings: Settings, findings: Findings): void {
   if (reason !== undefined) {
     findings.problem(pidFile.place, `"pid_file": cannot write ${pidFile.value}: ${reason}`);
   }
+}
+
+function checkFolder({ storage }: Settings, environment: Environment, findings: Findings): void {
+  const variable = storage && folderVariable(storage, environment);
+  const folder = variable ?? storage?.path?.value;
+  const foreign = folder === undefined ? undefined : foreignData(folder);
+  if (foreign === undefined) return;
+  const text = `${folder} holds the data of a Vault or OpenBao server (${foreign}), which this server cannot read: name an empty folder, and copy the secrets over as docs/moving-in.md shows`;
+  if (variable === undefined && storage?.path !== undefined)
+    findings.problem(storage.path.place, `"path": ${text}`);
+  else findings.outsideProblem(`VAULT_RAFT_PATH: ${text}`);
 }
 
 /** What Vault and OpenBao make in the folder of storage "raft" and of storage "file". */

@@ -130,7 +130,6 @@ test('a mistake in a listener is reported with its place and a hint', () => {
     ['tls_cert = "a"', '3:1: unknown setting "tls_cert" in listener "tcp"; did you mean "tls_cert_file"?'],
     ['address = "a:b:c"', '3:1: "address" must be host:port, such as "127.0.0.1:8200", not "a:b:c"'],
     ['address = "a:99999"', '3:1: "address" must be host:port, such as "127.0.0.1:8200", not "a:99999"'],
-    ['address = ""', '3:1: "address" must be host:port, such as "127.0.0.1:8200", not ""'],
     [
       'address = "http://a:8200"',
       '3:1: "address" must be host:port, such as "127.0.0.1:8200", not "http://a:8200"',
@@ -170,7 +169,7 @@ test('a mistake in a listener is reported with its place and a hint', () => {
     ],
     [
       'proxy_protocol_behavior = "use_sometimes"',
-      '3:27: "proxy_protocol_behavior" in listener "tcp" must be one of "use_always", "allow_authorized", "deny_unauthorized", "", not "use_sometimes"',
+      '3:27: "proxy_protocol_behavior" in listener "tcp" must be one of "use_always", "allow_authorized", "deny_unauthorized", not "use_sometimes"',
     ],
     [
       'proxy_protocol_behavior = "deny_unauthorized"',

@@ -42,9 +42,17 @@ const SUITES_13: ReadonlySet<string> = new Set([
   'TLS_CHACHA20_POLY1305_SHA256',
 ]);
 
-/** The TLS settings; undefined with `tls_disable` or after a mistake (which is in the findings). */
-export function readTls(reader: BlockReader, place: Place, findings: Findings): TlsConfig | undefined {
-  const disabled = reader.bool('tls_disable')?.value ?? false;
+/**
+ * The TLS settings; undefined with `tls_disable` or after a mistake (which is in the findings). Without `byDefault`, as for
+ * a unix socket, only a certificate or a key switches TLS on.
+ */
+export function readTls(
+  reader: BlockReader,
+  place: Place,
+  findings: Findings,
+  byDefault: boolean,
+): TlsConfig | undefined {
+  const disabled = reader.bool('tls_disable')?.value;
   const certFile = reader.string('tls_cert_file');
   const keyFile = reader.string('tls_key_file');
   const minVersion = readVersion(reader.string('tls_min_version'), 'tls_min_version', findings);
@@ -55,9 +63,15 @@ export function readTls(reader: BlockReader, place: Place, findings: Findings): 
   const noClientCerts = reader.bool('tls_disable_client_certs')?.value ?? false;
   reader.ignored('tls_prefer_server_cipher_suites', 'the server always prefers its own order');
   reader.ignored('tls_key_exchange_preferences', 'the key exchanges are fixed');
+  // No setting of Vault, but frequent in its configurations, and no slip of `tls_cert_file`.
+  reader.ignored(
+    'tls_ca_file',
+    'put the chain into "tls_cert_file", and authorities of clients into "tls_client_ca_file"',
+  );
   reader.ignored('tls_auto_reload', 'SIGHUP loads new certificates');
   reader.ignored('tls_auto_reload_interval', 'SIGHUP loads new certificates');
-  if (disabled) return undefined;
+  const asked = certFile !== undefined || keyFile !== undefined || verifyClient?.value === true;
+  if (disabled ?? !(byDefault || asked)) return undefined;
 
   if (certFile === undefined)
     findings.problem(place, '"tls_cert_file" is required unless "tls_disable" is true');
