@@ -1,5 +1,8 @@
-/** Extensions and signing requests by the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. */
-import type { Bytes } from '@holdfast/core/base/bytes';
+/**
+ * Extensions and signing requests by the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. Core writes the object
+ * ids of operators: the library garbles arcs of 50 to 56 bits.
+ */
+import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import {
   type CertificatePolicy,
   KEY_USAGES,
@@ -7,7 +10,7 @@ import {
   type Subtrees,
 } from '@holdfast/core/base/certificate-profile';
 import { EXTENSION_REQUEST } from '@holdfast/core/x509/signing-request';
-import type { Extensions } from '@holdfast/core/x509/write-values';
+import { type Extensions, sequence, writeObjectId } from '@holdfast/core/x509/write-values';
 import { Attributes, CertificationRequestInfo } from '@peculiar/asn1-csr';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';
@@ -47,14 +50,14 @@ export function encodeProfile(profile: Profile): Extensions {
     [
       x509.id_ce_extKeyUsage,
       isForTimeStamps,
-      extendedKeyUsages.length > 0 && new x509.ExtendedKeyUsage([...extendedKeyUsages]),
+      extendedKeyUsages.length > 0 && sequence(...extendedKeyUsages.map(writeObjectId)),
     ],
     [x509.id_ce_basicConstraints, true, basicConstraints(profile)],
     [x509.id_pe_authorityInfoAccess, false, access.length > 0 && new x509.AuthorityInfoAccessSyntax(access)],
     [
       x509.id_ce_certificatePolicies,
       false,
-      policies.length > 0 && new x509.CertificatePolicies(policies.map(policy)),
+      policies.length > 0 && sequence(...policies.map(policy)),
     ],
     [x509.id_ce_nameConstraints, true, nameConstraints(profile)],
     [
@@ -65,7 +68,7 @@ export function encodeProfile(profile: Profile): Extensions {
     ],
   ];
   return rows.flatMap(
-    ([id, critical, value]): Extensions => (value ? [[id, { critical, value: derOf(value) }]] : []),
+    ([id, critical, value]): Extensions => (value ? [[id, { critical, value: value instanceof Uint8Array ? value : derOf(value) }]] : []),
   );
 }
 
@@ -93,7 +96,7 @@ function distributionPoint(url: string): x509.DistributionPoint {
   });
 }
 
-function policy({ oid, cps, notice }: CertificatePolicy): x509.PolicyInformation {
+function policy({ oid, cps, notice }: CertificatePolicy): Bytes {
   const qualifier = (policyQualifierId: string, value: object) =>
     new x509.PolicyQualifierInfo({ policyQualifierId, qualifier: AsnConvert.serialize(value) });
   const policyQualifiers = [
@@ -107,10 +110,10 @@ function policy({ oid, cps, notice }: CertificatePolicy): x509.PolicyInformation
         ]
       : []),
   ];
-  return new x509.PolicyInformation({
-    policyIdentifier: oid,
-    ...(policyQualifiers.length > 0 && { policyQualifiers }),
-  });
+  return sequence(
+    writeObjectId(oid),
+    policyQualifiers.length > 0 ? sequence(...policyQualifiers.map(derOf)) : EMPTY,
+  );
 }
 
 function subtrees(names: Subtrees | undefined): x509.GeneralSubtrees | undefined {

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { Extension, Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { entityForAlias } from '../../identity/entity.ts';
 import type { Caller } from '../../logical/context.ts';
+import { sequence, writeObjectId } from '../../x509/write-values.ts';
 import { allowsName, roleOfCaller } from './allowed-names.ts';
 import { defaultRole, type Role } from './role.ts';
 import { HOUR_MS, parsed, pkiWorld, WEB } from './testing/world.ts';
@@ -214,4 +215,14 @@ test('sign-verbatim refuses a damaged extension, with which the certificate coul
     extensions: [new Extension('2.5.29.15', true, Uint8Array.of(5, 0))],
   });
   await (await pkiWorld()).refuses('sign-verbatim', { csr: csr.toString() }, /could not be parsed/);
+});
+
+test('a certificate has each policy once, and object ids with arcs of any length', async () => {
+  const { patch, issue } = await pkiWorld();
+  const ids = [49n, 50n, 56n, 57n, 128n].map((bits) => `2.25.${2n ** bits - 1n}`);
+  await patch('roles/web', { ext_key_usage_oids: ids, policy_identifiers: [...ids, ...ids] });
+  const made = parsed(await issue());
+  assert.deepEqual(made.keyUsage.slice(2), ids);
+  const policies = sequence(...ids.map((id) => sequence(writeObjectId(id))));
+  assert.ok(made.raw.includes(Buffer.from(policies)));
 });

@@ -103,7 +103,8 @@ export function roleProfile(role: Role, key: KeyFacts): Profile {
   return {
     keyUsages: usages.join() === keyUsagesNamed(USUAL_USAGES).join() ? USAGES_OF_TYPE[key.type] : usages,
     extendedKeyUsages: [...new Set([...extended, ...role.ext_key_usage_oids])],
-    policies: role.policy_identifiers.map(parsePolicy),
+    // RFC 5280, 4.2.1.4: Go refuses a certificate that has a policy twice.
+    policies: [...new Map(role.policy_identifiers.map(parsePolicy).map((one) => [one.oid, one])).values()],
     ...(role.basic_constraints_valid_for_non_ca && { isAuthority: false }),
   };
 }
