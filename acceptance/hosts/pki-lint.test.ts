@@ -66,6 +66,7 @@ test('the answers of each type of key pass OpenSSL and pkilint', async (t) => {
     await post('config/urls', {
       issuing_certificates: 'http://example.com/ca',
       crl_distribution_points: 'http://example.com/crl',
+      delta_crl_distribution_points: 'http://example.com/delta',
       ocsp_servers: 'http://example.com/ocsp',
     });
     const { csr } = await post('intermediate/generate/internal', { ...key, common_name: 'Issuing CA' });
@@ -98,12 +99,21 @@ test('the answers of each type of key pass OpenSSL and pkilint', async (t) => {
     await post('revoke', {
       serial_number: (await post('sign/web', { csr, common_name: 'b.example.com' }, 'bad.crt')).serial_number,
     });
+    await post('config/crl', { auto_rebuild: true, enable_delta: true });
+    await site.must('GET', `${mount}/crl/rotate`);
+    await post('revoke', {
+      serial_number: (await post('sign/web', { csr, common_name: 'c.example.com' }, 'late.pem'))
+        .serial_number,
+    });
+    await site.must('GET', `${mount}/crl/rotate-delta`);
     curl('crl/pem', '-o complete.crl');
     curl('crl/delta', '-o delta.crl');
-    const verify = (file: string) =>
+    const verify = (words: string) =>
       run(
-        `openssl verify -x509_strict -CAfile root.crt -untrusted ca.crt -crl_check -CRLfile complete.crl ${file}`,
+        `openssl verify -x509_strict -CAfile root.crt -untrusted ca.crt -crl_check -CRLfile complete.crl ${words}`,
       );
+    assert.match(verify('late.pem'), /: OK/);
+    assert.match(verify('-use_deltas -CRLfile delta.crl late.pem'), /certificate revoked/);
     assert.match(verify('good.crt'), /: OK/);
     assert.match(verify('bad.crt'), /certificate revoked/);
     assert.match(verify('foreign.crt'), /permitted subtree violation/);

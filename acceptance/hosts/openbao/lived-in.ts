@@ -129,12 +129,15 @@ async function authorities(ask: Ask) {
   }
   await ask('POST', 'pki/issuer/retired/revoke');
   await ask('POST', 'pki/config/issuers', { default: 'issuing' });
-  await ask('POST', 'pki/config/urls', { crl_distribution_points: 'http://pki.example.com/crl' });
+  await ask('POST', 'pki/config/urls', { crl_distribution_points: 'http://pki.example.com/crl', delta_crl_distribution_points: 'http://pki.example.com/delta' });
   await ask('POST', 'pki/roles/web', {
     allowed_domains: 'example.com',
     allow_subdomains: true,
     key_type: 'ec',
     ttl: '24h',
+    allowed_ip_sans_cidr: '10.0.0.0/8',
+    not_after_bound: 'forbid',
+    not_before_bound: 'forbid',
   });
   const issue = async (): Promise<string> =>
     (await ask('POST', 'pki/issue/web', { common_name: 'www.example.com' })).serial_number;

@@ -2,22 +2,21 @@
 import { test } from 'node:test';
 import { answersBeside, BLAME, type Compared } from './beside.ts';
 
-/** Members of OpenBao alone, then members of Vault 1.18 that OpenBao lacks. */
+/** Members of OpenBao alone or that it forgets on an update, then members of Vault that OpenBao lacks. */
 const OTHERS = [
   ...[
     'not_before',
     'allow_globs_in_identity_templates',
     'not_before_bound',
-    'not_after_bound',
     'delta_crl_distribution_points',
     'allow_expired_cert_revocation',
-    'allowed_ip_sans_cidr',
     'page_size',
     'revoked_safety_buffer',
     'tidy_invalid_certs',
   ],
   ...[
     'no_store_metadata',
+    'serial_number_source',
     'enable_aia_url_templating',
     'last_auto_tidy_finished',
     'unified_crl',

@@ -141,6 +141,7 @@ export const WISH_FIELDS = {
 export const URL_FIELDS = {
   issuing_certificates: field.list('Certificates name these URLs as the place of their issuer.'),
   crl_distribution_points: field.list('Certificates name these URLs as the place of their CRL.'),
+  delta_crl_distribution_points: field.list('Certificates name these URLs as the place of their delta CRL.'),
   ocsp_servers: field.list('Certificates name these OCSP responders.'),
 } as const;
 

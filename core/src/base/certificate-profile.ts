@@ -47,6 +47,7 @@ export type Profile = {
   readonly ocspServers?: readonly string[];
   readonly issuingCertificates?: readonly string[];
   readonly distributionPoints?: readonly string[];
+  readonly deltaDistributionPoints?: readonly string[];
   readonly policies?: readonly CertificatePolicy[];
   readonly permitted?: Subtrees;
   readonly excluded?: Subtrees;

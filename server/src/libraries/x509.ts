@@ -38,7 +38,7 @@ export function encodeRequestInfo(subject: Bytes, publicKey: Bytes, extensions: 
 
 export function encodeProfile(profile: Profile): Extensions {
   const usage = (profile.keyUsages ?? []).reduce((sum, name) => sum | (1 << KEY_USAGES.indexOf(name)), 0);
-  const { extendedKeyUsages = [], distributionPoints = [], policies = [] } = profile;
+  const { extendedKeyUsages = [], policies = [] } = profile;
   const access = [
     ...accessTo(x509.id_ad_ocsp, profile.ocspServers),
     ...accessTo(x509.id_ad_caIssuers, profile.issuingCertificates),
@@ -54,21 +54,14 @@ export function encodeProfile(profile: Profile): Extensions {
     ],
     [x509.id_ce_basicConstraints, true, basicConstraints(profile)],
     [x509.id_pe_authorityInfoAccess, false, access.length > 0 && new x509.AuthorityInfoAccessSyntax(access)],
-    [
-      x509.id_ce_certificatePolicies,
-      false,
-      policies.length > 0 && sequence(...policies.map(policy)),
-    ],
+    [x509.id_ce_certificatePolicies, false, policies.length > 0 && sequence(...policies.map(policy))],
     [x509.id_ce_nameConstraints, true, nameConstraints(profile)],
-    [
-      x509.id_ce_cRLDistributionPoints,
-      false,
-      distributionPoints.length > 0 &&
-        new x509.CRLDistributionPoints(distributionPoints.map(distributionPoint)),
-    ],
+    [x509.id_ce_cRLDistributionPoints, false, pointsAt(profile.distributionPoints)],
+    [x509.id_ce_freshestCRL, false, pointsAt(profile.deltaDistributionPoints)],
   ];
   return rows.flatMap(
-    ([id, critical, value]): Extensions => (value ? [[id, { critical, value: value instanceof Uint8Array ? value : derOf(value) }]] : []),
+    ([id, critical, value]): Extensions =>
+      value ? [[id, { critical, value: value instanceof Uint8Array ? value : derOf(value) }]] : [],
   );
 }
 
@@ -88,6 +81,10 @@ function located(url: string): x509.GeneralName {
 
 function accessTo(accessMethod: string, urls: readonly string[] = []): x509.AccessDescription[] {
   return urls.map((url) => new x509.AccessDescription({ accessMethod, accessLocation: located(url) }));
+}
+
+function pointsAt(urls: readonly string[] = []): object | false {
+  return urls.length > 0 && new x509.CRLDistributionPoints(urls.map(distributionPoint));
 }
 
 function distributionPoint(url: string): x509.DistributionPoint {

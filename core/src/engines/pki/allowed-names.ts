@@ -1,5 +1,7 @@
-/** Which host names and mailboxes a role allows. Letter case means nothing in a domain. */
+/** Which host names, addresses and mailboxes a role allows. Letter case means nothing in a domain. */
 
+import { type Bytes, toHex } from '../../base/bytes.ts';
+import { inRanges } from '../../base/cidr.ts';
 import { matchesAny } from '../../base/glob.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { identityOfToken } from '../../identity/entity.ts';
@@ -78,6 +80,18 @@ export function allowsName(role: Role, name: string): boolean {
       ['localhost', 'localdomain'].some((local) => domain === local || isBelow(local))) ||
     role.allowed_domains.some((allowed) => isIn(lowerAscii(allowed)))
   );
+}
+
+/** `address` has 4 or 16 bytes. */
+export function allowsAddress(
+  { allow_ip_sans, allowed_ip_sans_cidr: ranges }: Role,
+  address: Bytes,
+): boolean {
+  return allow_ip_sans && (ranges.length === 0 || inRanges(addressText(address), ranges));
+}
+
+export function addressText(address: Bytes): string {
+  return address.length === 4 ? address.join('.') : toHex(address).replace(/.{4}(?!$)/g, '$&:');
 }
 
 export function allowsCommonName(role: Role, name: string): boolean {

@@ -226,3 +226,46 @@ test('a certificate has each policy once, and object ids with arcs of any length
   const policies = sequence(...ids.map((id) => sequence(writeObjectId(id))));
   assert.ok(made.raw.includes(Buffer.from(policies)));
 });
+
+test('a role limits IP addresses to its ranges, in a request and in a CSR', async () => {
+  const { patch, issue, refuses, csr } = await pkiWorld();
+  await refuses('roles/web', { allowed_ip_sans_cidr: '10.0.0.0/33' }, /invalid CIDR/);
+  await patch('roles/web', { allowed_ip_sans_cidr: '10.0.0.0/8,2001:db8::/32' });
+  assert.match(
+    parsed(await issue({ ip_sans: '10.1.2.3,2001:db8::1' })).subjectAltName ?? '',
+    /10.1.2.3.*DB8/,
+  );
+  for (const ip_sans of ['10.0.0.1,11.0.0.1', '2001:db9::1']) {
+    await refuses('issue/web', { common_name: 'a.example.com', ip_sans }, /not allowed in this role/);
+    await refuses('sign/web', { csr: await csr({ ip_sans }) }, /not allowed in this role/);
+  }
+});
+
+test('not_after_bound limits the end that a request chooses', async () => {
+  const { patch, issue, refuses, csr, clock } = await pkiWorld();
+  const after = (hours: number) => new Date(clock.now() + hours * HOUR_MS).toISOString();
+  const refusesEnd = (body: object) =>
+    refuses('issue/web', { common_name: 'a.example.com', ...body }, /not_after_bound is set/);
+  for (const not_after_bound of ['never', '2030'])
+    await refuses('roles/web', { not_after_bound }, /not_after_bound/);
+  await patch('roles/web', { not_after_bound: 'forbid' });
+  await issue({ ttl: '48h' });
+  await refusesEnd({ not_after: after(1) });
+  await refuses('sign-verbatim/web', { csr: await csr(), not_after: after(1) }, /forbid/);
+  await patch('roles/web', { not_after_bound: 'ttl-limited' });
+  await issue({ not_after: after(24) });
+  await refusesEnd({ not_after: after(25) });
+  await patch('roles/web', { not_after_bound: after(30) });
+  await issue({ not_after: after(30) });
+  await refusesEnd({ not_after: after(31) });
+  await refusesEnd({ ttl: '31h' });
+});
+
+test('a role with the serial_number_source json ignores that attribute of a CSR', async () => {
+  const world = await pkiWorld();
+  const csr = await world.csr({ serial_number: '7' });
+  await world.refuses('sign/web', { csr }, /serial_number 7/);
+  await world.refuses('roles/web', { serial_number_source: 'csr' }, /serial_number_source/);
+  await world.patch('roles/web', { serial_number_source: 'json' });
+  assert.equal(parsed(await world.write('sign/web', { csr })).subject, 'CN=a.example.com');
+});

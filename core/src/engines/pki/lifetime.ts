@@ -18,8 +18,35 @@ export type MountTimes = Pick<Context, 'env' | 'defaultLeaseTtlMs' | 'maxLeaseTt
 /** Vault takes a not_before_duration of 0 for this. */
 const BACKDATING_MS = 30_000;
 
+/** The values of not_after_bound that are no time. */
+const NAMED_BOUNDS = ['permit', 'forbid', 'ttl-limited'];
+
+export function checkEndBound({ not_after_bound: bound }: Role): void {
+  if (NAMED_BOUNDS.includes(bound)) return;
+  if (!/^\d/.test(bound)) throw badRequest(`not_after_bound must be ${NAMED_BOUNDS.join(', ')}, or a time`);
+  parseMoment('not_after_bound', bound);
+}
+
+export function lifetimeOf(mount: MountTimes, role: Role, wish: Wish): Lifetime {
+  const lifetime = askedLifetime(mount, role, wish);
+  const latest = latestEnd(mount, role, wish);
+  if (lifetime.notAfter <= latest) return lifetime;
+  throw badRequest(
+    `not_after_bound is set to ${role.not_after_bound}. The certificate must end by ${rfc3339(latest)}`,
+  );
+}
+
+/** A named bound concerns only a not_after that the request chooses. */
+function latestEnd(mount: MountTimes, role: Role, wish: Wish): number {
+  const bound = role.not_after_bound;
+  if (!NAMED_BOUNDS.includes(bound)) return parseMoment('not_after_bound', bound);
+  if (bound === 'permit' || role.not_after || !wish.not_after) return Number.POSITIVE_INFINITY;
+  if (bound === 'forbid') throw badRequest('not_after_bound is set to forbid. not_after cannot be provided.');
+  return askedLifetime(mount, role, {}).notAfter;
+}
+
 /** As in Vault, max_ttl limits a ttl and leaves a not_after alone. */
-export function lifetimeOf(mount: MountTimes, role: Role, { ttl = 0, not_after }: Wish): Lifetime {
+function askedLifetime(mount: MountTimes, role: Role, { ttl = 0, not_after }: Wish): Lifetime {
   const now = mount.env.clock.now();
   const notBefore = now - (role.not_before_duration || BACKDATING_MS);
   const end = role.not_after || not_after;

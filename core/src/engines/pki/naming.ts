@@ -11,7 +11,9 @@ import { type Names, NO_NAMES, type OtherName, writeNames, writeSubject } from '
 import type { Holder } from '../../x509/sign.ts';
 import type { SigningRequest } from '../../x509/signing-request.ts';
 import {
+  addressText,
   allowedOtherNames,
+  allowsAddress,
   allowsCommonName,
   allowsName,
   asciiHost,
@@ -116,8 +118,10 @@ function addressesOf(role: Role, wish: Wish, csr: SigningRequest | undefined): r
     );
   return asked.map((given) => {
     const address = typeof given === 'string' ? addressBytes(given) : given;
-    if (address?.length === 4 || address?.length === 16) return address;
-    throw badRequest(`the value ${JSON.stringify(String(given))} is not a valid IP address`);
+    if (address?.length !== 4 && address?.length !== 16)
+      throw badRequest(`the value ${JSON.stringify(String(given))} is not a valid IP address`);
+    if (allowsAddress(role, address)) return address;
+    throw badRequest(`the IP address "${addressText(address)}" is not allowed in this role`);
   });
 }
 
@@ -156,7 +160,8 @@ function othersOf(role: Role, wish: Wish, csr: SigningRequest | undefined): read
 }
 
 function subjectFor(role: Role, commonName: string, wish: Wish, csr: SigningRequest | undefined): Bytes {
-  const serial = wish.serial_number || csr?.subjectNames.serialNumber || '';
+  const inCsr = role.serial_number_source === 'json' ? '' : csr?.subjectNames.serialNumber;
+  const serial = wish.serial_number || inCsr || '';
   if (serial !== '' && !matchesAny(role.allowed_serial_numbers, serial))
     throw badRequest(`serial_number ${serial} not allowed by this role`);
   const userId = present(wish.user_ids?.length ? wish.user_ids : csr?.subjectNames.userIds);

@@ -52,7 +52,9 @@ export function openRole(): Role {
 }
 
 export async function getRole(view: Tx, name = ''): Promise<Role | undefined> {
-  return isPlainName(name) ? getFrozenJson<Role>(view, ROLE_PREFIX + name) : undefined;
+  const stored = isPlainName(name) ? await getFrozenJson<Role>(view, ROLE_PREFIX + name) : undefined;
+  // An entry may be older than these bounds.
+  return stored === undefined || stored.not_after_bound ? stored : { ...defaultRole(), ...stored };
 }
 
 export async function requireRole(view: Tx, name = ''): Promise<Role> {

@@ -3,6 +3,7 @@
 import { pkiRole, pkiRoles, ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { putJson } from '../../barrier/json-entry.ts';
 import { EXTENDED_KEY_USAGES } from '../../base/certificate-profile.ts';
+import { isCidr } from '../../base/cidr.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
@@ -10,6 +11,7 @@ import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
 import { allowedOtherNames } from './allowed-names.ts';
 import { findIssuer, getCatalog } from './catalog.ts';
 import { DOCUMENT_LETTERS_MAX, parseMoment } from './encoding.ts';
+import { checkEndBound } from './lifetime.ts';
 import { checkSignatureBits, wantedKey } from './new-key.ts';
 import {
   checkUsageIds,
@@ -61,6 +63,9 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
   const asked = withGiven(ROLE_SETTINGS, before, call);
   const role = completed({
     ...asked,
+    // Typed clients send an empty text for a field that they leave out.
+    not_after_bound: asked.not_after_bound || 'permit',
+    serial_number_source: asked.serial_number_source || 'json-csr',
     policy_identifiers: policiesIn(request.body['policy_identifiers']) ?? asked.policy_identifiers,
   });
   putJson(view, ROLE_PREFIX + fields.name, role);
@@ -99,6 +104,12 @@ function completed(role: Role): Role {
   if (role.max_ttl > 0 && role.ttl > role.max_ttl)
     throw badRequest('"ttl" value must be less than "max_ttl" value');
   if (role.not_after !== '') parseMoment('not_after', role.not_after);
+  checkEndBound(role);
+  const range = role.allowed_ip_sans_cidr.find((one) => !isCidr(one));
+  if (range !== undefined)
+    throw badRequest(`error parsing allowed_ip_sans_cidr: invalid CIDR address: ${range}`);
+  if (!ROLE_SETTINGS.serial_number_source.choices.includes(role.serial_number_source))
+    throw badRequest('serial_number_source must be "json-csr" or "json"');
   for (const policy of role.policy_identifiers) parsePolicy(policy);
   allowedOtherNames(role);
   checkUsageIds(role);

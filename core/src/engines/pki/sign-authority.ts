@@ -77,8 +77,8 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
   };
 }
 
-/** Authority information access and CRL distribution points: they speak of the old issuer. */
-const OF_THE_ISSUER = ['1.3.6.1.5.5.7.1.1', '2.5.29.31', AUTHORITY_KEY_ID];
+/** Authority information access, and the places of CRL and delta CRL: they speak of the old issuer. */
+const OF_THE_ISSUER = ['1.3.6.1.5.5.7.1.1', '2.5.29.31', '2.5.29.46', AUTHORITY_KEY_ID];
 
 async function signSelfIssued(call: Call<typeof pkiSignSelfIssued>): Promise<Response> {
   const { view, env, fields } = call;

@@ -26,14 +26,20 @@ export const urlRoutes: readonly Route[] = [
 export const NO_URLS =
   "This mount hasn't configured any authority information access (AIA) fields; this may make it harder for systems to find missing certificates in the chain or to validate revocation status of certificates. Consider updating /config/urls or the newly generated issuer with this information.";
 
-type Urls = Settings<typeof URL_FIELDS>;
+/** An entry may be older than a kind. */
+type Urls = Partial<Settings<typeof URL_FIELDS>>;
 
-const KINDS = ['issuing_certificates', 'crl_distribution_points', 'ocsp_servers'] as const;
+const KINDS = [
+  'issuing_certificates',
+  'crl_distribution_points',
+  'delta_crl_distribution_points',
+  'ocsp_servers',
+] as const;
 const TEMPLATES = /\{\{(issuer_id|cluster_path|cluster_aia_path)\}\}/g;
 const URL_LETTERS_MAX = 2083;
 
 export function hasUrls(urls: Urls): boolean {
-  return KINDS.some((kind) => urls[kind].length > 0);
+  return KINDS.some((kind) => urls[kind]?.length);
 }
 
 /** Vault also takes a host without a scheme. */
@@ -44,7 +50,7 @@ function isUrl(url: string): boolean {
 export function checkUrls(urls: Urls, isTemplate: boolean): void {
   for (const kind of KINDS) {
     const sample = (url: string) => (isTemplate ? url.replace(TEMPLATES, 'http://host') : url);
-    const wrong = urls[kind].find((url) => !isUrl(sample(url)));
+    const wrong = urls[kind]?.find((url) => !isUrl(sample(url)));
     if (wrong !== undefined)
       throw badRequest(`invalid URL found in Authority Information Access (AIA) parameter ${kind}: ${wrong}`);
   }
@@ -53,12 +59,12 @@ export function checkUrls(urls: Urls, isTemplate: boolean): void {
 /** Empty without any URL. A root that is being made has no issuer, and goes without URLs that need an id. */
 export async function urlProfile(view: Tx, issuer: Issuer | undefined): Promise<Profile> {
   const own = issuer?.settings;
-  const urls =
+  const urls: Urls & { readonly enable_templating: boolean } =
     own && hasUrls(own)
       ? { ...own, enable_templating: own.enable_aia_url_templating }
       : await urlConfig.get(view);
   if (!hasUrls(urls)) return {};
-  if (issuer === undefined && KINDS.some((kind) => urls[kind].join().includes('{{issuer_id}}'))) return {};
+  if (issuer === undefined && KINDS.some((kind) => urls[kind]?.join().includes('{{issuer_id}}'))) return {};
   const cluster = urls.enable_templating ? await clusterConfig.get(view) : undefined;
   const values: Json = {
     issuer_id: issuer?.id,
@@ -73,9 +79,10 @@ export async function urlProfile(view: Tx, issuer: Issuer | undefined): Promise<
       );
     });
   return {
-    issuingCertificates: urls.issuing_certificates.map(filled),
-    distributionPoints: urls.crl_distribution_points.map(filled),
-    ocspServers: urls.ocsp_servers.map(filled),
+    issuingCertificates: urls.issuing_certificates?.map(filled) ?? [],
+    distributionPoints: urls.crl_distribution_points?.map(filled) ?? [],
+    deltaDistributionPoints: urls.delta_crl_distribution_points?.map(filled) ?? [],
+    ocspServers: urls.ocsp_servers?.map(filled) ?? [],
   };
 }
 

@@ -17,14 +17,13 @@ const FACTS: readonly string[] = [
   'page_size',
   'max_crl_entries',
   'role_cache_size',
+  // No request to this server chooses a not_before, so each bound holds.
+  'not_before_bound',
 ];
 
 /** Settings that this server lacks, with the value that means what it does anyway. */
 const USUAL: Readonly<Record<string, Tree>> = {
   callback_mode: 'client',
-  not_after_bound: 'permit',
-  not_before_bound: 'permit',
-  serial_number_source: 'json-csr',
 };
 
 /** Stands in for a hidden secret that a configuration cannot be without. */

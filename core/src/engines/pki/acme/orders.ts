@@ -6,7 +6,7 @@ import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Json, Response } from '../../../logical/request.ts';
-import { allowsName, asciiHost } from '../allowed-names.ts';
+import { allowsAddress, allowsName, asciiHost } from '../allowed-names.ts';
 import { membersOf, type Role } from '../role.ts';
 import { wholeSeconds } from '../settings.ts';
 import { textAt } from './jws.ts';
@@ -62,7 +62,7 @@ function identifierIn(role: Role, given: Json): Identifier {
       : asciiHost(value) === value && !/(?:^|\.)(?:\d*|0x[\da-f]*)$/.test(value);
   if (!isWellFormed)
     throw problem('malformed', `${JSON.stringify(value.slice(0, 256))} is no identifier of type ${type}`);
-  if (!(type === 'ip' ? role.allow_ip_sans : allowsName(role, value)))
+  if (!(type === 'ip' ? address && allowsAddress(role, address) : allowsName(role, value)))
     throw problem('rejectedIdentifier', `the role will not issue a certificate for ${value}`);
   return { type, value };
 }
