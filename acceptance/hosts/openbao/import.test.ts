@@ -83,10 +83,14 @@ async function assertKeyWorks(name: string): Promise<void> {
 }
 
 const ALWAYS_LEFT = [
+  'auth/jwt/cel/role/own',
   'auth/kubernetes/role/pods',
   'auth/token/accessors',
   'database/static-roles/app',
+  'identity/oidc/provider/staff',
   'identity/oidc/role/shop',
+  'pki/cel/roles/own',
+  'pki/key/ID',
   'rabbitmq/',
   'sys/leases',
 ];
@@ -100,7 +104,6 @@ test('a dry run writes nothing, and tells what the run then does and leaves behi
     'auth/approle/role/shop/secret-id',
     'auth/userpass/users/ann',
     'database/config/shop',
-    'pki/key/ID',
     'secret/metadata/app',
     'ssh/issuer/ID',
     'totp/keys/shop',

@@ -18,6 +18,8 @@ export function asking(server: Server): Ask {
 export const ODD_PATH = `team/${encodeURIComponent('zoë 100% a+b?#')}`;
 export const MESSAGE = { plaintext: 'bW92ZWQ=', input: 'bW92ZWQ=', context: 'dGVuYW50' };
 
+const CEL = { cel_program: { expression: 'false' } };
+
 /** By their names. The first stays in the server, the second allows a backup, the others only an export. */
 export const TRANSIT_KEYS: Readonly<Record<string, object>> = {
   locked: { type: 'xchacha20-poly1305' },
@@ -129,7 +131,10 @@ async function authorities(ask: Ask) {
   }
   await ask('POST', 'pki/issuer/retired/revoke');
   await ask('POST', 'pki/config/issuers', { default: 'issuing' });
-  await ask('POST', 'pki/config/urls', { crl_distribution_points: 'http://pki.example.com/crl', delta_crl_distribution_points: 'http://pki.example.com/delta' });
+  await ask('POST', 'pki/config/urls', {
+    crl_distribution_points: 'http://pki.example.com/crl',
+    delta_crl_distribution_points: 'http://pki.example.com/delta',
+  });
   await ask('POST', 'pki/roles/web', {
     allowed_domains: 'example.com',
     allow_subdomains: true,
@@ -139,6 +144,8 @@ async function authorities(ask: Ask) {
     not_after_bound: 'forbid',
     not_before_bound: 'forbid',
   });
+  await ask('POST', 'pki/cel/roles/own', CEL);
+  await ask('POST', 'pki/root/generate/internal', { common_name: 'Later', key_type: 'mldsa' });
   const issue = async (): Promise<string> =>
     (await ask('POST', 'pki/issue/web', { common_name: 'www.example.com' })).serial_number;
   const [revoked, valid] = [await issue(), await issue()];
@@ -155,6 +162,7 @@ async function machines(ask: Ask, certificate: string) {
     bound_claims: { branch: ['main'] },
     policies: 'own',
   });
+  await ask('POST', 'auth/jwt/cel/role/own', CEL);
   await ask('POST', 'auth/kubernetes/config', {
     kubernetes_host: 'https://kubernetes.test',
     kubernetes_ca_cert: certificate,
@@ -226,5 +234,6 @@ async function people(ask: Ask) {
   });
   await ask('POST', 'identity/oidc/key/shop', { algorithm: 'ES256', allowed_client_ids: '*' });
   await ask('POST', 'identity/oidc/role/shop', { key: 'shop', ttl: '1h' });
+  await ask('POST', 'identity/oidc/provider/staff', {});
   return { entityId: String(entity_id) };
 }

@@ -2,7 +2,7 @@
 import type { Endpoint } from '@holdfast/api';
 import type { Tree, TreeMap } from '../../../output/tree.ts';
 import { isSet } from './members.ts';
-import type { Item, Place, Section } from './section.ts';
+import { type Item, isExcluded, type Place, type Section } from './section.ts';
 
 /** Turns a read into a write. Undefined leaves the item behind. */
 export type Adapt = (data: TreeMap, name: string) => Promise<TreeMap | undefined> | TreeMap | undefined;
@@ -25,6 +25,8 @@ const FACTS: readonly string[] = [
 const USUAL: Readonly<Record<string, Tree>> = {
   callback_mode: 'client',
 };
+
+export const NO_CEL = 'Holdfast lacks CEL roles; write a plain role in its place';
 
 /** Stands in for a hidden secret that a configuration cannot be without. */
 export const HIDDEN = 'left-at-the-old-server';
@@ -68,6 +70,15 @@ export async function listed({ source, report, mount }: Place, path: string): Pr
     (await source.read(mount + path)) ??
     report.leave(mount + path, 'the old server lists it, and shows nothing at its path')
   );
+}
+
+/** Names the items of a folder that this server has no place for. */
+export async function leaveAll(place: Place, folder: string, reason: string): Promise<void> {
+  const { source, report, mount } = place;
+  const path = mount + folder;
+  if (isExcluded(place, path)) return;
+  for (const name of (await report.attempt(path, () => source.list(path))) ?? [])
+    report.leave(path + name, reason);
 }
 
 /** The members that `endpoint` takes. Reports the settings among the others. */

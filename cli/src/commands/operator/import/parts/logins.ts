@@ -8,7 +8,7 @@ import { userpassUser } from '@holdfast/api/endpoints/userpass';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { pick, plus } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, HIDDEN, listed, named, single } from '../settings.ts';
+import { bodyOf, HIDDEN, leaveAll, listed, NO_CEL, named, single } from '../settings.ts';
 
 export function* token(place: Place): Iterable<Section> {
   // A read leaves these out while they are empty, and a write without them keeps what was.
@@ -23,7 +23,7 @@ export function* userpass(place: Place): Iterable<Section> {
   yield { ...named(place, userpassUser), load: (name) => userOf(place, name) };
 }
 
-export function* jwt(place: Place): Iterable<Section> {
+export async function* jwt(place: Place): AsyncIterable<Section> {
   const { raw, report, mount } = place;
   yield single(place, jwtConfig, async (config) => {
     if (!config.get('oidc_client_id')) return config;
@@ -39,6 +39,7 @@ export function* jwt(place: Place): Iterable<Section> {
     return plus(config, { oidc_client_secret: HIDDEN });
   });
   yield named(place, jwtRole);
+  await leaveAll(place, 'cel/role/', NO_CEL);
 }
 
 export function* kubernetes(place: Place): Iterable<Section> {

@@ -1,6 +1,7 @@
 /** PKI: issuers under their old ids, certificates with their revocations, roles, settings, and from sys/raw the private keys. */
 import { pkiRole } from '@holdfast/api/endpoints/pki';
 import { pkiConfigAcme } from '@holdfast/api/endpoints/pki-acme';
+import { KEY_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import {
   pkiConfigCluster,
   pkiConfigIssuers,
@@ -11,7 +12,7 @@ import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-rev
 import { numberOf, textOf } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
-import { listed, named, reference, single } from '../settings.ts';
+import { leaveAll, listed, NO_CEL, named, reference, single } from '../settings.ts';
 
 /** Members of an issuer that other sections bring about. */
 const DERIVED = ['ca_chain', 'key_id', 'revoked', 'revocation_time', 'revocation_time_rfc3339'];
@@ -50,10 +51,14 @@ export async function* pki(place: Place): AsyncIterable<Section> {
   yield certificates(place);
   yield revokedIssuers(place, issuers);
   for (const endpoint of pkiRole) yield named(place, endpoint);
+  await leaveAll(place, 'cel/roles/', NO_CEL);
   for (const endpoint of pkiConfigAcme) {
     yield single(place, endpoint, (config) => {
       if (config.get('enabled'))
-        report.leave(`${mount}acme`, 'ACME accounts stay with the old server; clients register again');
+        report.leave(
+          `${mount}acme`,
+          'ACME accounts and unused external account keys stay with the old server; clients register again',
+        );
       return config;
     });
   }
@@ -66,6 +71,12 @@ async function keyOf(place: Place, id: string): Promise<Item | undefined> {
   if (shown === undefined) return undefined;
   if (shown.has('managed_key_id'))
     return report.leave(path, 'an HSM or a KMS holds the key; make a new issuer here');
+  const type = textOf(shown.get('key_type'));
+  if (!KEY_FIELDS.key_type.choices.includes(type))
+    return report.leave(
+      path,
+      `Holdfast lacks ${type} keys, so its issuer signs nothing here; make a new issuer`,
+    );
   if (raw === undefined)
     report.leave(
       path,
@@ -82,7 +93,9 @@ async function issuerOf(place: Place, id: string): Promise<Item | undefined> {
   const { target, mount } = place;
   const issuer = await listed(place, `issuer/${id}`);
   if (issuer === undefined) return undefined;
-  const settings = without(issuer, DERIVED);
+  // The key of such an issuer stays behind.
+  const isForeign = textOf(issuer.get('revocation_signature_algorithm')).startsWith('MLDSA');
+  const settings = without(issuer, isForeign ? [...DERIVED, 'revocation_signature_algorithm'] : DERIVED);
   const signsLists = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
   const number = signsLists ? await crlNumber(place, id) : 0;
   return {
