@@ -13,7 +13,12 @@ test('an address is read as the driver of Go reads it', () => {
     database: 'shop',
     tls: 'true',
     connectMsMax: 2000,
+    variables: [],
   });
+  const { tls, variables } = parseMysqlAddress(
+    'u@/?tls=0&parseTime=true&sql_log_bin=0&time_zone=%27%2B01:00%27',
+  );
+  assert.deepEqual([tls, variables], ['false', ['sql_log_bin = 0', "time_zone = '+01:00'"]]);
   assert.equal(parseMysqlAddress('u@unix(/a/socket)/').places[0]?.host, '/a/socket');
 });
 

@@ -11,6 +11,8 @@ export type MysqlAddress = {
   readonly database: string;
   readonly tls: (typeof TLS_MODES)[number];
   readonly connectMsMax: number;
+  /** Variables of the session, each as `name = value` in SQL. */
+  readonly variables: readonly string[];
 };
 
 const FORM = 'invalid DSN: write connection_url as {{username}}:{{password}}@tcp(host:3306)/';
@@ -25,7 +27,8 @@ export function parseMysqlAddress(text: string): MysqlAddress {
   const [user = '', password = ''] = text.slice(0, Math.max(at, 0)).split(/:(.*)/s);
   const [database = '', query] = text.slice(slash + 1).split('?');
   const parameters = new URLSearchParams(query);
-  const tls = TLS_MODES.find((mode) => mode === (parameters.get('tls') ?? '').toLowerCase());
+  const asked = (parameters.get('tls') ?? '').toLowerCase().replace(/^0$/, 'false').replace(/^1$/, 'true');
+  const tls = TLS_MODES.find((mode) => mode === asked);
   if (tls === undefined) throw new Error('invalid DSN: "tls" must be true, false, skip-verify or preferred');
   const places =
     protocol === 'unix' ? [{ host: hosts || '/tmp/mysql.sock', port: 0 }] : hosts.split(',').map(placeOf);
@@ -36,6 +39,8 @@ export function parseMysqlAddress(text: string): MysqlAddress {
     database,
     tls,
     connectMsMax: parseDuration(parameters.get('timeout')) || CONNECT_MS_MAX,
+    // No option of the driver has an underscore in its name.
+    variables: [...parameters].filter(([name]) => name.includes('_')).map((pair) => pair.join(' = ')),
   };
 }
 

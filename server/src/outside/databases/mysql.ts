@@ -33,7 +33,7 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
       ? dial(reached)
       : dial({ host: reached, port: way.port, noDelay: true });
     // For an IP address the library names no host to TLS, which then checks the certificate against this member.
-    return enter(Object.assign(socket, { _host: host }), {
+    return enter(Object.assign(socket, { _host: host }), address.variables, {
       ...loginOf(target, address.user, address.password),
       ...{ host, port: way.port, database: address.database, connectTimeout: address.connectMsMax },
       ...(way.ssl && { ssl: way.ssl }),
@@ -50,7 +50,11 @@ async function sslOf(target: DatabaseTarget, { tls }: MysqlAddress): Promise<Ssl
   return { ...certificates, ca, rejectUnauthorized: verifies, verifyIdentity: verifies };
 }
 
-async function enter(socket: Socket, options: ConnectionOptions): Promise<Link> {
+async function enter(
+  socket: Socket,
+  variables: readonly string[],
+  options: ConnectionOptions,
+): Promise<Link> {
   const end = Promise.withResolvers<void>();
   const ended = () => end.resolve();
   socket.on('error', ended).on('close', ended);
@@ -64,7 +68,8 @@ async function enter(socket: Socket, options: ConnectionOptions): Promise<Link> 
       flags: ['-LOCAL_FILES'],
     });
     connection.on('error', ended);
-    await connection.query({ sql: GREETING, timeout: CONNECT_MS_MAX });
+    const sql = [...variables.map((variable) => `SET ${variable}`), GREETING].join(';');
+    await connection.query({ sql, timeout: CONNECT_MS_MAX });
     return {
       query: (text, values) => query(connection, text, values),
       ended: end.promise,
