@@ -182,6 +182,8 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
   const file = basename(globSync(`${RELEASE}/holdfast_*.deb`)[0] ?? '');
   say('cp', [join(RELEASE, file), `${root}/tmp/`]);
   inside('dpkg', '--install', `/tmp/${file}`);
+  const unit = readFileSync(`${root}/lib/systemd/system/holdfast.service`, 'utf8');
+  for (const [, program = ''] of unit.matchAll(/^Exec\w+=(\S+)/gm)) inside('test', '-x', program);
   const uid = Number(inside('id', '-u', 'holdfast'));
   const user = { uid, gid: Number(inside('id', '-g', 'holdfast')) };
   assert.equal(statSync(`${root}/var/lib/holdfast`).mode & 0o777, 0o700);
