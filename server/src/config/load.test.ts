@@ -199,3 +199,10 @@ test('the pid file is as it was after a look at the configuration', () => {
   writeFileSync(file, `${STORAGE}${LISTENER}pid_file = "${folder.path}"\n`);
   assert.match(problems([file]).join(), /c\.hcl:5:1: "pid_file": cannot write .*: EISDIR/);
 });
+
+test('a comment ends with its line, whatever the line ends are', () => {
+  for (const end of ['\n', '\r\n', '\r']) {
+    using folder = folderWith({ 'c.hcl': `${STORAGE}${LISTENER}# on\nui = true\n`.replaceAll('\n', end) });
+    assert.equal(loadConfig([folder.path], {}).ui, true, JSON.stringify(end));
+  }
+});

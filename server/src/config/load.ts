@@ -111,7 +111,9 @@ export function readText(file: string, findings: Findings): string | undefined {
     return undefined;
   }
   try {
-    return textOf(bytes);
+    const text = textOf(bytes);
+    // In a file whose lines end with CR alone, the first comment would swallow the rest.
+    return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {
     if (!(error instanceof NotText)) throw error;
     findings.problem(placeOf(file, error), 'the file is no text: here stands a byte that is no UTF-8');
