@@ -43,6 +43,8 @@ const DEFAULTS = new Map([
   ['--disallow-code-generation-from-strings', '--no-disallow-code-generation-from-strings'],
   ['--initial-old-space-size=64', '--initial-old-space-size=0'],
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
+  ['--external-memory-accounted-in-global-limit', '--no-external-memory-accounted-in-global-limit'],
+  ['--no-allocation-site-pretenuring', '--allocation-site-pretenuring'],
   ['--no-regexp-peephole-optimization', '--regexp-peephole-optimization'],
 ]);
 

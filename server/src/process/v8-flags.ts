@@ -11,6 +11,12 @@ export const V8_FLAGS: readonly string[] = [
   '--max-semi-space-size=8',
   '--initial-old-space-size=64',
   '--heap-growing-percent=50',
+  // Buffers count like objects. Under a limit of their own, each large body makes V8 mark the heap in a few long steps.
+  '--external-memory-accounted-in-global-limit',
+  // A cohort outlives one collection, so V8 would make the objects of all later requests in the old generation.
+  '--no-allocation-site-pretenuring',
+  // On a small machine, four helpers of the collector take the processor from the main thread for 100 ms.
+  '--v8-pool-size=1',
   // V8 would polish the bytecode of each pattern, and replace it with machine code at the second use.
   '--no-regexp-peephole-optimization',
 ];
