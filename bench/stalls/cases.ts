@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Client } from '../rig/client.ts';
 import { firstUseCases } from './first-uses.ts';
+import { wholeStoreCases } from './whole-store.ts';
 
 export type Case = {
   readonly name: string;
@@ -16,9 +17,9 @@ const MIB = 1024 * 1024;
 const POLICY_PATHS = 15_000;
 const BATCH_ITEMS = 7500;
 const GROUP_MEMBERS = 3000;
+const TOKENS = 3000;
 
 export function casesOf({ keys, entities }: Sizes, cleanup: AsyncDisposableStack): readonly Case[] {
-  let snapshot: Buffer;
   return [
     { name: 'nothing but the pings', run: () => new Promise((resolve) => setTimeout(resolve, 1000)) },
     {
@@ -32,27 +33,14 @@ export function casesOf({ keys, entities }: Sizes, cleanup: AsyncDisposableStack
       run: (client) => client.json('LIST', 'identity/entity/id'),
     },
     ...groupCases(),
+    ...tokenCases(),
     ...policyCases(),
     ...bodyCases(),
     ...transitCases(),
     ...importCases(),
     ...firstUseCases(cleanup),
     ...pkiCases(keys),
-    // Last, because the server deletes the old data for a long time after a restore.
-    {
-      name: 'snapshot is saved',
-      run: async (client) => {
-        snapshot = await client.call('GET', 'sys/storage/raft/snapshot');
-      },
-    },
-    {
-      name: 'snapshot is restored',
-      run: (client) => client.call('POST', 'sys/storage/raft/snapshot', snapshot),
-    },
-    {
-      name: 'first certificates of a replication set',
-      run: (client) => client.call('POST', 'sys/replication/dr/primary/enable', {}),
-    },
+    ...wholeStoreCases(cleanup),
   ];
 }
 
@@ -70,6 +58,21 @@ function groupCases(): readonly Case[] {
     {
       name: `group loses ${GROUP_MEMBERS} members`,
       run: (client) => client.call('POST', 'identity/group/name/g', { member_entity_ids: [] }),
+    },
+  ];
+}
+
+function tokenCases(): readonly Case[] {
+  return [
+    {
+      name: `tokens: LIST of ${TOKENS} accessors`,
+      prepare: (client) => client.many(TOKENS, () => client.call('POST', 'auth/token/create', { ttl: '1h' })),
+      run: (client) => client.call('LIST', 'auth/token/accessors'),
+    },
+    { name: 'tokens: tidy', run: (client) => client.call('POST', 'auth/token/tidy') },
+    {
+      name: `tokens: ${TOKENS} are revoked by prefix`,
+      run: (client) => client.call('POST', 'sys/leases/revoke-prefix/auth/token/create'),
     },
   ];
 }
