@@ -192,14 +192,8 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'reindex-mends-nothing',
     file: 'ledger/verify.ts',
-    find: `if (writes.length > 0) await journal.commit(writes);
-}
-
-/** Deletes the index rows`,
-    replace: `void writes;
-}
-
-/** Deletes the index rows`,
+    find: '? undefined : { key: indexRow, value: right };',
+    replace: '? undefined : undefined;',
     breaks: 'a rotten index row stays',
     profile: 'bit-rot',
   },

@@ -5,6 +5,7 @@
  */
 import { type Bytes, toHex } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
+import { UNPACED } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import {
   type Entry,
@@ -166,7 +167,7 @@ async function compare(
   const row = (await destination.get(rows.head)) ?? missing('the head row of the copy');
   const { head, oldest } = decodeDocument('head', row, sha256) as HeadDocument;
   for (const keyClass of REPLICATED_CLASSES) {
-    const { root } = await trieOfData(destination, rows, keyClass, sha256);
+    const { root } = await trieOfData(destination, rows, keyClass, sha256, UNPACED);
     const wanted = keyClass === 'shared' ? head.sharedRoot : head.localRoot;
     if (toHex(root) !== wanted) differs(`the index root of "${keyClass}"`);
   }

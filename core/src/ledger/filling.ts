@@ -7,6 +7,7 @@
 import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { toHex } from '../base/bytes.ts';
+import { paceOf } from '../base/pace.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { Draft } from './content.ts';
@@ -33,7 +34,7 @@ export class BulkFilling implements Filling {
   /** Rows that are not durable yet, and the commit that is under way. A full disk leaves them here for the next call. */
   #waiting: Write[] = [];
   #storing: Promise<void> = Promise.resolve();
-  #indexRows: Iterator<Write> | undefined;
+  #indexRows: Iterator<Write | undefined> | undefined;
   #indexed = 0;
   isFinished = false;
 
@@ -76,8 +77,13 @@ export class BulkFilling implements Filling {
 
   async finish(progress: (entries: number) => void): Promise<void> {
     const journal = this.#journal;
+    const pace = paceOf(journal.env);
     this.#indexRows ??= this.#sortedIndexRows();
     for (let row = this.#indexRows.next(); row.done !== true; row = this.#indexRows.next()) {
+      if (row.value === undefined) {
+        await pace();
+        continue;
+      }
       this.#waiting.push(row.value);
       this.#indexed += 1;
       if (this.#indexed % COMMIT_ROWS_MAX !== 0) continue;
@@ -96,13 +102,13 @@ export class BulkFilling implements Filling {
     progress(this.#indexed);
   }
 
-  /** Builds the tries on its way. */
-  *#sortedIndexRows(): Generator<Write> {
+  /** Builds the tries on its way, and gives undefined after each step of that. */
+  *#sortedIndexRows(): Generator<Write | undefined, void, undefined> {
     const { rows } = this.#journal.content;
     for (const keyClass of REPLICATED_CLASSES) {
       const { keys, sorter, builder } = this.#gathered[keyClass];
       for (let bucket = 0; bucket < BUCKETS; bucket++) {
-        const sorted = sorter.move(bucket, builder);
+        const sorted = yield* sorter.move(bucket, builder);
         if (sorted === undefined) continue;
         let at = 0;
         for (const arrival of sorted.arrivals) {

@@ -1,6 +1,6 @@
 /** Brings the sync index of a stored generation into memory, from the cheapest rows that give the roots of its head. */
 import { type Bytes, toHex } from '../base/bytes.ts';
-import type { Pace } from '../base/pace.ts';
+import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { readCheckpoint } from './checkpoint.ts';
 import { type Content, rootsOf } from './content.ts';
@@ -56,7 +56,7 @@ async function readTrie(
   if (indexed !== undefined && toHex(indexed.root) === expected) {
     return { trie: indexed, stale: false, damaged: false };
   }
-  const trie = await trieOfData(engine, rows, keyClass, sha256);
+  const trie = await trieOfData(engine, rows, keyClass, sha256, paceOf(env));
   const stale = toHex(trie.root) === expected;
   env.log.write(
     stale ? 'warn' : 'error',

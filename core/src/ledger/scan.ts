@@ -2,6 +2,7 @@
 
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, fromHex, toHex, utf8 } from '../base/bytes.ts';
+import { inTurns, type Pace } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd, type StorageEngine } from '../storage/engine.ts';
 import type { Content } from './content.ts';
@@ -72,6 +73,7 @@ export async function trieOfData(
   rows: RowKeys,
   keyClass: ReplicatedClass,
   sha256: Sha256,
+  pace: Pace,
 ): Promise<Trie> {
   const sorter = new TrieSorter();
   for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
@@ -79,7 +81,7 @@ export async function trieOfData(
       sorter.add(sha256(briefUtf8(key.slice(rows.data.length))), sha256(value));
     }
   }
-  return sorter.finish(sha256);
+  return inTurns(sorter.finish(sha256), pace);
 }
 
 /**

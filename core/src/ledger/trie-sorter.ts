@@ -1,7 +1,7 @@
 /** Builds a trie from entries in any order: sorted bucket by bucket, which is far cheaper than as many edits. */
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
-import { atOnce } from '../base/pace.ts';
+import type { Steps } from '../base/pace.ts';
 import { BUCKETS, compareAt, ENTRY_BYTES, HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
 
 /** Entries of a bucket stand in chunks of this many, so that a bucket grows without a copy. */
@@ -44,16 +44,18 @@ export class TrieSorter {
   }
 
   /** Moves a bucket into `builder`, which has those before it. */
-  move(bucket: number, builder: TrieBuilder): SortedBucket | undefined {
+  *move(bucket: number, builder: TrieBuilder): Steps<SortedBucket | undefined> {
     const moved = this.take(bucket);
-    if (moved !== undefined) assert(atOnce(builder.addPacked(moved.entries)), 'trie: a key hash came twice');
+    if (moved === undefined) return undefined;
+    yield;
+    assert(yield* builder.addPacked(moved.entries), 'trie: a key hash came twice');
     return moved;
   }
 
   /** The trie of all entries. The sorter is empty afterwards. */
-  finish(sha256: (message: Bytes) => Bytes): Trie {
+  *finish(sha256: (message: Bytes) => Bytes): Steps<Trie> {
     const builder = new TrieBuilder(sha256);
-    for (let bucket = 0; bucket < BUCKETS; bucket++) this.move(bucket, builder);
+    for (let bucket = 0; bucket < BUCKETS; bucket++) yield* this.move(bucket, builder);
     return builder.finish();
   }
 }

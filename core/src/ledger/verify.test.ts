@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Fault } from '../base/refusal.ts';
+import { testEnv } from '../base/testing/env.ts';
 import type { MemoryDisk } from '../storage/memory.ts';
 import { contents, flipped, idle, open, rowsOf, tamper, valueAt, write } from './testing/world.ts';
 
@@ -222,4 +223,19 @@ describe('opening a damaged ledger', () => {
       await assert.rejects(open(disk), /is missing/);
     }
   });
+});
+
+it('others write while a check builds its trie, and the check counts their writes', async () => {
+  const env = testEnv();
+  let turn = async (): Promise<unknown> => undefined;
+  const sleep = async () => void (await turn());
+  const { ledger } = await open(undefined, undefined, { ...env, timers: { sleep } });
+  await write(ledger, Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`shared/k${i}`, 'x'])));
+  let now = 0;
+  env.clock.monotonic = () => now++;
+  let turns = 0;
+  turn = () => write(ledger, { [`shared/k${turns++}`]: 'changed' });
+  const { root, corrupted } = await ledger.verify();
+  assert.ok(turns > 10, `${turns} turns`);
+  assert.deepEqual({ root, corrupted }, { root: ledger.head().root, corrupted: [] });
 });

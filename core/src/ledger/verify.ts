@@ -1,5 +1,6 @@
 /** The check of all that is stored against the sync index, and the rebuilding of the index from the data. */
 import { equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
+import { paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { Draft, rootsOf } from './content.ts';
@@ -18,6 +19,9 @@ import {
 } from './scan.ts';
 import { differences } from './trie.ts';
 
+/** Rows that a reindex reads side by side while writers wait: a few milliseconds. */
+const STEP_ROWS = 128;
+
 export type Verdict = {
   readonly root: string;
   readonly sharedRoot: string;
@@ -31,7 +35,7 @@ export async function verify(journal: Journal): Promise<Verdict> {
   const { rows } = journal.content;
   const data = await scanOnline(
     journal,
-    (keyClass) => trieOfData(engine, rows, keyClass, sha256),
+    (keyClass) => trieOfData(engine, rows, keyClass, sha256, paceOf(journal.env)),
     (key) => storedHash(journal, key),
     async (tries, content) => ({
       ...rootsOf(tries.shared, tries.local, sha256),
@@ -66,24 +70,30 @@ export async function reindex(
     if (journal.content.rows !== rows)
       throw new Fault('the data was replaced while its sync index was rebuilt');
   };
-  const step = (work: () => Promise<void>): Promise<void> =>
-    journal.exclusive(() => {
-      checkGeneration();
-      return work();
-    });
+  /** Commits the writes that `mend` asks for, and lets other writers in after each few rows. */
+  const mendEach = async (page: readonly Entry[], mend: (row: Entry) => Promise<Write | undefined>) => {
+    for (let at = 0; at < page.length; at += STEP_ROWS) {
+      await journal.exclusive(async () => {
+        checkGeneration();
+        const found = await Promise.all(page.slice(at, at + STEP_ROWS).map(mend));
+        const writes = found.filter((write) => write !== undefined);
+        if (writes.length > 0) await journal.commit(writes);
+      });
+    }
+  };
   for (const keyClass of REPLICATED_CLASSES) {
     for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`), true)) {
-      await step(() => mendIndexRows(journal, keyClass, page));
+      await mendEach(page, (row) => rightIndexRow(journal, keyClass, row));
       done += page.length;
       progress(Math.min(done, total), total);
     }
     for await (const page of pagesOf(engine, rows.index(keyClass))) {
-      await step(() => dropIndexRows(journal, keyClass, page));
+      await mendEach(page, (row) => strayIndexRow(journal, keyClass, row));
     }
   }
   await scanOnline(
     journal,
-    (keyClass) => trieOfData(engine, rows, keyClass, sha256),
+    (keyClass) => trieOfData(engine, rows, keyClass, sha256, paceOf(journal.env)),
     (key) => storedHash(journal, key),
     async (tries, content) => {
       checkGeneration();
@@ -101,42 +111,33 @@ function pathsOf(found: Tries, expected: Tries, journal: Journal): readonly stri
   );
 }
 
-/** Writes the index rows of a page of data rows that are missing or wrong. */
-async function mendIndexRows(
+/** The index row of a data row, where the stored one is missing or wrong. */
+async function rightIndexRow(
   journal: Journal,
   keyClass: ReplicatedClass,
-  page: readonly Entry[],
-): Promise<void> {
+  { key: dataRow }: Entry,
+): Promise<Write | undefined> {
   const { rows } = journal.content;
-  const writes: Write[] = [];
-  for (const { key: dataRow } of page) {
-    const value = await journal.engine.get(dataRow);
-    if (value === undefined) continue;
-    const key = utf8(dataRow.slice(rows.data.length));
-    const indexRow = rows.indexRow(keyClass, toHex(journal.sha256(key)));
-    const right = encodeIndexRow(key, journal.sha256(value));
-    const found = await journal.engine.get(indexRow);
-    if (found === undefined || !equalConstantTime(found, right)) writes.push({ key: indexRow, value: right });
-  }
-  if (writes.length > 0) await journal.commit(writes);
+  const value = await journal.engine.get(dataRow);
+  if (value === undefined) return undefined;
+  const key = utf8(dataRow.slice(rows.data.length));
+  const indexRow = rows.indexRow(keyClass, toHex(journal.sha256(key)));
+  const right = encodeIndexRow(key, journal.sha256(value));
+  const found = await journal.engine.get(indexRow);
+  return found !== undefined && equalConstantTime(found, right) ? undefined : { key: indexRow, value: right };
 }
 
-/** Deletes the index rows of a page that stand for no data or not in their place. */
-async function dropIndexRows(
+/** The deletion of an index row that stands for no data, or not in its place. */
+async function strayIndexRow(
   journal: Journal,
   keyClass: ReplicatedClass,
-  page: readonly Entry[],
-): Promise<void> {
+  { key: indexRow, value }: Entry,
+): Promise<Write | undefined> {
   const { rows } = journal.content;
-  const writes: Write[] = [];
-  for (const { key: indexRow, value } of page) {
-    const key = keyOfIndexRow(value);
-    const inPlace =
-      key !== undefined && indexRow === rows.indexRow(keyClass, toHex(journal.sha256(utf8(key))));
-    const stands = inPlace && (await journal.engine.get(rows.dataRow(key))) !== undefined;
-    if (!stands) writes.push({ key: indexRow, value: undefined });
-  }
-  if (writes.length > 0) await journal.commit(writes);
+  const key = keyOfIndexRow(value);
+  const inPlace = key !== undefined && indexRow === rows.indexRow(keyClass, toHex(journal.sha256(utf8(key))));
+  const stands = inPlace && (await journal.engine.get(rows.dataRow(key))) !== undefined;
+  return stands ? undefined : { key: indexRow, value: undefined };
 }
 
 function keyOfIndexRow(row: Uint8Array): Key | undefined {
