@@ -77,6 +77,15 @@ export async function deleteRemovedMounts(
   }
 }
 
+/** The uuids of the mounts that these operations of the log remove. */
+export function removedBy(
+  ops: readonly { readonly key: string; readonly value?: unknown }[],
+): readonly string[] {
+  return ops
+    .filter(({ key, value }) => value !== undefined && key.startsWith(LOCAL_ORDERS))
+    .map(({ key }) => key.slice(LOCAL_ORDERS.length));
+}
+
 export async function isBeingDeleted(tx: Tx, { uuid }: MountEntry): Promise<boolean> {
   for (const orders of ORDERS) if ((await tx.get(orders + uuid)) !== undefined) return true;
   return false;

@@ -35,7 +35,7 @@ type Results = {
 };
 
 const STATES: Readonly<Record<Write['state'], Words>> = {
-  ready: { text: 'Missing here', tone: 'info' },
+  ready: { text: 'Ready', tone: 'info' },
   conflict: { text: 'Conflict', tone: 'warning' },
   done: { text: 'Put back earlier', tone: 'neutral' },
   same: { text: 'In place', tone: 'success' },
@@ -159,7 +159,7 @@ function rowOf({ path, name, action, time, state, reason }: Write): PickRow {
   const cells = (
     <>
       <td>{action}</td>
-      <td>{time === null ? '–' : utcText(time)}</td>
+      <td className="moment">{time === null ? '–' : utcText(time)}</td>
       <td>
         <Tag tone={STATES[state].tone}>{STATES[state].text}</Tag>
         {reason && <p className="help">{reason}</p>}

@@ -242,3 +242,90 @@ test('a lost mount displaces none, and one that this cluster may have removed st
   await b.write('sys/remount', { from: 'both', to: 'moved' });
   assert.deepEqual(await putBack({ all: true }), ['conflict', 'put-back']);
 });
+
+test('the secrets that a lost disable took along are deleted only with their cas', async () => {
+  const { b, list, putBack, listedCas } = await failover({
+    before: (a) => put(a, 'app', 1),
+    async lost(a) {
+      await a.send('delete', 'sys/mounts/kv');
+    },
+  });
+  assert.deepEqual([await putBack({ all: true }), await got(b, 'app')], [['conflict'], 1]);
+  assert.match(String(await list('reason')), /disabled its whole mount/);
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back']);
+});
+
+async function openDoor(site: Site): Promise<void> {
+  await site.write('sys/auth/apps', { type: 'approle' });
+  await site.write('auth/apps/role/shop', { role_id: 'one' });
+  await site.write('auth/apps/role/shop/custom-secret-id', { secret_id: 'two' });
+}
+const enter = (site: Site) => site.write('auth/apps/login', { role_id: 'one', secret_id: 'two' });
+
+test('a lost group takes in the entity that its member has got from a later login', async () => {
+  const { b, set, list, putBack } = await failover({
+    before: openDoor,
+    async lost(a) {
+      const member_entity_ids = [(await enter(a)).at('auth.entity_id')];
+      await a.write('identity/group', { name: 'shops', policies: ['sell'], member_entity_ids });
+    },
+    since: enter,
+  });
+  assert.deepEqual(await list('name', 'state'), ['one same', 'shops ready']);
+  const [, group] = await list('path');
+  assert.equal((await b.write(set, { paths: [group] })).at('data.put_back'), 1);
+  assert.deepEqual((await enter(b)).at('auth.identity_policies'), ['sell']);
+  assert.deepEqual(await putBack({ all: true }), ['same', 'same']);
+});
+
+test('a lost entity absorbs the one of a later login only with its cas, and keeps its token and groups', async () => {
+  let id: unknown;
+  const { b, list, putBack, listedCas } = await failover({
+    before: openDoor,
+    async lost(a) {
+      id = (await enter(a)).at('auth.entity_id');
+      await a.write(`identity/entity/id/${id}`, { name: 'shop', policies: ['sell'] });
+    },
+  });
+  const later = await enter(b);
+  const member_entity_ids = [later.at('auth.entity_id')];
+  await b.write('identity/group', { name: 'buyers', policies: ['buy'], member_entity_ids });
+  assert.deepEqual(await putBack({ all: true }), ['conflict']);
+  assert.match(String(await list('reason')), /merges/);
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back']);
+  assert.deepEqual([await list('state'), (await enter(b)).at('auth.entity_id')], [['same'], id]);
+  const token = await b.send('read', 'auth/token/lookup-self', {}, later.text('auth.client_token'));
+  assert.deepEqual(token.at('data.identity_policies'), ['buy', 'sell']);
+});
+
+test('an entity or a group that an operator has made again here is a conflict, and stays', async () => {
+  const make = async (site: Site, policies: readonly string[]) => {
+    await site.write('identity/entity', { name: 'anna', policies });
+    await site.write('identity/group', { name: 'shops', policies });
+    await site.write(`identity/entity/id/${(await enter(site)).at('auth.entity_id')}`, { policies });
+  };
+  const { b, clock, list, putBack, listedCas } = await failover({
+    before: openDoor,
+    lost: (a) => make(a, ['lost']),
+  });
+  await clock.advance(1000);
+  await make(b, ['newer']);
+  assert.deepEqual(await list('state'), Array(3).fill('conflict'));
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), Array(3).fill('failed'));
+  assert.deepEqual((await enter(b)).at('auth.identity_policies'), ['newer']);
+});
+
+test('a lost merge of entities needs no cas', async () => {
+  let [from, to]: unknown[] = [];
+  const { b, putBack } = await failover({
+    async before(a) {
+      await openDoor(a);
+      to = (await a.write('identity/entity', { name: 'shop' })).at('data.id');
+      from = (await enter(a)).at('auth.entity_id');
+    },
+    lost: (a) => a.write('identity/entity/merge', { from_entity_ids: [from], to_entity_id: to }),
+  });
+  assert.deepEqual((await b.read(`${DR}/revived`)).at('data.credentials'), []);
+  assert.deepEqual(await putBack({ all: true }), ['put-back', 'put-back']);
+  assert.equal((await enter(b)).at('auth.entity_id'), to);
+});

@@ -7,13 +7,14 @@ import { isOfMembers } from '../../../../identity/keys.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../../kernel/system-mount.ts';
 import type { PutBack, PutBackPlan } from '../../../../logical/lost-writes.ts';
+import { removedBy } from '../../../../mounts/deletions.ts';
 import { mountRequestPath } from '../../../../mounts/mount.ts';
 import { mountByUuid } from '../../../../mounts/table.ts';
 import type { KeptSet } from '../../../../replication/sync/stranded-survey.ts';
 import { type LostChange, lostChanges, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
 import { hasMark, markKey, putMark } from '../stranded/marks.ts';
 import { Left } from './left.ts';
-import { IDENTITY_PUT_BACK } from './of-identity.ts';
+import { groupPutBack, IDENTITY_PUT_BACK } from './of-identity.ts';
 import { lostMounts, mountPutBack, pathOfMount } from './of-mounts.ts';
 import { SYSTEM_PUT_BACK } from './of-system.ts';
 
@@ -26,6 +27,8 @@ export type LostWrite = {
   readonly mark: string;
   /** Of a write that may have no changes of its own. */
   readonly time?: number | undefined;
+  /** The former primary disabled its mount, and that stays lost. */
+  readonly isOfDisabled?: boolean;
 };
 
 /** `done`: an operator put it back, and this cluster has changed it since. */
@@ -35,6 +38,8 @@ export type Plan = Omit<PutBackPlan, 'state'> & { readonly state: PutBackPlan['s
 type Place = Pick<LostWrite, 'path' | 'how'> & { readonly id: string };
 
 const CAS_DIGITS = 16;
+const OF_DISABLED =
+  'the former primary disabled its whole mount, which clients of this cluster may still use';
 
 /** The writes whose paths are `chosen`: new mounts, then the others in the order of the log. */
 export async function lostWrites(
@@ -74,8 +79,12 @@ export async function lostWrites(
     return false;
   };
   const pace = paceOf(core.env);
+  const disabled = new Set<string>();
   for (const change of await lostChanges(core, kept, {
     wants,
+    sees: ({ ops }) => {
+      for (const uuid of removedBy(ops)) disabled.add(uuid);
+    },
     lostMounts: mounts.map(({ mount }) => mount),
   })) {
     const { owner, key } = change;
@@ -84,21 +93,33 @@ export async function lostWrites(
     else ofMounts.get(owner.mount.uuid)?.changes.push({ ...change, key: owner.prefix + key });
     await pace();
   }
-  return { writes: [...writes.values()], left };
+  const all = [...writes.values()];
+  const groups = all.filter(({ how }) => how.kind === 'group').map(({ changes }) => changes[0]?.value);
+  const ofGroups = await groupPutBack(core, kept, groups);
+  return {
+    writes: all.map((write) => ({
+      ...write,
+      how: write.how.kind === 'group' ? ofGroups : write.how,
+      isOfDisabled: disabled.has(write.owner.mount.uuid),
+    })),
+    left,
+  };
 }
 
 /** Undefined when the write holds nothing to put back. */
 export async function planOf(
   core: Core,
   tx: Tx,
-  { owner, how, changes, mark }: LostWrite,
+  { owner, how, changes, mark, isOfDisabled }: LostWrite,
 ): Promise<Plan | undefined> {
   const at = await mendingOf(core, tx, owner, changes);
   const plan = at && (await how.plan(at, new Map(changes.map(({ key, value }) => [key, value]))));
   if (plan === undefined || plan.state === 'same') return plan;
+  const isCollateral = isOfDisabled && plan.action !== 'write';
   return {
     ...plan,
-    state: (await hasMark(tx, mark)) ? 'done' : plan.state,
+    state: (await hasMark(tx, mark)) ? 'done' : isCollateral ? 'conflict' : plan.state,
+    ...(isCollateral && { danger: OF_DISABLED }),
     async apply() {
       await plan.apply();
       if (owner.isLost && (await mountByUuid(tx, owner.mount, owner.mount.uuid)) === undefined)
