@@ -117,3 +117,42 @@ test('a user that was edited here is listed, and ends only by its id', async () 
   for (const user of ['left', 'leaked']) await b.write(`auth/people/users/${user}`, hashOf('c'));
   assert.deepEqual(await listed('name'), []);
 });
+
+test('an entity that was disabled or deleted is listed, and its tokens end with it', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/apps', { type: 'approle' });
+  const logins = new Map<string, { readonly token: string; readonly entity: string }>();
+  for (const role_id of ['disabled', 'deleted', 'edited']) {
+    await a.write(`auth/apps/role/${role_id}`, { role_id });
+    const secret_id = (await a.write(`auth/apps/role/${role_id}/secret-id`)).at('data.secret_id');
+    const login = await a.write('auth/apps/login', { role_id, secret_id });
+    const entity = `identity/entity/id/${login.text('auth.entity_id')}`;
+    logins.set(role_id, { token: login.text('auth.client_token'), entity });
+  }
+  const [disabled = '', deleted = '', edited = ''] = [...logins.values()].map(({ entity }) => entity);
+  await sites.part(a, b);
+  await a.write(disabled, { disabled: true });
+  await a.send('delete', deleted);
+  await a.write(edited, { policies: ['more'] });
+  await b.operate('promote');
+  await sites.rejoin(b, a);
+  const listed = async () => (await b.read(`${DR}/revived`)).rows('data.credentials', 'kind', 'name', 'path');
+  assert.deepEqual(await listed(), [`entity disabled ${disabled}`, `entity deleted ${deleted}`]);
+  assert.equal((await b.write(`${DR}/revived/revoke`, { all: true })).at('data.revoked'), 2);
+  const alive = await Promise.all([...logins.values()].map(({ token }) => lives(b, token)));
+  assert.deepEqual(alive, [false, false, true]);
+  await b.write(disabled, { disabled: false });
+  assert.deepEqual(await listed(), []);
+});
+
+test('the list is incomplete while an auth method works that the former primary disabled', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/people', { type: 'userpass' });
+  await sites.part(a, b);
+  await a.send('delete', 'sys/auth/people');
+  await b.operate('promote');
+  await sites.rejoin(b, a);
+  assert.match((await b.read(`${DR}/revived`)).text('data.reason'), /disabled auth\/people\//);
+  await b.send('delete', 'sys/auth/people');
+  assert.equal((await b.read(`${DR}/revived`)).at('data.complete'), true);
+});

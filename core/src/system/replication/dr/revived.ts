@@ -5,15 +5,19 @@ import { toHex, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
+import { ENTITIES } from '../../../identity/keys.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
 import { tokenDeps } from '../../../kernel/steps.ts';
 import { SYSTEM_MOUNT } from '../../../kernel/system-mount.ts';
-import type { RevivedCredential } from '../../../logical/lost-writes.ts';
+import type { FindRevived, RevivedCredential } from '../../../logical/lost-writes.ts';
 import type { Json } from '../../../logical/request.ts';
+import { removedBy } from '../../../mounts/deletions.ts';
 import { mountRequestPath } from '../../../mounts/mount.ts';
+import { mountByUuid } from '../../../mounts/table.ts';
 import type { KeptSet } from '../../../replication/sync/stranded-survey.ts';
 import { placeOf } from './put-back/lost-writes.ts';
 import { Endings } from './revived/endings.ts';
+import { EndedEntities } from './revived/entities.ts';
 import { type LostChange, lostChanges, mendingOf, type Owner } from './stranded/lost-changes.ts';
 import { hasMark, markKey } from './stranded/marks.ts';
 
@@ -59,16 +63,25 @@ export function completeness({ gaps }: Findings): Json {
 
 async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings): Promise<void> {
   const endings = new Endings(tokenDeps(core));
+  const entities = new EndedEntities();
+  const disabled = new Set<string>();
+  const finderOf = ({ backend, prefix }: Owner, key: string) =>
+    (prefix + key).startsWith(ENTITIES) ? entities.revived : backend?.revived;
   const changes = await lostChanges(core, kept, {
     wants: (owner, key) =>
-      owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : owner?.backend?.revived !== undefined,
-    sees: (record) => endings.see(record),
+      owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : Boolean(owner && finderOf(owner, key)),
+    sees(record) {
+      endings.see(record);
+      entities.see(record);
+      for (const uuid of removedBy(record.ops)) disabled.add(uuid);
+    },
   });
   const pace = paceOf(core.env);
   for (const change of changes) {
     const { owner, key, time } = change;
+    const find = finderOf(owner, key);
     const findIn = (tx: Tx): Promise<Found | undefined> =>
-      owner.mount === SYSTEM_MOUNT ? endings.revived(tx, change) : ofMount(core, tx, kept, change);
+      find === undefined ? endings.revived(tx, change) : ofMount(core, tx, kept, change, find);
     const credential = await core.store.read(findIn);
     await pace();
     if (credential === undefined) continue;
@@ -83,25 +96,37 @@ async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings)
       set: kept.set.id,
       changed_since: credential.changedSince === true,
     };
-    const mark = owner.backend && placeOf(owner, key) && markKey(core, kept.set.id, owner.prefix + key);
+    const mark = find && placeOf(owner, key) && markKey(core, kept.set.id, owner.prefix + key);
     revived.set(id, { owner, shown, findIn, mark });
   }
   if (!kept.set.complete) gaps.push(`The log of the set ${kept.set.id} does not reach back to the failover.`);
   if (endings.unfinishedPrefix)
     gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
+  for (const uuid of disabled) {
+    for (const local of [false, true]) {
+      const method = await core.store.read((tx) => mountByUuid(tx, { table: 'auth', local }, uuid));
+      if (method) gaps.push(`The former primary had disabled ${mountRequestPath(method)}: repeat that here.`);
+    }
+  }
 }
 
-async function ofMount(core: Core, tx: Tx, { set }: KeptSet, change: LostChange): Promise<Found | undefined> {
+async function ofMount(
+  core: Core,
+  tx: Tx,
+  { set }: KeptSet,
+  change: LostChange,
+  find: FindRevived,
+): Promise<Found | undefined> {
   const { owner, key, value, was } = change;
   const at = await mendingOf(core, tx, owner, [change]);
   if (at === undefined) return undefined;
-  const certain = await owner.backend?.revived?.(at, key, value);
+  const certain = await find(at, key, value);
   if (certain !== undefined || at.untouched || was === '' || (await at.view.get(key)) === undefined)
     return certain;
   for (const mended of [owner.prefix + key, placeOf(owner, key)?.id])
     if (mended !== undefined && (await hasMark(tx, markKey(core, set.id, mended)))) return undefined;
   // An edit here, of a user's policies for example, may have left the credential as it was.
-  const possible = await owner.backend?.revived?.({ ...at, untouched: true }, key, value);
+  const possible = await find({ ...at, untouched: true }, key, value);
   return possible && { ...possible, changedSince: true };
 }
 
