@@ -197,6 +197,13 @@ test('a suspension spares a mount that has its secondaries, and those that it do
   assert.equal((await put(a)).durability, 'local; wanted=remote:1');
   assert.equal((await sites.settle(a.send('update', 'two/x', { v: 2 }))).status, 503);
   assert.match(String(await a.status('verdict.summary')), /refuses synchronous writes/);
+  assert.equal(await a.status('durability.state'), 'blocked');
+
+  const more = await a.write(`${DR}/safety/suspend`, { mounts: ['two'] });
+  assert.deepEqual(more.at('data.suspended_mounts'), ['kv/', 'two/']);
+  assert.equal((await put(a)).durability, 'local; wanted=remote:1');
+  const all = await a.write(`${DR}/safety/suspend`);
+  assert.deepEqual([all.at('data.suspended_mounts'), all.at('data.durability.state')], [[], 'suspended']);
 });
 
 test('the revocation of a token is as durable as the mounts that issue credentials, unless token/ says local', async () => {

@@ -20,7 +20,7 @@ export async function guardStatus(guard: WriteGuard): Promise<Json> {
   const suspension = guard.suspension();
   return {
     ...(lease && { write_lease: leaseStatus(lease) }),
-    ...(required > 0 && { durability: durabilityStatus(guard, required) }),
+    ...(required > 0 && { durability: await durabilityStatus(guard, required) }),
     ...(suspension && {
       safety_suspended: {
         reason: suspension.reason,
@@ -79,11 +79,14 @@ function leaseStatus(lease: WriteLease): Json {
   };
 }
 
-function durabilityStatus(guard: WriteGuard, required: number): Json {
+async function durabilityStatus(guard: WriteGuard, required: number): Promise<Json> {
   const following = guard.following().map(({ id }) => id);
   const byLinks = following.length >= required ? 'ok' : 'blocked';
+  const suspension = guard.suspension();
+  // A mount that the suspension leaves out may still refuse writes.
+  const isBlocked = suspension?.mounts !== undefined && (await guard.blockage()) !== undefined;
   return {
-    state: guard.suspension() === undefined ? byLinks : 'suspended',
+    state: suspension === undefined ? byLinks : isBlocked ? 'blocked' : 'suspended',
     default: durabilityText(guard.settings.durability),
     required_secondaries: required,
     following: following.sort(),

@@ -66,15 +66,21 @@ export function SafetyCard() {
         </Notice>
       )}
       {suspended && (
-        <Notice tone="warning" title="This cluster takes writes without its secondaries.">
+        <Notice
+          tone="warning"
+          title={`${suspended.partial ? 'Chosen mounts take' : 'This cluster takes'} writes without the secondaries.`}
+        >
           {suspended.reason === 'operator' ? 'An operator' : 'Its promotion'} suspended the safety at{' '}
           {utcText(suspended.time)}. It resumes when they have caught up.
-          {suspended.partial && ' The suspension covers only chosen mounts: the others stay synchronous.'}
+          {suspended.partial && ' The other mounts stay synchronous.'}
         </Notice>
       )}
       <Findings findings={findings} />
       {screen === 'app' && (refuses || suspended) && (
-        <Switch isSuspended={Boolean(suspended)} onDone={again} />
+        <div className="form-actions">
+          {refuses && <Switch isSuspended={false} onDone={again} />}
+          {suspended && <Switch isSuspended onDone={again} />}
+        </div>
       )}
     </Card>
   );
@@ -109,26 +115,21 @@ function Switch({ isSuspended, onDone }: { readonly isSuspended: boolean; readon
     why: useWhyNotMay([path])(path, 'update', 'sudo'),
     act: () => call(endpoint, 'update').then(onDone),
   };
-  return (
-    <div className="form-actions">
-      {isSuspended ? (
-        <ActionButton {...order} label="Resume the safety" title="Resume the safety now?" confirm="Resume">
-          <p>This cluster then refuses writes until enough secondaries follow it.</p>
-        </ActionButton>
-      ) : (
-        <RoleButton
-          {...order}
-          label="Suspend the safety"
-          title={(here) => `Let ${here} write alone?`}
-          confirm="Suspend"
-          agree="I have checked that no secondary was promoted"
-        >
-          <p>
-            New writes are then on this cluster alone. If a secondary has taken over, two clusters take
-            writes.
-          </p>
-        </RoleButton>
-      )}
-    </div>
+  return isSuspended ? (
+    <ActionButton {...order} label="Resume the safety" title="Resume the safety now?" confirm="Resume">
+      <p>This cluster then refuses writes until enough secondaries follow it.</p>
+    </ActionButton>
+  ) : (
+    <RoleButton
+      {...order}
+      label="Suspend the safety"
+      title={(here) => `Let ${here} write alone?`}
+      confirm="Suspend"
+      agree="I have checked that no secondary was promoted"
+    >
+      <p>
+        New writes are then on this cluster alone. If a secondary has taken over, two clusters take writes.
+      </p>
+    </RoleButton>
   );
 }

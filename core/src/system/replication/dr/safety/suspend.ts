@@ -9,20 +9,29 @@ import { showSafety } from '../safety.ts';
 /** They are stored in the row of the role. */
 const MOUNTS_MAX = 100;
 
-async function mountsAt(tx: Tx, given: readonly string[]): Promise<readonly string[]> {
-  if (given.length > MOUNTS_MAX)
+/** Named mounts join those that are `suspended`, which would otherwise refuse writes again. */
+async function mountsAt(
+  tx: Tx,
+  given: readonly string[],
+  suspended: readonly string[],
+): Promise<readonly string[]> {
+  if (given.length === 0) return [];
+  const paths = given.slice(0, MOUNTS_MAX + 1).map((path) => mountPath(path.trim()));
+  const all = [...new Set([...suspended, ...paths])];
+  if (Math.max(given.length, all.length) > MOUNTS_MAX)
     throw badRequest(`name at most ${MOUNTS_MAX} mounts, or none to suspend all`);
-  const paths = [...new Set(given.map((path) => mountPath(path.trim())))];
   for (const path of paths) {
     if ((await findMount(tx, path))?.rest !== '')
       throw badRequest(`no mount is at ${quoted(path)}; the path of an auth method begins with auth/`);
   }
-  return paths;
+  return all;
 }
 
 export const replicationDrSafetySuspendRoute = systemRoute(sysReplicationDrSafetySuspend, {
   async update({ core, fields }) {
-    await core.replication.guard.suspend(await core.store.read((tx) => mountsAt(tx, fields.mounts ?? [])));
+    const { guard } = core.replication;
+    const suspended = guard.suspension()?.mounts ?? [];
+    await guard.suspend(await core.store.read((tx) => mountsAt(tx, fields.mounts ?? [], suspended)));
     return showSafety(core);
   },
 });
