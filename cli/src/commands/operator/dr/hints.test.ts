@@ -52,3 +52,23 @@ test('a drill explains a refused root token, and a 404 for a path without data/'
   assert.match(await missing('GET secret/shop'), /data\/ behind the mount/);
   assert.doesNotMatch(await missing('GET secret/data/shop'), /behind the mount/);
 });
+
+test('a failover names the better cluster last, before it asks for key shares', async () => {
+  const lisbon = { cluster_name: 'lisbon', cluster_id: 'l', api_address: '' };
+  const failover = {
+    ...{ verb: 'failover', cluster: lisbon, possible: 'yes', summary: '', loss: '', resumes: null },
+    ...{ verdict: { summary: '', checks: [] }, steps: [], obstacles: [], needs: [] },
+  };
+  const beside = (state: string, last_index: number, words = 'failover -cluster=lisbon') => {
+    const seen = { api_address: '', last_contact: null };
+    const clusters = [
+      { ...seen, ...lisbon, this_cluster: true, state: 'standby', last_index: 7 },
+      { ...seen, cluster_name: 'dublin', state, last_index },
+    ];
+    return dr(words, { failover, serving: { clusters } });
+  };
+  assert.match(await beside('standby', 8), /Loss:.*Warning: dublin has newer data/s);
+  assert.match(await beside('serving', 7), /Loss:.*Warning: dublin is alive/s);
+  assert.doesNotMatch(await beside('standby', 7), /Warning/);
+  assert.doesNotMatch(await beside('standby', 8, 'failover -dr-token=prepared'), /dublin/);
+});

@@ -2,7 +2,7 @@
  * What the four verbs share: show the server's plan, get consent and tokens, send the order until it is done. The server holds the
  * logic and the journal, so this command may die at any moment.
  */
-import type { Plan, Report, Verb } from '@holdfast/api/failover';
+import type { Plan, Report, Verb, WhoServes } from '@holdfast/api/failover';
 import { pastedText } from '@holdfast/api/text';
 import { placeOf } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
@@ -106,11 +106,13 @@ function checkName({ cluster }: Plan, meant: string): void {
 async function planText(call: VerbCall, client: Client, plan: Plan): Promise<string> {
   if (plan.possible === 'no' || plan.possible === 'done') return wrap(plan.summary);
   const { verdict, steps, obstacles } = plan;
-  // A dead host takes seconds to ask, which only a person who decides is to spend.
-  const looks = plan.verb === 'failover' && (call.flags['dry-run'] || asksPerson(call));
+  // A dead host takes seconds to ask, which only a run that waits for people is to spend.
+  const waits = call.flags['dry-run'] || asksPerson(call) || call.flags['dr-token'] === '';
+  const who =
+    plan.verb === 'failover' && waits ? await findWhoServes(call, client).catch(() => undefined) : undefined;
   const joins = plan.verb === 'follow' || plan.needs.includes('primary_token');
   const parts = [
-    looks ? await findWhoServes(call, client).then(servingText, () => '') : '',
+    who === undefined ? '' : servingText(who),
     joins
       ? ''
       : `${verdict.summary}\n${checksText(verdict.checks.filter(({ state }) => state !== 'go'))}`.trim(),
@@ -124,8 +126,26 @@ async function planText(call: VerbCall, client: Client, plan: Plan): Promise<str
     obstacles.length === 0
       ? ''
       : ['Only -force goes past:', ...obstacles.map((text) => hanging('  - ', text))].join('\n'),
+    who === undefined ? '' : doubtText(who),
   ];
   return parts.filter((part) => part !== '').join('\n\n');
+}
+
+/** It stands last, because the table that shows the same has left the screen by then. */
+function doubtText({ clusters }: WhoServes): string {
+  const own = clusters.find(({ this_cluster }) => this_cluster)?.last_index ?? 0;
+  return clusters
+    .filter(({ this_cluster }) => !this_cluster)
+    .flatMap((other) => {
+      if (other.state === 'serving')
+        return `${placeOf(other)} is alive and serves clients. A failover stops it.`;
+      const isAhead = other.state === 'standby' && (other.last_index ?? 0) > own;
+      return isAhead
+        ? `${placeOf(other)} has newer data than this cluster. Fail over there to lose less.`
+        : [];
+    })
+    .map((text) => hanging('Warning: ', text))
+    .join('\n');
 }
 
 async function order(call: VerbCall, client: Client, plan: Plan): Promise<Report> {
