@@ -6,7 +6,7 @@ import { counted, daysAgo, daysSince } from './words.ts';
 
 /** Half a year: people leave, and their shares with them. */
 const PROOF_DAYS_MAX = 183;
-const REMEDY = 'Let the key holders run "holdfast operator generate-root -dr-token" on this cluster.';
+const REMEDY = 'Let the key holders run "holdfast operator dr token" on this cluster.';
 
 export type KeyFacts = {
   readonly seal: Pick<SealConfig, 'shares' | 'threshold'>;
