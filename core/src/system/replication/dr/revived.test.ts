@@ -145,14 +145,20 @@ test('an entity that was disabled or deleted is listed, and its tokens end with 
   assert.deepEqual(await listed(), []);
 });
 
-test('the list is incomplete while an auth method works that the former primary disabled', async () => {
-  const { sites, a, b } = await Sites.pair();
+test('a lost disable of an auth method leaves the list incomplete, and takes no user along', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
   await a.write('sys/auth/people', { type: 'userpass' });
+  for (const user of ['left', 'stays']) await a.write(`auth/people/users/${user}`, hashOf('a'));
   await sites.part(a, b);
+  await a.send('delete', 'auth/people/users/left');
+  await clock.advance(1);
   await a.send('delete', 'sys/auth/people');
+  await clock.advance(2000);
   await b.operate('promote');
   await sites.rejoin(b, a);
-  assert.match((await b.read(`${DR}/revived`)).text('data.reason'), /disabled auth\/people\//);
+  const listed = await b.read(`${DR}/revived`);
+  assert.deepEqual(listed.rows('data.credentials', 'name'), ['left']);
+  assert.match(listed.text('data.reason'), /disabled auth\/people\//);
   await b.send('delete', 'sys/auth/people');
   assert.equal((await b.read(`${DR}/revived`)).at('data.complete'), true);
 });

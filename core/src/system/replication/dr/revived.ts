@@ -64,7 +64,8 @@ export function completeness({ gaps }: Findings): Json {
 async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings): Promise<void> {
   const endings = new Endings(tokenDeps(core));
   const entities = new EndedEntities();
-  const disabled = new Set<string>();
+  /** When the set disabled a mount, by its uuid. */
+  const disabled = new Map<string, number>();
   const finderOf = ({ backend, prefix }: Owner, key: string) =>
     (prefix + key).startsWith(ENTITIES) ? entities.revived : backend?.revived;
   const changes = await lostChanges(core, kept, {
@@ -73,12 +74,14 @@ async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings)
     sees(record) {
       endings.see(record);
       entities.see(record);
-      for (const uuid of removedBy(record.ops)) disabled.add(uuid);
+      for (const uuid of removedBy(record.ops)) disabled.set(uuid, record.time);
     },
   });
   const pace = paceOf(core.env);
   for (const change of changes) {
     const { owner, key, time } = change;
+    // A restore often undoes a disable by mistake, and -revoke must not empty that mount again.
+    if ((time ?? 0) >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
     const find = finderOf(owner, key);
     const findIn = (tx: Tx): Promise<Found | undefined> =>
       find === undefined ? endings.revived(tx, change) : ofMount(core, tx, kept, change, find);
@@ -102,10 +105,13 @@ async function searchSet(core: Core, kept: KeptSet, { revived, gaps }: Findings)
   if (!kept.set.complete) gaps.push(`The log of the set ${kept.set.id} does not reach back to the failover.`);
   if (endings.unfinishedPrefix)
     gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
-  for (const uuid of disabled) {
+  for (const uuid of disabled.keys()) {
     for (const local of [false, true]) {
       const method = await core.store.read((tx) => mountByUuid(tx, { table: 'auth', local }, uuid));
-      if (method) gaps.push(`The former primary had disabled ${mountRequestPath(method)}: repeat that here.`);
+      if (method === undefined) continue;
+      gaps.push(
+        `A lost write disabled ${mountRequestPath(method)}, whose logins work again: disable it here too, unless that was a mistake.`,
+      );
     }
   }
 }

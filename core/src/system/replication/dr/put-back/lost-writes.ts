@@ -39,7 +39,7 @@ type Place = Pick<LostWrite, 'path' | 'how'> & { readonly id: string };
 
 const CAS_DIGITS = 16;
 const OF_DISABLED =
-  'the former primary disabled its whole mount, which clients of this cluster may still use';
+  'a lost write disabled its whole mount, which clients of this cluster may still use';
 
 /** The writes whose paths are `chosen`: new mounts, then the others in the order of the log. */
 export async function lostWrites(
