@@ -15,7 +15,7 @@ import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 import { type Outcome, OutcomeNotice } from './outcome.tsx';
 
-type KeptSet = { readonly id: string; readonly kept_by: string };
+type KeptSet = { readonly id: string; readonly kept_by: string; readonly cause?: string };
 type Sets = {
   readonly sets: readonly KeptSet[];
   readonly unreachable: readonly { readonly secondary: string; readonly reason: string }[];
@@ -47,7 +47,7 @@ export function PutBack() {
     <>
       {data?.unreachable.map(({ secondary, reason }) => (
         <Notice key={secondary} tone="warning" title={`${secondary} may keep more writes.`}>
-          {reason}
+          The server could not ask it: {reason}.
         </Notice>
       ))}
       {data?.sets.map((set) => (
@@ -69,7 +69,7 @@ export function PutBack() {
   );
 }
 
-function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
+function OneSet({ set: { id, kept_by, cause } }: { readonly set: KeptSet }) {
   const { data, error, loading, again } = useAnswer<{
     readonly writes: readonly Write[];
     readonly left: readonly { readonly kind: string; readonly reason: string }[];
@@ -100,7 +100,11 @@ function OneSet({ set: { id, kept_by } }: { readonly set: KeptSet }) {
   };
   return (
     <Card
-      title={`Lost writes that ${kept_by || 'this cluster'} keeps`}
+      title={
+        cause === 'restore'
+          ? 'Writes that a restore undid'
+          : `Lost writes that ${kept_by || 'this cluster'} keeps`
+      }
       actions={<code className="muted">{id}</code>}
     >
       {loading && <Loading what="Comparing the writes" />}

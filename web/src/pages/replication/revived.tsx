@@ -114,7 +114,7 @@ function rowOf({ id, kind, name, path, revoked_time, changed_since }: Credential
       <td>
         <code>{path}</code>
       </td>
-      <td>{revoked_time === null ? '–' : utcText(revoked_time)}</td>
+      <td className="moment">{revoked_time === null ? '–' : utcText(revoked_time)}</td>
     </>
   );
   return { key: id, label: name, cells };

@@ -38,8 +38,7 @@ export type Plan = Omit<PutBackPlan, 'state'> & { readonly state: PutBackPlan['s
 type Place = Pick<LostWrite, 'path' | 'how'> & { readonly id: string };
 
 const CAS_DIGITS = 16;
-const OF_DISABLED =
-  'a lost write disabled its whole mount, which clients of this cluster may still use';
+const OF_DISABLED = 'a lost write disabled its whole mount, which clients of this cluster may still use';
 
 /** The writes whose paths are `chosen`: new mounts, then the others in the order of the log. */
 export async function lostWrites(
