@@ -1,7 +1,7 @@
 /** The changes of a stranded set by the paths that clients wrote, and how each stands against this cluster. */
 import type { Tx } from '../../../../barrier/store.ts';
 import { toHex, utf8 } from '../../../../base/bytes.ts';
-import { paceOf } from '../../../../base/pace.ts';
+import { mapInTurns, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { isOfMembers } from '../../../../identity/keys.ts';
 import type { Core } from '../../../../kernel/core.ts';
@@ -96,7 +96,7 @@ export async function lostWrites(
   const groups = all.filter(({ how }) => how.kind === 'group').map(({ changes }) => changes[0]?.value);
   const ofGroups = await groupPutBack(core, kept, groups);
   return {
-    writes: all.map((write) => ({
+    writes: await mapInTurns(all, pace, (write) => ({
       ...write,
       how: write.how.kind === 'group' ? ofGroups : write.how,
       isOfDisabled: disabled.has(write.owner.mount.uuid),
