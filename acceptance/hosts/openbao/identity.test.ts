@@ -110,6 +110,8 @@ const GROUPS: readonly Compared[] = [
   ['GET identity/group/id/$inner', COUNTED],
   'GET identity/group/name/OUTER',
   'GET identity/entity/id/$member',
+  'POST identity/group/id/$inner {"member_entity_ids":null}',
+  'GET identity/entity/id/$member',
   'POST identity/group/id/$inner {"name":"outer"}',
   'POST identity/group/id/none {"name":"x"}',
   'DELETE identity/group/id/$outer',

@@ -272,3 +272,18 @@ test('a field that an object inherits was not given', () => {
   const { fields, given } = validateFields(inherits, 'update', {}, {}, Object.create(null));
   assert.deepEqual([Object.keys(fields), [...given]], [[], []]);
 });
+
+test('null empties a list or pairs in a write to a mount, and means nothing elsewhere', () => {
+  const mounted = { ...endpoint, backend: 'identity' };
+  const body = { id: 'i', tags: null, meta: null, on: null };
+  const { fields, given } = validateFields(mounted, 'update', { name: 'n' }, body, {});
+  assert.deepEqual([fields['tags'], plain(fields['meta']), fields['on']], [[], {}, undefined]);
+  assert.deepEqual([...given], ['name', 'tags', 'meta', 'id']);
+  assert.equal(validateFields(mounted, 'patch', { name: 'n' }, body, {}).fields['tags'], undefined);
+  assert.equal(check(body).fields['meta'], undefined);
+  const needing = {
+    ...mounted,
+    fields: { tags: { type: 'list', required: true, description: '' } },
+  } as const;
+  assert.throws(() => validateFields(needing, 'update', {}, body, {}), /missing required field 'tags'/);
+});

@@ -173,6 +173,15 @@ function meant(endpoint: Endpoint, unknown: readonly string[], given: ReadonlySe
   });
 }
 
+/**
+ * Go's clients send null for a list that lost its last item, and Vault empties the list. Below `sys/` they send null for all
+ * that they leave alone.
+ */
+function isEmptiedByNull({ backend }: Endpoint, operation: OperationName, field: Field): boolean {
+  const hasItems = field.type === 'list' || field.type === 'kvpairs';
+  return hasItems && operation === 'update' && backend !== 'sys' && !field.required;
+}
+
 function empty(value: unknown): boolean {
   return value === undefined || value === null || value === '';
 }
@@ -195,7 +204,8 @@ export function validateFields(
   for (const name of Object.keys(endpoint.fields)) {
     const field = endpoint.fields[name] as Field;
     const inPath = Object.hasOwn(parameters, name);
-    const inBody = field.in !== 'query' && Object.hasOwn(body, name) ? body[name] : undefined;
+    const sent = field.in !== 'query' && Object.hasOwn(body, name) ? body[name] : undefined;
+    const inBody = sent === null && isEmptiedByNull(endpoint, operation, field) ? [] : sent;
     const inQuery = takesQuery || field.in === 'query' ? query[name] : undefined;
     if (inPath && inBody !== undefined) replaced.push(name);
     const value = inPath

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { joinExternalGroup } from '../../identity/group.ts';
 import { mountByAccessor, storeMount } from '../../mounts/table.ts';
 import { groupIdRoute, groupIdsRoute, groupRoute } from './group.ts';
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
@@ -90,4 +91,22 @@ test('aliases of groups that cannot be are refused', async () => {
     await assert.rejects(write(groupAliasRoute, body), refused(message), JSON.stringify(body));
   }
   assert.deepEqual(store.dump(), before);
+});
+
+test('a write with empty members empties an internal group, and leaves an external one to the logins', async () => {
+  const { write, read, made, entity, store } = await identityWorld();
+  const ann = await entity('ann');
+  const internal = await made(groupRoute, { policies: 'a', member_entity_ids: [ann] });
+  const external = await made(groupRoute, { policies: 'a', type: 'external' });
+  await store.transact(async (tx) => joinExternalGroup(tx, ann, external));
+  for (const empty of [null, []]) {
+    for (const [id, members] of [
+      [internal, []],
+      [external, [ann]],
+    ] as const) {
+      await write(groupIdRoute, { policies: empty, member_entity_ids: empty }, { id });
+      const shown = await read(groupIdRoute, { id });
+      assert.deepEqual([shown?.['policies'] ?? [], shown?.['member_entity_ids'] ?? []], [[], members]);
+    }
+  }
 });

@@ -90,7 +90,7 @@ export function bodyOf({ report }: Place, { fields }: Endpoint, path: string, da
       if (isSet(value) && !FACTS.includes(name) && USUAL[name] !== value)
         report.leave(path, `Holdfast lacks the setting ${name}; the item works without it`);
     } else if (field.in !== 'path' && !(field.deprecated && !isSet(value) && field.default === undefined)) {
-      // A write ignores null, and would keep what the old server has emptied.
+      // A write may ignore null, and would keep what the old server has emptied.
       body.set(name, value === null && ['list', 'map', 'kvpairs'].includes(field.type) ? [] : value);
     }
   }
