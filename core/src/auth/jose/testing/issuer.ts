@@ -51,6 +51,7 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
   const asked: string[] = [];
   let keys: readonly Signer[] = [await signer(crypto, 'RS256', 'first')];
   let dead = false;
+  let secretInForm = false;
   const reply = (body: unknown, status = 200): HttpReply => ({
     status,
     headers: {},
@@ -68,11 +69,13 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
   async function tokens({ headers = {}, body = '' }: HttpQuestion): Promise<HttpReply> {
     const form = new URLSearchParams(body);
     const proof = text(fromBase64(headers['authorization']?.replace('Basic ', '') ?? '') ?? new Uint8Array());
+    const isClient = secretInForm
+      ? proof === '' && form.get('client_id') === CLIENT.id && form.get('client_secret') === CLIENT.secret
+      : proof === `${CLIENT.id}:${new URLSearchParams({ x: CLIENT.secret }).toString().slice(2)}`;
+    if (!isClient) return reply({ error: 'invalid_client' }, 401);
     const login = logins.get(form.get('code') ?? '');
     logins.delete(form.get('code') ?? '');
     const challenge = toBase64Url(crypto.sha256(utf8(form.get('code_verifier') ?? '')));
-    const client = `${CLIENT.id}:${new URLSearchParams({ x: CLIENT.secret }).toString().slice(2)}`;
-    if (proof !== client) return reply({ error: 'invalid_client' }, 401);
     if (login?.challenge !== challenge || login.redirectUri !== form.get('redirect_uri')) {
       return reply({ error: 'invalid_grant', error_description: 'no such code' }, 400);
     }
@@ -89,6 +92,10 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
     /** From now on the key set has this key alone. */
     async rotate(algorithm: Algorithm, kid: string) {
       keys = [await signer(crypto, algorithm, kid)];
+    },
+    /** From now on the client is registered with `client_secret_post`, which discovery does not tell. */
+    wantSecretInForm() {
+      secretInForm = true;
     },
     stop(stopped = true) {
       dead = stopped;

@@ -1,5 +1,6 @@
 /** Asks the issuer for what a browser brought a code for (RFC 6749, section 4.1.3), and what else it knows of the person. */
 import { toBase64, utf8 } from '../../../base/bytes.ts';
+import type { HttpQuestion, HttpReply } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Asking, answerOf, documentOf, membersOf } from '../../jose/answer.ts';
 import type { Claims } from '../../jose/signed-token.ts';
@@ -10,7 +11,14 @@ import type { StartedLogin } from './started.ts';
 
 export type Exchanged = { readonly idToken: string; readonly accessToken: string };
 
-/** Throws Fault with why the issuer gives nothing for the code. */
+type Refused = { readonly reason: string; readonly mayBeTheProof: boolean };
+
+/**
+ * Throws Fault with why the issuer gives nothing for the code.
+ *
+ * Discovery names the proofs of all clients, and an issuer may allow this client just one. So the secret goes the other way when
+ * the first was refused, as from Vault.
+ */
 export async function exchange(
   world: Asking,
   config: Config,
@@ -18,39 +26,72 @@ export async function exchange(
   login: StartedLogin,
   code: string,
 ): Promise<Exchanged> {
-  const { clientId, clientSecret } = config;
   const { clientProofs } = discovery;
-  const inBody = clientProofs.includes('client_secret_post') && !clientProofs.includes('client_secret_basic');
-  const reply = await answerOf(world, {
+  const onlyInForm =
+    clientProofs.includes('client_secret_post') && !clientProofs.includes('client_secret_basic');
+  const grant = {
+    grant_type: 'authorization_code',
+    code,
+    redirect_uri: login.redirectUri,
+    code_verifier: login.verifier,
+  };
+  const reasons = new Set<string>();
+  for (const inForm of onlyInForm ? [true, false] : [false, true]) {
+    const answer = tokensIn(await answerOf(world, questionFor(config, discovery, grant, inForm)));
+    if ('idToken' in answer) return answer;
+    reasons.add(answer.reason);
+    if (!answer.mayBeTheProof) break;
+  }
+  throw new Fault(`the issuer answers with ${[...reasons].join(', then with ')}`);
+}
+
+function questionFor(
+  { clientId, clientSecret }: Config,
+  discovery: Discovery,
+  grant: Readonly<Record<string, string>>,
+  inForm: boolean,
+): HttpQuestion {
+  return {
     method: 'POST',
     url: discovery.tokenEndpoint,
     caPem: discovery.keys.caPem,
     headers: {
       'content-type': 'application/x-www-form-urlencoded',
-      ...(!inBody && {
+      ...(!inForm && {
         authorization: `Basic ${toBase64(utf8(`${encoded(clientId)}:${encoded(clientSecret)}`))}`,
       }),
     },
-    body: encodeForm({
-      grant_type: 'authorization_code',
-      code,
-      redirect_uri: login.redirectUri,
-      code_verifier: login.verifier,
-      ...(inBody && { client_id: clientId, client_secret: clientSecret }),
-    }),
-  });
+    body: encodeForm({ ...grant, ...(inForm && { client_id: clientId, client_secret: clientSecret }) }),
+  };
+}
+
+/** Throws Fault for a success without the token. */
+function tokensIn(reply: HttpReply): Exchanged | Refused {
   const {
     id_token: idToken,
     access_token: accessToken,
     error,
     error_description: description,
-  } = membersOf(documentOf(reply));
+  } = membersOf(reply.status === 200 ? documentOf(reply) : refusalIn(reply));
   if (reply.status !== 200 || typeof error === 'string') {
     const said = [error, description].filter((part) => typeof part === 'string').join(': ');
-    throw new Fault(`the issuer answers with status ${reply.status}${said && ` and ${said.slice(0, 500)}`}`);
+    return {
+      reason: `status ${reply.status}${said && ` and ${said.slice(0, 500)}`}`,
+      mayBeTheProof: reply.status < 500 && error !== 'invalid_grant',
+    };
   }
   if (typeof idToken !== 'string') throw new Fault('id_token is missing from auth code exchange');
   return { idToken, accessToken: typeof accessToken === 'string' ? accessToken : '' };
+}
+
+/** Undefined when it is no JSON: a gateway refuses with a page of its own. */
+function refusalIn(reply: HttpReply): unknown {
+  try {
+    return documentOf(reply);
+  } catch (failure) {
+    if (failure instanceof Fault) return undefined;
+    throw failure;
+  }
 }
 
 /** As a form would have it (RFC 6749, section 2.3.1). */

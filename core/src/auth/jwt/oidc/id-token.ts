@@ -34,6 +34,7 @@ export async function provenClaims(world: Asking, text: string, proof: Proof): P
   const wrong = await unsigned(world, token, discovery.keys);
   if (wrong !== undefined) return wrong;
   const { claims } = token;
+  if (!claims['exp']) return 'the exp claim is missing';
   const expected = { subject: '', audiences: role.boundAudiences ?? [], leeways: NO_LEEWAYS };
   return (
     wrongClaim(claims, { ...expected, issuer: discovery.issuer }, world.env.clock.now()) ??

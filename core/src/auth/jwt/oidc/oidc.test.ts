@@ -77,6 +77,7 @@ test('a token that is for somebody else, of another login or of another issuer i
     [{ iss: 'https://evil.test' }, 'invalid issuer (iss) claim'],
     [{ at_hash: 'x' }, 'the at_hash claim does not fit'],
     [{ sub: '' }, 'the sub claim is missing'],
+    [{ exp: undefined }, 'the exp claim is missing'],
   ] as const) {
     const { status, errors } = await logIn({ sub: 'ann', ...claims });
     assert.deepEqual([status, errors], [400, [`Vault login failed. Error exchanging oidc code: "${text}".`]]);
@@ -86,6 +87,24 @@ test('a token that is for somebody else, of another login or of another issuer i
   assert.deepEqual((await end({ code: 'invented', state })).errors, [
     'Vault login failed. Error exchanging oidc code: "the issuer answers with status 400 and invalid_grant: no such code".',
   ]);
+});
+
+test('an issuer that refuses the client secret in the header gets it in the form', async () => {
+  const { logIn, issuer, write } = await withBrowser();
+  issuer.wantSecretInForm();
+  assert.equal((await logIn({ sub: 'ann' })).status, 200);
+  const client = { oidc_client_id: CLIENT.id, oidc_client_secret: 'wrong', default_role: 'staff' };
+  await write('oidc/config', { oidc_discovery_url: issuer.url, ...client });
+  assert.deepEqual((await logIn({ sub: 'ann' })).errors, [
+    'Vault login failed. Error exchanging oidc code: "the issuer answers with status 401 and invalid_client".',
+  ]);
+});
+
+test('a code that the issuer does not know is sent once', async () => {
+  const { begin, end, issuer } = await withBrowser();
+  const { state } = issuer.logIn(await begin(), { sub: 'ann' });
+  assert.equal((await end({ code: 'invented', state })).status, 400);
+  assert.equal(issuer.asked.filter((path) => path === '/token').length, 1);
 });
 
 test('bounds of the role hold for browsers too, and max_age wants a fresh password', async () => {
