@@ -152,13 +152,34 @@ test('namespaces are chosen by their labels too, in JSON and in YAML', async () 
       bound_service_account_namespaces: 'none',
       bound_service_account_namespace_selector: selector,
     });
-  for (const selector of ['{"matchLabels":{"env":"prod"}}', 'matchLabels:\n  env: prod\n  "tier": x\n']) {
+  for (const selector of [
+    '{"matchLabels":{"env":"prod"}}',
+    '{"matchLabels":{"env":"prod"},"matchExpressions":null}',
+    'matchLabels:\n  env: prod\n  "tier": x\n',
+    '"matchLabels":\n  "env": "prod"\n',
+    '---\r\nmatchLabels: # of the namespace\r\n  env: prod # not test\r\n',
+    "matchLabels: {env: prod, 'tier': x,}",
+    '{matchLabels: {\n  env: prod\n}}',
+  ]) {
     assert.equal((await by(selector)).status, 204);
     assert.equal((await login(await tokenOf('app'))).status, 200, selector);
   }
-  await by('{"matchLabels":{"env":"test"}}');
-  assert.deepEqual((await login(await tokenOf('app'))).errors, ['namespace not authorized']);
-  for (const selector of ['x', '{"matchExpressions":[]}', '{}', 'matchLabels:\n- a']) {
+  for (const selector of ['{"matchLabels":{"env":"test"}}', 'matchLabels: {env: prod, tier: y}']) {
+    assert.equal((await by(selector)).status, 204);
+    assert.deepEqual((await login(await tokenOf('app'))).errors, ['namespace not authorized']);
+  }
+  for (const selector of [
+    'x',
+    '{"matchExpressions":[]}',
+    '{}',
+    'matchLabels:\n- a',
+    'matchLabels: {}',
+    'matchLabels: env: prod',
+    'matchLabels:\nenv: prod',
+    'matchLabels:\n  env: prod#x',
+    'matchLabels: {env: prod}\nmatchExpressions: [{key: tier}]',
+    '{"matchLabels":{"env":"prod"},"matchExpressions":[{"key":"tier"}]}',
+  ]) {
     const { errors } = await by(selector);
     assert.deepEqual(errors, ['invalid "bound_service_account_namespace_selector" configured'], selector);
   }

@@ -9,12 +9,12 @@ const SELECTOR_MAX = 16 * 1024;
 /** The labels that a namespace has to have; undefined for a text that is no such selector. */
 export function labelsOf(selector: string): Labels | undefined {
   if (selector.length > SELECTOR_MAX) return undefined;
-  const members = selector.trim().startsWith('{') ? jsonMembers(selector) : yamlMembers(selector);
-  const { matchLabels, ...others } = members ?? {};
+  const { matchLabels, ...others } = jsonMembers(selector) ?? yamlMembers(selector) ?? {};
   const labels = membersOf(matchLabels);
   const count = Object.keys(labels).length;
   const fits =
-    Object.keys(others).length === 0 && Object.values(labels).every((value) => typeof value === 'string');
+    Object.values(others).every((value) => value === null) &&
+    Object.values(labels).every((value) => typeof value === 'string');
   return fits && count > 0 ? (labels as Labels) : undefined;
 }
 
@@ -33,18 +33,36 @@ function jsonMembers(text: string): Readonly<Record<string, unknown>> | undefine
   }
 }
 
-/** `matchLabels:` with one indented `name: value` a line. */
+/** `matchLabels:` with one indented `name: value` a line, or with all of them between braces. */
 function yamlMembers(text: string): Readonly<Record<string, unknown>> | undefined {
-  const [first, ...lines] = text.split('\n').filter((line) => !/^(?:#|$)/.test(line.trim()));
-  if (first?.trim() !== 'matchLabels:') return undefined;
-  const labels: Record<string, string> = {};
-  for (const line of lines) {
-    const at = line.indexOf(': ');
-    const [name, value] = [line.slice(0, at), line.slice(at + 2)].map(unquoted);
-    if (at < 0 || !line.startsWith(' ') || name === undefined || value === undefined) return undefined;
+  const lines = text
+    .split('\n')
+    .map((line) => (line.split(/(?:^|\s)#/, 1)[0] ?? '').trimEnd())
+    .filter((line) => line !== '');
+  const document = lines.slice(lines[0] === '---' ? 1 : 0).join('\n');
+  const [, , rest] = /^\s*(["']?)matchLabels\1:(\s.*)$/s.exec(betweenBraces(document) ?? document) ?? [];
+  const pairs = rest === undefined ? undefined : pairsIn(rest);
+  if (pairs === undefined) return undefined;
+  const labels: Record<string, string> = Object.create(null);
+  for (const pair of pairs) {
+    const at = pair.indexOf(': ');
+    const [name, value] = [pair.slice(0, at), pair.slice(at + 2)].map(unquoted);
+    if (at < 0 || name === undefined || value === undefined) return undefined;
     labels[name] = value;
   }
   return { matchLabels: labels };
+}
+
+/** The `name: value` texts of a mapping in either style of YAML. */
+function pairsIn(mapping: string): readonly string[] | undefined {
+  const inLine = betweenBraces(mapping);
+  if (inLine !== undefined) return inLine.split(',').filter((pair) => pair.trim() !== '');
+  const [beside, ...lines] = mapping.split('\n');
+  return beside === '' && lines.every((line) => line.startsWith(' ')) ? lines : undefined;
+}
+
+function betweenBraces(text: string): string | undefined {
+  return /^\{(.*)\}$/s.exec(text.trim())?.[1];
 }
 
 /** What Kubernetes takes for names and values of labels; undefined for anything else. */
