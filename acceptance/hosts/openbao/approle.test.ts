@@ -60,6 +60,11 @@ const ROLES: readonly Compared[] = [
   'POST auth/approle/role/App {"token_type":"nonsense"}',
   'POST auth/approle/role/App {"local_secret_ids":true}',
   'GET auth/approle/role/app/local-secret-ids',
+  'POST auth/approle/role/app {"token_policies":"a"}',
+  'POST auth/approle/role/app {"token_policies":null,"token_bound_cidrs":null}',
+  'GET auth/approle/role/app',
+  'POST auth/approle/role/app {"policies":[],"period":0}',
+  'GET auth/approle/role/app',
   ['POST auth/approle/role/x {"bind_secret_id":false}', BLAME],
   'GET auth/approle/role/x',
 ];

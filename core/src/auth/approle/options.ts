@@ -3,6 +3,7 @@ import { isCidr, isWithin } from '../../base/cidr.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration } from '../../base/time.ts';
 import { sanitizePolicies } from '../../tokens/policies.ts';
+import { shownOldNames } from '../old-token-fields.ts';
 import {
   type GivenTokenFields,
   NO_PARAMETERS,
@@ -91,10 +92,6 @@ export function checkDuration(field: string, ms: number): void {
 /** Every option as a read of the role shows it, with the old names that are in use. */
 export function shownOptions(role: Role): Readonly<Record<string, unknown>> {
   const { token, oldNames } = role;
-  const old: { readonly [name in OldName]: unknown } = {
-    policies: token.policies,
-    period: seconds(token.periodMs),
-  };
   return {
     bind_secret_id: role.bindSecretId,
     local_secret_ids: role.localSecretIds,
@@ -102,7 +99,7 @@ export function shownOptions(role: Role): Readonly<Record<string, unknown>> {
     secret_id_num_uses: role.secretIdNumUses,
     secret_id_ttl: seconds(role.secretIdTtlMs),
     ...shownTokenFields(token),
-    ...Object.fromEntries(oldNames.map((name) => [name, old[name]])),
+    ...shownOldNames(oldNames, token),
   };
 }
 

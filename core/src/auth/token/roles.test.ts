@@ -41,6 +41,14 @@ test('a second write changes what it names and keeps the rest', async () => {
   );
 });
 
+test('a role shows the range of a single address as that address', async () => {
+  const world = await tokenEndpoints();
+  await world.call('roles/one', { bound_cidrs: '10.0.0.1/32,::1/128,10.0.0.0/8' });
+  const { data } = await world.call('roles/one', {}, world.root, 'read');
+  const shown = ['10.0.0.1', '::1', '10.0.0.0/8'];
+  assert.deepEqual([data?.['bound_cidrs'], data?.['token_bound_cidrs']], [shown, shown]);
+});
+
 test('old names are taken and shown; beside a new name they are ignored with a warning', async () => {
   const world = await tokenEndpoints();
   await world.call('roles/old', { period: '2h', bound_cidrs: '10.0.0.0/8' });

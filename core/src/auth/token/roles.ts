@@ -1,6 +1,6 @@
 /** auth/token/roles: the rules under which tokens are made. */
 import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
-import { isCidr } from '../../base/cidr.ts';
+import { isCidr, shortRange } from '../../base/cidr.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
@@ -39,8 +39,8 @@ async function read(call: Call): Promise<Response> {
       token_type: role.type,
       allowed_entity_aliases: role.allowedEntityAliases.length > 0 ? role.allowedEntityAliases : null,
       token_no_default_policy: role.noDefaultPolicy,
-      ...(role.boundCidrs.length > 0 && { token_bound_cidrs: role.boundCidrs }),
-      ...(role.old.boundCidrs.length > 0 && { bound_cidrs: role.old.boundCidrs }),
+      ...(role.boundCidrs.length > 0 && { token_bound_cidrs: role.boundCidrs.map(shortRange) }),
+      ...(role.old.boundCidrs.length > 0 && { bound_cidrs: role.old.boundCidrs.map(shortRange) }),
       ...(role.numUses > 0 && { token_num_uses: role.numUses }),
     },
   };

@@ -5,7 +5,8 @@ import { type Context, route } from '../../logical/context.ts';
 import { listNames } from '../../logical/page.ts';
 import { reaching } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { NO_PARAMETERS, seconds, shownTokenFields, withTokenFields } from '../token-parameters.ts';
+import { shownOldNames } from '../old-token-fields.ts';
+import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
 import {
   type GivenPassword,
   getUser,
@@ -15,7 +16,6 @@ import {
   passwordKept,
   putUser,
   USERS,
-  type User,
   userName,
 } from './user.ts';
 
@@ -34,7 +34,7 @@ export const userRoute = route(
 async function read({ view, fields }: Call): Promise<Response> {
   const user = await getUser(view, userName(fields.username));
   if (user === undefined) return {};
-  return { data: { ...shownTokenFields(user.token), ...shownLegacyFields(user) } };
+  return { data: { ...shownTokenFields(user.token), ...shownOldNames(user.legacy, user.token) } };
 }
 
 async function ask({ fields }: Call): Promise<GivenPassword | undefined> {
@@ -70,10 +70,4 @@ function legacyAfter(before: readonly LegacyField[], fields: Call['fields']): re
   return LEGACY.filter(
     (name) => fields[name] !== undefined || (before.includes(name) && fields[`token_${name}`] === undefined),
   );
-}
-
-function shownLegacyFields(user: User): Readonly<Record<string, unknown>> {
-  const { policies, ttlMs, maxTtlMs, boundCidrs } = user.token;
-  const values = { policies, ttl: seconds(ttlMs), max_ttl: seconds(maxTtlMs), bound_cidrs: boundCidrs };
-  return Object.fromEntries(user.legacy.map((name) => [name, values[name]]));
 }
