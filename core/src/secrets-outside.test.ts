@@ -60,9 +60,20 @@ test('a waiting revocation drops the account before it answers, or says why not 
     json: { errors: ['failed to revoke lease: the account server answers with 500'] },
   });
   assert.equal((await leases()).length, 1);
+  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json['data'] as Json;
+  assert.equal(shown['revoke_error'], 'the account server answers with 500');
   behave('obeys');
   const done = await call('update', 'sys/leases/revoke', { lease_id: lease, sync: true });
   assert.deepEqual([done.status, server.accounts.size, await leases()], [204, 0, []]);
+});
+
+test('a lease shows why the revocation of its prefix failed, before the next attempt', async () => {
+  const { call, make, behave } = await world();
+  const { lease } = await make();
+  behave('refuses');
+  assert.equal((await call('update', 'sys/leases/revoke-prefix/accounts')).status, 400);
+  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json['data'] as Json;
+  assert.equal(shown['revoke_error'], 'the account server answers with 500');
 });
 
 test('an account whose making was not answered is dropped, and its caller has no secret', async () => {

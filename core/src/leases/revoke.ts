@@ -42,6 +42,16 @@ export async function dropLease(tx: Tx, id: string): Promise<void> {
   if (row?.kind === 'secret') deleteSecretLease(tx, row);
 }
 
+/** Keeps why the engine could not revoke a secret, for lookups. */
+export async function noteRevokeError(tx: Tx, id: string, failure: unknown): Promise<void> {
+  const row = await getJson<LeaseRow>(tx, leaseKey(id));
+  if (row?.kind === 'secret') putSecretLease(tx, { ...row, revokeError: revokeErrorOf(failure) }, row);
+}
+
+export function revokeErrorOf(failure: unknown): string {
+  return failure instanceof Error ? failure.message : 'unknown error';
+}
+
 function hasten(
   tx: Tx,
   deps: TokenDeps,

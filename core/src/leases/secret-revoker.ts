@@ -10,6 +10,7 @@ import { LEASE_REVOKE_ATTEMPTS_MAX } from '../base/limits.ts';
 import { leaseKey } from '../tokens/keys.ts';
 import type { DueLease } from './expiry.ts';
 import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import { revokeErrorOf } from './revoke.ts';
 
 /** First wait after a failed revocation, doubled each time (Vault: 10 s, six attempts). */
 const RETRY_FIRST_MS = 10_000;
@@ -155,7 +156,7 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
         ...lease,
         attempts,
         retryTime: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** (attempts - 1), RETRY_MS_MAX),
-        revokeError: failure instanceof Error ? failure.message : 'unknown error',
+        revokeError: revokeErrorOf(failure),
         ...(gaveUp && { irrevocable: true as const }),
       },
       lease,

@@ -5,7 +5,7 @@ import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { secretsBelow } from '../../leases/list.ts';
-import { dropLease } from '../../leases/revoke.ts';
+import { dropLease, noteRevokeError } from '../../leases/revoke.ts';
 import { revokePrefix } from '../../leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../leases/secret-revoker.ts';
 import { reaching, type World } from '../../logical/reach.ts';
@@ -36,7 +36,10 @@ async function reach(
     } catch (failure) {
       if (patience.signal.aborted) break;
       if (!force) {
-        await world.writeAll((tx) => revokePrefix(tx, tokenDeps(core), prefix, { force }));
+        await world.writeAll(async (tx) => {
+          await noteRevokeError(tx, secret.id, failure);
+          await revokePrefix(tx, tokenDeps(core), prefix, { force });
+        });
         throw revocationRefusal(failure);
       }
       world.env.log.named('expiration').write('error', REMOVED_BY_FORCE, { lease_id: secret.id });

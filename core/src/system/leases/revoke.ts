@@ -10,7 +10,7 @@ import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { getLease, type SecretLease } from '../../leases/lease.ts';
-import { dropLease, revokeLease } from '../../leases/revoke.ts';
+import { dropLease, noteRevokeError, revokeErrorOf, revokeLease } from '../../leases/revoke.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 
@@ -44,16 +44,17 @@ async function reach(
     await revokeSecret(core.backends, core.reach, secret);
   } catch (failure) {
     // The expiry job goes on trying.
-    await world.writeAll((tx) => revokeLease(tx, tokenDeps(core), secret.id));
+    await world.writeAll(async (tx) => {
+      await noteRevokeError(tx, secret.id, failure);
+      await revokeLease(tx, tokenDeps(core), secret.id);
+    });
     throw revocationRefusal(failure);
   }
   return secret;
 }
 
 export function revocationRefusal(failure: unknown): Refusal {
-  return badRequest(
-    `failed to revoke lease: ${failure instanceof Error ? failure.message : 'unknown error'}`,
-  );
+  return badRequest(`failed to revoke lease: ${revokeErrorOf(failure)}`);
 }
 
 /** 204 when it is done, 202 when the expiry job does it next. A lease that is not there is revoked already. */
