@@ -79,6 +79,23 @@ test('a provider may post its answer, and a refusal is shown in both places as t
   assert.equal(JSON.parse(posted?.body ?? '{}').id_token, 't');
 });
 
+test('a provider that refuses the person is quoted in both places, and the server is not asked', async () => {
+  await using server = await fakeServer();
+  server.answer('PUT /v1/auth/oidc/oidc/auth_url', {
+    status: 200,
+    body: '{"data":{"auth_url":"https://issuer/x"}}',
+  });
+  let page: Promise<string> | undefined;
+  const { code, err } = await login(server, ['callbackhost=127.0.0.1'], () => {
+    const query = 'state=s&error=access_denied&error_description=Not+assigned%1B[2J';
+    page = fetch(`${begun(server).redirect}?${query}`).then((answer) => answer.text());
+  });
+  assert.equal(code, 2);
+  assert.match(err, /the provider refused the login: access_denied: Not assigned \[2J\n/);
+  assert.match((await page) ?? '', /access_denied: Not assigned/);
+  assert.deepEqual(server.takeAsked(), []);
+});
+
 test('without a browser the address is printed, and abort_on_error gives up', async () => {
   await using server = await fakeServer();
   server.answer('PUT /v1/auth/oidc/oidc/auth_url', {

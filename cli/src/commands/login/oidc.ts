@@ -184,6 +184,11 @@ async function finished(
   nonce: string,
   { posted, values }: Parameters,
 ): Promise<Secret> {
+  if (values.has('error')) {
+    const said = [values.get('error'), values.get('error_description')].filter(Boolean).join(': ');
+    // A terminal would obey control characters.
+    throw new RequestError(`the provider refused the login: ${said.replaceAll(/\p{Cc}/gu, ' ')}`);
+  }
   const path = `auth/${mount}/oidc/callback`;
   const known = { state: values.get('state') ?? '', code: values.get('code') ?? '', client_nonce: nonce };
   const token = values.get('id_token') ?? '';
