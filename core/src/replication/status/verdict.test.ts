@@ -4,7 +4,7 @@ import { CHECK_NAMES } from '@holdfast/api/failover';
 import { putJson } from '../../barrier/json-entry.ts';
 import type { TestEnv } from '../../base/testing/env.ts';
 import { LAST_DRILL_KEY } from '../last-drill.ts';
-import { pairInSync, promote } from '../testing/pair.ts';
+import { enable, pairInSync, promote } from '../testing/pair.ts';
 import type { Cluster } from '../testing/world.ts';
 
 const DAY_MS = 86_400_000;
@@ -58,6 +58,22 @@ test('a dead primary is silent at once, and its standby can take over', async ()
   assert.equal((await a.replication.verdict()).summary, 'a can take over: no. This node is sealed.');
   await a.unseal(a.rootKey);
   assert.match((await a.replication.verdict()).summary, /^a can take over: no\. b .* took over in epoch 2/);
+  await world.close();
+});
+
+test('a primary warns while one of its two secondaries is away', async () => {
+  const { world, a } = await pairInSync();
+  const c = await world.cluster('c');
+  await enable(a, c);
+  const link = async () => (await a.replication.verdict()).checks.find(({ name }) => name === 'link');
+  await world.env.clock.advance(2000);
+  assert.equal((await link())?.state, 'go');
+  await c.crash();
+  await world.env.clock.advance(2000);
+  assert.partialDeepStrictEqual(await link(), {
+    state: 'warn',
+    reason: '1 secondary is connected and caught up. Not connected: 1 of 2.',
+  });
   await world.close();
 });
 

@@ -33,8 +33,8 @@ type Stored = Awaited<ReturnType<typeof readStored>>;
 export async function verdictOf(runtime: Runtime): Promise<Verdict> {
   const { barrier, config, identity } = runtime.deps;
   const copying = runtime.row().mode === 'bootstrapping';
-  const stored =
-    copying || barrier.sealed() ? undefined : await barrier.read(readStored).catch(() => undefined);
+  const read = (tx: Tx) => readStored(tx, runtime.row().mode === 'primary');
+  const stored = copying || barrier.sealed() ? undefined : await barrier.read(read).catch(() => undefined);
   const guarded =
     stored && runtime.role() === 'primary' ? await guardChecks(runtime.guard).catch(() => []) : [];
   if (identity() === undefined || (barrier.sealed() && !copying)) return sealedVerdict(runtime);
@@ -97,13 +97,14 @@ async function sealedVerdict({ deps }: Runtime): Promise<Verdict> {
   return { ...UNKNOWN, cluster_name: name, state: 'stop', can_take_over: false, summary, checks: [check] };
 }
 
-async function readStored(tx: Tx) {
+/** Monitors ask a standby many times a second, and a listing is the one read here that takes a thread of the pool. */
+async function readStored(tx: Tx, isPrimary: boolean) {
   return {
     seal: await getJson<SealConfig>(tx, SEAL_CONFIG_KEY),
     hasToken: (await tx.get(OPERATION_TOKEN_KEY)) !== undefined,
     check: await getJson<LastCheck>(tx, CHECK_KEY),
     drill: await lastDrill(tx),
-    secondaries: (await listSecondaries(tx)).map(({ id }) => id),
+    secondaries: isPrimary ? (await listSecondaries(tx)).map(({ id }) => id) : [],
   };
 }
 
@@ -111,13 +112,15 @@ function primaryChecks(runtime: Runtime, facts: StandbyFacts, stored: Stored | u
   const knownSecondaries = stored?.secondaries ?? [];
   const sessions = runtime.primary()?.sessions() ?? [];
   const protection = protectionOf({ ...facts, head: facts.ledger.head(), knownSecondaries, sessions });
-  const reason = protectionText(protection);
+  const { known, connected, caughtUp } = protection;
+  const away = connected > 0 && connected < known ? ` Not connected: ${known - connected} of ${known}.` : '';
+  const reason = protectionText(protection) + away;
   const remedy =
-    protection.known === 0
+    known === 0
       ? 'Add a secondary, or let a former member follow this cluster.'
-      : 'Run "holdfast operator dr verdict" on each secondary.';
+      : 'Run "holdfast operator dr verdict" on each secondary, and revoke those that are gone for good.';
   return [
-    protection.caughtUp > 0 ? go('link', '', reason) : warn('link', '', reason, remedy),
+    caughtUp > 0 && away === '' ? go('link', '', reason) : warn('link', '', reason, remedy),
     ...sessions.map(({ id, software }) => versionCheck(facts.software, software, 'The secondary', id)),
   ];
 }
