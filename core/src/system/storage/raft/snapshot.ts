@@ -16,7 +16,8 @@ export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
     const throttle = throttleOf(env, barrier.ledger, undefined, URGENT_MS);
     const archive = archiveOf(core, (facts) => writeState(barrier.ledger, facts), {
       paged: (_share, workMs) => throttle(workMs),
-      ended: ({ index }) => env.log.named('storage.raft').write('info', 'took a snapshot', { index }),
+      ended: ({ index }) =>
+        env.log.named('storage.raft').write('info', 'read all data for a snapshot', { index }),
     });
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
   },
