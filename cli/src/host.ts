@@ -11,10 +11,10 @@ export type Source = {
   /** Everything up to the end of the stream. Throws BinaryInput when it is no text. */
   readAll(): Promise<string>;
   /**
-   * One line without showing it. Reads a line of the stream when it is no terminal. Throws PromptInterrupted
+   * One line. A terminal shows what is typed only through `echo`. Reads a line of the stream when it is no terminal. Throws PromptInterrupted
    * after Ctrl-C, and NoInput when the stream has ended.
    */
-  readHidden(): Promise<string>;
+  readLine(echo?: Sink): Promise<string>;
 };
 
 export type Host = {

@@ -14,7 +14,7 @@ function inProcess(script: string, input: string): { readonly out: string; reado
 test('prompts that are answered by a pipe take one line each and then say that there is none', () => {
   const script = `
     for (const _ of [1, 2, 3]) {
-      await host.stdin.readHidden().then((line) => console.log('line', line), (error) => console.log(error.message));
+      await host.stdin.readLine().then((line) => console.log('line', line), (error) => console.log(error.message));
     }`;
   assert.deepEqual(inProcess(script, 'first\r\nsecond'), {
     out: 'line first\nline second\ninappropriate ioctl for device\n',

@@ -1,6 +1,6 @@
 /** The real terminal, environment and home folder. */
 import { homeFolder } from '@holdfast/server/process/home-folder';
-import { type Host, NoInput, PromptInterrupted, type Source } from './host.ts';
+import { type Host, NoInput, PromptInterrupted, type Sink, type Source } from './host.ts';
 import { decoded } from './input/text-file.ts';
 
 /** Longest line taken at a prompt, in characters: no key and no password comes near. */
@@ -63,12 +63,12 @@ function nodeStdin(): Source {
       for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));
       return decoded(Buffer.concat(chunks), 'the standard input');
     },
-    readHidden: () => (process.stdin.isTTY === true ? rawLine() : piped()),
+    readLine: (echo) => (process.stdin.isTTY === true ? rawLine(echo) : piped()),
   };
 }
 
-/** A line of the terminal in raw mode: nothing is echoed, and Ctrl-C gives the terminal back as it was. */
-function rawLine(): Promise<string> {
+/** A line of the terminal in raw mode: the terminal itself echoes nothing, and Ctrl-C gives the terminal back as it was. */
+function rawLine(echo: Sink | undefined): Promise<string> {
   const input = process.stdin;
   return new Promise((resolve, reject) => {
     let line = '';
@@ -92,8 +92,13 @@ function rawLine(): Promise<string> {
       if (character === '\r' || character === '\n') return () => resolve(line);
       if (character === CTRL_C) return () => reject(new PromptInterrupted('interrupted'));
       if (character === CTRL_D && line === '') return () => reject(new NoInput('end of input'));
-      if (BACKSPACES.includes(character)) line = line.slice(0, -1);
-      else if (line.length < HIDDEN_LINE_MAX) line += character;
+      if (BACKSPACES.includes(character)) {
+        if (line !== '') echo?.write('\b \b');
+        line = line.slice(0, -1);
+      } else if (line.length < HIDDEN_LINE_MAX) {
+        if (character >= ' ') echo?.write(character);
+        line += character;
+      }
       return undefined;
     };
     input.setRawMode(true);

@@ -91,7 +91,8 @@ export function parseAnswer(body: string): Tree {
   try {
     return parseTree(body);
   } catch {
-    throw new RequestError('the answer of the server is not JSON');
+    const page = /^\s*</.test(body) ? ' but a web page: give the address of the API, without "/ui/"' : '';
+    throw new RequestError(`the answer of the server is not JSON${page}`);
   }
 }
 

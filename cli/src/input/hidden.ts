@@ -1,4 +1,4 @@
-/** Keys and passwords: asked for without showing them. */
+/** Questions to a person. Keys and passwords are asked for without showing them. */
 import { Failure } from '../failure.ts';
 import { type Host, NoInput, PromptInterrupted } from '../host.ts';
 import { wrap } from '../output/wrap.ts';
@@ -14,11 +14,20 @@ export type Prompt = {
 };
 
 /** The trimmed answer. Throws Failure 1 when there is none, or when the person pressed Ctrl-C. */
-export async function askHidden(host: Host, prompt: Prompt): Promise<string> {
+export function askHidden(host: Host, prompt: Prompt): Promise<string> {
+  return ask(host, prompt, false);
+}
+
+/** The same for an answer that is no secret. */
+export function askShown(host: Host, prompt: Prompt): Promise<string> {
+  return ask(host, prompt, true);
+}
+
+async function ask(host: Host, prompt: Prompt, isShown: boolean): Promise<string> {
   const sink = host[prompt.to];
   sink.write(prompt.text);
   try {
-    return (await host.stdin.readHidden()).trim();
+    return (await host.stdin.readLine(isShown ? sink : undefined)).trim();
   } catch (error) {
     if (error instanceof PromptInterrupted) throw new Failure(1, 'user canceled');
     if (!(error instanceof NoInput)) throw error;

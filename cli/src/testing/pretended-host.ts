@@ -31,9 +31,10 @@ export function pretendedHost(pretence: Pretence): PretendedHost {
     stdin: {
       isTerminal: pretence.typed !== undefined,
       readAll: async () => pretence.stdin ?? '',
-      readHidden: async () => {
+      readLine: async (echo) => {
         const line = lines.shift();
         if (line === undefined) throw new NoInput('inappropriate ioctl for device');
+        if (pretence.typed !== undefined) echo?.write(line);
         return line;
       },
     },

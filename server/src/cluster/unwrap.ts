@@ -204,5 +204,5 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
 /** What an operator can do about it; node's own text advises flags that he cannot set. */
 function reasonOf(error: Error & { readonly code?: string }): string {
   if (error.code === undefined || !UNTRUSTED.has(error.code)) return error.message;
-  return 'the certificate of the primary is not trusted: give its authority as "ca_file" (a path on this server) or "ca_cert" (PEM)';
+  return 'the certificate of the primary is not trusted: give its authority as "ca_file" (a path on this server) or "ca_cert" (PEM). The address has to be its API port, not its cluster port: "operator dr doctor" tries both';
 }

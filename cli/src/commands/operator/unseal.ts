@@ -1,11 +1,12 @@
 /** `operator unseal [KEY]`: gives one key share to a sealed server. */
 import { atMostOne } from '../../arguments.ts';
 import { command } from '../../command.ts';
-import { Failure, orFail } from '../../failure.ts';
+import { Failure, hinting, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { askHidden } from '../../input/hidden.ts';
 import { printSealStatus, sealStatus } from '../../output/seal-status.ts';
 import { wrap } from '../../output/wrap.ts';
+import { WHOSE_KEYS } from './dr/token-hint.ts';
 
 export const unseal = command({
   name: 'operator unseal',
@@ -49,7 +50,9 @@ Usage: {program} operator unseal [options] [KEY]
       });
     }
     const body = { key, reset: false, migrate: call.flags.migrate };
-    const seal = await orFail('Error unsealing', client.json('PUT', 'sys/unseal', { body }));
+    const seal = await orFail('Error unsealing', client.json('PUT', 'sys/unseal', { body })).catch(
+      hinting(/message authentication failed/, `Is this a DR secondary? ${WHOSE_KEYS}`),
+    );
     return printSealStatus(call.terminal, await sealStatus(client, seal, call.terminal.format === 'table'));
   },
 });

@@ -26,6 +26,20 @@ test('put-back names the set of a restore, and where the other changes are liste
   assert.match(await dr('put-back -id=1-a', answers), /storage entries.*dr stranded 1-a" on paris/s);
 });
 
+test('a refused look at the backups says what a DR secondary needs', async () => {
+  for (const command of ['backup status', 'backup verify'])
+    assert.match(await dr(command, { 'backup/status': 'permission denied' }), /only with -dr-token/);
+});
+
+test('wrong unseal keys bring the question whose keys a standby takes', async () => {
+  await using server = await fakeServer();
+  const body = JSON.stringify({ errors: ['invalid key: cipher: message authentication failed'] });
+  server.answer('PUT /v1/sys/unseal', { status: 400, body });
+  const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+  assert.equal(await run(host, 'holdfast', ['operator', 'unseal', 'share']), 2);
+  assert.match(host.err(), /A standby takes the primary's key shares/);
+});
+
 test('a restore warns that revoked tokens work again', async () => {
   const text = await dr('backup restore main', { 'backup/restore': { sealed: false } });
   assert.match(text, /work again.*dr revived.*dr put-back/s);

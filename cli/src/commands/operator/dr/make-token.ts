@@ -9,13 +9,12 @@ import { askHidden } from '../../../input/hidden.ts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { decodeModern, newOtp } from '../operation-token.ts';
+import { WHOSE_KEYS } from './token-hint.ts';
 
 const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
 const LOOK_MS = 500;
-const WHOSE_KEYS =
-  "A standby takes the primary's key shares. Its own earlier keys ended when it became a standby.";
 
 /** Throws Failure; an attempt that fails is given up, so that the next one can begin. */
 export async function makeToken(call: BaseCall, client: Client, byLink = false): Promise<string> {

@@ -10,7 +10,7 @@ import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
-import { askHidden } from '../../../input/hidden.ts';
+import { askShown } from '../../../input/hidden.ts';
 import { goValue } from '../../../output/go-format.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { isList, isMap, mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
@@ -199,8 +199,8 @@ function warningOf(status: TreeMap, program: string): string {
 async function warnOfPrimary(call: BaseCall, status: TreeMap, agreed: boolean): Promise<void> {
   call.terminal.warn(`\n${warningOf(status, call.program)}\n`);
   if (agreed || call.nonInteractive || !call.host.stdin.isTerminal) return;
-  const answer = await askHidden(call.host, {
-    text: 'Promote all the same? Only "yes" goes on (will be hidden): ',
+  const answer = await askShown(call.host, {
+    text: 'Promote all the same? Only "yes" goes on: ',
     to: 'stderr',
     what: 'a confirmation',
     instead: 'Use -yes to go on without a question.',

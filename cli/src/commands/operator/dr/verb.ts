@@ -10,7 +10,7 @@ import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail } from '../../../failure.ts';
 import { type FlagValues, flags } from '../../../flags/flag.ts';
-import { askHidden } from '../../../input/hidden.ts';
+import { askHidden, askShown } from '../../../input/hidden.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
@@ -88,7 +88,7 @@ export async function runVerb(verb: Verb, call: VerbCall): Promise<ExitCode> {
       call,
       await orFail('Error reading the report', askDr<Report>(quiet, 'reports/latest')),
     );
-  if (asksPerson(call)) checkName(plan, await askLine(call, `Type "${plan.cluster.cluster_name}" to go on`));
+  if (asksPerson(call)) checkName(plan, await askName(call, plan.cluster.cluster_name));
   return printReport(call, await order(call, client, plan));
 }
 
@@ -203,12 +203,12 @@ async function fieldsOf(call: VerbCall, client: Client, plan: Plan): Promise<Str
 }
 
 export async function secretOf(call: BaseCall, flag: string, name: string): Promise<string> {
-  return flag === '-' ? askLine(call, name) : pastedText(flag);
+  if (flag !== '-') return pastedText(flag);
+  return pastedText(await askHidden(call.host, { ...LINE, text: `${name} (will be hidden): ` }));
 }
 
-async function askLine({ host }: BaseCall, name: string): Promise<string> {
-  const instead = 'Each value can be piped as one line.';
-  return pastedText(
-    await askHidden(host, { text: `${name} (will be hidden): `, to: 'stderr', what: 'a value', instead }),
-  );
+const LINE = { to: 'stderr', what: 'a value', instead: 'Each value can be piped as one line.' } as const;
+
+async function askName({ host }: BaseCall, name: string): Promise<string> {
+  return pastedText(await askShown(host, { ...LINE, text: `Type "${name}" to go on: ` }));
 }

@@ -105,7 +105,7 @@ async function update({ core, fields }: Call): Promise<Response> {
   const [stranger] = unknown;
   if (stranger !== undefined)
     throw badRequest(
-      `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them`,
+      `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
   const { outcomes, headers } = await mendEach(core, writes, (tx, write) =>
     checkAndSet(core, tx, write, cas.get(write.path)),

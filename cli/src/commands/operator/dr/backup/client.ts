@@ -3,7 +3,7 @@ import type { BackupRow, BackupStatus, BackupTask } from '@holdfast/api/backup';
 import { atMostOne } from '../../../../arguments.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { BaseCall } from '../../../../command.ts';
-import { Failure } from '../../../../failure.ts';
+import { Failure, hinting } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { keyValues } from '../../../../input/key-values.ts';
 import type { Struct } from '../../../../output/tree.ts';
@@ -26,8 +26,13 @@ const DOING: Readonly<Record<BackupTask, string>> = {
   verify: 'Restoring into a scratch server',
 };
 
+const ON_A_SECONDARY =
+  'A DR secondary answers only "backup status", and only with -dr-token. Run the other commands on the cluster that serves.';
+
 export function statusOf(client: Client): Promise<BackupStatus> {
-  return askDr(client, 'Error reading the backups', 'backup/status');
+  return askDr<BackupStatus>(client, 'Error reading the backups', 'backup/status').catch(
+    hinting(/permission denied/, ON_A_SECONDARY),
+  );
 }
 
 /** The name in `args`, or that of the only backup. */
