@@ -143,6 +143,15 @@ test('values that cannot be are refused with their reason, and change nothing', 
   assert.deepEqual(await rows(), before);
 });
 
+test('the accessor of a deleted role gets the 500 by which Terraform knows that the role is gone', async () => {
+  const { write } = await approleWorld();
+  const answer = await write('role/gone/secret-id-accessor/lookup', { secret_id_accessor: 'x' });
+  assert.deepEqual(
+    [answer.status, answer.errors],
+    [500, ['1 error occurred:\n\t* role "gone" does not exist\n\n']],
+  );
+});
+
 test('a role id can be changed, and leads to one role', async () => {
   const { credentials, login, write, read } = await approleWorld();
   const { login: old } = await credentials('app');

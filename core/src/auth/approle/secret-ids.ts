@@ -74,7 +74,8 @@ export const destroyRoute = route(approleSecretIdDestroy, { update: destroy, del
 export const accessorLookupRoute = route(approleSecretIdAccessorLookup, {
   update: async (call) => {
     const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
-    const { role, ids } = await roleOf(call, 400);
+    // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
+    const { role, ids } = await roleOf(call, 500);
     const found = await findByAccessor(ids, call.env, role, accessor);
     // Not a refusal but an answer, as in Vault: clients look for the text in its data.
     return found === undefined
@@ -108,10 +109,14 @@ function unknownAccessor(accessor: string): string {
 }
 
 /** The role of the path and the storage of its secret ids. Refusal with `status` when there is no such role. */
-async function roleOf(call: Call, status: 400 | 404): Promise<{ readonly role: Role; readonly ids: Tx }> {
+async function roleOf(
+  call: Call,
+  status: 400 | 404 | 500,
+): Promise<{ readonly role: Role; readonly ids: Tx }> {
   const role = await getRole(call.view, call.fields.role_name);
   if (role === undefined) {
-    throw new Refusal(status, `role ${JSON.stringify(call.fields.role_name)} does not exist`);
+    const why = `role ${JSON.stringify(call.fields.role_name)} does not exist`;
+    throw new Refusal(status, status === 500 ? `1 error occurred:\n\t* ${why}\n\n` : why);
   }
   return { role, ids: secretIdsOf(call, role) };
 }
