@@ -326,6 +326,7 @@ test('a role that cannot work is refused with the reason', async () => {
     [{ certificate: server.pem }, /^nonCA certificates should have TLS client authentication/],
     [{ required_extensions: '1.2.3' }, /^required_extensions has to be OID:TEXT/],
     [{ ocsp_max_retries: -1 }, 'ocsp_max_retries can not be a negative number'],
+    [{ ocsp_this_update_max_age: -100 }, /"ocsp_this_update_max_age": cannot provide negative value '-100'$/],
   ] as const) {
     const { status, errors } = await write('certs/web', body);
     assert.equal(status, 400);

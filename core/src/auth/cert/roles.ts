@@ -2,6 +2,7 @@
 import { certCertificate, certCertificates } from '@holdfast/api/endpoints/cert';
 import { badRequest } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { listNames } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { allowsClients } from '../../x509/chain.ts';
@@ -126,7 +127,7 @@ function roleOf(name: string, before: Role, given: Given): Role {
 }
 
 function check({ certificate, requiredExtensions, ocsp }: Role): void {
-  if (ocsp.ageMsMax < 0) throw badRequest('ocsp_this_update_max_age can not be a negative number');
+  checkDuration('ocsp_this_update_max_age', ocsp.ageMsMax);
   if (ocsp.retriesMax < 0) throw badRequest('ocsp_max_retries can not be a negative number');
   const unclear = requiredExtensions?.find((one) => !/^(?:hex:)?\d+(?:\.\d+)+:/.test(one));
   if (unclear !== undefined) {

@@ -4,6 +4,7 @@ import { badRequest, notFound } from '../../base/refusal.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { parseCustomMetadata } from '../../logical/custom-metadata.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
 import { listResponse, pageOf, refuseFolder } from '../document.ts';
 import { customMetadataJson, type History, newHistory, versionJson } from './history.ts';
@@ -43,11 +44,7 @@ async function list(call: Call): Promise<Response> {
 }
 
 function wholeSeconds(age: number): number {
-  if (age < 0) {
-    throw badRequest(
-      `Field validation failed: error converting input for field "delete_version_after": cannot provide negative value '${Math.trunc(age / 1000)}'`,
-    );
-  }
+  checkDuration('delete_version_after', age);
   return Math.trunc(age / 1000) * 1000;
 }
 

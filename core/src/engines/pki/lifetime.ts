@@ -4,12 +4,13 @@ import type { Env } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Context } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import type { Draft } from '../../x509/sign.ts';
 import type { Authority } from './authority.ts';
 import { parseMoment } from './encoding.ts';
 import type { Wish } from './naming.ts';
 import type { Role } from './role.ts';
-import { checkDuration, warningsOf, wholeSeconds } from './settings.ts';
+import { warningsOf, wholeSeconds } from './settings.ts';
 
 export type Lifetime = Pick<Draft, 'notBefore' | 'notAfter'> & { readonly warnings: readonly string[] };
 

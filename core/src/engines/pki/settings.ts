@@ -6,6 +6,7 @@ import type { Tx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { parseDuration } from '../../base/time.ts';
 import type { Context } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import type { Json, Response } from '../../logical/request.ts';
 
 type Declared = Readonly<Record<string, Field>>;
@@ -51,13 +52,6 @@ export function withGiven<D extends Declared>(
       ? checkCount(name, value).filter((item) => item !== '' || name.endsWith('key_usage'))
       : value;
   });
-}
-
-export function checkDuration(name: string, ms: number): void {
-  if (ms < 0)
-    throw badRequest(
-      `Field validation failed: error converting input for field "${name}": cannot provide negative value '${wholeSeconds(ms)}'`,
-    );
 }
 
 /** Ten times the names that public authorities put into a certificate. */
