@@ -244,6 +244,18 @@ test('a group is made, shown with members and parents, changed, listed and delet
   assert.deepEqual((await call(groupNamesRoute, 'list')).data?.['keys'], []);
 });
 
+test('a group shows its members in the order of their ids', async () => {
+  const { made, read } = await identityWorld();
+  const entities = [await made(entityRoute, {}), await made(entityRoute, {})].sort();
+  const groups = [await made(groupRoute, {}), await made(groupRoute, {})].sort();
+  const id = await made(groupRoute, {
+    member_entity_ids: entities.toReversed(),
+    member_group_ids: groups.toReversed(),
+  });
+  const shown = await read(groupIdRoute, { id });
+  assert.deepEqual([shown?.['member_entity_ids'], shown?.['member_group_ids']], [entities, groups]);
+});
+
 test('groups that cannot be are refused', async () => {
   const { write, entity } = await identityWorld();
   const ann = await entity('ann');
