@@ -1,4 +1,5 @@
 /** Memory and the cost of a request where the secrets are far more than any cache holds. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { measurement } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
@@ -7,6 +8,8 @@ import { inTurns } from '../rig/turns.ts';
 import { atRest, type Memory, memoryOf, watchMemory } from '../rig/usage.ts';
 
 const REST_MS_MAX = 300_000;
+/** V8 collects the garbage of a start after some 10 s without work. */
+const IDLE_MS = 20_000;
 /** The target holds up to this size. */
 const TARGET_SECRETS = 1_000_000;
 
@@ -24,6 +27,8 @@ export const memory = measurement({
     await server.open();
     await server.audit();
     await atRest(server.pid, REST_MS_MAX);
+    report('with the index just read', memoryOf(server.pid));
+    await pause(IDLE_MS);
     report('at rest', memoryOf(server.pid));
     const peak = watchMemory(server.pid);
     for (const [name, calls] of Object.entries({ read: reads, write: writes })) {
