@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { makeDevCertificates } from '../dev/dev-certificates.ts';
@@ -66,6 +67,37 @@ test('LIST stays LIST when the client sends again before the server has finished
     await client.answer();
   }
   assert.deepEqual({ methods, parsers }, { methods: ['LIST', 'LIST', 'LIST', 'LIST'], parsers: 2 });
+});
+
+test('a first LIST keeps its connection when it comes before the last answer counts as written', async () => {
+  const methods: unknown[] = [];
+  const server = createServer((request, response) => {
+    restoreMethod(request);
+    methods.push(request.method);
+    response.end('{}');
+  });
+  server.on('clientError', (error, socket) => continueWithList(server, error, socket as Socket));
+  const ask = (method: string) => connection.push(`${head(method, 'a').join('\r\n')}\r\n`);
+  const ended = Promise.withResolvers<void>();
+  let hasAsked = false;
+  // Like TLS, this connection confirms a write after the client has read it.
+  const connection: Duplex = new Duplex({
+    read: () => undefined,
+    write(_chunk, _encoding, done) {
+      if (methods.length === 2) ended.resolve();
+      setImmediate(() => {
+        if (!hasAsked) ask('LIST');
+        hasAsked = true;
+        setImmediate(done);
+      });
+    },
+  });
+  Object.assign(connection, { setTimeout: () => connection }).once('close', ended.resolve);
+  server.emit('connection', connection);
+  ask('GET');
+  await ended.promise;
+  assert.deepEqual([methods, connection.destroyed], [['GET', 'LIST'], false]);
+  connection.destroy();
 });
 
 test('a body that begins like a request stays a body', async () => {

@@ -3,13 +3,15 @@
  * connection that uses it goes on through a stream that shows the parser LINK, a method of the same length
  * that it knows and Vault does not have; connections that never send LIST pay nothing.
  */
-import type { IncomingMessage, Server } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
 /** What node tells of bytes that its parser did not take. */
 type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
+/** Node's HTTP server keeps the answer on its connection until the answer is finished. */
+type Answering = Socket & { readonly _httpMessage?: ServerResponse | null };
 
 const LIST = /^list /i;
 const STAND_IN = 'LINK';
@@ -135,13 +137,22 @@ function releaseParser(socket: Socket): void {
 export function continueWithList(server: Server | HttpsServer, error: ParseError, socket: Socket): boolean {
   if (error.code !== 'HPE_INVALID_METHOD' || error.rawPacket === undefined) return false;
   if (!LIST.test(error.rawPacket.subarray(0, 5).toString('latin1'))) return false;
+  const refused = error.rawPacket;
+  // Over TLS a quick client sends again before node has finished the last answer, and a release would cut the connection.
+  const answer = (socket as Answering)._httpMessage;
+  if (answer?.writableEnded) answer.once('finish', () => takeOver(server, socket, refused));
+  else takeOver(server, socket, refused);
+  return true;
+}
+
+function takeOver(server: Server | HttpsServer, socket: Socket, refused: Buffer): void {
+  if (socket.destroyed) return;
   releaseParser(socket);
   // Only the newest stream may translate, or it would take the stand-in for a real LINK.
   if (socket instanceof ListConnection) socket.parsed(undefined);
   const connection = new ListConnection(socket);
   server.emit(server instanceof HttpsServer ? 'secureConnection' : 'connection', connection);
-  connection.begin(error.rawPacket);
-  return true;
+  connection.begin(refused);
 }
 
 /** The connection that a request came over, also below the stream that translates. */
