@@ -2,6 +2,7 @@
 import { briefUtf8 } from '../base/brief.ts';
 import { equalConstantTime, fromHex, toHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
+import { paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
@@ -35,10 +36,13 @@ export async function scanEntries(journal: Journal, after: Key, bytesMax: number
 
 /** As `Ledger.checkedScan`. Writers wait for the read alone: the tries of that moment never change. */
 export async function checkedScan(journal: Journal, after: Key, bytesMax: number): Promise<CheckedPage> {
+  const pace = paceOf(journal.env);
   const { entries, content } = await journal.exclusive(async () => ({
     entries: await scanEntries(journal, after, bytesMax),
     content: journal.content,
   }));
+  // Taking the page from the engine costs as much as its check.
+  await pace();
   const { clock } = journal.env;
   const begun = clock.monotonic();
   for (const { key, value } of entries) {

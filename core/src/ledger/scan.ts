@@ -19,8 +19,8 @@ export type Tries = Readonly<Record<ReplicatedClass, Trie>>;
 export type Readable = Pick<StorageEngine, 'get' | 'range' | 'limits'>;
 
 /** Most bytes of values in one page: requests wait while it is hashed. */
-const PAGE_BYTES_MAX = 256 * 1024;
-const PAGE_ENTRIES_MAX = 1024;
+const PAGE_BYTES_MAX = 128 * 1024;
+const PAGE_ENTRIES_MAX = 512;
 /** With fewer changed keys than this a scan ends behind closed doors. */
 const LATE_KEYS_MAX = 256;
 

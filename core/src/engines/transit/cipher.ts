@@ -6,6 +6,7 @@
 import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
 import { type Cipher, type CipherTask, NONCE_BYTES } from '../../base/ciphers.ts';
 import type { Env } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt, type Item } from './batch.ts';
@@ -130,7 +131,10 @@ export async function encryptItems(
   items: readonly Item[],
   from: number,
 ): Promise<readonly (Encrypted | ItemFailure)[]> {
+  const pace = paceOf(env);
   const messages = items.map((item) => attempt(() => bytesOf(item, 'plaintext')));
+  // A message of megabytes is copied once for its decoding, and once more for a thread.
+  await pace();
   return encryptMessages(env, ring, items, messages, from);
 }
 
@@ -254,7 +258,9 @@ export async function decryptItems(
   items: readonly Item[],
   from: number,
 ): Promise<readonly (Bytes | ItemFailure)[]> {
+  const pace = paceOf(env);
   const prepared = items.map((item, i) => attempt(() => opening(env, ring, item, from + i)));
+  await pace();
   const opened = await env.crypto.ciphers.run(
     prepared.flatMap((one) => (one instanceof ItemFailure || one.task === undefined ? [] : [one.task])),
   );
