@@ -5,6 +5,7 @@ import type { Figure } from './results/figure.ts';
 export const SIZES = {
   rounds: { means: 'turns of each side', tiny: 1 },
   seconds: { means: 'length of one turn under load', tiny: 1 },
+  turns: { means: 'most turns of load beside one backup', tiny: 1000 },
   secrets: { means: 'KV v2 secrets of 300 bytes', tiny: 300 },
   records: { means: 'records that a secondary lacks', tiny: 300 },
   rate: { means: 'writes a second', tiny: 50 },

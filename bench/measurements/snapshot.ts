@@ -26,10 +26,10 @@ type Turn = { readonly count: number; readonly seconds: number };
 
 export const snapshot = measurement({
   about: 'writers at full load during a full backup, beside writers alone',
-  sizes: { secrets: 100_000, connections: 32, seconds: 10, rounds: 5 },
+  sizes: { secrets: 100_000, connections: 32, seconds: 10, rounds: 5, turns: 1000 },
   prepare: (run, { secrets }) => dataSet(run, secrets),
   async measure(run, sizes) {
-    const { seconds, rounds } = sizes;
+    const { seconds, rounds, turns } = sizes;
     const reference = await underLoad(run, 'reference', sizes);
     reference.server.node.signal('SIGSTOP');
     const { server, stop } = await underLoad(run, 'server', sizes);
@@ -39,8 +39,9 @@ export const snapshot = measurement({
 
     const during: Turn[] = [];
     const alone: Turn[] = [];
-    for (let row = await status(server); row.running !== null; row = await status(server)) {
-      run.say(`backup at ${row.running.percent} %`);
+    let { running } = await status(server);
+    for (; running !== null && during.length < turns; { running } = await status(server)) {
+      run.say(`backup at ${running.percent} %`);
       during.push(await written(server, seconds));
       handOver(server, reference.server);
       alone.push(await written(reference.server, seconds * SHARE_OF_REFERENCE));
@@ -54,7 +55,9 @@ export const snapshot = measurement({
       beside: { name: 'no backup', samples: rates(alone, rounds) },
       target: atLeast(0.9, 'ratio'),
     });
-    run.report({ name: 'time of the backup', unit: 's', samples: [sum(during, 'seconds')] });
+    run.report({ name: 'time under load', unit: 's', samples: [sum(during, 'seconds')] });
+    run.report({ name: 'share of the backup in that time', unit: '%', samples: [running?.percent ?? 100] });
+    await ended(server);
     await prove(run, server);
   },
 });
@@ -110,11 +113,18 @@ async function status({ client }: Server): Promise<BackupRow> {
   return row;
 }
 
+async function ended(server: Server): Promise<BackupRow> {
+  for (;;) {
+    const row = await status(server);
+    if (row.running === null) return row;
+    await pause(LOOK_MS);
+  }
+}
+
 async function prove(run: Run, server: Server): Promise<void> {
   run.say('proving the backup');
   await server.client.call('POST', `${BACKUP}/verify/bench`);
-  while ((await status(server)).running !== null) await pause(LOOK_MS);
-  const { proof, bytes } = await status(server);
+  const { proof, bytes } = await ended(server);
   if (proof?.passed !== true) throw new Error(`the proof failed: ${proof?.error}`);
   run.report({ name: 'its size', unit: 'MB', samples: [bytes / 1e6] });
   run.report({ name: 'its restore, equal by root', unit: 's', samples: [proof.duration_ms / 1000] });
