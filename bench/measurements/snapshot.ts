@@ -19,14 +19,12 @@ const WRITTEN_SECRETS_MAX = 500;
 /** Until the log is being trimmed, writes are cheaper than they stay. */
 const WARM_WRITES_MAX = 20_000;
 const LOOK_MS = 1000;
-/** The server without a backup has shorter turns, which only shortens the run. */
-const SHARE_OF_REFERENCE = 0.2;
 
 type Turn = { readonly count: number; readonly seconds: number };
 
 export const snapshot = measurement({
   about: 'writers at full load during a full backup, beside writers alone',
-  sizes: { secrets: 100_000, connections: 32, seconds: 10, rounds: 5, turns: 1000 },
+  sizes: { secrets: 100_000, connections: 32, seconds: 1, rounds: 5, turns: 10_000 },
   prepare: (run, { secrets }) => dataSet(run, secrets),
   async measure(run, sizes) {
     const { seconds, rounds, turns } = sizes;
@@ -44,7 +42,7 @@ export const snapshot = measurement({
       run.say(`backup at ${running.percent} %`);
       during.push(await written(server, seconds));
       handOver(server, reference.server);
-      alone.push(await written(reference.server, seconds * SHARE_OF_REFERENCE));
+      alone.push(await written(reference.server, seconds));
       handOver(reference.server, server);
     }
     stop();
