@@ -34,6 +34,18 @@ const PARTIAL_FAILURE = {
   description: 'Status of the answer when some items of a batch fail and others do not; 400 unless given.',
 } as const satisfies Field;
 
+function padding(of: string): {
+  readonly type: 'string';
+  readonly choices: readonly string[];
+  readonly description: string;
+} {
+  return {
+    type: 'string',
+    choices: ['', 'oaep', 'pkcs1v15'],
+    description: `For RSA keys: the padding of ${of}, "oaep" unless given. Decryption with "pkcs1v15" gives made-up data for bad padding, and no error.`,
+  };
+}
+
 function batch(of: string): { readonly type: 'any'; readonly description: string } {
   return {
     type: 'any',
@@ -54,7 +66,8 @@ on this path.`,
     nonce: NONCE,
     key_version: KEY_VERSION,
     associated_data: ASSOCIATED_DATA,
-    batch_input: batch('plaintext, context, key_version and associated_data'),
+    padding_scheme: padding('the ciphertext'),
+    batch_input: batch('plaintext, context, key_version, associated_data and padding_scheme'),
     partial_failure_response_code: PARTIAL_FAILURE,
     type: {
       type: 'string',
@@ -82,7 +95,8 @@ export const transitDecrypt = declare({
     context: CONTEXT,
     nonce: NONCE,
     associated_data: ASSOCIATED_DATA,
-    batch_input: batch('ciphertext, context and associated_data'),
+    padding_scheme: padding('the ciphertext'),
+    batch_input: batch('ciphertext, context, associated_data and padding_scheme'),
     partial_failure_response_code: PARTIAL_FAILURE,
   },
   operations: { update: { summary: 'Decrypt data.', access: 'token' } },
@@ -99,7 +113,9 @@ export const transitRewrap = declare({
     context: CONTEXT,
     nonce: NONCE,
     key_version: KEY_VERSION,
-    batch_input: batch('ciphertext, context and key_version'),
+    decrypt_padding_scheme: padding('the old ciphertext'),
+    encrypt_padding_scheme: padding('the new ciphertext'),
+    batch_input: batch('ciphertext, context, key_version, decrypt_padding_scheme and encrypt_padding_scheme'),
   },
   operations: { update: { summary: 'Encrypt data again.', access: 'token' } },
 });
@@ -121,6 +137,7 @@ export const transitDatakey = declare({
     nonce: NONCE,
     key_version: KEY_VERSION,
     associated_data: ASSOCIATED_DATA,
+    padding_scheme: padding('the ciphertext'),
   },
   operations: { update: { summary: 'Make a data key.', access: 'token' } },
 });

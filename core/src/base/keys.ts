@@ -84,7 +84,8 @@ export type SignatureScheme =
     }
   | { readonly kind: 'ed25519' };
 
-export type OaepOptions = { readonly hash: HashAlgorithm; readonly label?: Bytes };
+/** RFC 8017: OAEP by its hash, which MGF1 uses too, or the older PKCS#1 v1.5. */
+export type RsaPadding = { readonly hash: HashAlgorithm; readonly label?: Bytes } | 'pkcs1v15';
 
 export interface Keys {
   /** A new private key, PKCS#8 DER. */
@@ -114,8 +115,11 @@ export interface Keys {
   /** The same once in a request: the usual keys wait for no thread. */
   readonly verifyOnce: Keys['verify'];
 
-  /** RSA-OAEP (RFC 8017), with MGF1 over the same hash. Refusal 400 when the message is too long for the key. */
-  encrypt(publicKey: Bytes, options: OaepOptions, message: Bytes): Promise<Bytes>;
-  /** Undefined when it was not encrypted to this key, or otherwise. */
-  decrypt(privateKey: Bytes, options: OaepOptions, ciphertext: Bytes): Promise<Bytes | undefined>;
+  /** RSA. Refusal 400 when the message is too long for the key. */
+  encrypt(publicKey: Bytes, padding: RsaPadding, message: Bytes): Promise<Bytes>;
+  /**
+   * Undefined when it was not encrypted to this key, or otherwise. With `pkcs1v15` bad padding gives made-up bytes
+   * instead, the same each time: success proves nothing.
+   */
+  decrypt(privateKey: Bytes, padding: RsaPadding, ciphertext: Bytes): Promise<Bytes | undefined>;
 }

@@ -3,7 +3,7 @@
  * the simulation does so in place. Everything stands in one function that needs nothing from this file, because worker
  * threads get its text.
  */
-import type { KeyPair, KeyType, OaepOptions, SignatureScheme } from '@holdfast/core/base/keys';
+import type { KeyPair, KeyType, RsaPadding, SignatureScheme } from '@holdfast/core/base/keys';
 import type { DigestSignatures } from './digest-signatures.ts';
 
 type NodeCrypto = typeof import('node:crypto');
@@ -18,8 +18,8 @@ export type KeyOperations = {
   ): Uint8Array | undefined;
   verify(publicKey: Uint8Array, scheme: SignatureScheme, message: Uint8Array, signature: Uint8Array): boolean;
   /** Undefined when the message is too long for the key. */
-  encrypt(publicKey: Uint8Array, options: OaepOptions, message: Uint8Array): Uint8Array | undefined;
-  decrypt(privateKey: Uint8Array, options: OaepOptions, ciphertext: Uint8Array): Uint8Array | undefined;
+  encrypt(publicKey: Uint8Array, padding: RsaPadding, message: Uint8Array): Uint8Array | undefined;
+  decrypt(privateKey: Uint8Array, padding: RsaPadding, ciphertext: Uint8Array): Uint8Array | undefined;
 };
 
 export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): KeyOperations {
@@ -189,6 +189,16 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
     }
   }
 
+  function paddingOptions(padding: RsaPadding) {
+    if (padding === 'pkcs1v15') return { padding: RSA_PKCS1_PADDING };
+    const { hash, label } = padding;
+    return {
+      padding: RSA_PKCS1_OAEP_PADDING,
+      oaepHash: nameOf(hash),
+      ...(label === undefined ? {} : { oaepLabel: label }),
+    };
+  }
+
   return {
     generate(type) {
       const { privateKey, publicKey } = type.startsWith('rsa-')
@@ -225,32 +235,16 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
       }
     },
 
-    encrypt: (der, { hash, label }, message) =>
-      fitting(() =>
-        crypto.publicEncrypt(
-          {
-            key: publicOf(der),
-            padding: RSA_PKCS1_OAEP_PADDING,
-            oaepHash: nameOf(hash),
-            ...(label === undefined ? {} : { oaepLabel: label }),
-          },
-          message,
-        ),
-      ),
+    encrypt: (der, padding, message) =>
+      fitting(() => crypto.publicEncrypt({ key: publicOf(der), ...paddingOptions(padding) }, message)),
 
-    decrypt(der, { hash, label }, ciphertext) {
+    decrypt(der, padding, ciphertext) {
       const key = privateOf(der);
       if (key.asymmetricKeyType !== 'rsa') throw new Error('only RSA keys decrypt');
       try {
-        return crypto.privateDecrypt(
-          {
-            key,
-            padding: RSA_PKCS1_OAEP_PADDING,
-            oaepHash: nameOf(hash),
-            ...(label === undefined ? {} : { oaepLabel: label }),
-          },
-          ciphertext,
-        );
+        // For bad PKCS#1 v1.5 padding OpenSSL returns bytes that it derives from key and ciphertext (implicit rejection).
+        // A check of our own would tell bad padding from good, and Bleichenbacher's attack needs only that.
+        return crypto.privateDecrypt({ key, ...paddingOptions(padding) }, ciphertext);
       } catch {
         return undefined;
       }

@@ -6,6 +6,7 @@
 import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
 import { type Cipher, type CipherTask, NONCE_BYTES } from '../../base/ciphers.ts';
 import type { Env } from '../../base/env.ts';
+import type { RsaPadding } from '../../base/keys.ts';
 import { paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
@@ -13,10 +14,10 @@ import { attempt, type Item } from './batch.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
 import type { Key, KeyVersion, Versions } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
+import { paddingOf } from './padding.ts';
 
 export const PREFIX = 'vault:v';
 const CONVERGENT_KEY_BYTES = 32;
-const OAEP = { hash: 'sha2-256' } as const;
 
 /** A key with those of its versions that a request needs. */
 export type Ring = { readonly key: Key; readonly versions: Versions };
@@ -152,11 +153,12 @@ export async function encryptMessages(
     attempt(() => {
       const message = messages[i] as Bytes | ItemFailure;
       if (message instanceof ItemFailure) throw message;
+      const padding = paddingOf(item, key.type, from + i, 'encrypt_padding_scheme');
       const aad = associatedData(item, key, from + i);
       if (!encrypts) throw userError(`message encryption not supported for key type ${key.type}`);
       const number = encryptionVersion(key, item.keyVersion);
       return cipher === undefined
-        ? { number, message, publicKey: versionOf(ring, number).publicKey ?? '' }
+        ? { number, message, padding, publicKey: versionOf(ring, number).publicKey ?? '' }
         : sealing(env, ring, cipher, item, message, number, aad);
     }),
   );
@@ -170,16 +172,21 @@ export async function encryptMessages(
       const ciphertext =
         'task' in one
           ? concat(one.head, sealed[next++] as Bytes)
-          : await encryptWithRsa(env, one.publicKey, one.message);
+          : await encryptWithRsa(env, one.publicKey, one.padding, one.message);
       if (ciphertext instanceof ItemFailure) return ciphertext;
       return { ciphertext: `${PREFIX}${one.number}:${toBase64(ciphertext)}`, key_version: one.number };
     }),
   );
 }
 
-async function encryptWithRsa(env: Env, publicKey: string, message: Bytes): Promise<Bytes | ItemFailure> {
+async function encryptWithRsa(
+  env: Env,
+  publicKey: string,
+  padding: RsaPadding,
+  message: Bytes,
+): Promise<Bytes | ItemFailure> {
   try {
-    return await env.crypto.keys.encrypt(fromBase64(publicKey) as Bytes, OAEP, message);
+    return await env.crypto.keys.encrypt(fromBase64(publicKey) as Bytes, padding, message);
   } catch (failure) {
     if (!(failure instanceof Refusal) || failure.status !== 400) throw failure;
     return internalError(
@@ -220,6 +227,7 @@ export const TOO_OLD = 'ciphertext or signature version is disallowed by policy 
 type Opening = {
   readonly version: KeyVersion;
   readonly message: Bytes;
+  readonly padding: RsaPadding;
   readonly task: CipherTask | undefined;
 };
 
@@ -230,6 +238,7 @@ function opening(env: Env, ring: Ring, item: Item, index: number): Opening {
   if (text === '') throw userError('missing ciphertext to decrypt');
   const context = bytesOf(item, 'context');
   const given = bytesOf(item, 'nonce');
+  const padding = paddingOf(item, key.type, index, 'decrypt_padding_scheme');
   const aad = associatedData(item, key, index);
   if (!encrypts) throw userError(`message decryption not supported for key type ${key.type}`);
   const { number: named, rest } = versioned(text, 'ciphertext');
@@ -242,13 +251,13 @@ function opening(env: Env, ring: Ring, item: Item, index: number): Opening {
   if (scheme === 1 && given.length === 0) throw userError('invalid convergent nonce supplied');
   const decoded = attempt(() => base64Bytes(rest));
   if (decoded instanceof ItemFailure) throw userError('invalid ciphertext: could not decode base64');
-  if (cipher === undefined) return { version, message: decoded, task: undefined };
+  if (cipher === undefined) return { version, message: decoded, padding, task: undefined };
   const derived = keyFor(env, key, version, context, keyBytes).slice(0, keyBytes);
   const head = scheme === 1 ? 0 : NONCE_BYTES[cipher];
   const nonce = scheme === 1 ? given : decoded.slice(0, head);
   if (nonce.length !== NONCE_BYTES[cipher]) throw userError('invalid ciphertext length');
   const message = decoded.subarray(head);
-  return { version, message, task: { kind: 'open', cipher, key: derived, nonce, aad, message } };
+  return { version, message, padding, task: { kind: 'open', cipher, key: derived, nonce, aad, message } };
 }
 
 /** The plaintext of each item's `ciphertext`. */
@@ -268,18 +277,21 @@ export async function decryptItems(
   return Promise.all(
     prepared.map(async (one): Promise<Bytes | ItemFailure> => {
       if (one instanceof ItemFailure) return one;
-      if (one.task === undefined) return decryptWithRsa(env, one.version, one.message);
+      if (one.task === undefined) return decryptWithRsa(env, one);
       const name = ring.key.type.endsWith('chacha20-poly1305') ? 'chacha20poly1305' : 'cipher';
       return opened[next++] ?? userError(`${name}: message authentication failed`);
     }),
   );
 }
 
-async function decryptWithRsa(env: Env, version: KeyVersion, message: Bytes): Promise<Bytes | ItemFailure> {
+async function decryptWithRsa(
+  env: Env,
+  { version, padding, message }: Opening,
+): Promise<Bytes | ItemFailure> {
   const privateKey = fromBase64(version.privateKey ?? '') ?? EMPTY;
   if (privateKey.length === 0) {
     return internalError('cannot decrypt ciphertext, key version does not have a private counterpart');
   }
-  const plaintext = await env.crypto.keys.decrypt(privateKey, OAEP, message);
+  const plaintext = await env.crypto.keys.decrypt(privateKey, padding, message);
   return plaintext ?? internalError('failed to RSA decrypt the ciphertext: crypto/rsa: decryption error');
 }

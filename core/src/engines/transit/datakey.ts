@@ -10,13 +10,14 @@ import { encryptionRing } from './encrypt.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { requireKey } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
+import { paddingNamed } from './padding.ts';
 
 const BITS: readonly number[] = [128, 256, 512];
 
 export const datakeyRoute = route(transitDatakey, { update: datakey });
 
 async function datakey({ env, view, fields }: Context<typeof transitDatakey>): Promise<Response> {
-  const { plaintext, context = '', nonce, associated_data = '', bits } = fields;
+  const { plaintext, context = '', nonce, associated_data = '', padding_scheme = '', bits } = fields;
   if (plaintext !== 'plaintext' && plaintext !== 'wrapped') {
     throw userError("Invalid path, must be 'plaintext' or 'wrapped'");
   }
@@ -25,11 +26,13 @@ async function datakey({ env, view, fields }: Context<typeof transitDatakey>): P
   }
   const key = await requireKey(view, fields.name, 'encryption key not found');
   if (!BITS.includes(bits)) throw userError('invalid bit length');
+  // Vault words these refusals differently here, where no batch can be.
+  paddingNamed(padding_scheme, key.type, 'padding_scheme argument');
   if (associated_data !== '' && KEY_TYPES[key.type].cipher === undefined) {
     throw userError(`'associated_data' provided for non-AEAD cipher suite ${key.type}`);
   }
   const made = env.entropy.bytes(bits / 8);
-  const items = single({ context, nonce, associated_data }, fields.key_version);
+  const items = single({ context, nonce, associated_data, padding_scheme }, fields.key_version);
   const [encrypted] = await encryptMessages(env, await encryptionRing(view, key, items), items, [made], 0);
   if (encrypted instanceof ItemFailure) throw encrypted;
   return { data: { ...encrypted, ...(plaintext === 'plaintext' && { plaintext: toBase64(made) }) } };

@@ -11,20 +11,20 @@ import { getVersions, type Key, requireKey } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { type Work, working } from './working.ts';
 
-const NAMES = ['ciphertext', 'context', 'nonce', 'associated_data'];
+const NAMES = ['ciphertext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
 
 export const decryptRoute = route(transitDecrypt, { update: working(decrypt) });
 
 async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
-  const { ciphertext = '', context, nonce, associated_data } = fields;
+  const { ciphertext = '', context, nonce, associated_data, padding_scheme } = fields;
   if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
   const items = isBatch
     ? await batchItems(env, fields.batch_input, NAMES, {
         name: 'ciphertext',
         missing: 'missing ciphertext to decrypt',
       })
-    : single({ ciphertext, context, nonce, associated_data });
+    : single({ ciphertext, context, nonce, associated_data, padding_scheme });
   requireSameContext(items);
   const key = await requireKey(view, fields.name, 'encryption key not found');
   const ring = await decryptionRing(view, key, items);

@@ -24,10 +24,11 @@ import { ItemFailure, userError } from './failure.ts';
 import { getKey, getVersions, type Key, usableKey } from './key.ts';
 import { isKeyType, KEY_TYPES } from './key-type.ts';
 import type { Maker } from './make-version.ts';
+import { paddingOf } from './padding.ts';
 
 type Call = Context<typeof transitEncrypt>;
 
-const NAMES = ['plaintext', 'context', 'nonce', 'associated_data'];
+const NAMES = ['plaintext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
 
 type Question = {
   /** The key to encrypt with, or the one to be made first. */
@@ -64,7 +65,7 @@ function isLong({ with: key, items }: Question): boolean {
 async function read(call: Call): Promise<Question> {
   const { env, view, fields, request } = call;
   const isBatch = fields.batch_input !== undefined;
-  const { context, nonce, associated_data } = fields;
+  const { context, nonce, associated_data, padding_scheme } = fields;
   // Go's clients send null for a nil slice of bytes, and Vault encrypts it as the empty text.
   const plaintext = request.body['plaintext'] === null ? '' : fields.plaintext;
   if (!isBatch && plaintext === undefined) throw userError('missing plaintext to encrypt');
@@ -73,7 +74,7 @@ async function read(call: Call): Promise<Question> {
         name: 'plaintext',
         missing: 'missing plaintext to encrypt',
       })
-    : single({ plaintext, context, nonce, associated_data }, fields.key_version);
+    : single({ plaintext, context, nonce, associated_data, padding_scheme }, fields.key_version);
   requireSameContext(items);
   const key = await usableKey(view, fields.name);
   return {
@@ -136,7 +137,11 @@ async function newKey({ env, view, fields }: Call, items: readonly Item[]): Prom
   if (!isKeyType(type) || !KEY_TYPES[type].encrypts) throw userError(`unknown key type ${type}`);
   if (await upsertDisabled(view)) throw userError('encryption key not found');
   // Input that cannot be read leaves no key behind.
-  const read = ({ texts }: Item) => attempt(() => base64Bytes(texts['plaintext'] ?? ''));
+  const read = (item: Item, index: number) =>
+    attempt(() => {
+      base64Bytes(item.texts['plaintext'] ?? '');
+      return paddingOf(item, type, index, 'encrypt_padding_scheme');
+    });
   const mistakes = await mapInTurns(items, paceOf(env), read);
   const [first] = mistakes;
   if (first instanceof ItemFailure && mistakes.every((one) => one instanceof ItemFailure)) throw first;

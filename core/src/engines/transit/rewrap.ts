@@ -9,15 +9,20 @@ import { userError } from './failure.ts';
 import { requireKey } from './key.ts';
 import { type Work, working } from './working.ts';
 
+const NAMES = ['ciphertext', 'context', 'nonce', 'decrypt_padding_scheme', 'encrypt_padding_scheme'];
+
 export const rewrapRoute = route(transitRewrap, { update: working(rewrap) });
 
 async function rewrap({ env, view, fields }: Context<typeof transitRewrap>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
-  const { ciphertext = '', context, nonce } = fields;
+  const { ciphertext = '', context, nonce, decrypt_padding_scheme, encrypt_padding_scheme } = fields;
   if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
   const items = isBatch
-    ? await batchItems(env, fields.batch_input, ['ciphertext', 'context', 'nonce'])
-    : single({ ciphertext, context, nonce }, fields.key_version);
+    ? await batchItems(env, fields.batch_input, NAMES)
+    : single(
+        { ciphertext, context, nonce, decrypt_padding_scheme, encrypt_padding_scheme },
+        fields.key_version,
+      );
   requireSameContext(items);
   const key = await requireKey(view, fields.name, 'encryption key not found');
   const before = await decryptionRing(view, key, items);
