@@ -171,9 +171,17 @@ test('namespaces are chosen by their labels too, in JSON and in YAML', async () 
   for (const selector of [
     'x',
     '{"matchExpressions":[]}',
-    '{}',
+    ' ',
+    'null',
+    '[]',
+    '{"env":"prod"}',
+    '{"env":null}',
+    '{"matchLabel":{"env":"prod"}}',
+    '{"matchLabels":null}',
+    '{"matchLabels":"env=prod"}',
+    '{"matchLabels":[]}',
+    'matchLabels:',
     'matchLabels:\n- a',
-    'matchLabels: {}',
     'matchLabels: env: prod',
     'matchLabels:\nenv: prod',
     'matchLabels:\n  env: prod#x',
@@ -183,6 +191,24 @@ test('namespaces are chosen by their labels too, in JSON and in YAML', async () 
     const { errors } = await by(selector);
     assert.deepEqual(errors, ['invalid "bound_service_account_namespace_selector" configured'], selector);
   }
+});
+
+test('a selector that is written as empty admits every namespace, and the write warns of it', async () => {
+  const { login, tokenOf, write, api } = await kubernetesWorld();
+  api.labels['team-a'] = { env: 'prod' };
+  for (const selector of ['{}', '{ "matchLabels": {} }', 'matchLabels: {}', '"matchLabels": {}\n']) {
+    const { status, warnings } = await write('role/app', {
+      ...ROLE,
+      bound_service_account_namespaces: 'none',
+      bound_service_account_namespace_selector: selector,
+    });
+    assert.deepEqual(
+      [status, warnings],
+      [200, ['"bound_service_account_namespace_selector" names no label, so it admits every namespace']],
+    );
+    assert.equal((await login(await tokenOf('app'))).status, 200, selector);
+  }
+  assert.deepEqual((await login(await tokenOf('other'))).errors, ['service account name not authorized']);
 });
 
 test('annotations of the service account become metadata of its alias, but never the names that are known', async () => {

@@ -6,9 +6,21 @@ type Labels = Readonly<Record<string, string>>;
 /** More than all labels that a namespace may have, characters. */
 const SELECTOR_MAX = 16 * 1024;
 
+/**
+ * `{}` and an empty `matchLabels`, without their spaces: they mean every namespace. Vault also takes a misspelt member,
+ * `null` or a blank text for that; here such a slip opens no role.
+ */
+const EMPTY_SELECTOR = /^(?:\{\}|"?matchLabels"?:\{\}|\{"?matchLabels"?:\{\}\})$/;
+
+/** Whether the selector is written as empty, which admits every namespace. */
+export function selectsAll(selector: string): boolean {
+  return EMPTY_SELECTOR.test(selector.replace(/\s/g, ''));
+}
+
 /** The labels that a namespace has to have; undefined for a text that is no such selector. */
 export function labelsOf(selector: string): Labels | undefined {
   if (selector.length > SELECTOR_MAX) return undefined;
+  if (selectsAll(selector)) return {};
   const { matchLabels, ...others } = jsonMembers(selector) ?? yamlMembers(selector) ?? {};
   const labels = membersOf(matchLabels);
   const count = Object.keys(labels).length;

@@ -8,7 +8,7 @@ import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import { NO_PARAMETERS, shownTokenFields } from '../token-parameters.ts';
-import { labelsOf } from './namespace-selector.ts';
+import { labelsOf, selectsAll } from './namespace-selector.ts';
 import { getRole, putRole, ROLES, type Role } from './role.ts';
 
 type Call = Context<typeof kubernetesRole>;
@@ -54,12 +54,16 @@ async function update({ view, fields, maxLeaseTtlMs }: Call): Promise<Response> 
   const name = roleName(fields.name);
   const role = roleOf((await getRole(view, name)) ?? NEW_ROLE, fields, maxLeaseTtlMs);
   putRole(view, name, role);
-  if (role.token.maxTtlMs <= maxLeaseTtlMs) return NO_CONTENT;
-  return {
-    warnings: [
+  const warnings: string[] = [];
+  if (role.token.maxTtlMs > maxLeaseTtlMs) {
+    warnings.push(
       "max_ttl is greater than the system or backend mount's maximum TTL value; issued tokens' max TTL value will be truncated",
-    ],
-  };
+    );
+  }
+  if (selectsAll(role.namespaceSelector)) {
+    warnings.push('"bound_service_account_namespace_selector" names no label, so it admits every namespace');
+  }
+  return warnings.length === 0 ? NO_CONTENT : { warnings };
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {
