@@ -1,5 +1,5 @@
 /** The token_* settings that auth methods keep for each user or role. */
-import { isCidr, shortRange } from '../base/cidr.ts';
+import { isTokenRange, shortRange } from '../base/cidr.ts';
 import { badRequest } from '../base/refusal.ts';
 import type { Grant } from '../logical/request.ts';
 
@@ -86,7 +86,7 @@ function check(parameters: TokenParameters): void {
     if (numUses !== 0) throw badRequest(`${cannot} tokens with limited use count`);
   }
   for (const cidr of boundCidrs) {
-    if (!isCidr(cidr)) throw badRequest(`Unable to convert "${cidr}" to an address or address range`);
+    if (!isTokenRange(cidr)) throw badRequest(`Unable to convert "${cidr}" to an address or address range`);
   }
 }
 

@@ -22,7 +22,17 @@ test('an address matches exactly the ranges that hold it', () => {
 });
 
 test('what is not a range is refused', () => {
-  for (const bad of ['', '1.2.3', '1.2.3.4/33', '::/129', '1.2.3.4/8/9', ':::', '1.2.3.4/x', 'g::1'])
+  for (const bad of [
+    '',
+    '1.2.3',
+    '1.2.3.4/33',
+    '::/129',
+    '1.2.3.4/8/9',
+    ':::',
+    '1.2.3.4/x',
+    'g::1',
+    '1.2.3.4:80',
+  ])
     assert.equal(isCidr(bad), false, bad);
 });
 
@@ -35,6 +45,8 @@ test('a range lies within others when they hold all of it', () => {
     ['10.0.0.0/8', ['10.0.0.0/9', '10.128.0.0/9'], false],
     ['2001:db8::/48', ['2001:db8::/32'], true],
     ['2001:db8::/32', ['0.0.0.0/0'], false],
+    ['10.1.2.3/32', ['10.1.2.3:80'], true],
+    ['10.1.2.2/31', ['10.1.2.3:80'], false],
     ['nonsense', ['0.0.0.0/0'], false],
     ['10.0.0.0/8', ['nonsense'], false],
     ['10.0.0.0/8', [], false],

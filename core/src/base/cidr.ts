@@ -34,6 +34,14 @@ function parseRange(
   return number <= parsed.bits ? { ...parsed, length: number } : undefined;
 }
 
+const PORT_MAX = 65_535;
+
+/** `10.0.0.1:8200` and `[::1]:8200` without the port, which Vault takes and never compares. Other texts stay. */
+function withoutPort(range: string): string {
+  const [, v4, v6, port] = /^(?:([\d.]+)|\[([\da-f:.]+)\]):(\d{1,5})$/i.exec(range) ?? [];
+  return Number(port) <= PORT_MAX ? (v4 ?? v6 ?? range) : range;
+}
+
 /** The 4 or 16 bytes of an address; undefined when it is none. */
 export function addressBytes(text: string): Uint8Array | undefined {
   const parsed = text.includes('%') ? undefined : parseAddress(text);
@@ -49,6 +57,11 @@ export function isCidr(cidr: string): boolean {
   return parseRange(cidr) !== undefined;
 }
 
+/** Whether a token can be bound to `range`: a range, or an address with a port. Vault looks host names up; here they are none. */
+export function isTokenRange(range: string): boolean {
+  return isCidr(withoutPort(range));
+}
+
 /** `range` as Vault shows it: a single address without its length. */
 export function shortRange(range: string): string {
   const parsed = parseRange(range);
@@ -61,7 +74,7 @@ export function isWithin(range: string, ranges: readonly string[]): boolean {
   if (inner === undefined) return false;
   return ranges.some(
     (cidr) =>
-      (parseRange(cidr)?.length ?? inner.length + 1) <= inner.length &&
+      (parseRange(withoutPort(cidr))?.length ?? inner.length + 1) <= inner.length &&
       inRanges(range.split('/', 1)[0] as string, [cidr]),
   );
 }
@@ -71,7 +84,7 @@ export function inRanges(address: string, ranges: readonly string[]): boolean {
   const asked = parseAddress(address);
   if (asked === undefined) return false;
   return ranges.some((cidr) => {
-    const range = parseRange(cidr);
+    const range = parseRange(withoutPort(cidr));
     if (range === undefined || range.bits !== asked.bits) return false;
     const shift = BigInt(range.bits - range.length);
     return range.value >> shift === asked.value >> shift;

@@ -257,6 +257,26 @@ test('roles and configurations that cannot work are refused with the reason', as
   assert.ok(!JSON.stringify(data).includes(REVIEWER));
 });
 
+test('an address with a port binds login and token to that address, and is read back as it was written', async () => {
+  const bound = ['192.0.2.1:8200', '[2001:db8::1]:443'];
+  const { login, tokenOf, ask, write } = await kubernetesWorld({}, { token_bound_cidrs: bound });
+  assert.deepEqual((await ask('read', `${PATH}/role/app`)).data['token_bound_cidrs'], bound);
+  const jwt = await tokenOf('app');
+  const token = String((await login(jwt)).auth['client_token']);
+  for (const [remoteAddress, status] of [
+    ['192.0.2.1', 200],
+    ['2001:db8::1', 200],
+    ['192.0.2.2', 403],
+    ['2001:db8::1:443', 403],
+  ] as const) {
+    assert.equal((await login(jwt, remoteAddress)).status, status, remoteAddress);
+    assert.equal((await ask('read', 'auth/token/lookup-self', { token, remoteAddress })).status, status);
+  }
+  for (const bad of ['pod.test:80', '192.0.2.1:65536', '192.0.2.0/24:80', '192.0.2.1:80/8', '[::/0]:80']) {
+    assert.equal((await write('role/app', { token_bound_cidrs: bad })).status, 400, bad);
+  }
+});
+
 test('addresses are bound by the role, and a token is renewed by the role as it is now', async () => {
   const { login, tokenOf, ask, write } = await kubernetesWorld(
     {},

@@ -49,6 +49,13 @@ test('a role shows the range of a single address as that address', async () => {
   assert.deepEqual([data?.['bound_cidrs'], data?.['token_bound_cidrs']], [shown, shown]);
 });
 
+test('a role takes an address with a port', async () => {
+  const world = await tokenEndpoints();
+  await world.call('roles/one', { token_bound_cidrs: '10.0.0.1:8200' });
+  const { data } = await world.call('roles/one', {}, world.root, 'read');
+  assert.deepEqual(data?.['token_bound_cidrs'], ['10.0.0.1:8200']);
+});
+
 test('old names are taken and shown; beside a new name they are ignored with a warning', async () => {
   const world = await tokenEndpoints();
   await world.call('roles/old', { period: '2h', bound_cidrs: '10.0.0.0/8' });

@@ -1,6 +1,6 @@
 /** auth/token/roles: the rules under which tokens are made. */
 import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
-import { isCidr, shortRange } from '../../base/cidr.ts';
+import { isTokenRange, shortRange } from '../../base/cidr.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
@@ -150,7 +150,7 @@ function checkRole(role: TokenRole): void {
   if (role.explicitMaxTtlMs < 0) {
     throw badRequest("error parsing role fields: 'token_explicit_max_ttl' cannot be negative");
   }
-  const wrong = role.boundCidrs.find((cidr) => !isCidr(cidr));
+  const wrong = role.boundCidrs.find((cidr) => !isTokenRange(cidr));
   if (wrong !== undefined) throw badRequest(`error parsing bound_cidrs: unable to parse address "${wrong}"`);
   if (role.type !== 'batch') return;
   const batch = "'token_type' cannot be 'batch' when role is set to generate";
