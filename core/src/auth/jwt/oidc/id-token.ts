@@ -4,7 +4,7 @@ import type { DigestAlgorithm } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import type { Asking } from '../../jose/answer.ts';
 import { unsigned } from '../../jose/key-set.ts';
-import { audiencesOf, NO_LEEWAYS, wrongClaim } from '../../jose/registered-claims.ts';
+import { audiencesOf, type Leeways, NO_LEEWAYS, wrongClaim } from '../../jose/registered-claims.ts';
 import { type Claims, readToken } from '../../jose/signed-token.ts';
 import type { Config } from '../config.ts';
 import type { Discovery } from '../discovery.ts';
@@ -13,6 +13,12 @@ import type { StartedLogin } from './started.ts';
 
 /** Between the clocks of issuer and server, ms. */
 const CLOCK_SKEW_MS = 60_000;
+
+/**
+ * A token without `iat` and `nbf` holds at any time before its `exp`, as in Vault. The nonce proves that the issuer made it
+ * for this login, so it is no older than that.
+ */
+const LEEWAYS: Leeways = { ...NO_LEEWAYS, notBeforeMs: Number.POSITIVE_INFINITY };
 
 export type Proof = {
   readonly config: Config;
@@ -35,7 +41,7 @@ export async function provenClaims(world: Asking, text: string, proof: Proof): P
   if (wrong !== undefined) return wrong;
   const { claims } = token;
   if (!claims['exp']) return 'the exp claim is missing';
-  const expected = { subject: '', audiences: role.boundAudiences ?? [], leeways: NO_LEEWAYS };
+  const expected = { subject: '', audiences: role.boundAudiences ?? [], leeways: LEEWAYS };
   return (
     wrongClaim(claims, { ...expected, issuer: discovery.issuer }, world.env.clock.now()) ??
     wrongParty(claims, config.clientId) ??

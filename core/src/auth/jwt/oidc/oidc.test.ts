@@ -89,6 +89,20 @@ test('a token that is for somebody else, of another login or of another issuer i
   ]);
 });
 
+test('a token without iat holds until its exp, and from its nbf when it has one', async () => {
+  const { logIn, env } = await withBrowser();
+  const now = Math.trunc(env.clock.now() / 1000);
+  const timed = (times: object) => logIn({ sub: 'ann', iat: undefined, exp: now + 3600, ...times });
+  assert.equal((await timed({})).status, 200);
+  for (const [times, why] of [
+    [{ exp: now - 120 }, /token is expired/],
+    [{ nbf: now + 120 }, /token not yet valid/],
+    [{ iat: now + 120 }, /token not yet valid/],
+  ] as const) {
+    assert.match(String((await timed(times)).errors), why);
+  }
+});
+
 test('an issuer that refuses the client secret in the header gets it in the form', async () => {
   const { logIn, issuer, write } = await withBrowser();
   issuer.wantSecretInForm();
