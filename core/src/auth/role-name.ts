@@ -1,9 +1,9 @@
 /** Names of roles, which auth methods keep in lower case. */
-import { Refusal } from '../base/refusal.ts';
+import { errorList, Refusal } from '../base/refusal.ts';
 
 /** Vault's answer for a path that it does not have, and for one below a role that is not there. */
 export function unsupportedPath(): Refusal {
-  return new Refusal(404, '1 error occurred:\n\t* unsupported path\n\n');
+  return new Refusal(404, errorList(['unsupported path']));
 }
 
 /** The name in lower case. Refusal 404 for one that cannot be: letters, digits and "_", inside also "." and "-". */

@@ -32,6 +32,12 @@ export class Fault extends Error {
   }
 }
 
+/** Texts in the frame of Vault's list of errors. Clients match it, so every byte counts. */
+export function errorList(texts: readonly string[]): string {
+  const count = texts.length === 1 ? '1 error' : `${texts.length} errors`;
+  return `${count} occurred:\n${texts.map((text) => `\t* ${text}\n`).join('')}\n`;
+}
+
 /** A 400 refusal. */
 export function badRequest(message: string): Refusal {
   return new Refusal(400, message);
@@ -44,12 +50,12 @@ export function permissionDenied(): Refusal {
 
 /** A live token whose policies do not allow the request, in the list form of Vault's error type. */
 export function deniedByPolicy(): Refusal {
-  return new Refusal(403, '1 error occurred:\n\t* permission denied\n\n');
+  return new Refusal(403, errorList(['permission denied']));
 }
 
 /** A token that is unknown, revoked, expired, used up or bound to other addresses; agents log in again when they read "invalid token". */
 export function invalidToken(): Refusal {
-  return new Refusal(403, '2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n');
+  return new Refusal(403, errorList(['permission denied', 'invalid token']));
 }
 
 /** Vault's empty 404: `{"errors": []}`. */

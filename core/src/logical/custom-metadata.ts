@@ -1,7 +1,7 @@
 /** Rules for `custom_metadata`. */
 import { utf8 } from '../base/bytes.ts';
 import { exactNumberText } from '../base/json.ts';
-import { badRequest } from '../base/refusal.ts';
+import { badRequest, errorList } from '../base/refusal.ts';
 import type { Json } from './request.ts';
 
 const KEYS_MAX = 64;
@@ -55,9 +55,6 @@ export function parseCustomMetadata(given: Json, dropNulls: boolean): Readonly<R
     count > KEYS_MAX
       ? [`${FAILED}: payload must contain at most ${KEYS_MAX} keys, provided ${count}`]
       : Object.entries(pairs).flatMap(([key, value]) => faults(key, value));
-  if (found.length > 0) {
-    const title = found.length === 1 ? '1 error occurred:' : `${found.length} errors occurred:`;
-    throw badRequest(`${title}\n${found.map((fault) => `\t* ${fault}\n`).join('')}\n`);
-  }
+  if (found.length > 0) throw badRequest(errorList(found));
   return pairs;
 }

@@ -9,7 +9,7 @@ import {
 } from '@holdfast/api/endpoints/approle';
 import type { Tx } from '../../barrier/store.ts';
 import { uuid } from '../../base/ids.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
+import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import { rfc3339, ZERO_TIME } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
@@ -116,7 +116,7 @@ async function roleOf(
   const role = await getRole(call.view, call.fields.role_name);
   if (role === undefined) {
     const why = `role ${JSON.stringify(call.fields.role_name)} does not exist`;
-    throw new Refusal(status, status === 500 ? `1 error occurred:\n\t* ${why}\n\n` : why);
+    throw new Refusal(status, status === 500 ? errorList([why]) : why);
   }
   return { role, ids: secretIdsOf(call, role) };
 }

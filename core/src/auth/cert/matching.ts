@@ -2,7 +2,7 @@
 import { toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { matchesAny } from '../../base/glob.ts';
-import { badRequest, type Refusal } from '../../base/refusal.ts';
+import { badRequest, errorList, type Refusal } from '../../base/refusal.ts';
 import { type Certificate, extensionText, readCertificate } from '../../x509/certificate.ts';
 import { type Chain, chainsFrom, isSame } from '../../x509/chain.ts';
 import type { Config } from './config.ts';
@@ -91,14 +91,8 @@ export async function matchingRole(
   throw badRequest(
     reasons.size === 0
       ? refused
-      : `${refused}; additionally got errors during verification: ${listed(reasons)}`,
+      : `${refused}; additionally got errors during verification: ${errorList([...reasons])}`,
   );
-}
-
-/** As Go's clients of many errors print them. */
-function listed(reasons: ReadonlySet<string>): string {
-  const count = reasons.size === 1 ? '1 error' : `${reasons.size} errors`;
-  return `${count} occurred:\n${[...reasons].map((reason) => `\t* ${reason}\n`).join('')}\n`;
 }
 
 function allowsNames({ allowed }: Role, { subjectNames, alternativeNames }: Certificate): boolean {

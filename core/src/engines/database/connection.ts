@@ -4,7 +4,7 @@ import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpo
 import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { matchesAny } from '../../base/glob.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
+import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import type { Json } from '../../logical/request.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
 import type { Dialect } from './dialects/dialect.ts';
@@ -91,7 +91,7 @@ export function usernameTemplateOf({ plugin, details }: Connection): string {
 
 /** Vault answers with this status and form when an engine cannot do its work. */
 export function failure(reason: string): Refusal {
-  return new Refusal(500, `1 error occurred:\n\t* ${reason}\n\n`);
+  return new Refusal(500, errorList([reason]));
 }
 
 /** The bare text of any error. */

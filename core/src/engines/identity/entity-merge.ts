@@ -4,7 +4,7 @@ import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
 import type { Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
+import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import { type Alias, deleteEntity, type Entity, getEntity, saveEntity } from '../../identity/entity.ts';
 import { inheritMemberships } from '../../identity/group.ts';
 import { route } from '../../logical/context.ts';
@@ -108,6 +108,5 @@ function refuseClashes(to: Entity, others: readonly Entity[], mounts: Mounts): v
       'specifying exactly one fromEntity, clashes: ',
     ...clashes,
   ];
-  const text = `${lines.length} errors occurred:\n${lines.map((line) => `\t* ${line}\n`).join('')}\n`;
-  throw new Refusal(400, text, { data: involved });
+  throw new Refusal(400, errorList(lines), { data: involved });
 }

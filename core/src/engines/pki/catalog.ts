@@ -10,7 +10,7 @@ import { type Bytes, EMPTY, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { lowerUuid } from '../../base/ids.ts';
 import type { KeyPair } from '../../base/keys.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
+import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import type { Context } from '../../logical/context.ts';
 import type { Page } from '../../logical/page.ts';
 import type { Json, Response } from '../../logical/request.ts';
@@ -105,9 +105,7 @@ function missing(kind: string, reference: string, before: string | undefined): n
   const why = isDefault(reference)
     ? `no default ${kind} currently configured`
     : `unable to find PKI ${kind} for reference: ${reference}`;
-  throw before === undefined
-    ? new Refusal(500, `1 error occurred:\n\t* ${why}\n\n`)
-    : badRequest(before + why);
+  throw before === undefined ? new Refusal(500, errorList([why])) : badRequest(before + why);
 }
 
 export function requireIssuer(catalog: Catalog, reference = 'default', before?: string): Issuer {

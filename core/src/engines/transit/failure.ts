@@ -2,14 +2,14 @@
  * Failures as Vault's transit engine tells them. In a batch each item has its own text; alone, a failure is the answer:
  * 400 for the caller's mistakes, and 500 with the text in a list for what Vault takes for its own.
  */
-import { Refusal } from '../../base/refusal.ts';
+import { errorList, Refusal } from '../../base/refusal.ts';
 
 export class ItemFailure extends Refusal {
   /** The text without the list around it. */
   readonly text: string;
 
   constructor(status: 400 | 500, text: string) {
-    super(status, status === 400 ? text : `1 error occurred:\n\t* ${text}\n\n`);
+    super(status, status === 400 ? text : errorList([text]));
     this.text = text;
   }
 }
