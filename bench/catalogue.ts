@@ -3,6 +3,7 @@
 import type { Measurement } from './measurement.ts';
 import { catchUp } from './measurements/catch-up.ts';
 import { certificates } from './measurements/certificates.ts';
+import { drStalls } from './measurements/dr-stalls.ts';
 import { etcd } from './measurements/etcd.ts';
 import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
@@ -39,6 +40,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     mounts,
     'two-cores': twoCores,
     stalls,
+    'dr-stalls': drStalls,
     snapshot,
   },
   scale: { 'stored-certs': storedCertificates, tokens, policies, secondaries },

@@ -83,7 +83,7 @@ const scripts = {
   crash: [['crash/main.ts', ...args]],
   soak: [['soak/main.ts', ...args]],
   bench: [['bench/main.ts', ...args]],
-  stalls: [['bench/main.ts', 'stalls', ...args]],
+  stalls: [['bench/main.ts', 'stalls', 'dr-stalls', ...args]],
 };
 if (script === 'format') {
   run(join(bin, 'biome'), ['check', '--write', '.']);

@@ -70,16 +70,16 @@ export const storedCertificates = measurement({
 });
 
 async function watchSweeps(run: Run, certificates: number, sweeps: typeof SWEEPS): Promise<void> {
-  const server = await serverWithSet(run, 'watched', certificates, { layout, ...watchable(run) });
+  const server = await serverWithSet(run, 'watched', certificates, { layout, ...watchable(run, 'watched') });
   await server.open();
   await server.audit();
-  const sinceLastLook = await watch(run, server);
+  await using watched = await watch(run, server);
   for (const { name, sweep } of sweeps) {
-    await sinceLastLook();
+    await watched.look();
     const spent = watchCpu(server.pid);
     run.report({ name, unit: 's', samples: [await secondsOf(() => sweep(server.client, run))] });
     run.report({ name: `${name}: CPU`, unit: 's', samples: [spent(1e6)] });
-    const { cpuMax, collections } = (await sinceLastLook()).loop;
+    const { cpuMax, collections } = (await watched.look()).loop;
     run.report({ name: `${name}: most CPU in one stall`, unit: 'ms', samples: [cpuMax], target: atMost(20) });
     if (collections.length > 0) run.say(`  with collections: ${collections.join(', ')}`);
   }

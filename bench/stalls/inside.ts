@@ -1,14 +1,12 @@
 /** Loaded into the server before its program: tells how long its main thread did not look for new work. */
-import { existsSync, openSync, readSync } from 'node:fs';
+import { existsSync, openSync, readSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { constants, monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
+import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { isMainThread } from 'node:worker_threads';
 
 /** Since the question before, ms. */
 export type LoopFigures = {
-  readonly p99: number;
-  readonly max: number;
-  /** The same without the time that other programs and threads had the processor. */
+  /** Pauses between two looks, without the time that other programs and threads had the processor. */
   readonly ownP99: number;
   readonly ownMax: number;
   /** The most processor time between two looks. It leaves out sleeps too, as for a lock whose holder waits for the processor. */
@@ -17,11 +15,10 @@ export type LoopFigures = {
   readonly collections: readonly string[];
 };
 
+const SOCKET = process.env['HOLDFAST_BENCH_SOCKET'] ?? '';
 const INTERVAL_MS = 1;
 /** Time on the processor, and time of waiting for it, ns. */
 const SCHEDULER = '/proc/thread-self/schedstat';
-
-const delays = monitorEventLoopDelay({ resolution: INTERVAL_MS });
 
 const scheduler = existsSync(SCHEDULER) ? openSync(SCHEDULER, 'r') : undefined;
 const buffer = Buffer.alloc(128);
@@ -55,18 +52,14 @@ function look(): void {
 }
 
 function takeFigures(): LoopFigures {
-  const ms = (ns: number): number => Math.max(0, ns / 1e6 - INTERVAL_MS);
   const { from, to } = longest;
   const sorted = Float64Array.from(own).sort();
   const figures = {
-    p99: ms(delays.percentile(99)),
-    max: ms(delays.max),
     ownP99: sorted[Math.floor(own.length * 0.99)] ?? 0,
     ownMax: sorted.at(-1) ?? 0,
     cpuMax: longest.ms,
     collections: collections.filter(({ at }) => from.at <= at && at < to.at).map(({ kind }) => kind),
   };
-  delays.reset();
   own = [];
   collections = [];
   // The work above is no stall of the next case.
@@ -77,7 +70,6 @@ function takeFigures(): LoopFigures {
 
 // Threads inherit the flag that loads this file.
 if (isMainThread) {
-  delays.enable();
   setInterval(look, INTERVAL_MS).unref();
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
@@ -85,7 +77,8 @@ if (isMainThread) {
       collections.push({ at: entry.startTime, kind: isYoung ? 'young' : 'full' });
     }
   }).observe({ type: 'gc' });
+  rmSync(SOCKET, { force: true });
   createServer((socket) => socket.end(JSON.stringify(takeFigures())))
-    .listen(process.env['HOLDFAST_BENCH_SOCKET'])
+    .listen(SOCKET)
     .unref();
 }

@@ -8,26 +8,33 @@ import type { Run } from '../measurement.ts';
 import type { Server, ServerOptions } from '../rig/server.ts';
 import type { LoopFigures } from './inside.ts';
 
-const socketOf = (run: Run): string => join(run.scratch, 'loop');
+export type Watch = AsyncDisposable & {
+  /** The figures since the last look. */
+  look(): Promise<{ readonly pings: readonly number[]; readonly loop: LoopFigures }>;
+};
 
-/** For the one server of a run that is watched. */
-export function watchable(run: Run): ServerOptions {
+const socketOf = (run: Run, name: string): string => join(run.scratch, `${name}.loop`);
+
+/** Options of the server with that name. */
+export function watchable(run: Run, name: string): ServerOptions {
   return {
     nodeFlags: ['--import', new URL('inside.ts', import.meta.url).href],
-    env: { HOLDFAST_BENCH_SOCKET: socketOf(run) },
+    env: { HOLDFAST_BENCH_SOCKET: socketOf(run, name) },
   };
 }
 
-/** Gives a function that tells the figures since its last call. */
-export async function watch(run: Run, { node }: Server) {
+/** The watch has to end before its server does. */
+export async function watch(run: Run, { node }: Server): Promise<Watch> {
   const pinger = new Worker(new URL('pinger.ts', import.meta.url), {
     workerData: { address: node.address, caFile: node.tls.caFile },
   });
-  run.cleanup.adopt(pinger, async () => void (await pinger.terminate()));
   await once(pinger, 'online');
-  return async (): Promise<{ readonly pings: readonly number[]; readonly loop: LoopFigures }> => {
-    pinger.postMessage('times');
-    const [pings] = await once(pinger, 'message');
-    return { pings, loop: JSON.parse(await text(connect(socketOf(run)))) };
-  };
+  return run.cleanup.use({
+    async look() {
+      pinger.postMessage('times');
+      const [pings] = await once(pinger, 'message');
+      return { pings, loop: JSON.parse(await text(connect(socketOf(run, node.name)))) };
+    },
+    [Symbol.asyncDispose]: async () => void (await pinger.terminate()),
+  });
 }
