@@ -200,7 +200,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-checkpoint-passes-for-the-head',
     file: 'ledger/checkpoint.ts',
-    find: 'const changed = changes.take(bucket++)?.entries ?? EMPTY;',
+    find: 'const changed = (await inTurns(changes.take(bucket++), pace))?.entries ?? EMPTY;',
     replace: 'const changed = EMPTY;',
     also: [
       { file: 'ledger/checkpoint.ts', find: 'return fits ?', replace: 'return true ?' },

@@ -76,9 +76,9 @@ export const USAGE_ROWS_MAX = 1_000_000;
 export const EPOCHS_MAX = 50_000;
 /** Most cluster addresses that one side announces. */
 export const SECONDARY_ADDRESSES_MAX = 16;
-/** Most records and bytes in one shipped batch; a single larger record travels alone. */
+/** Most records and bytes in one shipped batch; a single larger record travels alone. Each side handles a frame in one step. */
 export const SHIP_RECORDS_MAX = 4096;
-export const SHIP_BYTES_MAX: number = 1024 * 1024;
+export const SHIP_BYTES_MAX: number = 256 * 1024;
 /** Most trie nodes in one question of a sync, and most pairs in one leaf. */
 export const TRIE_NODES_MAX = 256;
 export const TRIE_LEAF_MAX = 65_536;
@@ -89,7 +89,6 @@ export const FRAME_TEXT_BYTES_MAX = 1024;
 export const FRAME_KEY_BYTES_MAX = 65_535;
 /** Most entries and bytes in one answer of a sync; a single larger entry travels alone. */
 export const FETCH_KEYS_MAX = 4096;
-export const FETCH_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Subtries of at most this many entries are fetched whole when the secondary has nothing there. */
 export const FETCH_RANGE_ENTRIES_MAX = 4096;
 /** Most questions of one sync that wait for their answers at the same time. */

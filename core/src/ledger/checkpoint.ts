@@ -109,7 +109,7 @@ async function trieOf(
   let room = EMPTY;
   for await (const packed of buckets) {
     if (packed.length % ENTRY_BYTES !== 0) return undefined;
-    const changed = changes.take(bucket++)?.entries ?? EMPTY;
+    const changed = (await inTurns(changes.take(bucket++), pace))?.entries ?? EMPTY;
     if (room.length < packed.length + changed.length)
       room = new Uint8Array(2 * (packed.length + changed.length));
     const entries = merged(packed, changed, room);

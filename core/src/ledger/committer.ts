@@ -142,9 +142,7 @@ export class Committer {
     const ops: Op[] = [];
     for (const [key, value] of writes) {
       ops.push({ key, value, was: draft.write(key, value) });
-      if (ops.length % STEP_OPS !== 0 && (value?.length ?? 0) < LARGE_BYTES) continue;
-      draft.digest();
-      yield;
+      if (ops.length % STEP_OPS === 0 || (value?.length ?? 0) >= LARGE_BYTES) yield;
     }
     const epoch = draft.epochs.at(-1);
     assert(epoch !== undefined, 'commit: no epoch is open');

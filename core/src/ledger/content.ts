@@ -2,6 +2,7 @@
 import { assert } from '../base/assert.ts';
 import { brief, briefUtf8 } from '../base/brief.ts';
 import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
+import type { Steps } from '../base/pace.ts';
 import type { Key, Write } from '../storage/engine.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import type { Epoch, Head, LogRecord, Position, SealedRecord } from './ledger.ts';
@@ -170,9 +171,9 @@ export class Draft {
   }
 
   /** Hashes the changes so far, so that `finish` has little left to do. */
-  digest(): void {
-    this.#tries.shared.finish();
-    this.#tries.local.finish();
+  *digest(): Steps<void> {
+    yield* this.#tries.shared.digest();
+    yield* this.#tries.local.digest();
   }
 
   /** The content with everything in the draft, and the rows that make it durable. */

@@ -7,7 +7,7 @@
 import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { toHex } from '../base/bytes.ts';
-import { paceOf } from '../base/pace.ts';
+import { LARGE_BYTES, paceOf } from '../base/pace.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { Draft } from './content.ts';
@@ -21,7 +21,11 @@ import { REPLICATED_CLASSES, type ReplicatedClass } from './scan.ts';
 import { BUCKETS, ENTRY_BYTES, HASH_BYTES, TrieBuilder } from './trie.ts';
 import { TrieSorter } from './trie-sorter.ts';
 
-const COMMIT_ROWS_MAX = 2048;
+/** A commit begins when so much waits. */
+const COMMIT_ROWS = 2048;
+const COMMIT_BYTES = 1024 * 1024;
+/** Rows between two looks at the clock. */
+const STEP_ROWS = 64;
 
 type Gathered = { readonly keys: KeyList; readonly sorter: TrieSorter; readonly builder: TrieBuilder };
 
@@ -33,6 +37,8 @@ export class BulkFilling implements Filling {
   #epochs: readonly Epoch[] = [];
   /** Rows that are not durable yet, and the commit that is under way. A full disk leaves them here for the next call. */
   #waiting: Write[] = [];
+  /** What was added since the last commit began. */
+  #added = { rows: 0, bytes: 0 };
   #storing: Promise<void> = Promise.resolve();
   #indexRows: Iterator<Write | undefined> | undefined;
   #indexed = 0;
@@ -60,6 +66,7 @@ export class BulkFilling implements Filling {
   async add(entries: readonly Entry[]): Promise<void> {
     const { content, sha256 } = this.#journal;
     assert(content.repairing && !this.isFull, 'add: the ledger is not being filled');
+    const pace = paceOf(this.#journal.env);
     for (const { key, value } of entries) {
       assertReplicated(key);
       if (compareKeys(this.#last, key) >= 0) throw new Divergence('the entries of a copy are out of order');
@@ -71,8 +78,11 @@ export class BulkFilling implements Filling {
       this.#waiting.push({ key: content.rows.dataRow(key), value });
       this.#last = key;
       this.#entries += 1;
+      this.#added.rows += 1;
+      this.#added.bytes += value.length;
+      if (this.#entries % STEP_ROWS === 0 || value.length >= LARGE_BYTES) await pace();
     }
-    await this.#beginStoring();
+    if (this.#added.rows >= COMMIT_ROWS || this.#added.bytes >= COMMIT_BYTES) await this.#beginStoring();
   }
 
   async finish(progress: (entries: number) => void): Promise<void> {
@@ -86,7 +96,8 @@ export class BulkFilling implements Filling {
       }
       this.#waiting.push(row.value);
       this.#indexed += 1;
-      if (this.#indexed % COMMIT_ROWS_MAX !== 0) continue;
+      if (this.#indexed % STEP_ROWS === 0) await pace();
+      if (this.#indexed % COMMIT_ROWS !== 0) continue;
       await this.#beginStoring();
       progress(this.#indexed);
     }
@@ -127,6 +138,7 @@ export class BulkFilling implements Filling {
   /** Waits for the commit that is under way, then hands the waiting rows to the engine. */
   async #beginStoring(): Promise<void> {
     await this.#stored();
+    this.#added = { rows: 0, bytes: 0 };
     this.#storing = this.#store(this.#waiting.length);
     // The next call hears of a failure.
     this.#storing.catch(() => undefined);

@@ -1,5 +1,6 @@
 /** The follower's side of the log: records of another cluster are checked against everything we have (R4). */
 import { equalConstantTime, fromHex } from '../base/bytes.ts';
+import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { Draft } from './content.ts';
 import { EPOCHS_KEY, extendsHistory } from './epochs.ts';
 import type { Journal } from './journal.ts';
@@ -14,6 +15,7 @@ import { decodeLogRow, keyClassOf } from './rows.ts';
 export async function applyRecords(journal: Journal, records: readonly SealedRecord[]): Promise<void> {
   if (journal.content.repairing) throw new Divergence('a repair is under way');
   const drafts: Draft[] = [];
+  const pace = paceOf(journal.env);
   let draft = journal.draft();
   for (const sealed of records) {
     const record = openRecord(journal, sealed);
@@ -22,10 +24,11 @@ export async function applyRecords(journal: Journal, records: readonly SealedRec
       continue;
     }
     if (!fits(journal, draft, sealed, record)) {
+      await inTurns(draft.digest(), pace);
       drafts.push(draft);
       draft = new Draft(draft.finish().content, journal.sha256);
     }
-    extend(draft, record, sealed);
+    await inTurns(extend(draft, record, sealed), pace);
   }
   drafts.push(draft);
   for (const each of drafts) if (each.records.length > 0) await journal.write(each);
@@ -60,7 +63,7 @@ export function fits(journal: Journal, draft: Draft, sealed: SealedRecord, recor
   return bytes + more <= batchBytesMax && rows + 2 * record.ops.length + 8 <= batchWritesMax;
 }
 
-function extend(draft: Draft, record: LogRecord, sealed: SealedRecord): void {
+function* extend(draft: Draft, record: LogRecord, sealed: SealedRecord): Steps<void> {
   const { position, epochs } = draft;
   if (record.index !== position.index + 1) {
     throw new Divergence(`record ${record.index} does not follow record ${position.index}`);
@@ -72,6 +75,7 @@ function extend(draft: Draft, record: LogRecord, sealed: SealedRecord): void {
     if (!sameHash(op, draft.write(op.key, op.value))) {
       throw new Divergence(`record ${record.index} replaces a value that we do not have`);
     }
+    yield;
   }
   const opens = record.ops.some(({ key }) => key === EPOCHS_KEY);
   if (opens && !extendsHistory(epochs, draft.epochs, position)) {

@@ -7,6 +7,7 @@ import type { Bytes } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import type { Clock, Entropy, Log, Metrics, Signal, Timers } from '../base/env.ts';
 import { LOG_TAIL_ALONE_BYTES_MAX, LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
+import { inTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { NotActive } from '../node/place.ts';
 import type { Fence, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
@@ -27,6 +28,9 @@ export type LedgerEnv = {
   /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
   readonly timers?: Partial<Timers>;
 };
+
+/** Changed entries whose paths in the sync index take a few milliseconds. */
+const HASHED_AT_ONCE_MAX = 256;
 
 type Waiter = {
   readonly index: number;
@@ -166,6 +170,7 @@ export class Journal {
       const sequence = this.nextSequence();
       for (const key of draft.keys) this.recent.note(sequence, key);
     }
+    if (draft.keys.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
     await this.commit(writes, this.#needOf(draft));

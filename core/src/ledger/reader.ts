@@ -6,6 +6,7 @@
  */
 import { utf8 } from '../base/bytes.ts';
 import { LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
+import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { FencedError } from '../storage/engine.ts';
 import { readCheckpoint } from './checkpoint.ts';
@@ -119,7 +120,7 @@ export class Reader {
       const next = await this.#next(journal.content, document.head.index);
       if (next === undefined) return false;
       const draft = journal.draft();
-      extend(draft, next);
+      await inTurns(extend(draft, next), paceOf(journal.env));
       this.#compareMissing(next);
       const { content } = draft.finish();
       journal.follow(draft, { ...content, oldest: document.oldest });
@@ -262,7 +263,7 @@ export class Reader {
       const next = await this.#next(content, after.document.head.index);
       if (next === undefined) return undefined;
       const draft = new Draft(content, sha256);
-      extend(draft, next);
+      await inTurns(extend(draft, next), paceOf(env));
       content = draft.finish().content;
     }
     const roots = rootsOf(content.shared, content.local, sha256);
@@ -334,11 +335,15 @@ export class Reader {
   }
 }
 
-function extend(draft: Draft, next: NonNullable<Next>): void {
+function* extend(draft: Draft, next: NonNullable<Next>): Steps<void> {
   for (const { record, sealed } of next) {
-    for (const { key, value } of record.ops) draft.write(key, value);
+    for (const { key, value } of record.ops) {
+      draft.write(key, value);
+      yield;
+    }
     draft.append(record, sealed.bytes, sealed.hash);
   }
+  yield* draft.digest();
 }
 
 function isAt(ours: Position, theirs: Position): boolean {

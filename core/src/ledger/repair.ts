@@ -6,6 +6,7 @@
 import { assert } from '../base/assert.ts';
 import { equalConstantTime, fromHex } from '../base/bytes.ts';
 import { SWEEP_ROWS_MAX } from '../base/limits.ts';
+import { paceOf } from '../base/pace.ts';
 import type { Key } from '../storage/engine.ts';
 import type { Draft } from './content.ts';
 import { assertReplicated, fits, openRecord } from './follow.ts';
@@ -23,6 +24,7 @@ export async function beginRepair(journal: Journal): Promise<void> {
 export async function patch(journal: Journal, writes: readonly Pick<Op, 'key' | 'value'>[]): Promise<void> {
   assert(journal.content.repairing, 'patch: no repair is under way');
   for (const { key } of writes) assertReplicated(key);
+  const pace = paceOf(journal.env);
   let draft = journal.draft();
   for (const write of writes) {
     if (!hasRoom(journal, draft, write)) {
@@ -30,12 +32,14 @@ export async function patch(journal: Journal, writes: readonly Pick<Op, 'key' | 
       draft = journal.draft();
     }
     draft.write(write.key, write.value);
+    await pace();
   }
   if (draft.keys.size > 0) await journal.write(draft);
 }
 
 export async function patchRecords(journal: Journal, records: readonly SealedRecord[]): Promise<void> {
   assert(journal.content.repairing, 'patchRecords: no repair is under way');
+  const pace = paceOf(journal.env);
   let draft = journal.draft();
   for (const sealed of records) {
     const record = openRecord(journal, sealed);
@@ -43,7 +47,10 @@ export async function patchRecords(journal: Journal, records: readonly SealedRec
       await journal.write(draft);
       draft = journal.draft();
     }
-    for (const { key, value } of record.ops) draft.write(key, value);
+    for (const { key, value } of record.ops) {
+      draft.write(key, value);
+      await pace();
+    }
   }
   if (draft.keys.size > 0) await journal.write(draft);
 }

@@ -8,6 +8,7 @@ import { BUCKETS, compareAt, ENTRY_BYTES, HASH_BYTES, type Trie, TrieBuilder } f
 const CHUNK_ENTRIES = 64;
 /** A number holds 53 bits: three bytes of a hash, and below them a place in the bucket. */
 const PLACES = 2 ** 29;
+const STEP_ENTRIES = 2048;
 
 type Bucket = { readonly chunks: Bytes[]; readonly arrivals: number[] };
 
@@ -37,15 +38,15 @@ export class TrieSorter {
   }
 
   /** Takes a bucket out; undefined for an empty one. Equal key hashes stay in the order of their arrival. */
-  take(bucket: number): SortedBucket | undefined {
+  *take(bucket: number): Steps<SortedBucket | undefined> {
     const found = this.#buckets[bucket];
     this.#buckets[bucket] = undefined;
-    return found && sorted(found);
+    return found && (yield* sorted(found));
   }
 
   /** Moves a bucket into `builder`, which has those before it. */
   *move(bucket: number, builder: TrieBuilder): Steps<SortedBucket | undefined> {
-    const moved = this.take(bucket);
+    const moved = yield* this.take(bucket);
     if (moved === undefined) return undefined;
     yield;
     assert(yield* builder.addPacked(moved.entries), 'trie: a key hash came twice');
@@ -60,25 +61,36 @@ export class TrieSorter {
   }
 }
 
-function sorted({ chunks, arrivals }: Bucket): SortedBucket {
+function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
   const chunkOf = (place: number) => chunks[Math.floor(place / CHUNK_ENTRIES)] as Bytes;
+  const count = arrivals.length;
   // Plain numbers sort without a call for each pair. The first byte is equal, and the next three tell nearly all apart.
-  const numbers = new Float64Array(arrivals.length).map((_, place) => {
+  const numbers = new Float64Array(count);
+  for (let place = 0; place < count; place++) {
     const chunk = chunkOf(place);
     const at = offsetOf(place);
     const bits =
       ((chunk[at + 1] as number) << 16) | ((chunk[at + 2] as number) << 8) | (chunk[at + 3] as number);
-    return bits * PLACES + place;
-  });
-  const places = Array.from(numbers.sort(), (number) => number % PLACES);
-  // Over places that are nearly in order this takes one pass.
-  places.sort((a, b) => compareAt(chunkOf(a), offsetOf(a), chunkOf(b), offsetOf(b)));
-  const entries = new Uint8Array(places.length * ENTRY_BYTES);
-  const inOrder = new Uint32Array(places.length);
-  places.forEach((place, i) => {
+    numbers[place] = bits * PLACES + place;
+  }
+  yield;
+  numbers.sort();
+  const bitsAt = (i: number) => Math.floor((numbers[i] as number) / PLACES);
+  const placeOf = (number: number) => number - Math.floor(number / PLACES) * PLACES;
+  const byHash = (a: number, b: number) =>
+    compareAt(chunkOf(placeOf(a)), offsetOf(placeOf(a)), chunkOf(placeOf(b)), offsetOf(placeOf(b))) || a - b;
+  const entries = new Uint8Array(count * ENTRY_BYTES);
+  const inOrder = new Uint32Array(count);
+  for (let i = 0, alikeEnd = 0; i < count; i++) {
+    if (i % STEP_ENTRIES === 0) yield;
+    if (i === alikeEnd) {
+      while (alikeEnd < count && bitsAt(alikeEnd) === bitsAt(i)) alikeEnd += 1;
+      if (alikeEnd > i + 1) numbers.subarray(i, alikeEnd).sort(byHash);
+    }
+    const place = placeOf(numbers[i] as number);
     entries.set(chunkOf(place).subarray(offsetOf(place), offsetOf(place) + ENTRY_BYTES), i * ENTRY_BYTES);
     inOrder[i] = arrivals[place] as number;
-  });
+  }
   return { entries, arrivals: inOrder };
 }
 

@@ -186,6 +186,11 @@ export class TrieEdit {
     this.#top = this.#delete(this.#top, keyHash, 0) ?? EMPTY_LEAF;
   }
 
+  /** Hashes the changes so far, a 256th in each step, so that `finish` has little left to do. */
+  digest(): Steps<void> {
+    return refreshBelow(this.#top, this.#sha256);
+  }
+
   /** The trie with all changes so far. The edit may go on without touching it. */
   finish(): Trie {
     if (this.#top !== this.#finished.top) {
@@ -487,6 +492,15 @@ function refresh(node: Inner, sha256: Sha256): void {
     node.children[digit] = child && folded(child);
   }
   node.stale = 0;
+}
+
+function* refreshBelow(node: TrieTop, sha256: Sha256): Steps<void> {
+  for (const child of node instanceof Inner && node.depth < 2 ? node.children : []) {
+    if (!(child instanceof Inner) || child.stale === 0) continue;
+    yield* refreshBelow(child, sha256);
+    refresh(child, sha256);
+    yield;
+  }
 }
 
 function leafHash(entries: Bytes, sha256: Sha256): Bytes {

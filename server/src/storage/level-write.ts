@@ -18,7 +18,7 @@ export type NativeBatch = {
 };
 
 /** Some 3 ms. */
-const STEP_WRITES = 2048;
+const STEP_WRITES = 1024;
 /** A batch keeps the memory of its largest content, so one that grew beyond this is given up. */
 const KEPT_BYTES_MAX = 32 * 1024 * 1024;
 

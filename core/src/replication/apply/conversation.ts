@@ -20,8 +20,8 @@ import { createQuestions, type Questions } from './questions.ts';
 
 /** Unanswered pings that are remembered: more than a link lives without a word. */
 const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;
-/** Records that wait for a common commit, bytes. A full frame of a backlog is committed alone. */
-const HELD_BYTES_MAX: number = SHIP_BYTES_MAX / 2;
+/** Records that wait for a common commit, bytes. */
+const HELD_BYTES_MAX: number = 3 * SHIP_BYTES_MAX;
 
 export type ConversationDeps = {
   readonly env: Env;

@@ -1,5 +1,5 @@
 /** A primary's answers to the questions of a sync. Every answer is bounded, whatever was asked (R20). */
-import { FETCH_BYTES_MAX, FETCH_KEYS_MAX, SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
+import { FETCH_KEYS_MAX, SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
 import type { Entry } from '../../storage/engine.ts';
 import type { Question } from '../apply/questions.ts';
@@ -79,7 +79,7 @@ async function sendEntries(
       entries.push(entry);
       bytes += entry.key.length + entry.value.length;
     }
-    if (bytes < FETCH_BYTES_MAX && entries.length + READ_AHEAD_KEYS <= FETCH_KEYS_MAX) return;
+    if (bytes < SHIP_BYTES_MAX && entries.length + READ_AHEAD_KEYS <= FETCH_KEYS_MAX) return;
     const full = entries;
     entries = [];
     bytes = 0;
