@@ -21,7 +21,7 @@ import type { AuditBroker, AuditRecord } from './broker.ts';
 import type { AuditDevice, OpenDevice } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
 import { type AuditedHeaders, DEFAULT_AUDITED_HEADERS, getAuditedHeaders } from './headers.ts';
-import { auditHmac, auditHmacFor } from './hmac.ts';
+import { type Hashing, hashingOf } from './hmac.ts';
 import { lineOptions } from './options.ts';
 import { type AuditEntry, listAuditEntries } from './table.ts';
 
@@ -95,12 +95,12 @@ class Broker implements AuditBroker {
   #headers: AuditedHeaders = DEFAULT_AUDITED_HEADERS;
   #localRecord: Promise<AuditDevice> | undefined;
   /** Lines of the local record are hashed with a salt of this process: nobody needs to compare them. */
-  readonly #localHmac: (value: string) => string;
+  readonly #localHashing: Hashing;
 
   constructor(deps: AuditBrokerDeps) {
     this.#deps = deps;
     this.#log = deps.env.log.named('audit');
-    this.#localHmac = auditHmac(deps.env.crypto, uuid(deps.env.entropy));
+    this.#localHashing = hashingOf(deps.env.crypto, uuid(deps.env.entropy));
   }
 
   takesAtOnce(record: AuditRecord): boolean {
@@ -127,7 +127,7 @@ class Broker implements AuditBroker {
     const { path, remoteAddress, id } = record.request;
     const fields = { path, remote_address: remoteAddress, request_id: id };
     if (openLocalRecord === undefined) return this.#mustLog('info', what, fields);
-    const style = { raw: false, hmacAccessor: true, elideListResponses: false, hmac: this.#localHmac };
+    const style = { raw: false, hmacAccessor: true, elideListResponses: false, ...this.#localHashing };
     const making = auditLine('request', record, { ...style, headers: this.#headers }, env.clock.now());
     const line = await inTurns(making, paceOf(env));
     try {
@@ -235,7 +235,7 @@ class Broker implements AuditBroker {
 
   async #writeAll(type: 'request' | 'response', record: AuditRecord): Promise<void> {
     if (this.#opened.size === 0) return;
-    const { clock, crypto, metrics } = this.#deps.env;
+    const { clock, metrics } = this.#deps.env;
     const begun = clock.monotonic();
     const now = clock.now();
     const devices = [...this.#opened.values()];
@@ -251,14 +251,7 @@ class Broker implements AuditBroker {
           line = atOnce(auditLine(type, record, style, now));
         } else {
           await pace();
-          const ahead = await auditHmacFor(
-            crypto,
-            opened.entry.salt,
-            style.hmac,
-            style.raw ? [] : data,
-            pace,
-          );
-          line = await inTurns(auditLine(type, record, style, now, ahead), pace);
+          line = await inTurns(auditLine(type, record, style, now), pace);
           await pace();
         }
         await device.write(line);
@@ -286,12 +279,11 @@ class Broker implements AuditBroker {
   }
 
   #closedDevice(entry: AuditEntry): Opened {
-    const hmac = auditHmac(this.#deps.env.crypto, entry.salt);
     return {
       entry,
       style: {
         ...lineOptions(entry.options),
-        hmac,
+        ...hashingOf(this.#deps.env.crypto, entry.salt),
         headers: this.#headers,
         tokens: new RecentlyUsed(AUDIT_TOKENS_BYTES_MAX),
       },

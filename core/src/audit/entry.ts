@@ -7,6 +7,7 @@ import { text } from '../base/bytes.ts';
 import { jsonText, quoted } from '../base/json-text.ts';
 import type { Steps } from '../base/pace.ts';
 import type { RecentlyUsed } from '../base/recently-used.ts';
+import { errorList } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import { isFirstLogin, tokenOfBlock } from '../logical/auth-block.ts';
 import type { Caller } from '../logical/context.ts';
@@ -16,17 +17,17 @@ import type { TokenEntry } from '../tokens/token.ts';
 import { SERVICE_PREFIX } from '../tokens/token-text.ts';
 import type { AuditRecord, LineHead } from './broker.ts';
 import type { AuditedHeaders } from './headers.ts';
-import { type HashRules, hashedJson } from './hmac.ts';
+import { type Hashing, type HashRules, hashedJson } from './hmac.ts';
 import { jsonMember, member, objectMember } from './members.ts';
 import type { LineOptions } from './options.ts';
 
 /** How one device shows values. */
-export type LineStyle = LineOptions & {
-  readonly hmac: (value: string) => string;
-  readonly headers: AuditedHeaders;
-  /** By token id, weighed in bytes. It ends with the device, so at a seal too. */
-  readonly tokens?: RecentlyUsed<TokenMembers>;
-};
+export type LineStyle = LineOptions &
+  Hashing & {
+    readonly headers: AuditedHeaders;
+    /** By token id, weighed in bytes. It ends with the device, so at a seal too. */
+    readonly tokens?: RecentlyUsed<TokenMembers>;
+  };
 
 /** The members of a line that follow from the caller's token alone. */
 type TokenMembers = { readonly token: TokenEntry } & Readonly<
@@ -41,18 +42,17 @@ const TOKEN_OVERHEAD_BYTES = 900;
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** One line without its line break. `now` is ms since 1970. `hmac` stands in for that of `style` in the data. */
+/** One line without its line break. `now` is ms since 1970. */
 export function* auditLine(
   type: 'request' | 'response',
   record: AuditRecord,
   style: LineStyle,
   now: number,
-  hmac: LineStyle['hmac'] = style.hmac,
 ): Steps<string> {
   const known = knownHead(record, style, now);
-  const head = known?.text ?? (yield* headMembers(record, style, now, hmac));
+  const head = known?.text ?? (yield* headMembers(record, style, now));
   if (known === undefined) record.heads?.push({ style, record, now, text: head });
-  const response = type === 'response' ? yield* responseMember(record, style, hmac) : '';
+  const response = type === 'response' ? yield* responseMember(record, style) : '';
   return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${member('error', errorOf(record))}}`;
 }
 
@@ -88,7 +88,7 @@ export function testLine(id: string, now: number): string {
 function errorOf({ errors = [], status = 500 }: AuditRecord): string {
   const known = CLASSES.get(status);
   if (errors.length === 0 || known === undefined) return errors.join('; ');
-  return errors.includes(BAD_LOGIN) ? 'invalid credentials' : `1 error occurred:\n\t* ${known}\n\n`;
+  return errors.includes(BAD_LOGIN) ? 'invalid credentials' : errorList([known]);
 }
 
 const BAD_LOGIN = 'invalid username or password';
@@ -102,18 +102,20 @@ const CLASSES: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** `auth` and `request`. */
-function* headMembers(
-  record: AuditRecord,
-  style: LineStyle,
-  now: number,
-  hmac: LineStyle['hmac'],
-): Steps<string> {
+function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps<string> {
   const { request, caller, mount } = record;
   const known = caller && tokenMembers(caller, record, style);
   const auth = known && caller ? callerAuth(caller, known, record, now) : loginAuth(record, style);
   const isCallers = known !== undefined && caller?.tokenText === request.token;
   const clear = mount?.config.auditNonHmacRequestKeys ?? [];
-  const data = yield* hashed(requestData(request), style, { hmac, clear, shown: [], numbers: () => true });
+  const { hmac, longHmac } = style;
+  const data = yield* hashed(requestData(request), style, {
+    hmac,
+    longHmac,
+    clear,
+    shown: [],
+    numbers: () => true,
+  });
   const asked =
     (known?.clientId ?? '') +
     member('operation', record.operation ?? request.operation) +
@@ -245,7 +247,7 @@ function shownHeaders(request: Request, style: LineStyle): string {
   return members;
 }
 
-function* responseMember(record: AuditRecord, style: LineStyle, hmac: LineStyle['hmac']): Steps<string> {
+function* responseMember(record: AuditRecord, style: LineStyle): Steps<string> {
   const { response, mount, request } = record;
   const envelope = record.envelope ?? {};
   const { auth, warnings } = envelope;
@@ -253,7 +255,8 @@ function* responseMember(record: AuditRecord, style: LineStyle, hmac: LineStyle[
   const data = errors.length > 0 ? { error: errors.join('; ') } : responseData(response, envelope);
   const elided = style.elideListResponses && request.operation === 'list' ? elide(data) : data;
   const rules = {
-    hmac,
+    hmac: style.hmac,
+    longHmac: style.longHmac,
     clear: mount?.config.auditNonHmacResponseKeys ?? [],
     shown: mount?.type === 'token' || mount?.type === 'system' ? SHOWN_TIMES : [],
     numbers: clientsMembers(record),

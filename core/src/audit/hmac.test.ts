@@ -1,34 +1,30 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CipherTask } from '../base/ciphers.ts';
 import { exactNumber } from '../base/json.ts';
-import { atOnce, UNPACED } from '../base/pace.ts';
+import { atOnce } from '../base/pace.ts';
 import { testEnv } from '../base/testing/env.ts';
-import { auditHmac, auditHmacFor, hashedJson } from './hmac.ts';
+import { auditHmac, hashedJson, hashingOf } from './hmac.ts';
 
 const SALT = 'salt';
 
-test('long texts are hashed beforehand, beside the main thread, and all have the hash of the device', async () => {
-  const { crypto } = testEnv();
-  const hmac = auditHmac(crypto, SALT);
-  const ahead: number[] = [];
-  const run = (tasks: readonly CipherTask[]) => {
-    ahead.push(...tasks.map(({ message }) => message.length));
-    return crypto.ciphers.run(tasks);
-  };
-  const watched = { ...crypto, ciphers: { ...crypto.ciphers, run } };
-  const document = { a: 'x'.repeat(1_000_000), b: [{ c: 'y'.repeat(100_000), d: 'short' }], e: 'short' };
-  const made = await auditHmacFor(watched, SALT, hmac, [document, undefined], UNPACED);
-  assert.deepEqual(
-    ahead.sort((a, b) => a - b),
-    [100_000, 1_000_000],
-  );
-  for (const text of [document.a, 'short', 'another']) assert.equal(made(text), hmac(text));
+const { longHmac } = hashingOf(testEnv().crypto, SALT);
+
+test('a long text is hashed in steps, and has the same hash as at once', () => {
+  const hmac = auditHmac(testEnv().crypto, SALT);
+  // Some step ends between the halves of a pair, and another behind a lone half.
+  for (const value of [`x${'😀'.repeat(500_000)}`, '\ud800😀'.repeat(350_000)]) {
+    const work = hashedJson({ value }, { hmac, longHmac, clear: [], shown: [], numbers: () => true });
+    let turns = 0;
+    let step = work.next();
+    for (; !step.done; step = work.next()) turns += 1;
+    assert.equal(step.value, JSON.stringify({ value: hmac(value) }));
+    assert.ok(turns >= 10, `${turns}`);
+  }
 });
 
 test('others get a turn while thousands of values are hashed, whether they are names, members or larger texts', () => {
   const hmac = (text: string) => `${text.length}`;
-  const rules = { hmac, clear: [], shown: [], numbers: () => true };
+  const rules = { hmac, longHmac, clear: [], shown: [], numbers: () => true };
   const count = 20_000;
   const names = Array.from({ length: count }, (_, n) => `key-${n}`);
   for (const [document, turnsMin] of [
@@ -47,6 +43,7 @@ test('others get a turn while thousands of values are hashed, whether they are n
 test('a hashed document keeps its shape, its odd names, and the values that the rules leave in clear', () => {
   const rules = {
     hmac: (text: string) => `#${text.length}`,
+    longHmac,
     clear: ['open'],
     shown: ['time'],
     numbers: (member: string) => member === 'own',

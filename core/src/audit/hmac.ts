@@ -1,10 +1,9 @@
 /** Hides what audit lines must not show, in a way that can be compared: `hmac-sha256:<hex>` under a device's salt. */
-import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
+import { utf8 } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import { exactNumberText } from '../base/json.ts';
 import { jsonText, quoted } from '../base/json-text.ts';
-import { inTurns, type Pace, type Steps } from '../base/pace.ts';
-import { Refusal } from '../base/refusal.ts';
+import type { Steps } from '../base/pace.ts';
 
 /** The text that stands for `value` in the lines of the device with `salt`. */
 export function auditHmac(crypto: Crypto, salt: string): (value: string) => string {
@@ -13,7 +12,22 @@ export function auditHmac(crypto: Crypto, salt: string): (value: string) => stri
   return (value) => `hmac-sha256:${value === '' ? ofNothing : mac(value)}`;
 }
 
-/** From so many letters on a text is hashed faster beside the main thread, and does not hold it up. */
+export type Hashing = {
+  /** Its texts need no escape in JSON. */
+  readonly hmac: (text: string) => string;
+  /** The same in steps, for texts of megabytes. */
+  readonly longHmac: (text: string) => Steps<string>;
+};
+
+export function hashingOf(crypto: Crypto, salt: string): Hashing {
+  return {
+    hmac: auditHmac(crypto, salt),
+    *longHmac(text) {
+      return `hmac-sha256:${yield* crypto.longTextMac(utf8(salt), text)}`;
+    },
+  };
+}
+
 const LONG_TEXT_MIN: number = 64 * 1024;
 /** Values that are hashed in one step: a millisecond or two. A text counts for one more with each 512 letters. */
 const STEP_VALUES = 200;
@@ -21,54 +35,7 @@ const LETTERS_PER_VALUE = 512;
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** `hmac`, which is that of the device with `salt`, with the hashes of long texts in `documents` made beforehand. */
-export async function auditHmacFor(
-  crypto: Crypto,
-  salt: string,
-  hmac: (value: string) => string,
-  documents: readonly unknown[],
-  pace: Pace,
-): Promise<(value: string) => string> {
-  const texts = await inTurns(longTextsIn(documents), pace);
-  if (texts.size === 0) return hmac;
-  const key = utf8(salt);
-  const made = new Map<string, string>();
-  try {
-    for (const text of texts) {
-      const message = utf8(text);
-      await pace();
-      const [mac] = await crypto.ciphers.run([{ kind: 'hmac', hash: 'sha2-256', key, message }]);
-      made.set(text, `hmac-sha256:${toHex(mac as Bytes)}`);
-    }
-  } catch (failure) {
-    // The threads have too much to do: that is no reason to lose a line.
-    if (!(failure instanceof Refusal)) throw failure;
-  }
-  return (value) => made.get(value) ?? hmac(value);
-}
-
-function* longTextsIn(documents: readonly unknown[]): Steps<ReadonlySet<string>> {
-  const texts = new Set<string>();
-  const waiting: unknown[] = [...documents];
-  for (let seen = 1; waiting.length > 0; seen++) {
-    const value = waiting.pop();
-    if (typeof value === 'string') {
-      if (value.length >= LONG_TEXT_MIN) texts.add(value);
-    } else if (Array.isArray(value)) {
-      for (const item of value) if (waiting.push(item) % STEP_VALUES === 0) yield;
-    } else if (typeof value === 'object' && value !== null) {
-      for (const name of Object.keys(value)) {
-        if (waiting.push((value as Members)[name]) % STEP_VALUES === 0) yield;
-      }
-    }
-    if (seen % STEP_VALUES === 0) yield;
-  }
-  return texts;
-}
-
-export type HashRules = {
-  /** Its texts need no escape in JSON. */
-  readonly hmac: (text: string) => string;
+export type HashRules = Hashing & {
   /** Keys at which texts, and lists of texts, stay in clear: what operators chose for the mount. */
   readonly clear: readonly string[];
   /** Members of the document itself that stay as they are. */
@@ -123,7 +90,9 @@ export function* hashedJson(document: Members, rules: HashRules): Steps<string> 
     if (isShown || (letters !== undefined && clear?.has(key))) {
       parts.push(yield* jsonText(value));
     } else if (letters !== undefined && (isClients || typeof value === 'string')) {
-      parts.push(`"${rules.hmac(letters)}"`);
+      parts.push(
+        `"${letters.length < LONG_TEXT_MIN ? rules.hmac(letters) : yield* rules.longHmac(letters)}"`,
+      );
     } else if (letters === undefined && typeof value === 'object' && value !== null) {
       open = opened(value, key, open);
       parts.push(open.names === undefined ? '[' : '{');

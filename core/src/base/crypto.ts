@@ -7,6 +7,7 @@ import type { Bytes } from './bytes.ts';
 import type { Ciphers } from './ciphers.ts';
 import type { Signal } from './env.ts';
 import type { HashAlgorithm, Keys } from './keys.ts';
+import type { Steps } from './pace.ts';
 
 /** An AES-256-GCM key held by the implementation. */
 export interface AeadKey {
@@ -62,6 +63,8 @@ export interface Crypto {
   macKey(key: Bytes): MacKey;
   /** HMAC-SHA-256 of texts in UTF-8, as lower-case hex. Three times as fast as `macKey` for the short texts of a request. */
   textMac(salt: Bytes): (text: string) => string;
+  /** The same for a text of megabytes. */
+  longTextMac(salt: Bytes, text: string): Steps<string>;
   /** HKDF-SHA-256 (RFC 5869). */
   hkdf(secret: Bytes, salt: Bytes, info: Bytes, length: number): Bytes;
   /**

@@ -3,7 +3,7 @@
  * part by part.
  */
 import { type Bytes, joined, utf8 } from './bytes.ts';
-import type { Steps } from './pace.ts';
+import { type Steps, slicesOf } from './pace.ts';
 
 /** Letters of a part, about: less than a millisecond of work. */
 const PART_LETTERS: number = 128 * 1024;
@@ -115,12 +115,6 @@ function* partsOfObject(members: Readonly<Record<string, unknown>>): Generator<s
 
 function* partsOfText(text: string): Generator<string, void, undefined> {
   yield '"';
-  for (let from = 0; from < text.length; ) {
-    let to = Math.min(from + PART_LETTERS, text.length);
-    // Both halves of a surrogate pair go together.
-    if ((text.charCodeAt(to - 1) & 0xfc00) === 0xd800) to += 1;
-    yield JSON.stringify(text.slice(from, to)).slice(1, -1);
-    from = to;
-  }
+  for (const part of slicesOf(text, PART_LETTERS)) yield JSON.stringify(part).slice(1, -1);
   yield '"';
 }

@@ -70,3 +70,13 @@ export async function mapInTurns<T, U>(
   }
   return changed;
 }
+
+/** `text` in parts of about so many letters. Both halves of a surrogate pair go together. */
+export function* slicesOf(text: string, letters: number): Generator<string, void, undefined> {
+  for (let from = 0; from < text.length; ) {
+    let to = Math.min(from + letters, text.length);
+    if ((text.codePointAt(to - 1) ?? 0) > 0xffff) to += 1;
+    yield text.slice(from, to);
+    from = to;
+  }
+}

@@ -4,6 +4,7 @@ import { constants, type FileHandle, lstat, open } from 'node:fs/promises';
 import { getSystemErrorMessage } from 'node:util';
 import type { AuditDevice } from '@holdfast/core/audit/device';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
+import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { findPlace, type Rules } from './place.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
@@ -127,19 +128,14 @@ class FileDevice implements AuditDevice {
 }
 
 /** Letters that are encoded in one step. The line of a LIST of 100,000 names has eight million. */
-const STEP_LETTERS: number = 512 * 1024;
+const STEP_LETTERS: number = 256 * 1024;
 
 /** In the thread pool, so that a disk that hangs holds up only the requests that wait for their lines. */
 async function writeWhole(fd: number, text: string): Promise<void> {
-  for (let from = 0; from < text.length; ) {
-    let to = Math.min(from + STEP_LETTERS, text.length);
-    // Both halves of a surrogate pair go together.
-    if ((text.charCodeAt(to - 1) & 0xfc00) === 0xd800) to += 1;
-    const part = text.slice(from, to);
+  for (const part of slicesOf(text, STEP_LETTERS)) {
     await new Promise<void>((resolve, reject) =>
       writeFile(fd, part, (error) => (error ? reject(error) : resolve())),
     );
-    from = to;
   }
 }
 

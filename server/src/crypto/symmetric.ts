@@ -6,6 +6,7 @@ import { createCipheriv, createDecipheriv, createHmac, createSecretKey, hash, hk
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { AeadKey, MacKey } from '@holdfast/core/base/crypto';
 import type { HashAlgorithm } from '@holdfast/core/base/keys';
+import { type Steps, slicesOf } from '@holdfast/core/base/pace';
 
 const ALGORITHM = 'aes-256-gcm';
 const KEY_BYTES = 32;
@@ -95,8 +96,9 @@ const outer = new Uint8Array(BLOCK_BYTES + HASH_BYTES);
 export function textMac(salt: Bytes): (text: string) => string {
   const key = new Uint8Array(BLOCK_BYTES);
   key.set(salt.length > BLOCK_BYTES ? sha256(salt) : salt);
+  const secret = createSecretKey(key);
   return (text) => {
-    if (text.length > SHORT_TEXT_MAX) return createHmac('sha256', key).update(text).digest('hex');
+    if (text.length > SHORT_TEXT_MAX) return createHmac('sha256', secret).update(text).digest('hex');
     for (let i = 0; i < BLOCK_BYTES; i++) {
       inner[i] = (key[i] as number) ^ 0x36;
       outer[i] = (key[i] as number) ^ 0x5c;
@@ -109,6 +111,18 @@ export function textMac(salt: Bytes): (text: string) => string {
     outer.fill(0);
     return mac;
   };
+}
+
+/** Less than a millisecond. */
+const STEP_LETTERS: number = 64 * 1024;
+
+export function* longTextMac(salt: Bytes, text: string): Steps<string> {
+  const mac = createHmac('sha256', createSecretKey(salt));
+  for (const part of slicesOf(text, STEP_LETTERS)) {
+    mac.update(part);
+    yield;
+  }
+  return mac.digest('hex');
 }
 
 /** HKDF-SHA-256 (RFC 5869). */

@@ -75,6 +75,10 @@ export function simCrypto(options: {
       return { mac: (message) => named('mac', kept, message) };
     },
     textMac: (salt) => (message) => toHex(named('mac', salt, utf8(message))),
+    *longTextMac(salt, message) {
+      yield;
+      return toHex(named('mac', salt, utf8(message)));
+    },
     hkdf: (secret, salt, info, length) => named('hkdf', secret, salt, info).slice(0, length),
     passwordHash: async (password) => `sim:${toHex(named('password', utf8(password)))}`,
     passwordMatches: async (password, hash) => hash === `sim:${toHex(named('password', utf8(password)))}`,
