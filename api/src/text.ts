@@ -36,7 +36,7 @@ export function textOf(bytes: Uint8Array): string {
 }
 
 /** Bytes of one part of a long text. */
-const PART_BYTES: number = 256 * 1024;
+const PART_BYTES: number = 64 * 1024;
 
 /** The same text in parts, for whoever has others to serve in between. Throws NotText at the part that is none. */
 export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefined> {

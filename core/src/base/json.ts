@@ -81,7 +81,7 @@ export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string
   }
 }
 
-/** The first letters of a body: some hundred thousand. Throws as `bodyText`. */
+/** The first letters of a body: some ten thousand. Throws as `bodyText`. */
 export function bodyBegin(bytes: Bytes): string {
   try {
     const [begin = ''] = textsOf(bytes);

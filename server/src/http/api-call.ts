@@ -1,7 +1,7 @@
 /** A request of the API, from its body to its answer by this node or the active one. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
-import { EMPTY } from '@holdfast/core/base/bytes';
+import { EMPTY, joined } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
@@ -9,7 +9,7 @@ import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import type { Request } from '@holdfast/core/logical/request';
 import { archiveFile } from '../snapshot/open.ts';
 import { uploadOf } from '../snapshot/upload.ts';
-import { type BodyBudget, readBody } from './body.ts';
+import { type BodyBudget, readBody, release } from './body.ts';
 import { certificatesInHeader, type Shown } from './client-certificates.ts';
 import { createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
@@ -81,7 +81,9 @@ export function createApiCalls(deps: {
       const isHeld = !ofAnySize && coding === undefined && Number(length) <= HELD_BYTES_MAX;
       const way = { ...call.way, client: call.client, believed: call.client.forwarded, certificates };
       const origin = writeOrigin({ method, way, rules });
-      return { request, response, origin, body: isHeld ? await body() : held, isCurrent };
+      // The other node may answer before it has all of the body, and this one releases a large body then.
+      const sent = isHeld ? await body() : held && (await inTurns(joined([held]), pace));
+      return { request, response, origin, body: sent, isCurrent };
     };
     try {
       if (handler.elsewhere === undefined) return await here();
@@ -100,6 +102,7 @@ export function createApiCalls(deps: {
       });
     } finally {
       budget.give(held?.length ?? 0);
+      if (held !== undefined && held.length > HELD_BYTES_MAX) void inTurns(release(held), pace);
     }
   };
 }

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { IncomingMessage } from 'node:http';
+import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { HTTP_BODIES_BYTES_MAX } from '@holdfast/core/base/limits';
-import { bodiesBytesMaxFor } from './body.ts';
+import { atOnce, UNPACED } from '@holdfast/core/base/pace';
+import { bodiesBytesMaxFor, bodyBudget, readBody, release } from './body.ts';
 
 const MIB = 1024 * 1024;
 
@@ -12,4 +15,19 @@ test('a process with little memory holds few bodies, one with much as many as th
   // Without a control group it is not known, and some kernels say a huge number instead.
   assert.equal(bodiesBytesMaxFor(0), HTTP_BODIES_BYTES_MAX);
   assert.equal(bodiesBytesMaxFor(2 ** 63), HTTP_BODIES_BYTES_MAX);
+});
+
+test('a large body gives its memory back when it is released, and a small one stays as it is', async () => {
+  for (const [chunks, left] of [
+    [50, 0],
+    [2, 2 * 65_536],
+  ] as const) {
+    const request = new IncomingMessage(new Socket());
+    for (let n = 0; n < chunks; n++) request.push(Buffer.alloc(65_536, n));
+    request.push(null);
+    const body = await readBody(request, 0, bodyBudget(8 * MIB), UNPACED);
+    assert.deepEqual([body.length, body.at(-1)], [chunks * 65_536, chunks - 1]);
+    atOnce(release(body));
+    assert.equal(body.buffer.byteLength, left);
+  }
 });

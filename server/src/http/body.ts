@@ -1,6 +1,6 @@
 /** Request bodies: read under limits, then parsed as JSON or as a form. */
 import type { IncomingMessage } from 'node:http';
-import { joined, toBase64 } from '@holdfast/core/base/bytes';
+import { concat, toBase64 } from '@holdfast/core/base/bytes';
 import {
   bodyBegin,
   bodyText,
@@ -16,7 +16,7 @@ import {
   HTTP_FORM_BYTES_MAX,
   HTTP_QUERY_PARAMETERS_MAX,
 } from '@holdfast/core/base/limits';
-import { inTurns, LARGE_BYTES, type Pace, type Steps } from '@holdfast/core/base/pace';
+import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/logical/request';
 
@@ -63,42 +63,60 @@ export class BodyAborted extends Error {
   override readonly name = 'BodyAborted';
 }
 
-/** A client has to send this share of the length that it declares, before the server sets room aside for all of it. */
-const EARNEST_SHARE: number = 1 / 32;
+/** From this size on a body has memory of its own, which grows and shrinks by as much in one step. */
+const OWN_MEMORY_BYTES: number = 1024 * 1024;
 
-/** A large body goes into one buffer as it comes. Thousands of kept chunks would double its memory, and slow the collector. */
+/**
+ * A large body goes into one resizable buffer as it comes, and `release` gives its pages back. Plain buffers wait for the
+ * collector, and each one of 30 MB would start a full collection.
+ */
 class Received {
-  readonly #declared: number;
+  readonly #bytesMax: number;
   readonly #chunks: Uint8Array[] = [];
   #length = 0;
-  #buffer: Uint8Array | undefined;
+  #memory: ArrayBuffer | undefined;
 
-  /** The HTTP parser delivers no more than `declared`, unless that is 0. */
-  constructor(declared: number) {
-    this.#declared = declared;
+  /** No more than `bytesMax` are added. */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
   }
 
   add(chunk: Uint8Array): void {
-    if (this.#buffer === undefined) this.#chunks.push(chunk);
-    else this.#buffer.set(chunk, this.#length);
     this.#length += chunk.length;
-    const isLarge = this.#declared >= LARGE_BYTES && this.#declared <= HTTP_BODIES_BYTES_MAX;
-    if (this.#buffer || !isLarge || this.#length < this.#declared * EARNEST_SHARE) return;
-    this.#buffer = new Uint8Array(this.#declared);
-    this.#length = 0;
-    for (const early of this.#chunks.splice(0)) this.add(early);
+    this.#chunks.push(chunk);
+    if (this.#length < OWN_MEMORY_BYTES) return;
+    this.#memory ??= new ArrayBuffer(0, { maxByteLength: this.#bytesMax });
+    if (this.#length > this.#memory.byteLength)
+      this.#memory.resize(Math.min(this.#length + OWN_MEMORY_BYTES, this.#bytesMax));
+    const bytes = this.#taken();
+    new Uint8Array(this.#memory).set(bytes, this.#length - bytes.length);
   }
 
-  whole(pace: Pace): Uint8Array | Promise<Uint8Array> {
-    const single = this.#chunks.length === 1 ? this.#chunks[0] : this.#buffer?.subarray(0, this.#length);
-    return single ?? inTurns(joined(this.#chunks), pace);
+  whole(): Uint8Array {
+    return this.#memory === undefined ? this.#taken() : new Uint8Array(this.#memory, 0, this.#length);
+  }
+
+  #taken(): Uint8Array {
+    const chunks = this.#chunks.splice(0);
+    return chunks.length === 1 ? (chunks[0] as Uint8Array) : concat(...chunks);
   }
 }
+
+/** Ends the use of a body. A large one is empty afterwards. */
+export function* release({ buffer }: Uint8Array): Steps<void> {
+  while (buffer instanceof ArrayBuffer && buffer.resizable && buffer.byteLength > 0) {
+    buffer.resize(Math.max(0, buffer.byteLength - OWN_MEMORY_BYTES));
+    yield;
+  }
+}
+
+/** The event loop would read 2 MB from one socket before it looks at the next. */
+const TURN_BYTES: number = 256 * 1024;
 
 /**
  * The whole body. `bytesMax` 0 is no limit. Throws Refusal 413 as soon as it is certain that the body is too
  * large, Refusal 503 when all bodies together are, BodyAborted when the client went away.
- * The caller gives the body's length back to `budget` when it is done with it.
+ * The caller gives the body's length back to `budget` when it is done with it, and releases it.
  */
 export function readBody(
   request: IncomingMessage,
@@ -112,8 +130,9 @@ export function readBody(
       reject(bodyTooLarge());
       return;
     }
-    const received = new Received(declared);
+    const received = new Received(Math.min(declared || HTTP_BODIES_BYTES_MAX, HTTP_BODIES_BYTES_MAX));
     let length = 0;
+    let turnAt = TURN_BYTES;
     const stop = (error: Error): void => {
       request.off('data', onData);
       request.off('end', onEnd);
@@ -122,6 +141,7 @@ export function readBody(
       // A late reset of the connection must find a listener.
       request.on('error', () => undefined);
       budget.give(length);
+      void inTurns(release(received.whole()), pace);
       reject(error);
     };
     const onData = (chunk: Uint8Array): void => {
@@ -131,11 +151,15 @@ export function readBody(
       else {
         length += chunk.length;
         received.add(chunk);
+        if (length < turnAt) return;
+        turnAt = length + TURN_BYTES;
+        request.pause();
+        setImmediate(() => request.resume());
       }
     };
     const onEnd = (): void => {
       request.off('close', onClose);
-      resolve(received.whole(pace));
+      resolve(received.whole());
     };
     const onClose = (): void => stop(new BodyAborted('client closed the connection'));
     request.on('data', onData);

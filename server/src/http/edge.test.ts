@@ -4,6 +4,7 @@ import { type IncomingMessage, request } from 'node:http';
 import { test } from 'node:test';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
+import { slicesOf } from '@holdfast/core/base/pace';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import type { Feed } from '@holdfast/core/logical/request';
 import { exchange, OK, openEdge, RawClient } from './testing/edge.ts';
@@ -161,6 +162,22 @@ test('a body of exactly the limit passes', async () => {
   const body = '{"a":100}';
   assert.equal((await exchange(edge.port, 'POST', '/v1/a', { body }))?.status, 200);
   assert.equal((await exchange(edge.port, 'POST', '/v1/a', { body: `${body} ` }))?.status, 413);
+});
+
+test('a body of megabytes arrives whole, with a length or in chunks', async () => {
+  await using edge = await openEdge();
+  const value = randomBytes(1_600_000).toString('hex');
+  const body = JSON.stringify({ value });
+  assert.equal((await exchange(edge.port, 'POST', '/v1/a', { body }))?.status, 200);
+  using client = new RawClient(edge.port);
+  client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Transfer-Encoding: chunked', '']);
+  for (const part of [...slicesOf(body, 70_001), ''])
+    client.write(`${part.length.toString(16)}\r\n${part}\r\n`);
+  assert.equal((await client.answer())?.status, 200);
+  assert.deepEqual(
+    edge.requests.map((got) => got.body['value'] === value),
+    [true, true],
+  );
 });
 
 test('all bodies together have a limit too', async () => {
