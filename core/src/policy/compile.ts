@@ -84,7 +84,7 @@ export function* compileRules(
     else exact.set(pattern.text, entry);
     if (i % STEP_RULES === 0) yield;
   }
-  patterns.finish();
+  yield* patterns.finish();
   return { entries, exact, patterns };
 }
 

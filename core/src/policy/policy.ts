@@ -80,8 +80,9 @@ export function* readPolicy(source: string): Steps<ParsedPolicy> {
     const root = yield* hclTree(source);
     checkKeys(root, TOP_KEYS);
     const rules: PathRule[] = [];
+    const granted = new Map<string, Permissions>();
     for (const { labels, body } of eachBlock(root, 'path', 1)) {
-      rules.push(pathRule(labels[0] ?? '', body));
+      rules.push(pathRule(labels[0] ?? '', body, granted));
       if (rules.length % STEP_RULES === 0) yield;
     }
     const twice = yield* repeatedKey(root);
@@ -110,7 +111,7 @@ function checkKeys(object: HclObject, known: ReadonlySet<string>): void {
   }
 }
 
-function pathRule(path: string, body: HclObject): PathRule {
+function pathRule(path: string, body: HclObject, granted: Map<string, Permissions>): PathRule {
   const template = parseTemplate(path);
   if (template === undefined)
     throw new PolicyError('failed to validate policy templating: unbalanced templating characters');
@@ -118,7 +119,7 @@ function pathRule(path: string, body: HclObject): PathRule {
     checkKeys(body, PATH_KEYS);
     if (parsePattern(path) === undefined)
       throw new PolicyError("invalid use of wildcards ('+*' is forbidden)");
-    return { path: template, permissions: permissionsOf(body) };
+    return { path: template, permissions: sharedPermissionsOf(body, granted) };
   } catch (error) {
     if (!(error instanceof PolicyError)) throw error;
     throw new PolicyError(`path "${path}": ${error.message}`);
@@ -152,6 +153,15 @@ function permissionsOf(body: HclObject): Permissions {
     throw new PolicyError('max_wrapping_ttl cannot be less than min_wrapping_ttl');
   }
   return capabilities.has('deny') ? DENY : permissions;
+}
+
+/** Thousands of rules grant the same capabilities and nothing else. They share the permissions of the first. */
+function sharedPermissionsOf(body: HclObject, earlier: Map<string, Permissions>): Permissions {
+  const permissions = permissionsOf(body);
+  if (body.items.some(({ keys }) => keys[0]?.text !== 'capabilities')) return permissions;
+  const name = [...permissions.capabilities].join();
+  if (!earlier.has(name)) earlier.set(name, permissions);
+  return earlier.get(name) ?? permissions;
 }
 
 function texts(body: HclObject, name: string): string[] {

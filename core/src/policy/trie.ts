@@ -2,7 +2,10 @@
  * Patterns by segment. A lookup visits a node at most once, so it costs at most the size of the policies,
  * whatever they and the path hold; nothing is turned into a regular expression.
  */
+import type { Steps } from '../base/pace.ts';
 import { moreSpecific, type Pattern } from './pattern.ts';
+
+const STEP_NODES = 500;
 
 type Leaf<T> = { readonly pattern: Pattern; readonly value: T };
 
@@ -33,8 +36,9 @@ export class PatternTrie<T> {
     let node = this.#root;
     for (const segment of pattern.segments) node = childOf(node, segment);
     if (pattern.glob) {
-      node.globs ??= [];
-      node.globs.push({ pattern, value, parent: undefined });
+      const glob = { pattern, value, parent: undefined };
+      if (node.globs === undefined) node.globs = [glob];
+      else node.globs.push(glob);
       this.#unsorted.add(node);
     } else if (pattern.last === '+') {
       node.anyEnd = { pattern, value };
@@ -44,8 +48,12 @@ export class PatternTrie<T> {
     }
   }
 
-  finish(): void {
-    for (const { globs } of this.#unsorted) if (globs !== undefined) sortGlobs(globs);
+  *finish(): Steps<void> {
+    let sorted = 0;
+    for (const { globs = [] } of this.#unsorted) {
+      sortGlobs(globs);
+      if (++sorted % STEP_NODES === 0) yield;
+    }
     this.#unsorted.clear();
   }
 

@@ -63,7 +63,7 @@ class Parser {
       items.push(yield* this.#item(depth));
       if (this.#token.kind === ',') this.#advance();
     }
-    return items;
+    return fitted(items);
   }
 
   *#item(depth: number): Steps<HclItem> {
@@ -75,9 +75,9 @@ class Parser {
         this.#advance();
       } else if (token.kind === '=' && keys.length === 1) {
         this.#advance();
-        return { keys, value: yield* this.#value(depth), assigned: true };
+        return { keys: fitted(keys), value: yield* this.#value(depth), assigned: true };
       } else if (token.kind === '{' && keys.length > 0) {
-        return { keys, value: yield* this.#object(depth), assigned: false };
+        return { keys: fitted(keys), value: yield* this.#object(depth), assigned: false };
       } else {
         throw this.#unexpected(keys.length === 0 ? 'a key' : keys.length === 1 ? '"=" or "{"' : '"{"');
       }
@@ -131,7 +131,7 @@ class Parser {
     }
     this.#open.pop();
     this.#advance();
-    return { kind: 'list', items, position };
+    return { kind: 'list', items: fitted(items), position };
   }
 
   /** Whether a list may go on or end here; takes the comma. */
@@ -159,6 +159,11 @@ class Parser {
   #nest(depth: number, position: HclPosition): void {
     if (depth >= HCL_DEPTH_MAX) throw new HclError(`nested deeper than ${HCL_DEPTH_MAX}`, position);
   }
+}
+
+/** A list that grew has room for 16 more items, which would be half of the whole tree. */
+function fitted<T>(items: T[]): T[] {
+  return items.slice();
 }
 
 function describe(token: Token): string {
