@@ -241,13 +241,18 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
     decrypt(der, padding, ciphertext) {
       const key = privateOf(der);
       if (key.asymmetricKeyType !== 'rsa') throw new Error('only RSA keys decrypt');
-      try {
-        // For bad PKCS#1 v1.5 padding OpenSSL returns bytes that it derives from key and ciphertext (implicit rejection).
-        // A check of our own would tell bad padding from good, and Bleichenbacher's attack needs only that.
-        return crypto.privateDecrypt({ key, ...paddingOptions(padding) }, ciphertext);
-      } catch {
-        return undefined;
-      }
+      const opened = (by: RsaPadding) => {
+        try {
+          return crypto.privateDecrypt({ key, ...paddingOptions(by) }, ciphertext);
+        } catch {
+          return undefined;
+        }
+      };
+      // For bad PKCS#1 v1.5 padding OpenSSL returns bytes that it derives from key and ciphertext (implicit rejection).
+      // A check of our own would tell bad padding from good, and Bleichenbacher's attack needs only that.
+      // The likeliest mistake is a ciphertext of the default scheme, and OAEP's own check gives nothing away.
+      if (padding === 'pkcs1v15' && opened({ hash: 'sha2-256' }) !== undefined) return undefined;
+      return opened(padding);
     },
   };
 }

@@ -90,18 +90,18 @@ test('pkcs1v15 takes texts from 0 bytes up to 11 less than the key has', async (
   ]);
 });
 
-test('bad pkcs1v15 padding gives the same made-up plaintext each time, and no error', async () => {
+test('bad pkcs1v15 padding gives the same made-up plaintext each time; the other scheme is refused', async () => {
   const { write, refusal } = await rsaWorld();
-  const oaep = { ciphertext: (await write('encrypt/r', { plaintext }))['ciphertext'], ...LEGACY };
-  const madeUp = await write('decrypt/r', oaep);
-  assert.notEqual(madeUp['plaintext'], plaintext);
-  assert.deepEqual(await write('decrypt/r', oaep), madeUp);
+  const damaged = { ciphertext: `vault:v1:${base64('x'.repeat(256))}`, ...LEGACY };
+  assert.deepEqual(await write('decrypt/r', damaged), await write('decrypt/r', damaged));
 
   const failed = [500, listed('failed to RSA decrypt the ciphertext: crypto/rsa: decryption error')];
   const tooLong = `vault:v1:${base64('x'.repeat(257))}`;
   assert.deepEqual(await refusal('decrypt/r', { ciphertext: tooLong, ...LEGACY }), failed);
   const { ciphertext } = await write('encrypt/r', { plaintext, ...LEGACY });
   assert.deepEqual(await refusal('decrypt/r', { ciphertext }), failed);
+  const oaep = await write('encrypt/r', { plaintext });
+  assert.deepEqual(await refusal('decrypt/r', { ciphertext: oaep['ciphertext'], ...LEGACY }), failed);
 });
 
 test('an unknown padding is refused, and so is any padding for a key that is not RSA', async () => {
