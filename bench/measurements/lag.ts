@@ -14,7 +14,7 @@ import { watchCpu } from '../rig/usage.ts';
 
 export const lag = measurement({
   about: "lag of a secondary, beside PostgreSQL's streaming replication",
-  sizes: { rate: 500, seconds: 4, rounds: 2 },
+  sizes: { rate: 500, seconds: 4, rounds: 4 },
   prepare: (run) => run.alone || needPostgresql(),
   async measure(run, { rate, seconds, rounds }) {
     const theirs = run.alone ? undefined : await databaseStream(run);

@@ -16,7 +16,7 @@ const SAME = 0.9;
 
 export const mounts = measurement({
   about: 'making many mounts, and reads among them beside reads among ten',
-  sizes: { mounts: 10_000, secrets: 1000, connections: 32, seconds: 2, rounds: 2 },
+  sizes: { mounts: 10_000, secrets: 1000, connections: 32, seconds: 2, rounds: 8 },
   async measure(run, { mounts, secrets, connections, seconds, rounds }) {
     const mountOn = (server: Server) => (n: number) =>
       server.client.call('POST', `sys/mounts/m${n}`, { type: 'kv' });

@@ -11,7 +11,7 @@ const CREATE = { path: 'auth/token/create', body: JSON.stringify({ policies: ['d
 
 export const requests = measurement({
   about: 'KV read, durable KV write and token creation, beside OpenBao',
-  sizes: { secrets: 2000, connections: 32, seconds: 2, rounds: 3 },
+  sizes: { secrets: 2000, connections: 32, seconds: 2, rounds: 8 },
   prepare: peerOf,
   async measure(run, { secrets, connections, seconds, rounds }) {
     const cases = chosen(run, [

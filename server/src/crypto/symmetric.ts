@@ -97,7 +97,8 @@ export function textMac(salt: Bytes): (text: string) => string {
   const key = new Uint8Array(BLOCK_BYTES);
   key.set(salt.length > BLOCK_BYTES ? sha256(salt) : salt);
   return (text) => {
-    if (text.length > SHORT_TEXT_MAX) return createHmac('sha256', createSecretKey(key)).update(text).digest('hex');
+    if (text.length > SHORT_TEXT_MAX)
+      return createHmac('sha256', createSecretKey(key)).update(text).digest('hex');
     for (let i = 0; i < BLOCK_BYTES; i++) {
       inner[i] = (key[i] as number) ^ 0x36;
       outer[i] = (key[i] as number) ^ 0x5c;
