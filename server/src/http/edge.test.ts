@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
+import { connect } from 'node:net';
 import { test } from 'node:test';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
@@ -219,6 +221,25 @@ test('a body that comes too slowly is cut', async () => {
   await client.ended();
   assert.equal(edge.requests.length, 0);
 });
+
+for (const [late, setting, begin, rest] of [
+  ['head', 'http_read_header_timeout', 'POST /v1/a HTTP/1.1\r\nHost: x\r\n', 'Content-Length: 2\r\n\r\n{}'],
+  ['body', 'http_read_timeout', 'POST /v1/a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{', '}'],
+] as const) {
+  test(`a request that got 408 is not carried out when the rest of its ${late} comes`, async () => {
+    await using edge = await openEdge({ settings: { [setting]: '100ms' } });
+    const client = connect({ port: edge.port, host: '127.0.0.1', allowHalfOpen: true });
+    client.on('error', () => undefined).write(begin);
+    assert.match(String(await once(client, 'data')), /^HTTP.1.1 408 /);
+    await new Promise((sent) => client.write(rest, sent));
+    assert.equal((await exchange(edge.port, 'GET', '/v1/later'))?.status, 200);
+    client.destroy();
+    assert.deepEqual(
+      edge.requests.map(({ path }) => path),
+      ['later'],
+    );
+  });
+}
 
 test('too large a head is refused with 431', async () => {
   await using edge = await openEdge();

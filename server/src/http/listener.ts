@@ -198,7 +198,14 @@ function answerClientError(error: ClientError, socket: Socket): void {
     `Content-Length: ${body.length}`,
     'Connection: close',
   ];
-  socket.end(Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`), body]));
+  const answer = Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`), body]);
+  if (refusal.status !== 408) {
+    socket.end(answer);
+    return;
+  }
+  // This parser has not failed. It would take the rest of the request, and the server would carry out what it has refused.
+  socket.write(answer);
+  socket.destroy();
 }
 
 /** A well-formed request line with a method that no parser knows, such as `get` or `SCAN`. */
