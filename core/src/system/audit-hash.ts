@@ -1,7 +1,8 @@
 /** sys/audit-hash/{path}. */
 import { sysAuditHash } from '@holdfast/api/endpoints/sys-audit';
-import { auditHmac } from '../audit/hmac.ts';
+import { hashingOf } from '../audit/hmac.ts';
 import { auditEntryAt, auditPath } from '../audit/table.ts';
+import { inTurns, paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { systemRoute } from '../kernel/core.ts';
 
@@ -10,6 +11,7 @@ export const auditHashRoute = systemRoute(sysAuditHash, {
     if (fields.input === undefined || fields.input === '') throw badRequest('the "input" parameter is empty');
     const entry = await auditEntryAt(tx, fields.path);
     if (entry === undefined) throw badRequest(`unknown audit backend "${auditPath(fields.path)}"`);
-    return { data: { hash: auditHmac(env.crypto, entry.salt)(fields.input) }, topLevel: true };
+    const hash = await inTurns(hashingOf(env.crypto, entry.salt).longHmac(fields.input), paceOf(env));
+    return { data: { hash }, topLevel: true };
   },
 });

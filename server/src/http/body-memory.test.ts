@@ -31,3 +31,14 @@ test('a large body gives its memory back when it is released, and a small one st
     assert.equal(body.buffer.byteLength, left);
   }
 });
+
+test('a body for which the system has no memory is refused, and leaves the budget as it was', async (t) => {
+  t.mock.method(ArrayBuffer.prototype, 'resize', () => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  const request = new IncomingMessage(new Socket());
+  for (let n = 0; n < 50; n++) request.push(Buffer.alloc(65_536));
+  const budget = bodyBudget(8 * MIB);
+  await assert.rejects(readBody(request, 0, budget, UNPACED), { status: 503 });
+  assert.deepEqual([budget.take(8 * MIB), budget.take(1)], [true, false]);
+});

@@ -58,6 +58,10 @@ export function bodyTooLarge(): Refusal {
   return new Refusal(413, 'http: request body too large');
 }
 
+function tooManyBodies(): Refusal {
+  return new Refusal(503, 'too many request bodies at once, try again');
+}
+
 /** The client went away in the middle of its body: nobody waits for an answer. */
 export class BodyAborted extends Error {
   override readonly name = 'BodyAborted';
@@ -81,15 +85,28 @@ class Received {
     this.#bytesMax = bytesMax;
   }
 
-  add(chunk: Uint8Array): void {
-    this.#length += chunk.length;
+  /** False when the system gives no memory for it. */
+  add(chunk: Uint8Array): boolean {
+    const length = this.#length + chunk.length;
+    if (length >= OWN_MEMORY_BYTES && !this.#makeRoom(length)) return false;
+    this.#length = length;
     this.#chunks.push(chunk);
-    if (this.#length < OWN_MEMORY_BYTES) return;
-    this.#memory ??= new ArrayBuffer(0, { maxByteLength: this.#bytesMax });
-    if (this.#length > this.#memory.byteLength)
-      this.#memory.resize(Math.min(this.#length + OWN_MEMORY_BYTES, this.#bytesMax));
+    if (this.#memory === undefined) return true;
     const bytes = this.#taken();
-    new Uint8Array(this.#memory).set(bytes, this.#length - bytes.length);
+    new Uint8Array(this.#memory).set(bytes, length - bytes.length);
+    return true;
+  }
+
+  #makeRoom(length: number): boolean {
+    try {
+      const memory = this.#memory ?? new ArrayBuffer(0, { maxByteLength: this.#bytesMax });
+      if (length > memory.byteLength) memory.resize(Math.min(length + OWN_MEMORY_BYTES, this.#bytesMax));
+      this.#memory = memory;
+      return true;
+    } catch {
+      // Only a RangeError: a limit of the address space, or of committed memory.
+      return false;
+    }
   }
 
   whole(): Uint8Array {
@@ -130,7 +147,9 @@ export function readBody(
       reject(bodyTooLarge());
       return;
     }
-    const received = new Received(Math.min(declared || HTTP_BODIES_BYTES_MAX, HTTP_BODIES_BYTES_MAX));
+    const received = new Received(
+      Math.min(declared || bytesMax || HTTP_BODIES_BYTES_MAX, HTTP_BODIES_BYTES_MAX),
+    );
     let length = 0;
     let turnAt = TURN_BYTES;
     const stop = (error: Error): void => {
@@ -144,14 +163,16 @@ export function readBody(
       void inTurns(release(received.whole()), pace);
       reject(error);
     };
+    const keep = (chunk: Uint8Array): Refusal | undefined => {
+      if (bytesMax > 0 && length + chunk.length > bytesMax) return bodyTooLarge();
+      if (!budget.take(chunk.length)) return tooManyBodies();
+      length += chunk.length;
+      return received.add(chunk) ? undefined : tooManyBodies();
+    };
     const onData = (chunk: Uint8Array): void => {
-      if (bytesMax > 0 && length + chunk.length > bytesMax) stop(bodyTooLarge());
-      else if (!budget.take(chunk.length))
-        stop(new Refusal(503, 'too many request bodies at once, try again'));
-      else {
-        length += chunk.length;
-        received.add(chunk);
-        if (length < turnAt) return;
+      const refusal = keep(chunk);
+      if (refusal !== undefined) stop(refusal);
+      else if (length >= turnAt) {
         turnAt = length + TURN_BYTES;
         request.pause();
         setImmediate(() => request.resume());
@@ -173,7 +194,7 @@ export function readBody(
 const STEP_BYTES: number = 64 * 1024;
 
 /** Paths whose bodies are declared member by member; all others may hold what is the client's own. */
-const DECLARED = /^(?:sys(?!\/import\/)|auth|identity)\//;
+const DECLARED = /^(?:sys(?!\/(?:import|audit-hash)\/)|auth|identity)\//;
 const DOCUMENTS: ReadonlySet<string> = new Set(['sys/wrapping/wrap']);
 
 function limitsFor(path: string): JsonLimits {
