@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NotText, pastedText, textOf, withoutMark } from './text.ts';
+import { NotText, pastedText, textOf, textsOf, withoutMark } from './text.ts';
 
 function utf16be(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16();
@@ -43,6 +43,17 @@ test('bytes that are no text are refused where they begin', () => {
       (error) => error instanceof NotText && error.line === line && error.column === column,
       bytes.toString('hex'),
     );
+  }
+});
+
+test('a wrong byte far into a long text is told by its place in the whole', () => {
+  for (const [before, line, column] of [
+    ['é🔑\n'.repeat(100_000), 100_001, 1],
+    [`a\n${'é'.repeat(200_000)}`, 2, 200_001],
+    [`${'x'.repeat(200_000)}\nab`, 2, 3],
+  ] as const) {
+    const bytes = Buffer.concat([Buffer.from(before), Buffer.from('\xe9 and more', 'latin1')]);
+    assert.throws(() => [...textsOf(bytes)], { name: 'NotText', line, column });
   }
 });
 

@@ -41,6 +41,8 @@ const PART_BYTES: number = 64 * 1024;
 /** The same text in parts, for whoever has others to serve in between. Throws NotText at the part that is none. */
 export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefined> {
   const encoding = encodingOf(bytes);
+  // A search from the first byte on would take as long as all parts together.
+  const before = { lines: 0, letters: 0 };
   for (let at = 0; at < bytes.length; ) {
     const end = letterAt(bytes, at + PART_BYTES, encoding);
     const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: at > 0 });
@@ -48,9 +50,18 @@ export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefi
     try {
       part = decoder.decode(bytes.subarray(at, end));
     } catch {
-      throw encoding === 'utf-8' ? firstWrongByte(bytes) : new NotText(1, 1);
+      if (encoding !== 'utf-8') throw new NotText(1, 1);
+      const { line, column } = firstWrongByte(bytes.subarray(at, end));
+      throw new NotText(before.lines + line, (line === 1 ? before.letters : 0) + column);
     }
     yield part;
+    if (end === bytes.length) return;
+    let lineEnd = -1;
+    for (let next = part.indexOf('\n'); next >= 0; next = part.indexOf('\n', next + 1)) {
+      before.lines += 1;
+      lineEnd = next;
+    }
+    before.letters = (lineEnd < 0 ? before.letters : 0) + part.length - lineEnd - 1;
     at = end;
   }
 }

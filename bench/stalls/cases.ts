@@ -44,6 +44,13 @@ export function casesOf({ keys, entities }: Sizes, cleanup: AsyncDisposableStack
   ];
 }
 
+/** A refusal with one of these statuses is an answer. Any other failure would pass for a short stall. */
+function unlessRefused(...statuses: readonly number[]): (failure: Error) => void {
+  return (failure) => {
+    if (!statuses.some((status) => failure.message.includes(`: ${status} {`))) throw failure;
+  };
+}
+
 function groupCases(): readonly Case[] {
   const ids: string[] = [];
   return [
@@ -104,14 +111,14 @@ function policyCases(): readonly Case[] {
 
 /** Bodies near the limit of requests. The largest are refused by limits of their own; others must not wait for it. */
 function bodyCases(): readonly Case[] {
-  const sent = (name: string, body: () => string): Case => {
-    let text: string;
+  const sent = (name: string, body: () => string | Buffer): Case => {
+    let text: string | Buffer;
     return {
       name,
       prepare: async () => {
         text = body();
       },
-      run: (client) => client.call('POST', 'plain/large', text).catch(() => undefined),
+      run: (client) => client.call('POST', 'plain/large', text).catch(unlessRefused(400, 413)),
     };
   };
   const members = (count: number, member: (n: number) => string): string =>
@@ -127,6 +134,9 @@ function bodyCases(): readonly Case[] {
     sent('body of 30 MB of exact numbers', () => members(14_000, (n) => `"k${n}":1${'0'.repeat(2200)}`)),
     sent('body of 30 MB of members', () => members(1_500_000, (n) => `"k${n}":"value"`)),
     sent('body of 30 MB of blanks', () => `{${' '.repeat(30 * MIB)}"a":1}`),
+    sent('body of 30 MB with a wrong byte at its end', () =>
+      Buffer.from(`{${'       \n'.repeat((30 * MIB) / 8)}"a":"\xe9"}`, 'latin1'),
+    ),
   ];
 }
 
@@ -166,7 +176,7 @@ function transitCases(): readonly Case[] {
         client.many(30, (n) =>
           client
             .call('POST', `${['one', 'two', 'three'][n % 3]}/keys/k${n}`, { type: 'rsa-2048' })
-            .catch(() => undefined),
+            .catch(unlessRefused(429, 503)),
         ),
     },
   ];
