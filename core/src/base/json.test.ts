@@ -102,7 +102,7 @@ test('what is the client’s own may be large: batches, long texts, many members
   assert.equal((parse(batch(25_000, item), JSON_FREE_FORM_LIMITS) as unknown[]).length, 25_000);
   refused(batch(25_001, ''), 413, /too many/, JSON_FREE_FORM_LIMITS);
   refused(batch(25_000, `${item},${'"a":1,'.repeat(9)}"b":2`), 413, /too many/, JSON_FREE_FORM_LIMITS);
-  const long = 'x'.repeat(4 * 1024 * 1024);
+  const long = 'x'.repeat(4 * 1024 * 1024 + 1024);
   assert.equal(parse(`"${long}"`, JSON_FREE_FORM_LIMITS), long);
   refused(`"${long}x"`, 413, /too long/, JSON_FREE_FORM_LIMITS);
   refused(`[${'1'.repeat(1024 * 1024)}]`, 413, /too long/, JSON_FREE_FORM_LIMITS);

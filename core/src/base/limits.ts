@@ -6,7 +6,8 @@ export const REQUEST_BODY_BYTES_MAX: number = 32 * 1024 * 1024;
 export const JSON_DEPTH_MAX = 64;
 /** Most members and elements of a JSON body whose members the endpoint declares. */
 export const JSON_KEYS_MAX = 10_000;
-/** Longest string in such a body, bytes. */
+/**
+ * Longest string in such a body, bytes. */
 export const JSON_STRING_BYTES_MAX: number = 1024 * 1024;
 /** Longest request path, bytes. */
 export const PATH_BYTES_MAX = 4096;
@@ -40,8 +41,10 @@ export const HCL_DEPTH_MAX = 64;
  */
 export const JSON_FREE_FORM_MEMBERS_MAX = 250_000;
 export const JSON_FREE_FORM_MEMBERS_OF_ONE_MAX = 25_000;
-/** Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms. */
-export const JSON_FREE_FORM_STRING_MAX: number = 4 * 1024 * 1024;
+/** Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms.
+ * The ciphertext of 3 MiB fits.
+ */
+export const JSON_FREE_FORM_STRING_MAX: number = 4 * 1024 * 1024 + 1024;
 /** Most members and elements of a stored document: V8 lists the names of an object at once, in some 5 ms. */
 export const DOCUMENT_MEMBERS_MAX = 15_000;
 /** Longest TTL or period, ms: the largest whole seconds of Go's time.Duration (about 292 years). */

@@ -7,6 +7,7 @@ import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../base/byte
 import { type Cipher, type CipherTask, NONCE_BYTES } from '../../base/ciphers.ts';
 import type { Env } from '../../base/env.ts';
 import type { RsaPadding } from '../../base/keys.ts';
+import { JSON_FREE_FORM_STRING_MAX } from '../../base/limits.ts';
 import { paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
@@ -174,7 +175,9 @@ export async function encryptMessages(
           ? concat(one.head, sealed[next++] as Bytes)
           : await encryptWithRsa(env, one.publicKey, one.padding, one.message);
       if (ciphertext instanceof ItemFailure) return ciphertext;
-      return { ciphertext: `${PREFIX}${one.number}:${toBase64(ciphertext)}`, key_version: one.number };
+      const text = `${PREFIX}${one.number}:${toBase64(ciphertext)}`;
+      if (text.length <= JSON_FREE_FORM_STRING_MAX) return { ciphertext: text, key_version: one.number };
+      return userError('plaintext is too long: decrypt would refuse its ciphertext; the limit is 3 MiB');
     }),
   );
 }
