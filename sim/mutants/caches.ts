@@ -40,6 +40,17 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     profile: 'tenants',
   },
   {
+    name: 'policy-of-the-same-length',
+    file: 'policy/parsed.ts',
+    find: 'const known = byText.get(text);',
+    replace: 'const known = byText.get(String(text.length >> 6));',
+    also: [
+      { file: 'policy/parsed.ts', find: 'byText.set(text,', replace: 'byText.set(String(text.length >> 6),' },
+    ],
+    breaks: 'a policy gets the rules of another one',
+    profile: 'tenants',
+  },
+  {
     name: 'audited-as-another-token',
     file: 'audit/entry.ts',
     find: 'kept?.get(token.id);\n  if (known?.token === token) return known;',
