@@ -35,8 +35,8 @@ export class Tally {
       samples.cpu.push(loop.cpuMax);
       samples.own.push(loop.ownMax);
       samples.wait.push(waitMs);
-      const longest = `CPU ${shown(loop.cpuMax)}, own ${shown(loop.ownMax)}, ping ${shown(waitMs)}`;
-      const p99s = `own ${shown(loop.ownP99)}, ping ${shown(percentile(pings, 0.99))}`;
+      const longest = `CPU ${shown(loop.cpuMax)}, own stall ${shown(loop.ownMax)}, wait ${shown(waitMs)}`;
+      const p99s = `own stall ${shown(loop.ownP99)}, wait ${shown(percentile(pings, 0.99))}`;
       const collections = loop.collections.map((kind) => `; with a ${kind} collection`).join('');
       this.#run.say(`${name}: ${shown(tookS)} s; longest in ms: ${longest}; p99: ${p99s}${collections}`);
     }
@@ -46,8 +46,9 @@ export class Tally {
   report(): void {
     const run = this.#run;
     for (const [name, { cpu, own, wait }] of this.#samples) {
-      run.report({ name, unit: 'ms', samples: own, beside: { name: KINDS.wait, samples: wait } });
       run.report({ name: `${name}: CPU`, unit: 'ms', samples: cpu });
+      run.report({ name: `${name}: own stall`, unit: 'ms', samples: own });
+      run.report({ name: `${name}: wait of another client`, unit: 'ms', samples: wait });
     }
     const among = run.only === '' ? '' : `, "${run.only}" only`;
     for (const kind of ['cpu', 'own', 'wait'] as const) {
