@@ -37,6 +37,27 @@ engineConformance('level', async () => {
   };
 });
 
+it('keeps no rows of a range that it has read', async (t) => {
+  // The mock remembers each iterator, as V8 does until a full collection.
+  t.mock.method(ClassicLevel.prototype, 'iterator');
+  const path = await folder();
+  const engine = await openLevelEngine(path, { type: 'file' });
+  const key = (n: number): string => `${1000 + n}/${'k'.repeat(2000)}`;
+  const writes = Array.from({ length: 300 }, (_, n) => ({ key: key(n), value: utf8('v') }));
+  await engine.commit(writes, await engine.acquire());
+  const readOften = async (): Promise<number> => {
+    for (let n = 0; n < 400; n++)
+      assert.equal((await engine.range({ from: '', limit: 192, keysOnly: true })).length, 192);
+    return process.memoryUsage.rss() - process.memoryUsage().heapTotal;
+  };
+  const before = await readOften();
+  // The last steps of these ranges have 100 MB together.
+  const grownMb = ((await readOften()) - before) / 1e6;
+  assert.ok(grownMb < 50, `${grownMb} MB`);
+  await engine.close();
+  await rm(join(path, '..'), { recursive: true });
+});
+
 it('keeps its files to the user: folder 0700, files 0600, also those made later', async () => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });

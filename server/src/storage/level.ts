@@ -11,7 +11,7 @@
 
 import { assert } from '@holdfast/core/base/assert';
 import { briefUtf8 } from '@holdfast/core/base/brief';
-import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
+import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
@@ -28,11 +28,13 @@ import {
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine';
+import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { HeldFiles } from './held-files.ts';
 import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
+import { rangeOf } from './level-range.ts';
 import { write } from './level-write.ts';
 import { diskBytes, passingProblem, Room, sizesFor } from './room.ts';
 
@@ -43,10 +45,6 @@ const LIMITS: EngineLimits = {
   batchBytesMax: 128 * MIB,
   rangeEntriesMax: 4096,
 };
-
-/** Bytes that one step of a range read takes from LevelDB off the main thread. */
-const STEP_BYTES = MIB;
-const STEP_ENTRIES = 1024;
 
 /** Pauses between attempts on a disk that took no writes, ms: doubled from the first to the last. */
 const RETRY_MS_MIN = 1000;
@@ -292,39 +290,6 @@ function readNow(database: Database, key: Key): Bytes | undefined {
 
 function unreadable(error: unknown): Fault {
   return new Fault(`reading the storage failed: ${textOf(error)}`, error);
-}
-
-async function rangeOf(database: Database, range: Range): Promise<readonly Entry[]> {
-  const iterator = database.iterator({
-    gte: range.from,
-    ...(range.to !== undefined && { lt: range.to }),
-    limit: range.limit,
-    reverse: range.reverse === true,
-    values: range.keysOnly !== true,
-    highWaterMarkBytes: Math.min(range.bytesMax ?? STEP_BYTES, STEP_BYTES),
-  });
-  const bytesMax = range.bytesMax ?? Number.POSITIVE_INFINITY;
-  const entries: Entry[] = [];
-  let bytes = 0;
-  try {
-    while (entries.length < range.limit && bytes < bytesMax) {
-      const step = await iterator.nextv(Math.min(range.limit - entries.length, STEP_ENTRIES));
-      if (step.length === 0) break;
-      for (const [key, value] of step) {
-        if (bytes >= bytesMax) break;
-        entries.push({ key, value: range.keysOnly === true ? EMPTY : plain(value) });
-        if (range.keysOnly !== true) bytes += value.length;
-      }
-    }
-  } finally {
-    await iterator.close();
-  }
-  return entries;
-}
-
-/** The same memory without Buffer's methods, whose `slice` does not copy. */
-function plain(value: Uint8Array): Bytes {
-  return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 }
 
 function textOf(error: unknown): string {

@@ -1,0 +1,62 @@
+/**
+ * Reads a range of LevelDB, in steps on the thread pool.
+ *
+ * A closed iterator of the binding keeps the rows of its last step, and room for its largest one, until a full collection. V8 does
+ * not know of that memory: a scan of 150 MB held 380 MB, and one pause freed them all. So steps are small, and the last is empty.
+ */
+import { EMPTY } from '@holdfast/core/base/bytes';
+import type { Entry, Range } from '@holdfast/core/storage/engine';
+import { plain } from '../crypto/symmetric.ts';
+import type { Database } from './level-files.ts';
+
+const STEP_BYTES: number = 1024 * 1024;
+/** Most ranges end within the first step. */
+const FIRST_STEP_ROWS = 64;
+const STEP_ROWS_MIN = 128;
+const STEPS_OF_A_LONG_RANGE = 4;
+/** Less is not worth another trip to the thread pool. */
+const LEFT_BYTES_MAX: number = 8 * 1024;
+
+type Row = readonly [string, Uint8Array | undefined];
+
+export async function rangeOf(database: Database, range: Range): Promise<readonly Entry[]> {
+  const { limit, bytesMax = Number.POSITIVE_INFINITY } = range;
+  // The binding hears this signal. abstract-level would refuse a further step after a real one.
+  const signal = new EventTarget();
+  const iterator = database.iterator({
+    gte: range.from,
+    ...(range.to !== undefined && { lt: range.to }),
+    reverse: range.reverse === true,
+    values: range.keysOnly !== true,
+    highWaterMarkBytes: Math.min(bytesMax, STEP_BYTES),
+    signal: signal as AbortSignal,
+  });
+  const entries: Entry[] = [];
+  let bytes = 0;
+  let step: readonly Row[] = [];
+  try {
+    for (let rows = FIRST_STEP_ROWS; entries.length < limit && bytes < bytesMax; ) {
+      step = await iterator.nextv(Math.min(limit - entries.length, rows));
+      if (step.length === 0) break;
+      for (const [key, stored] of step) {
+        if (bytes >= bytesMax) break;
+        const value = range.keysOnly === true || stored === undefined ? EMPTY : plain(stored);
+        entries.push({ key, value });
+        bytes += value.length;
+      }
+      rows = Math.max(STEP_ROWS_MIN, Math.ceil(limit / STEPS_OF_A_LONG_RANGE));
+    }
+    if (bytesOf(step) > LEFT_BYTES_MAX) {
+      // An aborted step drops the rows of the one before, reads none, and rejects.
+      signal.dispatchEvent(new Event('abort'));
+      await iterator.nextv(1).catch(() => undefined);
+    }
+  } finally {
+    await iterator.close();
+  }
+  return entries;
+}
+
+function bytesOf(rows: readonly Row[]): number {
+  return rows.reduce((sum, [key, value]) => sum + key.length + (value?.length ?? 0), 0);
+}
