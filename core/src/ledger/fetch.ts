@@ -12,8 +12,8 @@ import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
 import { lookup } from './trie.ts';
 
-/** Entries of one page of a scan: some 10 ms of work for each side. */
-const SCAN_ENTRIES_MAX = 2048;
+/** Entries of one page of a scan: a few milliseconds of work for each side. */
+const SCAN_ENTRIES_MAX = 512;
 
 /** As `Ledger.scan`. Nothing is checked here: the receiver compares the root of all that it got. */
 export async function scanEntries(journal: Journal, after: Key, bytesMax: number): Promise<readonly Entry[]> {
