@@ -77,14 +77,24 @@ const STEP_RULES = 100;
 /** The same for policies that may be long. */
 export function* readPolicy(source: string): Steps<ParsedPolicy> {
   try {
-    const root = yield* hclTree(source);
-    checkKeys(root, TOP_KEYS);
     const rules: PathRule[] = [];
     const granted = new Map<string, Permissions>();
-    for (const { labels, body } of eachBlock(root, 'path', 1)) {
-      rules.push(pathRule(labels[0] ?? '', body, granted));
-      if (rules.length % STEP_RULES === 0) yield;
-    }
+    // Mistakes of syntax and unknown keys are told first, wherever they stand.
+    const mistakes: unknown[] = [];
+    const root = yield* hclTree(source, function* (item) {
+      try {
+        for (const { labels, body } of eachBlock({ items: mistakes.length > 0 ? [] : [item] }, 'path', 1)) {
+          rules.push(pathRule(labels[0] ?? '', body, granted));
+          if (rules.length % STEP_RULES === 0) yield;
+        }
+      } catch (mistake) {
+        mistakes.push(mistake);
+      }
+      const isDone = item.keys[0]?.text === 'path' && !item.assigned && !(yield* repeatedKey(item.value));
+      return isDone ? undefined : item;
+    });
+    checkKeys(root, TOP_KEYS);
+    if (mistakes.length > 0) throw mistakes[0];
     const twice = yield* repeatedKey(root);
     const warnings =
       twice === undefined

@@ -18,7 +18,11 @@ export function blocks(object: HclObject, name: string, labelCount: number): rea
 }
 
 /** The same one by one, for documents with thousands. */
-export function* eachBlock(object: HclObject, name: string, labelCount: number): Generator<Block> {
+export function* eachBlock(
+  object: Pick<HclObject, 'items'>,
+  name: string,
+  labelCount: number,
+): Generator<Block> {
   for (const { keys, value } of object.items) {
     const key = keys[0];
     if (key?.text !== name) continue;

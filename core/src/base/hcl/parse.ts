@@ -21,14 +21,25 @@ export function parseHcl(text: string): HclObject {
   return atOnce(hclTree(text));
 }
 
-/** The same for sources that may be long. */
-export function* hclTree(text: string): Steps<HclObject> {
+/** Gets each item of the top level as soon as it is read, and gives what the tree keeps of it. */
+export type TakeItem = (item: HclItem) => Steps<HclItem | undefined>;
+
+/** The same for sources that may be long. The collector would copy a tree of thousands of items in long pauses: `take` spares it. */
+export function* hclTree(text: string, take?: TakeItem): Steps<HclObject> {
   const source = withoutMark(text);
   if (source.length > HCL_CHARACTERS_MAX) {
     throw new HclError(`source is longer than ${HCL_CHARACTERS_MAX} characters`, { line: 1, column: 1 });
   }
-  if (/^\s*\{/.test(source)) return yield* parseJsonSource(source);
-  return yield* new Parser(source).root();
+  if (!/^\s*\{/.test(source)) return yield* new Parser(source).root(take);
+  const root = yield* parseJsonSource(source);
+  const items: HclItem[] = [];
+  for (const item of root.items) yield* keep(items, item, take);
+  return { ...root, items };
+}
+
+function* keep(items: HclItem[], item: HclItem, take: TakeItem | undefined): Steps<void> {
+  const kept = take === undefined ? item : yield* take(item);
+  if (kept !== undefined) items.push(kept);
 }
 
 /** Values that are read in one step. */
@@ -46,9 +57,9 @@ class Parser {
     this.#token = this.#tokens.next();
   }
 
-  *root(): Steps<HclObject> {
+  *root(take: TakeItem | undefined): Steps<HclObject> {
     const position = this.#token.position;
-    return { kind: 'object', items: yield* this.#items('end', 0), position };
+    return { kind: 'object', items: yield* this.#items('end', 0, take), position };
   }
 
   #advance(): Token {
@@ -57,10 +68,10 @@ class Parser {
     return taken;
   }
 
-  *#items(until: 'end' | '}', depth: number): Steps<HclItem[]> {
+  *#items(until: 'end' | '}', depth: number, take?: TakeItem): Steps<HclItem[]> {
     const items: HclItem[] = [];
     while (this.#token.kind !== until) {
-      items.push(yield* this.#item(depth));
+      yield* keep(items, yield* this.#item(depth), take);
       if (this.#token.kind === ',') this.#advance();
     }
     return fitted(items);
