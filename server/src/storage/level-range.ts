@@ -10,7 +10,7 @@ import { plain } from '../crypto/symmetric.ts';
 import type { Database } from './level-files.ts';
 
 const STEP_BYTES: number = 1024 * 1024;
-/** Most ranges end within the first step. */
+/** Most ranges without a bound of bytes end within the first step. */
 const FIRST_STEP_ROWS = 64;
 const STEP_ROWS_MIN = 128;
 const STEPS_OF_A_LONG_RANGE = 4;
@@ -35,7 +35,9 @@ export async function rangeOf(database: Database, range: Range): Promise<readonl
   let bytes = 0;
   let step: readonly Row[] = [];
   try {
-    for (let rows = FIRST_STEP_ROWS; entries.length < limit && bytes < bytesMax; ) {
+    const laterRows = Math.max(STEP_ROWS_MIN, Math.ceil(limit / STEPS_OF_A_LONG_RANGE));
+    let rows = range.bytesMax === undefined ? FIRST_STEP_ROWS : laterRows;
+    for (; entries.length < limit && bytes < bytesMax; rows = laterRows) {
       step = await iterator.nextv(Math.min(limit - entries.length, rows));
       if (step.length === 0) break;
       for (const [key, stored] of step) {
@@ -44,15 +46,14 @@ export async function rangeOf(database: Database, range: Range): Promise<readonl
         entries.push({ key, value });
         bytes += value.length;
       }
-      rows = Math.max(STEP_ROWS_MIN, Math.ceil(limit / STEPS_OF_A_LONG_RANGE));
-    }
-    if (bytesOf(step) > LEFT_BYTES_MAX) {
-      // An aborted step drops the rows of the one before, reads none, and rejects.
-      signal.dispatchEvent(new Event('abort'));
-      await iterator.nextv(1).catch(() => undefined);
     }
   } finally {
-    await iterator.close();
+    if (bytesOf(step) <= LEFT_BYTES_MAX) await iterator.close();
+    else {
+      // An aborted step drops the rows of the one before, reads none, and rejects. `close` follows it, and nobody waits.
+      signal.dispatchEvent(new Event('abort'));
+      void Promise.allSettled([iterator.nextv(1), iterator.close()]);
+    }
   }
   return entries;
 }

@@ -21,7 +21,7 @@ import { createQuestions, type Questions } from './questions.ts';
 /** Unanswered pings that are remembered: more than a link lives without a word. */
 const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;
 /** Records that wait for a common commit, bytes. */
-const HELD_BYTES_MAX: number = 3 * SHIP_BYTES_MAX;
+const HELD_BYTES_MAX: number = 1.5 * SHIP_BYTES_MAX;
 
 export type ConversationDeps = {
   readonly env: Env;
