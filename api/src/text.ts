@@ -35,6 +35,21 @@ export function textOf(bytes: Uint8Array): string {
   }
 }
 
+/** Line ends so far, and letters behind the last one. */
+export type Passed = { readonly lines: number; readonly letters: number };
+
+export const NOTHING_PASSED: Passed = { lines: 0, letters: 0 };
+
+export function passedAfter(before: Passed, part: string): Passed {
+  let { lines } = before;
+  let lineEnd = -1;
+  for (let next = part.indexOf('\n'); next >= 0; next = part.indexOf('\n', next + 1)) {
+    lines += 1;
+    lineEnd = next;
+  }
+  return { lines, letters: (lineEnd < 0 ? before.letters : 0) + part.length - lineEnd - 1 };
+}
+
 /** Bytes of one part of a long text. */
 const PART_BYTES: number = 64 * 1024;
 
@@ -42,7 +57,7 @@ const PART_BYTES: number = 64 * 1024;
 export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefined> {
   const encoding = encodingOf(bytes);
   // A search from the first byte on would take as long as all parts together.
-  const before = { lines: 0, letters: 0 };
+  let before = NOTHING_PASSED;
   for (let at = 0; at < bytes.length; ) {
     const end = letterAt(bytes, at + PART_BYTES, encoding);
     const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: at > 0 });
@@ -56,12 +71,7 @@ export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefi
     }
     yield part;
     if (end === bytes.length) return;
-    let lineEnd = -1;
-    for (let next = part.indexOf('\n'); next >= 0; next = part.indexOf('\n', next + 1)) {
-      before.lines += 1;
-      lineEnd = next;
-    }
-    before.letters = (lineEnd < 0 ? before.letters : 0) + part.length - lineEnd - 1;
+    before = passedAfter(before, part);
     at = end;
   }
 }

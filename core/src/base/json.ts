@@ -11,7 +11,7 @@
  * (above 2^53, `1.0`, `1e400`) is kept as it was written, as JSON.rawJSON, which JSON.stringify writes back
  * letter by letter. Vault keeps stored numbers in the same way (json.Number).
  */
-import { NotText, textOf, textsOf } from '@holdfast/api/text';
+import { NOTHING_PASSED, NotText, passedAfter, textOf, textsOf } from '@holdfast/api/text';
 import type { Bytes } from './bytes.ts';
 import {
   DOCUMENT_MEMBERS_MAX,
@@ -170,9 +170,8 @@ class Reader {
   #whole = false;
   /** Whether another part, or many members, have come since the last turn of others. */
   #due = false;
-  /** Line ends, and letters behind the last one, before `#source`. */
-  #linesBefore = 0;
-  #lettersBefore = 0;
+  /** What lies before `#source`. */
+  #before = NOTHING_PASSED;
   #members = 0;
   /** Where a key stands that its object has already. */
   #repeated: string | undefined;
@@ -204,9 +203,8 @@ class Reader {
   }
 
   #place(at: number): string {
-    const before = this.#source.slice(0, at).split('\n');
-    const letters = (before.at(-1)?.length ?? 0) + (before.length === 1 ? this.#lettersBefore : 0);
-    return `line ${this.#linesBefore + before.length}, column ${letters + 1}`;
+    const { lines, letters } = passedAfter(this.#before, this.#source.slice(0, at));
+    return `line ${lines + 1}, column ${letters + 1}`;
   }
 
   #malformed(): Refusal {
@@ -222,7 +220,7 @@ class Reader {
       this.#whole = true;
       return false;
     }
-    this.#leave(this.#source.slice(0, this.#at));
+    this.#before = passedAfter(this.#before, this.#source.slice(0, this.#at));
     this.#source = this.#source.slice(this.#at) + next.value;
     this.#at = 0;
     this.#due = true;
@@ -231,16 +229,6 @@ class Reader {
 
   #makeReady(): void {
     while (this.#source.length - this.#at < READY_LETTERS && this.#more());
-  }
-
-  #leave(read: string): void {
-    let end = -1;
-    for (let next = read.indexOf('\n'); next >= 0; next = read.indexOf('\n', next + 1)) {
-      this.#linesBefore += 1;
-      this.#lettersBefore = 0;
-      end = next;
-    }
-    this.#lettersBefore += read.length - end - 1;
   }
 
   /** The next letter that is no blank; undefined at the end of this part. */

@@ -6,8 +6,7 @@ export const REQUEST_BODY_BYTES_MAX: number = 32 * 1024 * 1024;
 export const JSON_DEPTH_MAX = 64;
 /** Most members and elements of a JSON body whose members the endpoint declares. */
 export const JSON_KEYS_MAX = 10_000;
-/**
- * Longest string in such a body, bytes. */
+/** Longest string in such a body, bytes. */
 export const JSON_STRING_BYTES_MAX: number = 1024 * 1024;
 /** Longest request path, bytes. */
 export const PATH_BYTES_MAX = 4096;
@@ -41,7 +40,8 @@ export const HCL_DEPTH_MAX = 64;
  */
 export const JSON_FREE_FORM_MEMBERS_MAX = 250_000;
 export const JSON_FREE_FORM_MEMBERS_OF_ONE_MAX = 25_000;
-/** Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms.
+/**
+ * Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms.
  * The ciphertext of 3 MiB fits.
  */
 export const JSON_FREE_FORM_STRING_MAX: number = 4 * 1024 * 1024 + 1024;
@@ -90,7 +90,7 @@ export const TRIE_PATH_MAX = 64;
 /** Longest text in a frame of a replication link, and longest storage key in one, bytes. */
 export const FRAME_TEXT_BYTES_MAX = 1024;
 export const FRAME_KEY_BYTES_MAX = 65_535;
-/** Most entries and bytes in one answer of a sync; a single larger entry travels alone. */
+/** Most entries in one answer of a sync. It also ends at `SHIP_BYTES_MAX`. */
 export const FETCH_KEYS_MAX = 4096;
 /** Subtries of at most this many entries are fetched whole when the secondary has nothing there. */
 export const FETCH_RANGE_ENTRIES_MAX = 4096;
