@@ -14,9 +14,10 @@ import { launch } from './measurements/launch.ts';
 import { ledger } from './measurements/ledger.ts';
 import { memory } from './measurements/memory.ts';
 import { mounts } from './measurements/mounts.ts';
+import { oldFolder } from './measurements/old-folder.ts';
 import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
-import { requests } from './measurements/requests.ts';
+import { requests, vault } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
 import { snapshot } from './measurements/snapshot.ts';
 import { stalls } from './measurements/stalls.ts';
@@ -34,6 +35,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     lag,
     failover,
     start,
+    'old-folder': oldFolder,
     memory,
     requests,
     certificates,
@@ -44,7 +46,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     snapshot,
   },
   scale: { 'stored-certs': storedCertificates, tokens, policies, secondaries },
-  context: { floors, syncs, etcd },
+  context: { vault, etcd, floors, syncs },
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };
 

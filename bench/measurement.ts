@@ -29,6 +29,8 @@ export type Settings = {
   readonly peer: string | undefined;
   /** Whether the peers are left out. */
   readonly alone: boolean;
+  /** Whether the sizes are too small for a verdict. */
+  readonly tiny: boolean;
   /** Parts of the names of the cases to run, with | between them. */
   readonly only: string;
   /** The folder for CPU profiles. */

@@ -34,10 +34,10 @@ Runs the named measurements or groups; the group "targets" by default. bench/REA
   --data FOLDER     keeps the data sets (default: ${DATA})
   --alone           leaves out the peers
   --peer PROGRAM    a server in OpenBao's place: Vault, or another version of Holdfast
-  --only TEXT       only the cases of "requests", "certificates" and "stalls" that have this text in their name
+  --only TEXT       only the cases of "requests", "vault", "certificates" and "stalls" that have this text in their name
   --profile FOLDER  keeps a CPU profile of each Holdfast server that stops cleanly
   --limit SECONDS   gives up a measurement after this time, its preparation aside (default: 3600)
-  --tiny            the smallest sizes: shows that a measurement works, and no more
+  --tiny            the smallest sizes: shows that a measurement works, and judges no target
 
 Sizes take 5000, 200k or 1m. A list such as 200k,1m runs the measurement once for each.
 
@@ -74,6 +74,7 @@ export function planOf(args: readonly string[], cwd: string): Plan {
       data,
       peer: path(values.peer),
       alone: values.alone === true,
+      tiny: values.tiny === true,
       only: values.only ?? '',
       profile: path(values.profile),
     },

@@ -18,7 +18,8 @@ const run: Run = {
   ...{ ...settings, cores, commit, scratch },
   cleanup: new AsyncDisposableStack(),
   say: (progress) => console.error(`${process.uptime().toFixed(0).padStart(5)} s  ${progress}`),
-  report(figure) {
+  report(told) {
+    const figure = settings.tiny ? { ...told, target: undefined } : told;
     const samples = [...figure.samples, ...(figure.beside?.samples ?? [])];
     if (samples.length === 0 || !samples.every(Number.isFinite))
       throw new Error(`"${figure.name}" has no value: the turns were too short`);

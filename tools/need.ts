@@ -131,22 +131,21 @@ const MINIO_VERSION = '2025.01.20.14.49.07';
 /** Path of MinIO's S3 server: the one on the PATH, or conda-forge's. Debian has no package of it. */
 export function needMinio(): string {
   const found = spawnSync('sh', ['-c', 'command -v minio'], { encoding: 'utf8' }).stdout.trim();
-  if (found !== '') return found;
-  const folder = join(tmpdir(), `holdfast-minio-${MINIO_VERSION}`);
-  const program = join(folder, 'bin', 'minio');
+  return found === '' ? condaProgram('minio', 'minio-server', MINIO_VERSION) : found;
+}
+
+/** Path of HashiCorp's Vault, as conda-forge builds it. */
+export function needVault(): string {
+  return condaProgram('vault', 'vault', '2.0.1');
+}
+
+function condaProgram(name: string, distribution: string, version: string): string {
+  const folder = join(tmpdir(), `holdfast-${name}-${version}`);
+  const program = join(folder, 'bin', name);
   if (existsSync(program)) return program;
   if (spawnSync('micromamba', ['--version']).status !== 0)
-    throw new Needs('needs minio, or micromamba to install it');
-  must('micromamba', [
-    'create',
-    '-y',
-    '-q',
-    '-p',
-    folder,
-    '-c',
-    'conda-forge',
-    `minio-server=${MINIO_VERSION}`,
-  ]);
+    throw new Needs(`needs ${name}, or micromamba to install it`);
+  must('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', `${distribution}=${version}`]);
   return program;
 }
 

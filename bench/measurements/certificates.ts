@@ -24,7 +24,7 @@ const CASES = [
 export const certificates = measurement({
   about: 'issuing and signing certificates with each type of key, beside OpenBao',
   sizes: { connections: 32, seconds: 2, rounds: 3 },
-  prepare: peerOf,
+  prepare: (run) => peerOf(run),
   async measure(run, { rounds, ...sizes }) {
     const peer = peerOf(run);
     const ours = await Server.withSecrets(run, 1);

@@ -11,7 +11,7 @@ import { cpuMs } from '../rig/usage.ts';
 export const launch = measurement({
   about: 'CPU until a new server answers, beside OpenBao, and `holdfast version` beside bare Node.js',
   sizes: { rounds: 15 },
-  prepare: peerOf,
+  prepare: (run) => peerOf(run),
   async measure(run, { rounds }) {
     // As on a bare machine: each of these names hundreds of authorities that Node.js reads first.
     for (const name of ['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE']) delete process.env[name];

@@ -26,10 +26,10 @@ export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder' | 'ui'> &
   readonly env?: Readonly<Record<string, string>>;
 };
 
-/** OpenBao or the program of `--peer`; none under `--alone`. */
-export function peerOf(run: Run): Peer | undefined {
+/** The program of `--peer`, or the `usual` one; none under `--alone`. */
+export function peerOf(run: Run, usual: () => string = needOpenBao): Peer | undefined {
   if (run.alone) return undefined;
-  const program = run.peer ?? needOpenBao();
+  const program = run.peer ?? usual();
   const said = must(program, ['version']);
   const [, name, version] = /^(\w+) v?([\d.]+)/.exec(said) ?? [];
   return {

@@ -1,0 +1,41 @@
+/** An upgrade: this version serves a folder of release 0.1.0, beside a folder of its own with the same secrets. */
+import { measurement } from '../measurement.ts';
+import { atLeast, atMost } from '../results/figure.ts';
+import { contest } from '../rig/contest.ts';
+import { dataSet, serverWithSet } from '../rig/data-set.ts';
+import { load, reads, writes } from '../rig/load.ts';
+import { releasedSet, serverWithReleasedSet } from '../rig/released.ts';
+import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
+import type { Server } from '../rig/server.ts';
+import { inTurns, secondsOf } from '../rig/turns.ts';
+
+const OWN = 'own folder';
+
+export const oldFolder = measurement({
+  about: 'start, reads and writes on a folder of release 0.1.0, beside a folder of this version',
+  sizes: { secrets: 100_000, connections: 32, seconds: 2, rounds: 6 },
+  async prepare(run, { secrets }) {
+    await releasedSet(run, secrets);
+    await dataSet(run, secrets);
+  },
+  async measure(run, { secrets, connections, seconds, rounds }) {
+    const old = await serverWithReleasedSet(run, 'old', secrets);
+    const own = await serverWithSet(run, 'own', secrets);
+    const last = secretPath(secrets - 1);
+    const starting = (server: Server) => async () => {
+      const readS = await secondsOf(() => server.open().then(() => server.client.call('GET', last)));
+      const writeS = readS + (await secondsOf(() => server.client.call('POST', last, SECRET_BODY)));
+      await server.audit();
+      return { readS, writeS };
+    };
+    // Only the first start finds the folder as the release left it.
+    const tell = await inTurns(run, 1, starting(old), { name: OWN, turn: starting(own) });
+    tell('readS', 'first read after the upgrade', 's', atMost(1));
+    tell('writeS', 'first write after the upgrade', 's');
+    for (const [kind, calls] of Object.entries({ read: reads(secrets), write: writes(secrets) })) {
+      const on = (server: Server) => () => load(run, server, { calls, connections, seconds });
+      const other = { name: OWN, turn: on(own) };
+      await contest(run, { name: `KV ${kind}`, rounds, ours: on(old), other, target: atLeast(0.9, 'ratio') });
+    }
+  },
+});

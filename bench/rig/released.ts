@@ -1,0 +1,52 @@
+/** Release 0.1.0, built from this clone's history, and storage folders that it wrote. The data folder keeps both between runs. */
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../../tools/layers.ts';
+import { must } from '../../tools/need.ts';
+import type { Run } from '../measurement.ts';
+import { copyStorage } from './data-set.ts';
+import { SECRET_BODY, secretPath } from './secrets.ts';
+import { Server } from './server.ts';
+
+const RELEASE = 'bfbb7e1';
+const SAID_EVERY = 20_000;
+
+/** The folder of a set whose secrets came through the API of the release. No later version opens it in place. */
+export async function releasedSet(run: Run, secrets: number): Promise<string> {
+  const folder = join(run.data, `released-secrets-${secrets}`);
+  if (existsSync(folder)) return folder;
+  const draft = join(run.scratch, 'new-released-set');
+  const options = { root: builtRelease(run), dataFolder: join(draft, 'data'), cores: run.cores.two };
+  await using server = await Server.fresh({ ...run, profile: undefined }, 'released', options);
+  await server.client.many(secrets, (n) => {
+    if (n % SAID_EVERY === 0) run.say(`release ${RELEASE} has written ${n} of ${secrets} secrets`);
+    return server.client.call('POST', secretPath(n), SECRET_BODY);
+  });
+  await server.node.stop();
+  writeFileSync(join(draft, 'keys.json'), JSON.stringify(server.keys));
+  renameSync(draft, folder);
+  return folder;
+}
+
+/** A server of this version over its own copy of that set, not yet started. */
+export async function serverWithReleasedSet(run: Run, name: string, secrets: number): Promise<Server> {
+  const folder = await releasedSet(run, secrets);
+  const server = await Server.create(run, name);
+  copyStorage(join(folder, 'data'), server.node.dataFolder);
+  server.keys = JSON.parse(readFileSync(join(folder, 'keys.json'), 'utf8'));
+  return server;
+}
+
+function builtRelease(run: Run): string {
+  const root = join(run.data, `release-${RELEASE}`);
+  if (existsSync(root)) return root;
+  run.say(`installing release ${RELEASE}`);
+  const draft = join(run.scratch, 'new-release');
+  const archive = `${draft}.tar`;
+  mkdirSync(draft);
+  must('git', ['-C', ROOT, 'archive', '--output', archive, RELEASE]);
+  must('tar', ['-xf', archive, '-C', draft]);
+  must('npm', ['ci', '--prefix', draft, '--no-audit', '--no-fund']);
+  renameSync(draft, root);
+  return root;
+}
