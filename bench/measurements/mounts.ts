@@ -4,6 +4,7 @@ import { atLeast, atMost } from '../results/figure.ts';
 import { contest } from '../rig/contest.ts';
 import { grow, restart } from '../rig/growth.ts';
 import { callsOf, load } from '../rig/load.ts';
+import { enablePrimary } from '../rig/replication.ts';
 import { VALUE } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
 import { secondsOf } from '../rig/turns.ts';
@@ -27,8 +28,9 @@ export const mounts = measurement({
       return () =>
         load(run, server, { calls: callsOf(secrets, (n) => ({ path: path(n) })), connections, seconds });
     };
+    const target = atMost(mounts * MOUNT_S_MAX);
     const many = await Server.withSecrets(run, 1);
-    await grow(run, many, mounts, mountOn(many), atMost(mounts * MOUNT_S_MAX));
+    await grow(run, many, mounts, mountOn(many), target);
     // After a start both servers are equally cold.
     await restart(run, many);
     const few = await Server.withSecrets(run, 1);
@@ -38,5 +40,11 @@ export const mounts = measurement({
     await contest(run, { name: 'KV read', rounds, ours, other, target: atLeast(SAME, 'ratio') });
     const listS = await secondsOf(() => many.client.call('GET', 'sys/mounts'));
     run.report({ name: 'list of all mounts', unit: 's', samples: [listS] });
+    // A primary writes whole lists for as long as version 0.1.0 could read them.
+    const primary = await Server.withSecrets(run, 1);
+    await enablePrimary(primary);
+    run.say('making the mounts on a DR primary');
+    const primaryS = await secondsOf(() => primary.client.many(mounts, mountOn(primary)));
+    run.report({ name: 'time to make them on a DR primary', unit: 's', samples: [primaryS], target });
   },
 });
