@@ -2,9 +2,8 @@
 import { measurement } from '../measurement.ts';
 import { atLeast, atMost } from '../results/figure.ts';
 import { contest } from '../rig/contest.ts';
-import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { load, reads, writes } from '../rig/load.ts';
-import { releasedSet, serverWithReleasedSet } from '../rig/released.ts';
+import { grownServer, releasedSet, serverWithReleasedSet } from '../rig/released.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
@@ -13,14 +12,11 @@ const OWN = 'own folder';
 
 export const oldFolder = measurement({
   about: 'start, reads and writes on a folder of release 0.1.0, beside a folder of this version',
-  sizes: { secrets: 100_000, connections: 32, seconds: 2, rounds: 6 },
-  async prepare(run, { secrets }) {
-    await releasedSet(run, secrets);
-    await dataSet(run, secrets);
-  },
+  sizes: { secrets: 100_000, connections: 32, seconds: 2, rounds: 8 },
+  prepare: (run, { secrets }) => releasedSet(run, secrets),
   async measure(run, { secrets, connections, seconds, rounds }) {
     const old = await serverWithReleasedSet(run, 'old', secrets);
-    const own = await serverWithSet(run, 'own', secrets);
+    const own = await grownServer(run, 'own', secrets);
     const last = secretPath(secrets - 1);
     const starting = (server: Server) => async () => {
       const readS = await secondsOf(() => server.open().then(() => server.client.call('GET', last)));

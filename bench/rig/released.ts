@@ -6,23 +6,18 @@ import { must } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
 import { copyStorage } from './data-set.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
-import { Server } from './server.ts';
+import { Server, type ServerOptions } from './server.ts';
 
 const RELEASE = 'bfbb7e1';
 const SAID_EVERY = 20_000;
 
-/** The folder of a set whose secrets came through the API of the release. No later version opens it in place. */
+/** The folder of a set that the release wrote. No later version opens it in place. */
 export async function releasedSet(run: Run, secrets: number): Promise<string> {
   const folder = join(run.data, `released-secrets-${secrets}`);
   if (existsSync(folder)) return folder;
   const draft = join(run.scratch, 'new-released-set');
-  const options = { root: builtRelease(run), dataFolder: join(draft, 'data'), cores: run.cores.two };
-  await using server = await Server.fresh({ ...run, profile: undefined }, 'released', options);
-  await server.client.many(secrets, (n) => {
-    if (n % SAID_EVERY === 0) run.say(`release ${RELEASE} has written ${n} of ${secrets} secrets`);
-    return server.client.call('POST', secretPath(n), SECRET_BODY);
-  });
-  await server.node.stop();
+  const options = { root: builtRelease(run), dataFolder: join(draft, 'data') };
+  await using server = await grownServer({ ...run, profile: undefined }, 'release', secrets, options);
   writeFileSync(join(draft, 'keys.json'), JSON.stringify(server.keys));
   renameSync(draft, folder);
   return folder;
@@ -34,6 +29,22 @@ export async function serverWithReleasedSet(run: Run, name: string, secrets: num
   const server = await Server.create(run, name);
   copyStorage(join(folder, 'data'), server.node.dataFolder);
   server.keys = JSON.parse(readFileSync(join(folder, 'keys.json'), 'utf8'));
+  return server;
+}
+
+/** A stopped server whose secrets came through its API. Its folder has a log, and the tables that such writes leave. */
+export async function grownServer(
+  run: Run,
+  name: string,
+  secrets: number,
+  options?: ServerOptions,
+): Promise<Server> {
+  const server = await Server.fresh(run, name, options);
+  await server.client.many(secrets, (n) => {
+    if (n % SAID_EVERY === 0) run.say(`${name}: ${n} of ${secrets} secrets are written`);
+    return server.client.call('POST', secretPath(n), SECRET_BODY);
+  });
+  await server.node.stop();
   return server;
 }
 
