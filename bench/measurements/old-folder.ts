@@ -12,7 +12,7 @@ const OWN = 'own folder';
 
 export const oldFolder = measurement({
   about: 'start, reads and writes on a folder of release 0.1.0, beside a folder of this version',
-  sizes: { secrets: 100_000, connections: 32, seconds: 2, rounds: 8 },
+  sizes: { secrets: 100_000, connections: 32, seconds: 2, rounds: 20 },
   prepare: (run, { secrets }) => releasedSet(run, secrets),
   async measure(run, { secrets, connections, seconds, rounds }) {
     const old = await serverWithReleasedSet(run, 'old', secrets);
