@@ -33,7 +33,7 @@ Runs the named measurements or groups; the group "targets" by default. bench/REA
   --svg FILE        draws the results of the JSON file against their targets
   --data FOLDER     keeps the data sets (default: ${DATA})
   --alone           leaves out the peers
-  --peer PROGRAM    a server in OpenBao's place: Vault, or another version of Holdfast
+  --peer PROGRAM    a server in the place of OpenBao or Vault, such as another version of Holdfast
   --only TEXT       only the cases of "requests", "vault", "certificates" and "stalls" that have this text in their name
   --profile FOLDER  keeps a CPU profile of each Holdfast server that stops cleanly
   --limit SECONDS   gives up a measurement after this time, its preparation aside (default: 3600)

@@ -7,6 +7,7 @@ import { grownServer, releasedSet, serverWithReleasedSet } from '../rig/released
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
+import { memoryOf } from '../rig/usage.ts';
 
 const OWN = 'own folder';
 
@@ -16,21 +17,22 @@ export const oldFolder = measurement({
   prepare: (run, { secrets }) => releasedSet(run, secrets),
   async measure(run, { secrets, connections, seconds, rounds }) {
     const old = await serverWithReleasedSet(run, 'old', secrets);
-    const own = await grownServer(run, 'own', secrets);
+    const own = run.alone ? undefined : await grownServer(run, 'own', secrets);
     const last = secretPath(secrets - 1);
     const starting = (server: Server) => async () => {
       const readS = await secondsOf(() => server.open().then(() => server.client.call('GET', last)));
       const writeS = readS + (await secondsOf(() => server.client.call('POST', last, SECRET_BODY)));
       await server.audit();
-      return { readS, writeS };
+      return { readS, writeS, rssMb: memoryOf(server.pid).rssMb };
     };
     // Only the first start finds the folder as the release left it.
-    const tell = await inTurns(run, 1, starting(old), { name: OWN, turn: starting(own) });
+    const tell = await inTurns(run, 1, starting(old), own && { name: OWN, turn: starting(own) });
     tell('readS', 'first read after the upgrade', 's', atMost(1));
     tell('writeS', 'first write after the upgrade', 's');
+    tell('rssMb', 'RSS after that write', 'MB');
     for (const [kind, calls] of Object.entries({ read: reads(secrets), write: writes(secrets) })) {
       const on = (server: Server) => () => load(run, server, { calls, connections, seconds });
-      const other = { name: OWN, turn: on(own) };
+      const other = own && { name: OWN, turn: on(own) };
       await contest(run, { name: `KV ${kind}`, rounds, ours: on(old), other, target: atLeast(0.9, 'ratio') });
     }
   },

@@ -13,7 +13,6 @@ const CREATE = { path: 'auth/token/create', body: JSON.stringify({ policies: ['d
 export const requests = requestsBeside('OpenBao');
 export const vault = requestsBeside('Vault', needVault);
 
-/** The targets are ratios to OpenBao, so another `program` has none. */
 function requestsBeside(product: string, program?: () => string): Measurement {
   return measurement({
     about: `KV read, durable KV write and token creation, beside ${product}`,
@@ -32,7 +31,8 @@ function requestsBeside(product: string, program?: () => string): Measurement {
       for (const { name, times, ...asked } of cases) {
         const on = (server: Server) => () => load(run, server, { ...asked, seconds });
         const other = theirs && { ...theirs, turn: on(theirs.server) };
-        const target = program === undefined ? atLeast(times, 'ratio') : undefined;
+        // The targets are ratios to OpenBao.
+        const target = peer?.name.startsWith('OpenBao') ? atLeast(times, 'ratio') : undefined;
         await contest(run, { name, rounds, ours: on(ours), other, target });
       }
       const of = (server: Server) => async () => memoryOf(server.pid);

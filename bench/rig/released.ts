@@ -16,7 +16,7 @@ export async function releasedSet(run: Run, secrets: number): Promise<string> {
   const folder = join(run.data, `released-secrets-${secrets}`);
   if (existsSync(folder)) return folder;
   const draft = join(run.scratch, 'new-released-set');
-  const options = { root: builtRelease(run), dataFolder: join(draft, 'data') };
+  const options = { root: builtRelease(run), dataFolder: join(draft, 'data'), cores: run.cores.two };
   await using server = await grownServer({ ...run, profile: undefined }, 'release', secrets, options);
   writeFileSync(join(draft, 'keys.json'), JSON.stringify(server.keys));
   renameSync(draft, folder);
