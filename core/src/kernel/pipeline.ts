@@ -169,7 +169,7 @@ async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   pass.done = row.before.includes('handle');
   if (row.before.length > 0) await runSteps(pass, row.before);
   if (handlerOf(pass).ahead === undefined) {
-    await inItsTurn(pass.core, handlerOf(pass), () => runInside(pass, row.inside));
+    await runInside(pass, row.inside);
   } else if (!(await answeredAtOnce(pass, row.inside))) {
     await reachOutside(pass, row.ahead, stepAside);
     await runInside(pass, row.inside);
@@ -186,10 +186,12 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
     await confirmMount(pass, tx);
     await runSteps(pass, steps);
   };
-  await pass.core.store.transact(work, (writes) => {
-    pass.commits = true;
-    return beforeCommit(pass, writes);
-  });
+  await inItsTurn(pass.core, handlerOf(pass), () =>
+    pass.core.store.transact(work, (writes) => {
+      pass.commits = true;
+      return beforeCommit(pass, writes);
+    }),
+  );
   pass.tx = undefined;
 }
 

@@ -134,18 +134,28 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
 }
 
 /**
- * Unmounts what is at `path`: its leases are revoked, its data is deleted soon after. A path where nothing is
- * mounted is no error, as in Vault, so that nobody learns what exists. Refusal 400 for protected mounts.
+ * A path where nothing is mounted is no error, as in Vault, so that nobody learns what exists. Refusal 400 for protected
+ * mounts.
  */
-export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, path: string): Promise<void> {
-  const writing = writingOf(deps);
+export async function mountToRemove(
+  tx: Tx,
+  table: MountTable,
+  path: string,
+): Promise<MountEntry | undefined> {
   const at = mountPath(path);
   if (table === 'auth' && at === 'token/') throw badRequest('token credential backend cannot be disabled');
   const entry = await mountAt(tx, table, at);
-  if (entry === undefined) return;
-  if (table === 'mounts' && PROTECTED_MOUNTS.some((taken) => at.startsWith(taken))) {
+  if (entry !== undefined && table === 'mounts' && PROTECTED_MOUNTS.some((taken) => at.startsWith(taken))) {
     throw badRequest(`cannot unmount ${quoted(at)}`);
   }
+  return entry;
+}
+
+/** Unmounts what is at `path`: its leases are revoked, its data is deleted soon after. */
+export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, path: string): Promise<void> {
+  const writing = writingOf(deps);
+  const entry = await mountToRemove(tx, table, path);
+  if (entry === undefined) return;
   await deps.revokePrefix(tx, mountRequestPath(entry));
   await dropMount(tx, entry, writing);
   await quotasFollowMount(tx, mountRequestPath(entry));

@@ -3,11 +3,13 @@ import { sysMount, sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { serial } from '../kernel/serial.ts';
+import { reaching } from '../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
-import { addMount, type MountInput, removeMount } from '../mounts/lifecycle.ts';
+import { addMount, type MountInput, mountToRemove, removeMount } from '../mounts/lifecycle.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
 import { findMount } from '../mounts/table.ts';
+import { awaitedBelow, revokeAwaited } from './leases/awaited.ts';
 import { mountDeps } from './mount-deps.ts';
 import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
@@ -52,5 +54,22 @@ async function remove({ tx, fields, core }: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
+async function secretsOfMount({ tx, fields, core }: Call) {
+  const mount = await mountToRemove(tx, 'mounts', fields.path);
+  return { core, secrets: mount === undefined ? [] : await awaitedBelow(tx, mount.path) };
+}
+
+/** The secrets end before the answer, as in Vault. An engine that cannot revoke keeps its data for the expiry job. */
+const unmount = reaching({
+  // The kernel passes a SystemContext to every sys route.
+  async atOnce(context) {
+    const { secrets } = await secretsOfMount(context as Call);
+    return secrets.length > 0 ? undefined : remove(context as Call);
+  },
+  ask: (context) => secretsOfMount(context as Call),
+  reach: (order, world) => revokeAwaited(order, world, async () => 'stop'),
+  handle: (context) => remove(context as Call),
+});
+
 export const mountsRoute = systemRoute(sysMounts, { read: readTable });
-export const mountRoute = systemRoute(sysMount, { read, update: serial(update), delete: serial(remove) });
+export const mountRoute = systemRoute(sysMount, { read, update: serial(update), delete: serial(unmount) });

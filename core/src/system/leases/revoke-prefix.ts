@@ -1,52 +1,36 @@
 /** sys/leases/revoke-prefix and its old path. */
 import { sysLeasesRevokePrefix, sysRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { badRequest } from '../../base/refusal.ts';
-import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
-import { secretsBelow } from '../../leases/list.ts';
-import { dropLease, noteRevokeError } from '../../leases/revoke.ts';
+import { noteRevokeError } from '../../leases/revoke.ts';
 import { revokePrefix } from '../../leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../leases/secret-revoker.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { createScope, orAborted } from '../../replication/scope.ts';
+import { awaitedBelow, revokeAwaited } from './awaited.ts';
 import { revocationRefusal } from './revoke.ts';
-
-/** A caller waits for so many secrets, and so long. The expiry job takes the rest. */
-const AWAITED_SECRETS_MAX = 256;
-const AWAITED_MS_MAX = 15_000;
 
 type Call = SystemContext & { readonly fields: { readonly prefix: string; readonly sync?: boolean } };
 
 async function ask({ core, tx, fields: { prefix, sync = true } }: Call, force: boolean) {
   if (prefix === '') throw badRequest('prefix must be specified');
-  return { core, prefix, force, secrets: sync ? await secretsBelow(tx, prefix, AWAITED_SECRETS_MAX) : [] };
+  return { core, prefix, force, secrets: sync ? await awaitedBelow(tx, prefix) : [] };
 }
 
-async function reach(
-  { core, prefix, force, secrets }: Awaited<ReturnType<typeof ask>>,
-  world: World,
-): Promise<true> {
-  const patience = createScope(world.signal);
-  void world.env.timers.sleep(AWAITED_MS_MAX, world.signal).then(patience.end, patience.end);
-  for (const secret of secrets) {
-    try {
-      await orAborted(revokeSecret(core.backends, core.reach, secret), patience.signal);
-    } catch (failure) {
-      if (patience.signal.aborted) break;
-      if (!force) {
-        await world.writeAll(async (tx) => {
-          await noteRevokeError(tx, secret.id, failure);
-          await revokePrefix(tx, tokenDeps(core), prefix, { force });
-        });
-        throw revocationRefusal(failure);
-      }
-      world.env.log.named('expiration').write('error', REMOVED_BY_FORCE, { lease_id: secret.id });
+function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Promise<true> {
+  const { core, prefix, force } = order;
+  return revokeAwaited(order, world, async (secret, failure) => {
+    if (!force) {
+      await world.writeAll(async (tx) => {
+        await noteRevokeError(tx, secret.id, failure);
+        await revokePrefix(tx, tokenDeps(core), prefix, { force });
+      });
+      throw revocationRefusal(failure);
     }
-    await world.writeAll((tx) => dropLease(tx, secret.id));
-  }
-  return true;
+    world.env.log.named('expiration').write('error', REMOVED_BY_FORCE, { lease_id: secret.id });
+    return 'remove the lease';
+  });
 }
 
 /** 204 when all are revoked, 202 when the expiry job goes on with them. */

@@ -1,0 +1,38 @@
+/** Revocations that a caller waits for. The expiry job takes the secrets that are left. */
+import type { Tx } from '../../barrier/store.ts';
+import { revokeSecret } from '../../kernel/active-scope.ts';
+import type { Core } from '../../kernel/core.ts';
+import type { SecretLease } from '../../leases/lease.ts';
+import { secretsBelow } from '../../leases/list.ts';
+import { dropLease } from '../../leases/revoke.ts';
+import type { World } from '../../logical/reach.ts';
+import { createScope, orAborted } from '../../replication/scope.ts';
+
+/** A caller waits for so many secrets, and so long. */
+const AWAITED_SECRETS_MAX = 256;
+const AWAITED_MS_MAX = 15_000;
+
+type Order = { readonly core: Core; readonly secrets: readonly SecretLease[] };
+
+export function awaitedBelow(tx: Tx, prefix: string): Promise<readonly SecretLease[]> {
+  return secretsBelow(tx, prefix, AWAITED_SECRETS_MAX);
+}
+
+/** Revokes one secret after the other, and removes its lease. `failed` says what follows when an engine could not. */
+export async function revokeAwaited(
+  { core, secrets }: Order,
+  world: World,
+  failed: (secret: SecretLease, failure: unknown) => Promise<'stop' | 'remove the lease'>,
+): Promise<true> {
+  const patience = createScope(world.signal);
+  void world.env.timers.sleep(AWAITED_MS_MAX, world.signal).then(patience.end, patience.end);
+  for (const secret of secrets) {
+    try {
+      await orAborted(revokeSecret(core.backends, core.reach, secret), patience.signal);
+    } catch (failure) {
+      if (patience.signal.aborted || (await failed(secret, failure)) === 'stop') break;
+    }
+    await world.writeAll((tx) => dropLease(tx, secret.id));
+  }
+  return true;
+}
