@@ -110,6 +110,8 @@ test('values of another type are refused and say which', () => {
       JSON.stringify(body),
     );
   }
+  assert.throws(() => check({ ttl: 'soon' }), /field "ttl": time: invalid duration; write it like 90s/);
+  assert.doesNotThrow(() => ['90s', '12h', '7d'].map((ttl) => check({ ttl })));
 });
 
 test('what people carried here is taken as it was made, other texts as they were given', () => {

@@ -122,9 +122,11 @@ function convert(name: string, field: Field, value: unknown): unknown {
   const converted = CONVERT[field.type](isOneEntry ? [value] : value);
   if (converted === WRONG) {
     const got = Array.isArray(value) ? 'list' : value === null ? 'null' : typeof value;
-    throw badRequest(
-      `Field validation failed: error converting input for field "${name}": expected type '${field.type}', got unconvertible type '${got}'`,
-    );
+    const why =
+      field.type === 'duration' && got === 'string'
+        ? 'time: invalid duration; write it like 90s, 12h or 7d'
+        : `expected type '${field.type}', got unconvertible type '${got}'`;
+    throw badRequest(`Field validation failed: error converting input for field "${name}": ${why}`);
   }
   return converted;
 }
