@@ -41,7 +41,8 @@ async function runAll({ kind, steps, settings, json, limitS }: Plan): Promise<re
       process.exitCode = 1;
     }
     results.push(result);
-    if (kind === 'measure') addResult(json, result);
+    // A mistake in --only says nothing about the measurement.
+    if (kind === 'measure' && (settings.only === '' || result.figures.length > 0)) addResult(json, result);
   }
   return results;
 }

@@ -12,7 +12,7 @@ import { memoryOf } from '../rig/usage.ts';
 const OWN = 'own folder';
 
 export const oldFolder = measurement({
-  about: 'start, reads and writes on a folder of release 0.1.0, beside a folder of this version',
+  about: 'an upgrade: start, reads and writes on a folder of release 0.1.0, beside a folder of this version',
   sizes: { secrets: 100_000, connections: 32, seconds: 2, rounds: 20 },
   prepare: (run, { secrets }) => releasedSet(run, secrets),
   async measure(run, { secrets, connections, seconds, rounds }) {

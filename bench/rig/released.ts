@@ -51,7 +51,7 @@ export async function grownServer(
 function builtRelease(run: Run): string {
   const root = join(run.data, `release-${RELEASE}`);
   if (existsSync(root)) return root;
-  run.say(`installing release ${RELEASE}`);
+  run.say(`installing release 0.1.0, commit ${RELEASE}`);
   const draft = join(run.scratch, 'new-release');
   const archive = `${draft}.tar`;
   mkdirSync(draft);

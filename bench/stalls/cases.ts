@@ -34,6 +34,16 @@ export function casesOf({ keys, entities }: Sizes, cleanup: AsyncDisposableStack
     },
     ...groupCases(),
     ...tokenCases(),
+    {
+      name: '30 passwords are hashed and checked',
+      prepare: (client) => client.call('POST', 'sys/auth/people', { type: 'userpass' }),
+      run: (client) =>
+        client.many(30, async (n) => {
+          const body = { password: `password ${n}` };
+          await client.call('POST', `auth/people/users/u${n}`, body);
+          await client.call('POST', `auth/people/login/u${n}`, body);
+        }),
+    },
     ...policyCases(),
     ...bodyCases(),
     ...transitCases(),
