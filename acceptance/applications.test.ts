@@ -68,8 +68,9 @@ test('every login of the page gives the application its secret', async (t) => {
     const login = script.split('\n').find((line) => line.startsWith('export VAULT_TOKEN='));
     if (login !== undefined) known = login;
   }
-  const [approle, curl = '', jwt, person = '', team, transit] = said;
+  const [approle, curl = '', jwt, person = '', team, transit, rewrapped = ''] = said;
   assert.deepEqual([approle, jwt, team, transit], ['s3cret', 's3cret', 't3am', 'card 4711']);
   assert.deepEqual(JSON.parse(curl).auth.policies, ['default', 'shop']);
+  assert.match(rewrapped, /^vault:v2:/);
   assert.match(person, /^hvs\./);
 });
