@@ -400,7 +400,7 @@ test('bad writes are refused in Vault’s words and leave nothing behind', async
     ['secret/config', { max_versions: -1 }, 400, 'max_versions must be between 0 and 4000'],
     ['secret/config', { max_versions: 4001 }, 400, 'max_versions must be between 0 and 4000'],
     ['secret/config', { max_versions: 'many' }, 400, 'unconvertible'],
-    ['secret/config', { delete_version_after: 'soon' }, 400, 'unconvertible'],
+    ['secret/config', { delete_version_after: 'soon' }, 400, 'time: invalid duration'],
   ];
   for (const [path, body, status, part] of cases) {
     const outcome = await world.ask('update', path, { body: { ...body } });
