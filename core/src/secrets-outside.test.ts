@@ -186,11 +186,19 @@ for (const [what, hanging] of [
 }
 
 test('the accounts of an engine end with its mount, whose storage stays until then', async () => {
-  const { env, vault, server, call, make, behave, leases } = await world();
+  const { env, vault, server, call, make, behave, turns, leases } = await world();
   await make();
   const stored = () => vault.core.store.read((tx) => tx.scan('shared/core/mount-deletions/', 1));
   behave('hangs');
-  assert.equal((await call('delete', 'sys/mounts/accounts')).status, 204);
+  const removal = call('delete', 'sys/mounts/accounts');
+  await turns();
+  assert.equal(
+    (await call('update', 'sys/mounts/other', { type: 'kv' })).status,
+    204,
+    'it waits out of line',
+  );
+  await env.clock.advance(15_000);
+  assert.equal((await removal).status, 204);
   await env.clock.advance(5000);
   assert.deepEqual([server.accounts.size, (await stored()).length], [1, 1]);
   behave('obeys');

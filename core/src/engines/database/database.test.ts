@@ -82,21 +82,6 @@ test('users and leases of a mount are gone when its removal is answered, and not
   assert.equal((await call('list', 'sys/leases/lookup/database/')).status, 404);
 });
 
-test('a database that hangs holds up the removal of its mount for 15 s, and no other mount', async () => {
-  const { server, must, read, env } = await databaseWorld();
-  const user = await read('creds/reader');
-  server.hangs = true;
-  const removal = must('delete', 'sys/mounts/database');
-  await env.clock.advance(1000);
-  await must('update', 'sys/mounts/other', { type: 'kv' });
-  await env.clock.advance(15_000);
-  await removal;
-  assert.ok(server.letsIn(user));
-  server.hangs = false;
-  await env.clock.advance(60_000);
-  assert.ok(!server.letsIn(user));
-});
-
 test('users of a removed mount are dropped when their database returns after days, all at once', async () => {
   const { server, must, read, pass } = await databaseWorld();
   await Promise.all(Array.from({ length: 60 }, () => read('creds/reader')));

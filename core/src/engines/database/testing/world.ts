@@ -25,7 +25,6 @@ export class AclServer implements Databases {
     ['app', hashed('own')],
   ]);
   isAway = false;
-  hangs = false;
   failedLogins = 0;
   /** Runs once, between the next change and its answer. */
   afterChange: (() => void) | undefined;
@@ -41,7 +40,6 @@ export class AclServer implements Databases {
   }
 
   readonly session: Databases['session'] = async (_lane, target, _signal, work) => {
-    if (this.hangs) await new Promise(() => undefined);
     if (this.isAway) throw new DatabaseFailure('unreached', 'cache.test is away');
     if (this.letsIn(target)) return work(this.#query);
     this.failedLogins += 1;
