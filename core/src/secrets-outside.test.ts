@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKENDS } from './backends.ts';
+import { getJson } from './barrier/json-entry.ts';
 import { accountServer, accountsBackend, type Behaviour } from './engines/testing/accounts.ts';
 import { REACH_MS_MAX } from './kernel/reach.ts';
+import type { SecretLease } from './leases/lease.ts';
 import { irrevocableLeases } from './leases/list.ts';
 import type { Json } from './logical/request.ts';
 import { MemoryDisk } from './storage/memory.ts';
 import { stage, turn } from './testing/stage.ts';
+import { leaseKey } from './tokens/keys.ts';
 
 const HOUR_MS = 3_600_000;
 const backends = [...BACKENDS, accountsBackend];
@@ -204,6 +207,25 @@ test('the accounts of an engine end with its mount, whose storage stays until th
   behave('obeys');
   await env.clock.advance(REACH_MS_MAX + 15_000);
   assert.deepEqual([server.accounts.size, await leases(), await stored()], [0, [], []]);
+});
+
+test('a removal that waits has stored its revocations, and spares a later mount at its path', async () => {
+  const { env, vault, call, make, behave, turns } = await world();
+  const { lease } = await make();
+  behave('hangs');
+  const removals = [call('delete', 'sys/mounts/accounts')];
+  await turns();
+  const stored = await vault.core.store.read((tx) => getJson<SecretLease>(tx, leaseKey(lease)));
+  assert.equal(stored?.revoked, true);
+  await env.clock.advance(10_000);
+  removals.push(call('delete', 'sys/mounts/accounts'));
+  await turns();
+  await env.clock.advance(5000);
+  await removals[0];
+  assert.equal((await call('update', 'sys/mounts/accounts', { type: 'kv' })).status, 204);
+  await env.clock.advance(10_000);
+  assert.equal((await removals[1])?.status, 204);
+  assert.equal((await call('read', 'sys/mounts/accounts')).json['type'], 'kv');
 });
 
 type Making = Awaited<ReturnType<typeof world>> & { readonly token: string };

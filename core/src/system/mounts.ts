@@ -3,6 +3,8 @@ import { sysMount, sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { serial } from '../kernel/serial.ts';
+import { tokenDeps } from '../kernel/steps.ts';
+import { revokeLease } from '../leases/revoke.ts';
 import { reaching } from '../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
 import { addMount, type MountInput, mountToRemove, removeMount } from '../mounts/lifecycle.ts';
@@ -56,7 +58,7 @@ async function remove({ tx, fields, core }: Call): Promise<Response> {
 
 async function secretsOfMount({ tx, fields, core }: Call) {
   const mount = await mountToRemove(tx, 'mounts', fields.path);
-  return { core, secrets: mount === undefined ? [] : await awaitedBelow(tx, mount.path) };
+  return { core, uuid: mount?.uuid, secrets: mount === undefined ? [] : await awaitedBelow(tx, mount.path) };
 }
 
 /** The secrets end before the answer, as in Vault. An engine that cannot revoke keeps its data for the expiry job. */
@@ -67,8 +69,20 @@ const unmount = reaching({
     return secrets.length > 0 ? undefined : remove(context as Call);
   },
   ask: (context) => secretsOfMount(context as Call),
-  reach: (order, world) => revokeAwaited(order, world, async () => 'stop'),
-  handle: (context) => remove(context as Call),
+  async reach(order, world) {
+    // The write comes first: a primary that may not write revokes nothing, and a crash forgets no revocation.
+    await world.writeAll(async (tx) => {
+      for (const { id } of order.secrets) await revokeLease(tx, tokenDeps(order.core), id);
+    });
+    await revokeAwaited(order, world, async () => 'stop');
+    return { uuid: order.uuid };
+  },
+  async handle(context, { uuid }: { readonly uuid: string | undefined }) {
+    const call = context as Call;
+    // Another request may have removed the mount during the wait, and a third one made a new one at its path.
+    const mount = await mountToRemove(call.tx, 'mounts', call.fields.path);
+    return mount?.uuid === uuid ? remove(call) : NO_CONTENT;
+  },
 });
 
 export const mountsRoute = systemRoute(sysMounts, { read: readTable });
