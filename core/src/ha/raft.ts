@@ -1,0 +1,45 @@
+/**
+ * The membership of a cluster with Raft storage, as sys/storage/raft/* and autopilot see and change it. The consensus itself
+ * is etcd's (`server/src/raft`). Every method rejects with a Refusal that an operator can read.
+ */
+import type { Bytes } from '../base/bytes.ts';
+
+/** What a node says about itself when it joins, and after each start. */
+export type RaftCandidate = {
+  /** Its `node_id`. */
+  readonly id: string;
+  /** Host and port of its cluster address. */
+  readonly address: string;
+  /** It joined as a non-voter, and is never promoted. */
+  readonly nonVoter: boolean;
+  readonly version: string;
+  /** `autopilot_upgrade_version` and `autopilot_redundancy_zone`; '' when they are not set. */
+  readonly upgradeVersion: string;
+  readonly zone: string;
+  /** The version of the etcd that it runs. */
+  readonly etcdVersion: string;
+};
+
+export type RaftServer = RaftCandidate & {
+  /** Whether it votes now. */
+  readonly voter: boolean;
+  /** Whether it is meant to: it is promoted when it has caught up. */
+  readonly wantsVote: boolean;
+  /** The state of its etcd member. Undefined if it has none yet, or that did not answer just now. */
+  readonly raft: { readonly term: number; readonly appliedIndex: number } | undefined;
+};
+
+export interface RaftCluster {
+  /** The `node_id` of this node. */
+  readonly nodeId: string;
+  servers(): Promise<readonly RaftServer[]>;
+  /**
+   * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent
+   * for a node that lost the answer.
+   */
+  admit(candidate: RaftCandidate): Promise<Bytes>;
+  /** Refused where it would cost the quorum. */
+  setVoter(id: string, voter: boolean): Promise<void>;
+  /** The node's credentials stop working. Refused where it would cost the quorum. */
+  remove(id: string): Promise<void>;
+}
