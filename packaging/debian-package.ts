@@ -15,6 +15,7 @@ import { gzipSync } from 'node:zlib';
 import { load, topLevel } from '@holdfast/cli/commands/registry';
 import { completionScript } from '@holdfast/cli/completion/scripts';
 import { ROOT } from '../tools/layers.ts';
+import { layEtcd } from './bundled-etcd.ts';
 import { FLAT, layManual, manualFiles } from './manual.ts';
 import type { Origin } from './origin.ts';
 import { layProgram, readableByAll } from './tree.ts';
@@ -54,7 +55,9 @@ export async function makeDebianPackages(out: string, work: string, origin: Orig
 }
 
 function layCommand(root: string): void {
-  layProgram(join(root, 'usr', 'lib', 'holdfast'));
+  const installation = join(root, 'usr', 'lib', 'holdfast');
+  layProgram(installation);
+  layEtcd(installation);
   mkdirSync(join(root, 'usr', 'bin'), { recursive: true });
   symlinkSync('../lib/holdfast/bin/holdfast', join(root, 'usr', 'bin', 'holdfast'));
 }

@@ -7,9 +7,10 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { ROOT } from '../tools/layers.ts';
 import { run } from '../tools/run.ts';
+import { layEtcd } from './bundled-etcd.ts';
 import { filled, makeDebianPackages } from './debian-package.ts';
 import { origin } from './origin.ts';
-import { layTree } from './tree.ts';
+import { layTree, readableByAll } from './tree.ts';
 
 const OUT = join(ROOT, 'release');
 
@@ -23,6 +24,9 @@ const name = `holdfast-${version}`;
 const work = join(ROOT, 'dist', 'work');
 layTree(join(work, name));
 await run('npm package', 'npm', ['pack', '--silent', '--pack-destination', OUT, join(work, name)]);
+console.error('== etcd');
+layEtcd(join(work, name));
+readableByAll(join(work, name));
 await run('folder for /opt', 'tar', [
   '--create',
   '--sort=name',

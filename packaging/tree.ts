@@ -35,7 +35,8 @@ export function readableByAll(folder: string): void {
     const path = join(entry.parentPath, entry.name);
     if (entry.isSymbolicLink()) continue;
     const program =
-      entry.isDirectory() || /\/(?:bin\/(?:node|holdfast|vault)|container\/[\w.-]+)$/.test(path);
+      entry.isDirectory() ||
+      /\/(?:bin\/(?:node|holdfast|vault)|libexec\/etcd|container\/[\w.-]+)$/.test(path);
     chmodSync(path, program ? 0o755 : 0o644);
   }
 }

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buildEtcd, pinned } from '../packaging/bundled-etcd.ts';
 
 export class Needs extends Error {
   override readonly name = 'Needs';
@@ -25,7 +26,6 @@ const PACKAGES: Readonly<Record<string, string>> = {
   haproxy: 'haproxy',
   pip3: 'python3-pip',
   taskset: 'util-linux',
-  etcd: 'etcd-server',
   '/usr/sbin/mariadbd': 'mariadb-server-core',
 };
 
@@ -79,6 +79,22 @@ export function needUnpacked(...packages: readonly string[]): {
     renameSync(beside, root);
   }
   return { root, libraries: globSync(join(root, 'usr/lib/*-linux-gnu')).join(':') };
+}
+
+/** Path of Debian's etcd. */
+export function needEtcd(): string {
+  return join(needUnpacked('etcd-server').root, 'usr', 'bin', 'etcd');
+}
+
+/** Path of the etcd that the packages include. */
+export function needBundledEtcd(): string {
+  const program = join(tmpdir(), `holdfast-etcd-${pinned().etcd}`);
+  if (existsSync(program)) return program;
+  // Beside, then moved: another test may look for it at the same time.
+  const beside = `${program}-${process.pid}`;
+  buildEtcd(beside);
+  renameSync(beside, program);
+  return program;
 }
 
 const LIBFAKETIME = [

@@ -3,7 +3,7 @@
  * reaches it through its JSON gateway, which costs it more than its own gRPC.
  */
 import { freePort } from '../../tools/cluster/ports.ts';
-import { must, needPrograms } from '../../tools/need.ts';
+import { must, needEtcd } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
 import { clientOf } from '../rig/client.ts';
 import { contest } from '../rig/contest.ts';
@@ -21,7 +21,7 @@ const put = (n: number) => ({
 export const etcd = measurement({
   about: "KV read and durable KV write, beside etcd's JSON gateway",
   sizes: { secrets: 1000, connections: 32, seconds: 2, rounds: 2 },
-  prepare: (run) => run.alone || needPrograms('etcd'),
+  prepare: (run) => run.alone || needEtcd(),
   async measure(run, { secrets, connections, seconds, rounds }) {
     const peer = run.alone ? undefined : await startEtcd(run, secrets);
     const server = await Server.withSecrets(run, secrets);
@@ -44,12 +44,12 @@ async function startEtcd(run: Run, secrets: number) {
   run.say('starting etcd');
   const raft = `http://127.0.0.1:${await freePort()}`;
   const listener = await startProgram(run, (address, { certFile, keyFile }) => [
-    ...['etcd', '--name=one', `--initial-cluster=one=${raft}`],
+    ...[needEtcd(), '--name=one', `--initial-cluster=one=${raft}`],
     ...[`--listen-peer-urls=${raft}`, `--initial-advertise-peer-urls=${raft}`],
     ...[`--listen-client-urls=${address}`, `--advertise-client-urls=${address}`],
     ...[`--cert-file=${certFile}`, `--key-file=${keyFile}`],
   ]);
   const client = clientOf(listener.address, listener.caFile, '');
   await client.many(secrets, (n) => client.call('POST', put(n).path, put(n).body));
-  return { ...listener, name: `etcd ${/[\d.]+/.exec(must('etcd', ['--version']))?.[0]}` };
+  return { ...listener, name: `etcd ${/[\d.]+/.exec(must(needEtcd(), ['--version']))?.[0]}` };
 }

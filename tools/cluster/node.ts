@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Certificate } from '../../core/src/base/crypto.ts';
 import { ROOT } from '../layers.ts';
 import { type Answer, type ApiOptions, callApi } from './api.ts';
 import { type TlsFiles, writeTlsFiles } from './certificates.ts';
@@ -17,6 +18,12 @@ export type NodeOptions = {
   readonly extraConfig?: string;
   /** Lines added inside of the listener stanza. */
   readonly listenerConfig?: string;
+  /** Lines added inside of the stanza of `raft` or `file` storage. */
+  readonly storageConfig?: string;
+  /** Who signs its certificate; a CA of its own by default. */
+  readonly authority?: Certificate;
+  /** A free one by default. */
+  readonly apiPort?: number;
   /** Whether it serves the Web UI; true by default. */
   readonly ui?: boolean;
   /** An address of PostgreSQL is a store that the node shares with the others of its cluster. */
@@ -91,13 +98,13 @@ export class ClusterNode {
   /** Writes configuration and certificates; does not start the process. */
   static async create(options: NodeOptions): Promise<ClusterNode> {
     mkdirSync(options.folder, { recursive: true, mode: 0o700 });
-    const host = options.host ?? '127.0.0.1';
-    const tls = await writeTlsFiles(options.folder, { hosts: [host] });
-    const node = new ClusterNode(options, await freePort(), await freePort(), tls);
+    const { host = '127.0.0.1', authority } = options;
+    const tls = await writeTlsFiles(options.folder, { hosts: [host], ...(authority && { authority }) });
+    const node = new ClusterNode(options, options.apiPort ?? (await freePort()), await freePort(), tls);
     const storage = options.storage ?? 'raft';
     writeFileSync(
       node.configFile,
-      `${storageStanza(storage, node)}
+      `${storageStanza(storage, node, options.storageConfig)}
 
 listener "tcp" {
   address         = "${host}:${node.apiPort}"
@@ -227,11 +234,12 @@ ${options.extraConfig ?? ''}
 function storageStanza(
   storage: NonNullable<NodeOptions['storage']>,
   { name, dataFolder }: ClusterNode,
+  lines: string | undefined,
 ): string {
   if (typeof storage === 'object') {
     return `storage "postgresql" {\n  connection_url = "${storage.postgresql}"\n  ha_enabled     = "true"\n}`;
   }
   if (storage === 'inmem') return 'storage "inmem" {}';
   const id = storage === 'raft' ? `\n  node_id = "${name}"` : '';
-  return `storage "${storage}" {\n  path = "${dataFolder}"${id}\n}`;
+  return `storage "${storage}" {\n  path = "${dataFolder}"${id}${lines === undefined ? '' : `\n${lines}`}\n}`;
 }

@@ -52,7 +52,7 @@ export async function unseal(site: Site): Promise<void> {
 }
 
 /** Writes, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
-async function insist(site: Site, path: string, body: unknown): Promise<AnyJson> {
+export async function insist(site: Site, path: string, body: unknown): Promise<AnyJson> {
   const { status, text, json } = await until(`${site.node.name} takes ${path}`, async () => {
     const answer = await site.call('PUT', path, body);
     return answer.status !== 503 && answer;
@@ -62,7 +62,7 @@ async function insist(site: Site, path: string, body: unknown): Promise<AnyJson>
 }
 
 /** Waits until one of `sites` says that it is active. */
-function activeOf(sites: readonly Site[]): Promise<Site> {
+export function activeOf(sites: readonly Site[]): Promise<Site> {
   return until('a node is active', async () => {
     for (const site of sites) if ((await health(site)) === 200) return site;
     return undefined;
@@ -119,7 +119,12 @@ export type Writers = {
 const ANSWER_MS_MAX = 2_500;
 
 /** Clients that write below `folder` all the time, to all nodes but those that gave no answer a moment ago. */
-export function startWriters(t: Cleanup, { sites }: Nodes, many: number, folder: string): Writers {
+export function startWriters(
+  t: Cleanup,
+  { sites }: Pick<Nodes, 'sites'>,
+  many: number,
+  folder: string,
+): Writers {
   const fates = new Map<string, Fate>();
   const silent = new Set<Site>();
   let over = false;

@@ -1,0 +1,86 @@
+/** A cluster of real nodes with Raft storage, removed when the test ends. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
+import { createRaftNodes, type RaftOptions } from '../../../tools/cluster/raft.ts';
+import { needEtcd } from '../../../tools/need.ts';
+import { type Cleanup, Site } from '../site.ts';
+import { activeOf, insist, unseal } from './cluster.ts';
+
+export type RaftSites = {
+  readonly sites: readonly Site[];
+  /** Waits until one of them says that it is active. */
+  active(): Promise<Site>;
+};
+
+export type RaftSiteOptions = Pick<RaftOptions, 'retryJoin' | 'node'> & {
+  /** The etcd that the nodes run; Debian's by default. */
+  readonly etcd?: string;
+};
+
+/** Started nodes, none of them initialized. */
+export async function startRaftNodes(
+  t: Cleanup,
+  cluster: string,
+  count: number,
+  { etcd = needEtcd(), ...options }: RaftSiteOptions = {},
+): Promise<RaftSites> {
+  const folder = mkdtempSync(join(tmpdir(), `holdfast-${cluster}-`));
+  const nodes = await createRaftNodes({ cluster, folder, count, ...options });
+  t.after(async () => {
+    await Promise.all(nodes.map((node) => node.retire()));
+    // A member outlives its node by a moment.
+    rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+  });
+  for (const node of nodes)
+    node.launch = { ...node.launch, env: { HOLDFAST_ETCD: etcd, ...node.launch.env } };
+  await Promise.all(nodes.map((node) => node.start()));
+  const sites = nodes.map((node) => new Site(node));
+  return { sites, active: () => activeOf(sites) };
+}
+
+/** A cluster of `count` unsealed voters, formed by `retry_join`, with `secret` mounted. Its seal may be Shamir or auto. */
+export async function startRaftCluster(
+  t: Cleanup,
+  cluster: string,
+  count: number,
+  options: RaftSiteOptions = {},
+): Promise<RaftSites> {
+  const raft = await startRaftNodes(t, cluster, count, options);
+  const [first] = raft.sites;
+  assert.ok(first !== undefined);
+  const isAuto = (await sealStatus(first)).recovery_seal === true;
+  const shares = isAuto
+    ? { recovery_shares: 3, recovery_threshold: 2 }
+    : { secret_shares: 3, secret_threshold: 2 };
+  const init = await insist(first, 'sys/init', shares);
+  const keys = isAuto ? init.recovery_keys_base64 : init.keys_base64;
+  for (const site of raft.sites) {
+    Object.assign(site, { keys, rootToken: init.root_token, threshold: 2 });
+    await until(`${site.node.name} has found its cluster`, async () => (await sealStatus(site)).initialized);
+    if (!isAuto) await unseal(site);
+    await becomesUnsealed(site);
+  }
+  await hasVoters(raft, count);
+  await insist(await raft.active(), 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  return raft;
+}
+
+export function sealStatus(site: Site): Promise<AnyJson> {
+  return site.must('GET', 'sys/seal-status', undefined, { token: '' });
+}
+
+export async function becomesUnsealed(site: Site): Promise<void> {
+  await until(`${site.node.name} is unsealed`, async () => !(await sealStatus(site)).sealed);
+}
+
+/** Waits until a cluster that is no DR secondary has exactly `count` voters. */
+export async function hasVoters(raft: RaftSites, count: number): Promise<void> {
+  await until(`the cluster has ${count} voters`, async () => {
+    const { json } = await (await raft.active()).call('GET', 'sys/storage/raft/configuration');
+    return json.data?.config.servers.filter(({ voter }: AnyJson) => voter).length === count;
+  });
+}
