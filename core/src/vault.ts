@@ -137,6 +137,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     drills,
     audit,
     ha,
+    ...(deps.raft && { raft: deps.raft }),
     identity,
     loggers: deps.loggers ?? NO_LOGGERS,
     metrics: deps.metrics,

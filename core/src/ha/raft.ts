@@ -10,8 +10,9 @@ export type RaftCandidate = {
   readonly id: string;
   /** Host and port of its cluster address. */
   readonly address: string;
-  /** It joined as a non-voter, and is never promoted. */
+  /** A permanent non-voter. After the join only `setNonVoter` changes it. */
   readonly nonVoter: boolean;
+  /** The Holdfast version that it runs, such as 0.2.0. */
   readonly version: string;
   /** `autopilot_upgrade_version` and `autopilot_redundancy_zone`; '' when they are not set. */
   readonly upgradeVersion: string;
@@ -25,6 +26,8 @@ export type RaftServer = RaftCandidate & {
   readonly voter: boolean;
   /** Whether it is meant to: it is promoted when it has caught up. */
   readonly wantsVote: boolean;
+  /** False while it waits for etcd's learner slot, as a client of the other members. */
+  readonly hasMember: boolean;
   /** The state of its etcd member. Undefined if it has none yet, or that did not answer just now. */
   readonly raft: { readonly term: number; readonly appliedIndex: number } | undefined;
 };
@@ -40,6 +43,8 @@ export interface RaftCluster {
   admit(candidate: RaftCandidate): Promise<Bytes>;
   /** Refused where it would cost the quorum. */
   setVoter(id: string, voter: boolean): Promise<void>;
+  /** Records an operator's promote or demote. The vote itself changes with `setVoter`. */
+  setNonVoter(id: string, nonVoter: boolean): Promise<void>;
   /** The node's credentials stop working. Refused where it would cost the quorum. */
   remove(id: string): Promise<void>;
 }

@@ -13,6 +13,7 @@ import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, LogLevel } from '../base/env.ts';
 import type { Memory } from '../base/memory.ts';
+import type { RaftCluster } from '../ha/raft.ts';
 import type { HaState } from '../ha/state.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Context, EpochStart, Route } from '../logical/context.ts';
@@ -104,6 +105,8 @@ export interface Core {
   hostInfo(): Promise<Readonly<Record<string, unknown>>>;
   nodeState(): NodeState;
   readonly ha: HaState;
+  /** Absent on a lone Raft node, and with other storage. */
+  readonly raft?: RaftCluster;
   /** Cluster identity (sys/health `cluster_id`, `cluster_name`); undefined while sealed. */
   identity(): { readonly clusterId: string; readonly clusterName: string } | undefined;
   /** ms since 1970 when this node took up its present role; undefined while it is sealed. */

@@ -4,6 +4,7 @@ import type { AuditBrokerDeps, MustLog } from '../audit/devices.ts';
 import type { BackupEdge } from '../backup/deps.ts';
 import type { Env } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
+import type { RaftCluster } from '../ha/raft.ts';
 import type { Core, CoreConfig, Loggers } from '../kernel/core.ts';
 import type { HandlerSource } from '../kernel/handler-table.ts';
 import type { Ledger } from '../ledger/ledger.ts';
@@ -36,6 +37,8 @@ export type VaultDeps = {
   readonly hostInfo: Core['hostInfo'];
   /** Absent on a single node. */
   readonly ha?: HaMode;
+  /** Present on a member of a Raft cluster. */
+  readonly raft?: RaftCluster;
   /** Shared by the successive vaults of one process, so that they know when a quorum of unseal keys was last seen. */
   readonly keyProofs?: KeyProofs;
 };
