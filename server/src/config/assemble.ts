@@ -9,6 +9,7 @@ import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
 import { type Findings, type Place, type Placed, placeText } from './place.ts';
+import { RAFT_DEFAULTS } from './raft-stanza.ts';
 import { REPLICATION_DEFAULTS, withFence } from './replication-stanza.ts';
 import { sanitizedState } from './sanitized.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
@@ -172,11 +173,15 @@ export function storageOf(
     return undefined;
   }
   if (type === 'file') return { kind: 'embedded', type, path };
+  const { raft = RAFT_DEFAULTS } = stanza;
+  // As in Vault, any value of the variable means true.
+  const nonVoter = raft.nonVoter || Boolean(environment['VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER']);
   return {
     kind: 'embedded',
     type,
     path,
     nodeId: environment['VAULT_RAFT_NODE_ID'] || stanza.nodeId?.value || '',
+    raft: { ...raft, nonVoter },
   };
 }
 

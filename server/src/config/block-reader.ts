@@ -8,6 +8,7 @@ import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
 import { type Block, blocks } from '@holdfast/core/base/hcl/blocks';
+import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseDuration } from '@holdfast/core/base/time';
 import { type Findings, type Place, type Placed, placeOf } from './place.ts';
@@ -141,6 +142,22 @@ export class BlockReader {
     } catch (error) {
       if (!(error instanceof HclError)) throw error;
       this.findings.problem(placeOf(this.file, error.position), `${error.message}${this.#where}`);
+      return [];
+    }
+  }
+
+  /** Blocks without labels, which may also be given as one string that holds a JSON array. */
+  blocksOrJson(name: string): readonly (Block & { readonly place: Place })[] {
+    const item = this.#items(name).at(-1);
+    if (item?.value.kind !== 'string') return this.blocks(name, 0);
+    this.#known.set(folded(name), name);
+    const place = this.#placeOf(item);
+    try {
+      const parsed = parseHcl(`{"${name}": ${item.value.value.trim() || '[]'}}`);
+      return blocks(parsed, name, 0).map((block) => ({ ...block, place }));
+    } catch (error) {
+      if (!(error instanceof HclError)) throw error;
+      this.findings.problem(place, `"${name}"${this.#where} must be blocks, or a JSON array of objects`);
       return [];
     }
   }

@@ -4,6 +4,7 @@ import { BACKENDS } from '@holdfast/core/backends';
 import { SAFETY_DEFAULTS } from '@holdfast/core/replication/dr/safety/settings';
 import { withOwnNames } from './assemble.ts';
 import { parseConfig } from './load.ts';
+import { RAFT_DEFAULTS } from './raft-stanza.ts';
 import type { ServerConfig } from './server-config.ts';
 
 const BASE = 'storage "inmem" {}\nlistener "tcp" {\n  tls_disable = true\n}\n';
@@ -269,18 +270,26 @@ test('every storage type of ours is taken, under both names of the stanza', () =
   }
   assert.deepEqual(storage('storage "file" { path = "/d" }'), { kind: 'embedded', type: 'file', path: '/d' });
   const raft = 'storage "raft" {\n path = "/d"\n node_id = "n1"\n}';
-  assert.deepEqual(storage(raft), { kind: 'embedded', type: 'raft', path: '/d', nodeId: 'n1' });
+  assert.deepEqual(storage(raft), {
+    kind: 'embedded',
+    type: 'raft',
+    path: '/d',
+    nodeId: 'n1',
+    raft: RAFT_DEFAULTS,
+  });
   assert.deepEqual(storage(raft, { VAULT_RAFT_PATH: '/e', VAULT_RAFT_NODE_ID: 'n2' }), {
     kind: 'embedded',
     type: 'raft',
     path: '/e',
     nodeId: 'n2',
+    raft: RAFT_DEFAULTS,
   });
   assert.deepEqual(storage('storage "raft" {}', { VAULT_RAFT_PATH: '/e' }), {
     kind: 'embedded',
     type: 'raft',
     path: '/e',
     nodeId: '',
+    raft: RAFT_DEFAULTS,
   });
 });
 
@@ -418,7 +427,7 @@ test('settings of Vault that mean nothing here are accepted with a warning that 
     assert.deepEqual(withLine(line).warnings, [warning], line);
   }
   const raft = read(
-    'storage "raft" {\n path = "/d"\n performance_multiplier = 1\n retry_join { leader_api_addr = "https://a" }\n}\nlistener "tcp" { tls_disable = true }',
+    'storage "raft" {\n path = "/d"\n trailing_logs = 1\n snapshot_threshold = 8\n}\nlistener "tcp" { tls_disable = true }',
   );
   assert.equal(raft.warnings.length, 2);
 });

@@ -5,14 +5,24 @@ import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
 import { type DatabaseStanza, type PostgresqlConfig, readDatabase } from './database-stanza.ts';
 import type { Findings, Place, Placed } from './place.ts';
+import { type RaftSettings, readRaft } from './raft-stanza.ts';
 
 export type MemoryType = 'inmem' | 'inmem_ha' | 'inmem_transactional' | 'inmem_transactional_ha';
 
+/** A lone node uses the embedded engine. A member of a cluster keeps its etcd data in the same directory. */
+export type RaftConfig = {
+  readonly kind: 'embedded';
+  readonly type: 'raft';
+  readonly path: string;
+  /** '' when none is configured. */
+  readonly nodeId: string;
+  readonly raft: RaftSettings;
+};
+
 export type StorageConfig =
   | { readonly kind: 'memory'; readonly type: MemoryType }
-  /** Both of Vault's types for one machine's disk are the same embedded engine here. */
   | { readonly kind: 'embedded'; readonly type: 'file'; readonly path: string }
-  | { readonly kind: 'embedded'; readonly type: 'raft'; readonly path: string; readonly nodeId: string }
+  | RaftConfig
   | PostgresqlConfig;
 
 /** What the stanza says; `path` may still come from the environment. */
@@ -21,6 +31,7 @@ export type StorageStanza = {
   readonly type: MemoryType | 'file' | 'raft' | 'postgresql';
   readonly path: Placed<string> | undefined;
   readonly nodeId: Placed<string> | undefined;
+  readonly raft: RaftSettings | undefined;
   /** Of PostgreSQL, whose address may come from the environment. */
   readonly database: DatabaseStanza | undefined;
   /** Older places of these settings. */
@@ -58,29 +69,6 @@ const VAULTS: ReadonlySet<string> = new Set([
   'zookeeper',
 ]);
 
-const CONSENSUS = 'this node does not take part in multi-node Raft consensus';
-const ENGINE = 'the embedded engine tunes itself';
-
-const RAFT_IGNORED: Readonly<Record<string, string>> = {
-  performance_multiplier: CONSENSUS,
-  trailing_logs: CONSENSUS,
-  snapshot_threshold: ENGINE,
-  snapshot_interval: ENGINE,
-  max_mount_and_namespace_table_entry_size: 'the maximum entry size is fixed',
-  autopilot_reconcile_interval: CONSENSUS,
-  autopilot_update_interval: CONSENSUS,
-  autopilot_upgrade_version: CONSENSUS,
-  autopilot_redundancy_zone: CONSENSUS,
-  retry_join_as_non_voter: CONSENSUS,
-  retry_join: CONSENSUS,
-  raft_wal: ENGINE,
-  wal_write_verification: ENGINE,
-  raft_log_verifier_enabled: ENGINE,
-  raft_log_verification_interval: ENGINE,
-  backend_type: ENGINE,
-  doNotStoreLatestState: ENGINE,
-};
-
 /** Reads the block that stands under `name`. Undefined (and a finding) when its type is not ours. */
 export function readStorage(
   name: string,
@@ -111,17 +99,17 @@ export function readStorage(
   let path: Placed<string> | undefined;
   let nodeId: Placed<string> | undefined;
   const database = type === 'postgresql' ? readDatabase(reader) : undefined;
+  const raft = type === 'raft' ? readRaft(reader) : undefined;
   if (type === 'file' || type === 'raft') path = reader.string('path');
   if (type === 'raft') {
     nodeId = reader.string('node_id');
-    for (const [setting, why] of Object.entries(RAFT_IGNORED)) reader.ignored(setting, why);
     ignoreEntryLimit(reader, 'max_entry_size');
   }
   if (type === 'file')
     reader.ignored('file_permissions', "files are always accessible only to the server's user");
   if (type.startsWith('inmem')) ignoreEntryLimit(reader, 'max_value_size');
   reader.finish();
-  return { ...common, path, nodeId, database };
+  return { ...common, path, nodeId, raft, database };
 }
 
 function ignoreEntryLimit(reader: BlockReader, name: string): void {

@@ -7,6 +7,7 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import type { Head } from '@holdfast/core/ledger/ledger';
 import { openLedger } from '@holdfast/core/ledger/open';
+import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { openStorage } from '../storage/open-storage.ts';
 import { databaseConfig, PostgresqlServer } from '../storage/testing/postgresql-server.ts';
@@ -28,6 +29,7 @@ const embedded = (name: string): StorageConfig => ({
   type: 'raft',
   path: join(folder, name),
   nodeId: 'n',
+  raft: RAFT_DEFAULTS,
 });
 
 /** What a server finds in a storage, after it has written `entries`. */
