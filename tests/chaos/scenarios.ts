@@ -21,7 +21,7 @@ import {
 } from './scenarios/flood.ts';
 import { hostsScenario } from './scenarios/hosts.ts';
 import { killScenario } from './scenarios/kill.ts';
-import { nodesScenario } from './scenarios/nodes.ts';
+import { nodesScenario, raftDebianScenario, raftScenario } from './scenarios/nodes.ts';
 import {
   clientPartitionScenario,
   partitionScenario,
@@ -36,6 +36,8 @@ import { upgradeScenario } from './scenarios/upgrade.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   nodesScenario,
+  raftScenario,
+  raftDebianScenario,
   killScenario,
   switchoverScenario,
   failoverScenario,

@@ -1,80 +1,53 @@
-/** The faults of a cluster on hosts of its own: each kind of machine meets each kind of blow. */
-import { type Cluster, DATABASE_HOSTS, HOSTS, type Machine, NODE_HOSTS } from './cluster.ts';
+/** The faults that any cluster can have, and what the faults of one storage are built from. */
 
-type Mend = () => Promise<void> | void;
+import type { Site } from '../../acceptance/site.ts';
+import { type Cluster, type Machine, NODE_HOSTS, type Role } from './cluster.ts';
 
-export type Fault = {
+type Repair = () => Promise<void> | void;
+
+export type Fault<C extends Cluster> = {
   readonly name: string;
   /** `serving` names the nodes that have to take writes while the fault lasts. */
-  make(cluster: Cluster): Promise<{ readonly serving: readonly string[]; readonly mend: Mend }>;
+  make(cluster: C): Promise<{ readonly serving: readonly string[]; readonly repair: Repair }>;
 };
 
-type Blow = (cluster: Cluster, machine: Machine) => Promise<Mend>;
+export type Injection = (cluster: Cluster, machine: Machine) => Promise<Repair>;
 
-const BLOWS: Readonly<Record<string, Blow>> = {
-  async killed(_, machine) {
-    await machine.kill();
-    return () => machine.start();
-  },
-  async stopped(_, machine) {
-    machine.signal('SIGSTOP');
-    return () => machine.signal('SIGCONT');
-  },
-  'cut off': async (cluster, { host }) => cluster.cut(host, HOSTS),
+export const kill: Injection = async (_, machine) => {
+  await machine.kill();
+  return () => machine.start();
 };
 
-export const FAULTS: readonly Fault[] = [
-  ...Object.entries(BLOWS).flatMap(([how, blow]) => [
-    ofNode('active', how, blow),
-    ofNode('standby', how, blow),
-    ofDatabase('database', how, blow),
-    ofDatabase('replica', how, blow),
-  ]),
-  ofNode('active', 'cut off from the database', async (cluster, { host }) =>
-    cluster.cut(host, DATABASE_HOSTS),
-  ),
-  {
-    name: 'database killed and replaced',
-    async make(cluster) {
-      await cluster.database.kill();
-      await cluster.promote();
-      return { serving: NODE_HOSTS, mend: () => cluster.renewReplica() };
-    },
-  },
-  {
-    name: 'database cut off and replaced',
-    async make(cluster) {
-      const old = cluster.database;
-      const heal = cluster.cut(old.host, HOSTS);
-      await cluster.promote();
-      const mend = async () => {
-        // As Patroni and CloudNativePG do it: a replaced server never comes back as a primary.
-        await old.kill();
-        heal();
-        await cluster.renewReplica();
-      };
-      return { serving: NODE_HOSTS, mend };
-    },
-  },
-];
+export const pause: Injection = async (_, machine) => {
+  machine.signal('SIGSTOP');
+  return () => machine.signal('SIGCONT');
+};
 
-function ofNode(role: 'active' | 'standby', how: string, blow: Blow): Fault {
+/** The three basic faults by name, where `hosts` are all servers. */
+export function injections(hosts: readonly string[]): readonly (readonly [string, Injection])[] {
+  return [
+    ['killed', kill],
+    ['stopped', pause],
+    ['cut off', async (cluster, { host }) => cluster.cut(host, hosts)],
+  ];
+}
+
+/** A fault of one node, during which the two others take writes. */
+export function ofSite<C extends Cluster>(
+  role: Role,
+  how: string,
+  inject: (cluster: C, site: Site) => Promise<Repair>,
+): Fault<C> {
   return {
     name: `${role} ${how}`,
     async make(cluster) {
-      const machine = await cluster[role]();
-      return {
-        serving: NODE_HOSTS.filter((host) => host !== machine.host),
-        mend: await blow(cluster, machine),
-      };
+      const site = await cluster.pick(role);
+      const serving = NODE_HOSTS.filter((host) => host !== site.node.name);
+      return { serving, repair: await inject(cluster, site) };
     },
   };
 }
 
-/** A commit needs both servers, so no node takes writes meanwhile. */
-function ofDatabase(role: 'database' | 'replica', how: string, blow: Blow): Fault {
-  return {
-    name: `${role} ${how}`,
-    make: async (cluster) => ({ serving: [], mend: await blow(cluster, cluster[role]) }),
-  };
+export function ofNode(role: Role, how: string, inject: Injection): Fault<Cluster> {
+  return ofSite(role, how, (cluster, site) => inject(cluster, cluster.machineOf(site)));
 }

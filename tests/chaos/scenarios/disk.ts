@@ -1,39 +1,15 @@
 /** C5, C7: a disk that is full, slow or broken. */
-import { readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
-import { must, needPrograms, needRoot } from '../../../tools/need.ts';
 import { activationToken, inSync, operationToken, put, rejoin } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost, demand } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
+import { empty, fill, smallDisk } from '../small-disk.ts';
 import { withSyncFaults } from '../tool-launch.ts';
 import type { Place, World } from '../world.ts';
-
-/** A file system of `mib` MiB of its own, removed at the end. */
-function smallDisk(world: World, name: string, mib: number): string {
-  needRoot('a small file system is mounted for the data');
-  needPrograms('mount');
-  const path = world.folder(name);
-  must('mount', ['-t', 'tmpfs', '-o', `size=${mib}m,mode=0700`, 'holdfast-chaos', path]);
-  world.after(async () => {
-    must('umount', ['-l', path]);
-  });
-  return path;
-}
-
-const ballast = (place: Place): string => join(place.site.node.dataFolder, '..', 'ballast');
-
-function fill(place: Place, leave: number): void {
-  const { bavail, bsize } = statfsSync(join(place.site.node.dataFolder, '..'));
-  const bytes = Math.max(0, bavail * bsize - leave);
-  writeFileSync(ballast(place), Buffer.alloc(bytes));
-}
-
-function empty(place: Place): void {
-  rmSync(ballast(place), { force: true });
-}
 
 /** Starts again what ended for its disk, now or later: a server may fail at work that was begun before. */
 class Keeper {
@@ -80,8 +56,8 @@ class Keeper {
 async function placesOnSmallDisks(world: World): Promise<{ readonly a: Place; readonly b: Place }> {
   const disks = { a: smallDisk(world, 'disk-a', 64), b: smallDisk(world, 'disk-b', 64) };
   const [a, b] = await Promise.all([
-    world.place('a', { dataFolder: join(disks.a, 'data') }),
-    world.place('b', { dataFolder: join(disks.b, 'data') }),
+    world.place('a', { dataFolder: disks.a }),
+    world.place('b', { dataFolder: disks.b }),
   ]);
   await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   return { a, b };
@@ -133,12 +109,12 @@ export const diskFullScenario: Scenario = {
       const modeNow = async (): Promise<string> => (await place.site.drStatus()).mode;
       const before = await modeNow();
       const modes = new Set([before, mode, ...(mode === 'secondary' ? ['bootstrapping'] : [])]);
-      fill(place, 0);
+      fill(place.site, 0);
       const first = await order().then(
         () => 'done without space',
         () => 'refused',
       );
-      empty(place);
+      empty(place.site);
       world.tally.cycles += 1;
       const restarts = keeper.restarts;
       let strange: string | undefined;
@@ -167,9 +143,9 @@ export const diskFullScenario: Scenario = {
     await keeper.inSync(a, b);
 
     // Steady state: the primary runs out of space under a writer.
-    fill(a, 20_000_000);
+    fill(a.site, 20_000_000);
     const status = await writeUntilRefused(a, `full-${world.seed}`, history);
-    empty(a);
+    empty(a.site);
     if (status !== 500 || !a.site.node.running) demand(['a full disk ended the server']);
     const read = await a.site.call('GET', `secret/data/full-${world.seed}/0`);
     if (read.status !== 200) demand([`a full disk was read with ${read.status}`]);
@@ -179,13 +155,13 @@ export const diskFullScenario: Scenario = {
     await checkNothingLost(world, a.site, history);
 
     // The secondary runs out of space: the primary goes on.
-    fill(b, 1_000_000);
+    fill(b.site, 1_000_000);
     const load = new Load(world, a, history, world.seed, { name: `load-${world.seed}`, clients: 2 }).start();
     await load.reach(30);
     for (let i = 0; i < 10; i++) await put(a.site, `blob-${world.seed}/${i}`, 'y'.repeat(200_000));
     await load.stop();
     if (load.failed > 0) demand([`a full secondary made ${load.failed} writes fail on the primary`]);
-    empty(b);
+    empty(b.site);
     await keeper.inSync(a, b);
     world.tally.cycles += 1;
 
@@ -196,12 +172,12 @@ export const diskFullScenario: Scenario = {
       const path = 'sys/replication/dr/secondary/promote';
       await b.site.must('POST', path, { dr_operation_token }, { token: '' });
     });
-    fill(a, 0);
+    fill(a.site, 0);
     const rejoined = await rejoin(a.site, b.site, 'back').then(
       () => 'done without space',
       () => 'refused',
     );
-    empty(a);
+    empty(a.site);
     world.tally.cycles += 1;
     story.push(`rejoin: ${rejoined}`);
     await keeper.until('a has rejoined', [a, b], async () => {

@@ -1,5 +1,5 @@
 /**
- * C15: nodes and database servers fail under clients of all nodes. A round is one run: new keys, one fault, and a verdict of
+ * C15: nodes, their etcd members and database servers fail under clients of all nodes. A round is one run: new keys, one fault, and a verdict of
  * Porcupine. The rounds go through all faults before one comes again.
  */
 import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
@@ -7,14 +7,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS } from '../../../core/src/base/limits.ts';
-import { needPostgresql } from '../../../tools/need.ts';
+import { needBundledEtcd, needEtcd, needPostgresql } from '../../../tools/need.ts';
 import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
 import { buildChecker, judge } from '../linearizable.ts';
-import type { Lan } from '../namespaces.ts';
 import { Clients } from '../nodes/clients.ts';
-import { Cluster, HOSTS, NODE_HOSTS } from '../nodes/cluster.ts';
-import { FAULTS, type Fault } from '../nodes/faults.ts';
+import { type Cluster, NODE_HOSTS } from '../nodes/cluster.ts';
+import type { Fault } from '../nodes/faults.ts';
+import { HOSTS, PostgresqlCluster } from '../nodes/postgresql-cluster.ts';
+import { POSTGRESQL_FAULTS } from '../nodes/postgresql-faults.ts';
+import { RaftCluster } from '../nodes/raft-cluster.ts';
+import { RAFT_FAULTS } from '../nodes/raft-faults.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world.ts';
 
@@ -23,23 +26,52 @@ export const nodesScenario: Scenario = {
   covers: 'C15 R1 R6 R21 R32',
   about:
     'network namespaces: three nodes, PostgreSQL and its synchronous replica are killed, stopped and cut off (root)',
-  rounds: FAULTS.length,
+  rounds: POSTGRESQL_FAULTS.length,
   async run(world, rounds) {
     // Nothing can be fetched from inside of the network.
     needPostgresql();
     return runInside(world, 'nodes', HOSTS, [buildChecker(world.folder('checker')), String(rounds)]);
   },
-  inside: story,
+  inside: async (world, lan, words) =>
+    story(world, await PostgresqlCluster.start(world, lan), POSTGRESQL_FAULTS, words),
 };
 
-async function story(world: World, lan: Lan, [checker = '', rounds]: readonly string[]): Promise<string> {
-  const cluster = await Cluster.start(world, lan);
+export const raftScenario: Scenario = raftOn('raft', 'the bundled etcd', needBundledEtcd);
+
+export const raftDebianScenario: Scenario = {
+  ...raftOn('raft-debian', "Debian's etcd", needEtcd),
+  onRequest: 'it repeats "raft"',
+};
+
+function raftOn(name: string, which: string, needProgram: () => string): Scenario {
+  return {
+    name,
+    covers: 'C5 C15 R1 R6 R21 R32',
+    about: `network namespaces: three Raft nodes on ${which} are killed, stopped, cut off and left without disk space (root)`,
+    rounds: RAFT_FAULTS.length,
+    run: (world, rounds) =>
+      runInside(world, name, NODE_HOSTS, [
+        buildChecker(world.folder('checker')),
+        String(rounds),
+        needProgram(),
+      ]),
+    inside: async (world, lan, words) =>
+      story(world, await RaftCluster.start(world, lan, words[2] ?? ''), RAFT_FAULTS, words),
+  };
+}
+
+async function story<C extends Cluster>(
+  world: World,
+  cluster: C,
+  faults: readonly Fault<C>[],
+  [checker = '', rounds]: readonly string[],
+): Promise<string> {
   await cluster.settled();
   const history = world.history();
   const runs: Run[] = [];
-  let left: readonly Fault[] = [];
+  let left: readonly Fault<C>[] = [];
   for (let round = 1; round <= Number(rounds); round++) {
-    if (left.length === 0) left = FAULTS;
+    if (left.length === 0) left = faults;
     const fault = world.random.pick(left);
     left = left.filter((other) => other !== fault);
     const clients = new Clients(world, cluster.sites, history, `run-${round}`);
@@ -50,7 +82,7 @@ async function story(world: World, lan: Lan, [checker = '', rounds]: readonly st
     } catch (error) {
       throw new Broken(`run ${round}, ${fault.name}: ${error}; see ${keepEvidence(cluster, clients)}`);
     }
-    runs.push({ fault, clients });
+    runs.push({ fault: fault.name, clients });
     world.tally.cycles += 1;
   }
   // At the very end: a later fault may lose what an earlier run wrote.
@@ -58,19 +90,24 @@ async function story(world: World, lan: Lan, [checker = '', rounds]: readonly st
   return summary(runs);
 }
 
-type Run = { readonly fault: Fault; readonly clients: Clients };
+type Run = { readonly fault: string; readonly clients: Clients };
 
-async function suffer(world: World, cluster: Cluster, clients: Clients, fault: Fault): Promise<void> {
+async function suffer<C extends Cluster>(
+  world: World,
+  cluster: C,
+  clients: Clients,
+  fault: Fault<C>,
+): Promise<void> {
   // Leaves spare connections open, for the reads below.
   await clients.registers.readAll();
   await clients.write(NODE_HOSTS);
-  const { serving, mend } = await fault.make(cluster);
+  const { serving, repair } = await fault.make(cluster);
   // Some faults end within the lease, most outlast it.
   await Promise.all([clients.write(serving), sleep(world.random.between(LEASE_MS / 2, 2 * LEASE_MS))]);
   // These reads begin after the writes of a new active node, and are the first that the old one meets.
   const reads = clients.registers.readAll();
   await sleep(1);
-  await mend();
+  await repair();
   await reads;
   await clients.write(NODE_HOSTS);
   await cluster.settled();
@@ -78,24 +115,24 @@ async function suffer(world: World, cluster: Cluster, clients: Clients, fault: F
 }
 
 /** Gives a folder that outlasts the run, with the history and all logs. */
-function keepEvidence({ sites, database, replica }: Cluster, { registers }: Clients): string {
+function keepEvidence(cluster: Cluster, { registers }: Clients): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-broken-'));
   writeFileSync(join(folder, 'history.json'), JSON.stringify(registers.history));
-  for (const { node } of sites) copyFileSync(node.logFile, join(folder, `${node.name}.log`));
-  for (const { host, server } of [database, replica]) writeFileSync(join(folder, `${host}.log`), server.log);
+  for (const { node } of cluster.sites) copyFileSync(node.logFile, join(folder, `${node.name}.log`));
+  for (const [host, log] of Object.entries(cluster.otherLogs()))
+    writeFileSync(join(folder, `${host}.log`), log);
   return folder;
 }
 
 function summary(runs: readonly Run[]): string {
   const operations = runs.flatMap(({ clients }) => clients.registers.history);
   const unknown = operations.filter(({ fate }) => fate === 'unknown').length;
-  const pauses = FAULTS.flatMap((fault) => {
+  const pauses = [...new Set(runs.map(({ fault }) => fault))].sort().map((fault) => {
     const seconds = runs
       .filter((run) => run.fault === fault)
       .map(({ clients }) => clients.pauseMs / 1000)
       .sort((a, b) => a - b);
-    if (seconds.length === 0) return [];
-    return `${fault.name} ${seconds[seconds.length >> 1]?.toFixed(1)}/${seconds.at(-1)?.toFixed(1)}`;
+    return `${fault} ${seconds[seconds.length >> 1]?.toFixed(1)}/${seconds.at(-1)?.toFixed(1)}`;
   });
   return `${runs.length} linearizable histories of ${operations.length} operations, ${unknown} of unknown fate; seconds without a write (median/longest): ${pauses.join(', ')}`;
 }
