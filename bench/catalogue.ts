@@ -17,6 +17,7 @@ import { mounts } from './measurements/mounts.ts';
 import { oldFolder } from './measurements/old-folder.ts';
 import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
+import { largeRaft, raft } from './measurements/raft.ts';
 import { requests, vault } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
 import { snapshot } from './measurements/snapshot.ts';
@@ -38,6 +39,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'old-folder': oldFolder,
     memory,
     requests,
+    raft,
     certificates,
     mounts,
     'two-cores': twoCores,
@@ -45,7 +47,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'dr-stalls': drStalls,
     snapshot,
   },
-  scale: { 'stored-certs': storedCertificates, tokens, policies, secondaries },
+  scale: { 'stored-certs': storedCertificates, 'large-raft': largeRaft, tokens, policies, secondaries },
   context: { vault, etcd, floors, syncs },
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };
