@@ -37,10 +37,13 @@ export function needRoot(why: string): void {
   if (!isRoot()) throw new Needs(`needs root: ${why}`);
 }
 
+export function isInstalled(program: string): boolean {
+  return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
+}
+
 /** The programs are there, or can be installed with apt by root. */
 export function needPrograms(...programs: readonly string[]): void {
-  const missing = () =>
-    programs.filter((program) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0);
+  const missing = () => programs.filter((program) => !isInstalled(program));
   install(missing(), (program) => PACKAGES[program] ?? program);
   const still = missing();
   if (still.length > 0) {

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
-import type { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import { argumentsOf, type Command, wholeNumber } from '../arguments.ts';
 import { ClusterNode } from '../cluster/node.ts';
 import { ROOT } from '../layers.ts';
+import { createClusterA } from './cluster-a.ts';
 import { addData, drill, failOver, loseNode, rejoin, replicate, setUp, shutDown } from './scenes.ts';
 import { Stage } from './stage.ts';
 
@@ -18,8 +18,8 @@ const COMMAND: Command = {
 Starts two clusters on this machine, enables DR replication, runs a drill, kills the primary, fails over with
 "operator dr failover", rejoins the old primary with "operator dr follow", and cleans up.
 
-  --nodes N  gives cluster A N nodes on a temporary PostgreSQL, and kills its active node first. Needs the Debian or
-             Ubuntu package "postgresql", which is installed when the demo runs as root
+  --nodes N  makes cluster A a Raft cluster of N nodes (3 or more) with auto-unseal, and kills its active node first.
+             Needs etcd on the PATH; on Debian and Ubuntu the demo unpacks the package "etcd-server" if there is none
   --keep     leaves both clusters running, and prints their addresses and credentials
   --help     this text`,
 };
@@ -36,12 +36,10 @@ const count = wholeNumber(COMMAND, 'nodes', many, 1);
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-demo-'));
 const stage = new Stage();
 const nodes: ClusterNode[] = [];
-let database: PostgresqlServer | undefined;
 
 async function cleanUp(): Promise<void> {
   await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
-  await database?.[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -54,20 +52,9 @@ try {
   // Clusters that are kept should serve the Web UI, whose files a server reads when it starts.
   if (keep && !existsSync(join(ROOT, 'web', 'dist', 'index.html'))) await import('../build.ts');
   const started = performance.now();
-  const create = async (name: string, url?: string): Promise<ClusterNode> => {
-    const storage = url === undefined ? {} : { cluster: 'cluster-a', storage: { postgresql: url } };
-    const node = await ClusterNode.create({ name, folder: join(folder, name), ...storage });
-    nodes.push(node);
-    return node;
-  };
-  if (count > 1) {
-    const { PostgresqlServer } = await import('../../server/src/storage/testing/postgresql-server.ts');
-    database = await PostgresqlServer.start();
-  }
-  const a = await create('cluster-a', database?.url());
-  const standbys: ClusterNode[] = [];
-  for (let at = 2; at <= count; at++) standbys.push(await create(`cluster-a-${at}`, database?.url()));
-  const b = await create('cluster-b');
+  const [a, ...standbys] = await createClusterA(folder, count);
+  const b = await ClusterNode.create({ name: 'cluster-b', folder: join(folder, 'cluster-b') });
+  nodes.push(a, ...standbys, b);
   const clusters = await setUp(stage, a, standbys, b);
   const appToken = await addData(stage, clusters);
   await loseNode(stage, clusters);
@@ -87,10 +74,8 @@ try {
     console.log(`     bin/holdfast operator dr status`);
     for (const node of [b, a]) console.log(`     Web UI:      ${node.address}/ui/   # ${node.name}`);
     console.log(`     unseal keys: ${clusters.keys.join(' ')}`);
-    // The database lives as long as this process.
-    const end = `kill ${nodes.map((node) => node.pid).join(' ')}; rm -r ${folder}`;
-    console.log(`     to stop:     ${database === undefined ? end : 'Ctrl+C'}`);
-    if (database === undefined) for (const node of nodes) node.release();
+    console.log(`     to stop:     kill ${nodes.map((node) => node.pid).join(' ')}; rm -r ${folder}`);
+    for (const node of nodes) node.release();
   } else {
     await cleanUp();
   }
@@ -98,6 +83,5 @@ try {
   console.error(`\ndemo: ${messageOf(failure)}`);
   console.error(`demo: logs of both clusters are kept in ${folder}`);
   await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
-  await database?.[Symbol.asyncDispose]();
   process.exitCode = 1;
 }

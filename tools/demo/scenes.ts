@@ -14,7 +14,7 @@ export type Clusters = {
   standbys: readonly ClusterNode[];
   readonly b: ClusterNode;
   readonly rootToken: string;
-  /** Unseal keys of cluster A, which become those of the whole replication set. */
+  /** Unseal or recovery keys of cluster A, which become those of the whole replication set. */
   readonly keys: readonly string[];
   /** Valid until cluster B becomes a DR secondary. */
   readonly rootTokenB: string;
@@ -57,6 +57,36 @@ async function initialize(stage: Stage, node: ClusterNode): Promise<{ keys: stri
   return { keys: init.unseal_keys_b64, rootToken: init.root_token };
 }
 
+/** Cluster A with auto-unseal: the other nodes join and unseal by themselves. */
+async function formCluster(stage: Stage, a: ClusterNode, count: number) {
+  const shares = ['-recovery-shares=5', `-recovery-threshold=${KEY_THRESHOLD}`];
+  const init = await stage.json(a, ['operator', 'init', '-format=json', ...shares]);
+  const token: string = init.root_token;
+  stage.say('Cluster A has an auto seal. Its other nodes join by retry_join, and nobody unseals them.');
+  await stage.measure('cluster formation', `from the init until ${count} nodes vote`, () =>
+    until(`${count} nodes vote`, async () => {
+      const { json } = await a.call('GET', 'sys/storage/raft/configuration', undefined, { token });
+      return json.data?.config.servers.filter(({ voter }: AnyJson) => voter).length === count;
+    }),
+  );
+  await stage.cli(a, ['operator', 'raft', 'list-peers'], { token });
+  return { keys: init.recovery_keys_b64 as string[], rootToken: token };
+}
+
+async function autoUnsealed(node: ClusterNode): Promise<void> {
+  await until(
+    `${node.name} unseals itself`,
+    async () => !(await node.call('GET', 'sys/seal-status')).json.sealed,
+  );
+}
+
+async function activeOf(nodes: readonly ClusterNode[]): Promise<ClusterNode> {
+  return until('a node is active', async () => {
+    for (const node of nodes) if ((await node.call('GET', 'sys/leader')).json.is_self === true) return node;
+    return undefined;
+  });
+}
+
 async function unseal(stage: Stage, node: ClusterNode, keys: readonly string[]): Promise<void> {
   for (const [at, stdin] of keys.slice(0, KEY_THRESHOLD).entries()) {
     const comment = `key share ${at + 1} of ${KEY_THRESHOLD}`;
@@ -69,7 +99,7 @@ function withKeyShares(keys: readonly string[]) {
   return { stdin: keys.slice(0, KEY_THRESHOLD).join('\n'), comment: `asks for ${KEY_THRESHOLD} key shares` };
 }
 
-/** `standbys` share the storage of `a`. */
+/** `standbys` join `a`. */
 export async function setUp(
   stage: Stage,
   a: ClusterNode,
@@ -80,8 +110,9 @@ export async function setUp(
   const nodes = [a, ...standbys, b];
   await Promise.all(nodes.map((node) => node.start()));
   for (const node of nodes) stage.say(`${node.name} listens on ${node.address}`);
-  const first = await initialize(stage, a);
-  for (const node of standbys) await unseal(stage, node, first.keys);
+  const first = await (standbys.length > 0
+    ? formCluster(stage, a, 1 + standbys.length)
+    : initialize(stage, a));
   const second = await initialize(stage, b);
   return { a, standbys, b, ...first, rootTokenB: second.rootToken };
 }
@@ -108,11 +139,10 @@ export async function addData(stage: Stage, { a, rootToken: token }: Clusters): 
 
 /** The active node dies while a client writes through a standby node. Does nothing in a cluster of one node. */
 export async function loseNode(stage: Stage, clusters: Clusters): Promise<void> {
-  const { a: lost, standbys, rootToken: token, keys } = clusters;
+  const { a: lost, standbys, rootToken: token } = clusters;
   const [standby] = standbys;
   if (standby === undefined) return;
   stage.scene('Kill the active node of cluster A (SIGKILL): a standby node takes over automatically');
-  await stage.cli(standby, ['operator', 'members'], { token });
   const acknowledged: number[] = [];
   let value = 0;
   const write = async (): Promise<boolean> => {
@@ -128,14 +158,11 @@ export async function loseNode(stage: Stage, clusters: Clusters): Promise<void> 
   );
   await verifySecrets(standby, token, 'node', acknowledged);
   stage.say(
-    `All ${acknowledged.length} acknowledged writes are there. The killed node returns as a standby node.`,
+    `All ${acknowledged.length} acknowledged writes are there. The killed node restarts and unseals itself.`,
   );
   await lost.start();
-  await unseal(stage, lost, keys);
-  const active = await until('a standby node is active', async () => {
-    for (const node of standbys) if ((await node.call('GET', 'sys/health')).status === 200) return node;
-    return undefined;
-  });
+  await autoUnsealed(lost);
+  const active = await activeOf(standbys);
   clusters.a = active;
   clusters.standbys = [lost, ...standbys.filter((node) => node !== active)];
 }
@@ -229,10 +256,9 @@ export async function rejoin(
   { a, standbys, b, keys, rootToken: token }: Clusters,
 ): Promise<void> {
   stage.scene('Restart cluster A and rejoin it as a DR secondary, without a wipe');
-  for (const node of [a, ...standbys]) {
-    await node.start();
-    await unseal(stage, node, keys);
-  }
+  const nodes = [a, ...standbys];
+  await Promise.all(nodes.map((node) => node.start()));
+  await (standbys.length > 0 ? Promise.all(nodes.map(autoUnsealed)) : unseal(stage, a, keys));
   await until('cluster A is fenced', async () => (await drStatus(a)).role === 'fenced');
   stage.say(
     'Cluster A has learned of the promotion and is fenced: it refuses clients, which prevents split brain.',
