@@ -29,7 +29,7 @@ import { ROOT } from '../tools/layers.ts';
 import { needPrograms } from '../tools/need.ts';
 import { AS_IN_REPOSITORY, FLAT } from './manual.ts';
 import { origin } from './origin.ts';
-import { bareEnvironment, ended, failOver, type User } from './testing/failover.ts';
+import { bareEnvironment, ended, failOver, formCluster, type User } from './testing/failover.ts';
 import { buildImage } from './testing/image.ts';
 import { checkManual } from './testing/installed-manual.ts';
 
@@ -144,7 +144,9 @@ test('the archive runs where it is unpacked, without anything else', async () =>
   checkManual(`${home}/holdfast-${version}`, AS_IN_REPOSITORY);
   const program = `${home}/holdfast-${version}/bin/holdfast`;
   mkdirSync(`${home}/data`);
-  await failOver({ command: [program], root: '', folder: `${home}/data`, user: NOBODY, as: NOBODY });
+  const installed = { command: [program], root: '', folder: `${home}/data`, user: NOBODY, as: NOBODY };
+  await failOver(installed);
+  await formCluster(installed);
 });
 
 function archive(): string {
@@ -188,6 +190,7 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
   const command = ['chroot', '--userspec=holdfast:holdfast', root, '/usr/bin/holdfast'];
   mkdirSync(`${root}/srv/data`);
   await failOver({ command, root, folder: '/srv/data', user });
+  await formCluster({ command, root, folder: '/srv/data', user });
 
   // The settings start as they come; only the port is another, which the machine may use.
   const port = await freePort();
@@ -238,7 +241,9 @@ test('the container image is built from its recipe and used like that of Vault',
   const { root, user } = image;
   checkManual(`${root}/opt/holdfast-${version}`, AS_IN_REPOSITORY);
   const as = ['chroot', `--userspec=${user.uid}:${user.gid}`, root];
-  await failOver({ command: [...as, ...image.entrypoint, 'vault'], root, folder: '/vault/file', user });
+  const installed = { command: [...as, ...image.entrypoint, 'vault'], root, folder: '/vault/file', user };
+  await failOver(installed);
+  await formCluster(installed);
 
   const [port, otherPort] = [await freePort(), await freePort()];
   const settings = {

@@ -38,6 +38,25 @@ export function bareEnvironment(home: string): NodeJS.ProcessEnv {
   return { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: home };
 }
 
+/** Fails unless a second node joins the first, with nothing installed but the program. */
+export async function formCluster(installed: Installed): Promise<void> {
+  const servers: ChildProcess[] = [];
+  try {
+    const first = await startServer(installed, 'first', servers);
+    const second = { address: await launch(installed, 'second', servers), token: '' };
+    await run(installed, second, ['operator', 'raft', 'join', first.address]);
+    await run(installed, second, ['operator', 'unseal', first.key]);
+    await until('both nodes vote', async () => {
+      const headers = { 'x-vault-token': first.token };
+      const answer = await fetch(`${first.address}/v1/sys/storage/raft/configuration`, { headers });
+      const { data } = (await answer.json()) as AnyJson;
+      return data?.config.servers.filter(({ voter }: AnyJson) => voter).length === 2;
+    });
+  } finally {
+    await Promise.all(servers.map(ended));
+  }
+}
+
 /** Fails unless the data of a lost cluster is served by its standby. */
 export async function failOver(installed: Installed): Promise<void> {
   const servers: ChildProcess[] = [];
@@ -77,7 +96,8 @@ export async function failOver(installed: Installed): Promise<void> {
   }
 }
 
-async function startServer(installed: Installed, name: string, servers: ChildProcess[]): Promise<Server> {
+/** Starts a server that is not initialized, and returns its address. */
+async function launch(installed: Installed, name: string, servers: ChildProcess[]): Promise<string> {
   const folder = join(installed.folder, name);
   const outside = `${installed.root}${folder}`;
   mkdirSync(outside, { recursive: true });
@@ -101,6 +121,12 @@ async function startServer(installed: Installed, name: string, servers: ChildPro
       () => false,
     );
   });
+  return address;
+}
+
+async function startServer(installed: Installed, name: string, servers: ChildProcess[]): Promise<Server> {
+  const address = await launch(installed, name, servers);
+  const child = servers.at(-1) as ChildProcess;
   const nobody = { address, token: '' };
   const made = JSON.parse(
     await run(installed, nobody, ['operator', 'init', '-format=json', '-key-shares=1', '-key-threshold=1']),

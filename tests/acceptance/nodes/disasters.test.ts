@@ -1,0 +1,110 @@
+/**
+ * Two Raft clusters of three nodes with different seals, set up by the genuine `vault` command. They lose a node, then a site,
+ * then the survivor's key service.
+ */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
+import { needBundledEtcd, needVault } from '../../../tools/need.ts';
+import { inSync, type Site, startSite } from '../site.ts';
+import { becomesUnsealed, hasVoters, type RaftSites, sealStatus, startRaftNodes } from './raft-cluster.ts';
+
+const VAULT = needVault();
+
+async function vault(site: Site, ...args: readonly string[]): Promise<AnyJson> {
+  const env = { ...site.node.clientEnv(site.rootToken), VAULT_FORMAT: 'json' };
+  const { stdout } = await promisify(execFile)(VAULT, args, { env });
+  return stdout.startsWith('{') ? JSON.parse(stdout) : stdout;
+}
+
+/** Initializes the first node. The others join and unseal by themselves. */
+async function form(cluster: RaftSites): Promise<void> {
+  const first = cluster.sites[0] as Site;
+  const init = await vault(first, 'operator', 'init', '-recovery-shares=3', '-recovery-threshold=2');
+  for (const site of cluster.sites)
+    Object.assign(site, { keys: init.recovery_keys_b64, rootToken: init.root_token });
+  await hasVoters(cluster, 3);
+  await Promise.all(cluster.sites.map(becomesUnsealed));
+}
+
+async function operationToken(site: Site): Promise<string> {
+  const ceremony = ['operator', 'generate-root', '-dr-token'];
+  const { nonce, otp } = await vault(site, ...ceremony, '-init');
+  let encoded = '';
+  for (const key of site.keys.slice(0, 2))
+    encoded = (await vault(site, ...ceremony, `-nonce=${nonce}`, key)).encoded_token;
+  return (await vault(site, ...ceremony, `-decode=${encoded}`, `-otp=${otp}`)).token;
+}
+
+test('the data survives the loss of a node, a site and a key service; only the last needs key holders', async (t) => {
+  const service = await startSite(t, 'key-service');
+  await service.must('POST', 'sys/mounts/transit', { type: 'transit' });
+  await service.must('POST', 'transit/keys/unseal', {});
+  const staticSeal = `seal "static" {\ncurrent_key_id = "one"\ncurrent_key = "${randomBytes(32).toString('hex')}"\n}`;
+  const transitSeal = `seal "transit" {
+    address     = "${service.node.address}"
+    tls_ca_cert = "${service.node.tls.caFile}"
+    token       = "${service.rootToken}"
+    mount_path  = "transit/"
+    key_name    = "unseal"
+  }`;
+  const a = await startRaftNodes(t, 'a', 3, { node: () => ({ extraConfig: staticSeal }) });
+  const b = await startRaftNodes(t, 'b', 3, {
+    etcd: needBundledEtcd(),
+    node: () => ({ extraConfig: transitSeal }),
+  });
+  await Promise.all([a, b].map(form));
+
+  const primary = await a.active();
+  await vault(primary, 'secrets', 'enable', '-path=secret', 'kv-v2');
+  await vault(primary, 'write', '-f', 'sys/replication/dr/primary/enable');
+  const { wrap_info } = await vault(primary, 'write', 'sys/replication/dr/primary/secondary-token', 'id=b');
+  const enable = [`token=${wrap_info.token}`, `ca_file=${primary.node.tls.caFile}`];
+  await vault(await b.active(), 'write', 'sys/replication/dr/secondary/enable', ...enable);
+  for (const site of b.sites) Object.assign(site, { keys: primary.keys, rootToken: primary.rootToken });
+
+  const written: string[] = [];
+  /** Reads all earlier secrets, and writes another. */
+  const hasAll = async (site: Site, next: string): Promise<void> => {
+    for (const name of written)
+      assert.equal((await vault(site, 'read', `secret/data/${name}`)).data.data.after, name);
+    await vault(site, 'kv', 'put', '-mount=secret', next, `after=${next}`);
+    written.push(next);
+  };
+  const secondary = () =>
+    until('cluster b has an active node', async () => {
+      for (const site of b.sites) if ((await site.call('GET', 'sys/leader')).json.is_self) return site;
+      return undefined;
+    });
+  await hasAll(primary, 'set-up');
+
+  await primary.node.stop('SIGKILL');
+  await hasAll(await a.active(), 'node');
+  await inSync(await a.active(), await secondary());
+
+  await Promise.all(a.sites.map(({ node }) => node.stop('SIGKILL')));
+  const promoted = await secondary();
+  await vault(
+    promoted,
+    'write',
+    'sys/replication/dr/secondary/promote',
+    `dr_operation_token=${await operationToken(promoted)}`,
+  );
+  await hasAll(await b.active(), 'site');
+  await Promise.all(b.sites.map(becomesUnsealed));
+
+  await Promise.all([service, ...b.sites].map(({ node }) => node.stop('SIGKILL')));
+  await Promise.all(b.sites.map(({ node }) => node.start()));
+  for (const site of b.sites) {
+    assert.equal((await sealStatus(site)).sealed, true);
+    for (const key of site.keys.slice(0, 2))
+      await vault(site, 'write', 'sys/unseal', `key=${key}`, 'recover=true');
+    await becomesUnsealed(site);
+  }
+  await hasAll(await b.active(), 'key-service');
+  await hasVoters(b, 3);
+});
