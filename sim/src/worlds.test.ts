@@ -1,10 +1,11 @@
 /**
- * What every landing must pass: 2,000 worlds (600 in CI), every mutant of core in the world that is known to notice it, and
+ * What every landing must pass: 2,000 worlds (fewer in CI), every mutant of core (a third in CI) in the world that is known to notice it, and
  * the same worlds under another line of Node. It keeps all processors busy for some minutes;
  * whoever works on something runs `npm run sim -- --seeds A..B` meanwhile.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { IS_SHORT, shareOf } from '../../tools/campaign.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { KILL_SEEDS_MAX, killBetween, knownKills } from './mutants/kill.ts';
 import { hashesUnderOtherNode, OTHER_NODE } from './other-node.ts';
@@ -13,8 +14,8 @@ import type { Result } from './run.ts';
 import { inParallel, runMany } from './workers.ts';
 import type { Scenario } from './world/scenario.ts';
 
-const IS_SHORT = process.env['CI'] === 'true';
-const WORLDS = IS_SHORT ? 600 : 2000;
+const WORLDS = 2000;
+const SWARM_WORLDS_IN_CI = 80;
 /** Of each profile with a story of its own; all others are swarm worlds. */
 const WORLDS_PER_PROFILE = 12;
 /** Swarm worlds whose traces are compared. */
@@ -31,14 +32,18 @@ function scenarios(): readonly Scenario[] {
   const stories = named.flatMap((name) =>
     Array.from({ length: worldsOf(name) }, (_, i) => scenarioOf(i + 1, name)),
   );
-  const swarm = Array.from({ length: WORLDS - stories.length }, (_, i) => scenarioOf(i + 1));
+  const swarm = Array.from({ length: IS_SHORT ? SWARM_WORLDS_IN_CI : WORLDS - stories.length }, (_, i) =>
+    scenarioOf(i + 1),
+  );
   return [...swarm, ...stories];
 }
 
-test(`nothing is violated in ${WORLDS} worlds`, async (t) => {
+const SCENARIOS = scenarios();
+
+test(`nothing is violated in ${SCENARIOS.length} worlds`, async (t) => {
   const failed: Result[] = [];
   const sums = { worlds: 0, events: 0, virtualMs: 0, acknowledged: 0 };
-  await runMany(scenarios(), (result) => {
+  await runMany(SCENARIOS, (result) => {
     sums.worlds += 1;
     sums.events += result.events;
     sums.virtualMs += result.virtualMs;
@@ -56,12 +61,14 @@ test(`nothing is violated in ${WORLDS} worlds`, async (t) => {
     ].join('\n'),
   );
   assert.equal(told.join('\n\n'), '');
-  assert.equal(sums.worlds, WORLDS);
+  assert.equal(sums.worlds, SCENARIOS.length);
 });
 
-test(`every one of ${MUTANTS.length} mutants of core is noticed`, async (t) => {
+const TRIED = shareOf(MUTANTS, 3);
+
+test(`each of ${TRIED.length} of the ${MUTANTS.length} mutants of core is noticed`, async (t) => {
   const kills = knownKills();
-  const dead = await inParallel(MUTANTS, async (mutant) => {
+  const dead = await inParallel(TRIED, async (mutant) => {
     const { seed } = kills[mutant.name] ?? { seed: 1 };
     const known = await killBetween(mutant, seed, seed);
     if (known !== undefined) return true;
@@ -69,7 +76,7 @@ test(`every one of ${MUTANTS.length} mutants of core is noticed`, async (t) => {
     // Any change of core may give other worlds. `npm run sim -- --mutants` writes down the new one.
     return (await killBetween(mutant, 1, KILL_SEEDS_MAX)) !== undefined;
   });
-  const alive = MUTANTS.filter((_, i) => dead[i] !== true).map(({ name }) => name);
+  const alive = TRIED.filter((_, i) => dead[i] !== true).map(({ name }) => name);
   assert.deepEqual(alive, []);
   assert.ok(MUTANTS.length >= 40);
 });

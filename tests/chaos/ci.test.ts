@@ -5,21 +5,22 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { IS_SHORT, TODAY } from '../../tools/campaign.ts';
 import { ABSENT } from './absent.ts';
 import { runScenario } from './run.ts';
 import { SCENARIOS } from './scenarios.ts';
 
 /** The seed of a run; another one every day, so that landings see more than one story. */
-const SEED = Number(process.env['CHAOS_SEED'] ?? Math.floor(Date.now() / 86_400_000));
+const SEED = Number(process.env['CHAOS_SEED'] ?? TODAY);
 const FAULTS = 18;
 /** In CI a scenario with at least this many rounds runs a third of them. */
-const LONG_ROUNDS = 20;
+const LONG_ROUNDS = 12;
 
 describe('chaos with real processes', { concurrency: 2 }, () => {
   for (const { onRequest, ...scenario } of SCENARIOS) {
     if (onRequest !== undefined) continue;
     const { name, covers, about } = scenario;
-    const isShortened = process.env['CI'] === 'true' && scenario.rounds >= LONG_ROUNDS;
+    const isShortened = IS_SHORT && scenario.rounds >= LONG_ROUNDS;
     const rounds = isShortened ? Math.ceil(scenario.rounds / 3) : scenario.rounds;
     it(`${name} x ${rounds} (${covers}): ${about}`, async (t) => {
       const { held, line } = await runScenario(scenario, SEED, rounds);

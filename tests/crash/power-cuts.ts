@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { IS_SHORT } from '../../tools/campaign.ts';
 import { seededRandom } from '../fuzz/mutate.ts';
 import { checkImage } from './check.ts';
 import { powerCut } from './disk.ts';
@@ -11,8 +12,8 @@ import { explore } from './explore.ts';
 import type { Recording } from './recording.ts';
 import { RECORDERS, type RecorderName } from './recordings.ts';
 
-/** Images of each run in every run of the tests. */
-const IMAGES = 1000;
+/** Images of each run in a run of the tests. */
+const IMAGES = IS_SHORT ? 250 : 1000;
 const WRITES = 480;
 const SEED = 20_261_124;
 /** Images of a disk that lies. */

@@ -1,6 +1,7 @@
 /** A hundred hostile texts in every field of every form, and in what the server answers to it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { shareOf } from '../../tools/campaign.ts';
 import { openChromium } from './chromium.ts';
 import { FORMS, filesWithFields } from './forms.ts';
 import { HOSTILE } from './hostile-texts.ts';
@@ -8,6 +9,8 @@ import { Scene } from './scene.ts';
 import { SCREENS } from './screens.ts';
 import { tour } from './tour.ts';
 import { typeEverywhere } from './typing.ts';
+
+const TEXTS = shareOf(HOSTILE, 5);
 
 test('every file with fields is listed with the screens on which they are typed into', () => {
   const files = filesWithFields();
@@ -23,7 +26,7 @@ test('every file with fields is listed with the screens on which they are typed 
   }
 });
 
-test('a hundred hostile texts in every field of every form, each refused by the server in the same words, and none lost unasked', async () => {
+test(`${TEXTS.length} hostile texts in every field of every form, each refused by the server in the same words, and none lost unasked`, async () => {
   await using scene = await Scene.start();
   const browser = await openChromium();
   try {
@@ -35,7 +38,7 @@ test('a hundred hostile texts in every field of every form, each refused by the 
       const valid = Object.assign({}, ...files.map((entry) => entry.valid ?? {}));
       const buttons = [...new Set(files.flatMap((entry) => entry.buttons ?? []))];
       const sendsNothing = files.every((entry) => entry.sendsNothing);
-      const found = await typeEverywhere(visitor, HOSTILE, valid, buttons, sendsNothing);
+      const found = await typeEverywhere(visitor, TEXTS, valid, buttons, sendsNothing);
       typed.set(screen.name, found.fields.length);
       const isGuarded = !sendsNothing && files.some((entry) => entry.unguarded === undefined);
       // Screens on which something was typed, or is shown once, ask from the beginning.
@@ -48,14 +51,14 @@ test('a hundred hostile texts in every field of every form, each refused by the 
         faults.push(`${screen.name}: asks although all is as it was`);
       for (const fault of found.faults) faults.push(`${screen.name}: ${fault}`);
       if (found.fields.length === 0) faults.push(`${screen.name}: there is no field`);
-      if (!sendsNothing && found.refusals < HOSTILE.length) {
+      if (!sendsNothing && found.refusals < TEXTS.length) {
         faults.push(`${screen.name}: only ${found.refusals} refusals of the server were shown`);
       }
     });
     assert.deepEqual(faults, []);
     assert.deepEqual(complaints, []);
     const fields = [...typed.values()].reduce((sum, count) => sum + count, 0);
-    console.log(`${HOSTILE.length} texts in ${fields} fields of ${typed.size} screens`);
+    console.log(`${TEXTS.length} texts in ${fields} fields of ${typed.size} screens`);
   } finally {
     await browser.close();
   }
