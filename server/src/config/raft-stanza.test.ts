@@ -42,7 +42,7 @@ test('retry_join means the same as blocks, as a list, as a JSON string and in a 
 });
 
 test('auto_join has a scheme, a port and TLS settings', () => {
-  const query = 'provider=k8s label_selector=app=vault';
+  const query = 'provider=k8s namespace=vault';
   const { retryJoin } = raftOf(
     read(`retry_join { auto_join = "${query}" }
       retry_join {

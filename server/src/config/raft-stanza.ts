@@ -1,6 +1,8 @@
 /** The settings of `storage "raft"` that concern its cluster. */
 import { certificatesPem } from '@holdfast/api/pem';
+import { messageOf } from '@holdfast/api/values';
 import { AUTO_JOIN_DEFAULTS, type JoinTarget, type JoinTls } from '@holdfast/core/ha/join-target';
+import { parseAutoJoin } from '../raft/discovery/auto-join.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Findings, Place, Placed } from './place.ts';
 
@@ -77,7 +79,9 @@ function readTarget(block: BlockReader, place: Place): JoinTarget | undefined {
   const port = block.int('auto_join_port', 0, 65_535)?.value || AUTO_JOIN_DEFAULTS.port;
   const tls = readTls(block, place);
   if (query !== undefined && address === undefined) {
-    return { kind: 'discovery', query: query.value, scheme, port, tls };
+    return isValidQuery(query, findings)
+      ? { kind: 'discovery', query: query.value, scheme, port, tls }
+      : undefined;
   }
   if (address === undefined || query !== undefined) {
     findings.restriction(place, '"retry_join" needs exactly one of "leader_api_addr" and "auto_join"');
@@ -87,6 +91,16 @@ function readTarget(block: BlockReader, place: Place): JoinTarget | undefined {
   if (origin !== undefined) return { kind: 'address', address: origin, tls };
   findings.restriction(address.place, '"leader_api_addr" must be a URL such as "https://vault-1:8200"');
   return undefined;
+}
+
+function isValidQuery(query: Placed<string>, findings: Findings): boolean {
+  try {
+    parseAutoJoin(query.value);
+    return true;
+  } catch (error) {
+    findings.restriction(query.place, `"auto_join": ${messageOf(error)}`);
+    return false;
+  }
 }
 
 function readTls(block: BlockReader, place: Place): JoinTls {

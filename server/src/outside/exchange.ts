@@ -23,6 +23,10 @@ export type Exchange = {
   readonly replyBytesMax: number;
   /** Uses no proxy: the clusters of a replication set reach each other directly. */
   readonly isDirect?: boolean;
+  /** The address is from the server's own configuration, not from a client, so it may be link-local. */
+  readonly isConfigured?: boolean;
+  /** A unix socket to dial in place of the URL's host. */
+  readonly socketPath?: string | undefined;
 };
 
 let product: string | undefined;
@@ -51,7 +55,7 @@ function serverProxyFor(url: URL, tls: ConnectionOptions | undefined): ProxyRout
 /** Follows no redirect. Throws Fault, whose cause is the error of the connection. */
 export async function exchange(question: Exchange, signal: Signal): Promise<HttpReply> {
   const { method, url, body, tls } = question;
-  const hostname = hostOf(url);
+  const hostname = question.isConfigured ? url.hostname.replace(/^\[|\]$/g, '') : hostOf(url);
   const isSecure = url.protocol === 'https:';
   const headers = {
     'user-agent': userAgent(),
@@ -73,7 +77,13 @@ export async function exchange(question: Exchange, signal: Signal): Promise<Http
       // Said here too: an environment variable (NODE_TLS_REJECT_UNAUTHORIZED) must not decide it.
       ...(isSecure && { rejectUnauthorized: true, ...tls }),
       ...(proxy === undefined
-        ? { path: url.pathname + url.search, headers, agent: false, lookup: checkedLookup }
+        ? {
+            path: url.pathname + url.search,
+            headers,
+            agent: false,
+            socketPath: question.socketPath,
+            lookup: question.isConfigured ? undefined : checkedLookup,
+          }
         : { ...proxiedOptions(proxy.url, url, headers, ending.signal), agent: proxyAgent(proxy, isSecure) }),
     };
     response = await new Promise<IncomingMessage>((resolve, reject) =>

@@ -1,0 +1,84 @@
+/** The value of `auto_join`: a provider of go-discover and its settings. */
+import { parseBool } from '@holdfast/api/values';
+import { didYouMean } from '@holdfast/core/base/suggest';
+import { AutoJoinError, parsePairs } from './pairs.ts';
+
+const SETTINGS = {
+  k8s: ['kubeconfig', 'namespace', 'label_selector', 'field_selector', 'host_network'],
+  aws: [
+    ...['region', 'tag_key', 'tag_value', 'addr_type', 'service', 'endpoint'],
+    ...['access_key_id', 'secret_access_key', 'session_token'],
+  ],
+  gce: ['project_name', 'zone_pattern', 'tag_value', 'label_key', 'label_value', 'credentials_file'],
+  azure: [
+    ...['tenant_id', 'client_id', 'secret_access_key', 'subscription_id'],
+    ...['tag_name', 'tag_value', 'resource_group', 'vm_scale_set'],
+  ],
+} as const;
+
+type Provider = keyof typeof SETTINGS;
+
+/** A setting that is not given is ''. */
+export type Query<P extends Provider> = { readonly provider: P } & {
+  readonly [Name in (typeof SETTINGS)[P][number]]: string;
+};
+
+export type AutoJoin = { [P in Provider]: Query<P> }[Provider];
+
+const USE_ADDRESSES = 'list the nodes, or their load balancer, in "leader_api_addr"';
+
+/** Throws AutoJoinError, whose message holds no secret. Unknown keys are ignored as in Vault, unless they look like a typo. */
+export function parseAutoJoin(text: string): AutoJoin {
+  const pairs = parsePairs(text);
+  const provider = pairs.get('provider') ?? '';
+  if (!isProvider(provider)) {
+    const what = provider === '' ? 'no provider is given' : `provider "${provider}" is not supported`;
+    throw new AutoJoinError(`${what}: use one of ${Object.keys(SETTINGS).join(', ')}, or ${USE_ADDRESSES}`);
+  }
+  const known: readonly string[] = SETTINGS[provider];
+  for (const [index, key] of [...pairs.keys()].entries()) {
+    const hint = key === 'provider' || known.includes(key) ? '' : didYouMean(key, known);
+    if (hint !== '') throw new AutoJoinError(`pair ${index + 1} has an unknown key${hint}`);
+  }
+  // The compiler cannot see that these are the names of this provider.
+  const query = Object.fromEntries(
+    ['provider', ...known].map((name) => [name, pairs.get(name) ?? '']),
+  ) as AutoJoin;
+  const mistake = mistakeIn(query);
+  if (mistake !== undefined) throw new AutoJoinError(mistake);
+  return query;
+}
+
+function isProvider(name: string): name is Provider {
+  return Object.hasOwn(SETTINGS, name);
+}
+
+function mistakeIn(query: AutoJoin): string | undefined {
+  switch (query.provider) {
+    case 'k8s':
+      return parseBool(query.host_network || 'false') === undefined
+        ? 'host_network must be true or false'
+        : undefined;
+    case 'aws':
+      if (query.service === 'ecs') return `service=ecs is not supported: ${USE_ADDRESSES}`;
+      if (query.endpoint !== '' && !/^https?:$/.test(URL.parse(query.endpoint)?.protocol ?? '')) {
+        return 'endpoint must be a URL such as https://ec2.eu-central-1.amazonaws.com';
+      }
+      if ((query.access_key_id === '') !== (query.secret_access_key === '')) {
+        return 'provider aws needs both access_key_id and secret_access_key, or neither';
+      }
+      return query.tag_key === '' ? 'provider aws needs tag_key and tag_value' : undefined;
+    case 'gce':
+      return (query.label_key === '') !== (query.label_value === '') ||
+        query.tag_value + query.label_key === ''
+        ? 'provider gce needs tag_value, or label_key and label_value'
+        : undefined;
+    case 'azure': {
+      const given = [query.tag_name, query.tag_value, query.resource_group, query.vm_scale_set].map(Boolean);
+      const [name, value, group, scaleSet] = given;
+      return name === value && group === scaleSet && name !== group
+        ? undefined
+        : 'provider azure needs either tag_name and tag_value, or resource_group and vm_scale_set';
+    }
+  }
+}
