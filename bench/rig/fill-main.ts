@@ -11,7 +11,7 @@ import { loadSettings } from '@holdfast/core/engines/kv-v2/settings';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { mountPrefix } from '@holdfast/core/mounts/mount';
 import { findMount } from '@holdfast/core/mounts/table';
-import { ShamirSeal } from '@holdfast/core/seal/shamir-seal';
+import { Seal } from '@holdfast/core/seal/seal';
 import { openLevelEngine } from '@holdfast/server/storage/level';
 import { DATABASE_FOLDER } from '@holdfast/server/storage/open-storage';
 import { certificateModel } from './certificate-model.ts';
@@ -31,7 +31,7 @@ const ledger = await openLedger(engine, await engine.acquire(), env);
 const barrier = createBarrier(ledger, env);
 const nothing = async () => undefined;
 const hooks = { prepare: nothing, createRootToken: async () => '', unsealed: nothing, sealing: nothing };
-const seal = new ShamirSeal(barrier, env, hooks);
+const seal = new Seal(barrier, env, hooks);
 await seal.unseal(Uint8Array.from(Buffer.from(share, 'hex')));
 
 const found = await barrier.read((tx) => findMount(tx, secretPath(0)));

@@ -29,7 +29,7 @@ import { sealHooks } from './node/seal-hooks.ts';
 import { createReplication } from './replication/replication.ts';
 import { createCeremonies } from './seal/ceremonies/token-ceremonies.ts';
 import { KeyProofs } from './seal/key-proofs.ts';
-import { ShamirSeal } from './seal/shamir-seal.ts';
+import { Seal } from './seal/seal.ts';
 import { healthRoute } from './system/health.ts';
 import { initRoute } from './system/init.ts';
 import { leaderRoute } from './system/leader.ts';
@@ -80,7 +80,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   });
 
   const hooks = sealHooks(() => ({ core, node }), keyProofs);
-  const seal = new ShamirSeal(barrier, env, hooks);
+  const seal = new Seal(barrier, env, hooks, deps);
 
   const replication = createReplication({
     env,
@@ -174,6 +174,9 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     help: (route, mount, path) => pathHelp(core.routes, route, mount, path, config.apiLevel),
   });
   const limited = limitRates(core, rateLimits, pipeline);
+
+  // The leader loop starts the seal of a cluster node, once this vault is its current one.
+  if (deps.ha === undefined) seal.start();
 
   return {
     core,

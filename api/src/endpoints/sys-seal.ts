@@ -11,7 +11,8 @@ export const sysInit = declare({
 threshold unseals it, and the initial root token. They appear only in the response, so store them apart from each
 other and from this cluster.
 
-The node stays sealed: submit the shares at sys/unseal.`,
+With a Shamir seal the node stays sealed: submit the shares at sys/unseal. With an auto seal it unseals by itself, and
+the shares are recovery keys. Unless they are strict, a threshold of them can decrypt the data without the key service.`,
   fields: {
     secret_shares: { type: 'int', default: 0, description: 'Number of key shares to generate, 1 to 255.' },
     secret_threshold: {
@@ -40,17 +41,24 @@ The node stays sealed: submit the shares at sys/unseal.`,
     recovery_shares: {
       type: 'int',
       default: 0,
-      description: 'Only for auto-unseal; refused with a Shamir seal.',
+      description: 'With an auto seal: number of recovery keys to generate, 1 to 255.',
     },
     recovery_threshold: {
       type: 'int',
       default: 0,
-      description: 'Only for auto-unseal; refused with a Shamir seal.',
+      description: 'With an auto seal: number of recovery keys that make a quorum.',
     },
     recovery_pgp_keys: {
       type: 'list',
       public: true,
-      description: 'Only for auto-unseal; refused with a Shamir seal.',
+      description:
+        'With an auto seal: OpenPGP public keys, base64 of their binary form, one per recovery key.',
+    },
+    recovery_strict: {
+      type: 'bool',
+      default: false,
+      description:
+        'With an auto seal: the recovery keys cannot decrypt the data, as in Vault. Losing the service key then loses the data and all backups.',
     },
   },
   operations: {
@@ -95,7 +103,12 @@ accepted.`,
     migrate: {
       type: 'bool',
       default: false,
-      description: 'Only for a seal migration; refused when none is configured.',
+      description: 'Approve the migration to the configured seal. Refused when none is pending.',
+    },
+    recover: {
+      type: 'bool',
+      default: false,
+      description: 'Decrypt the root key with the recovery keys, because the key service is lost.',
     },
   },
   operations: {

@@ -90,6 +90,8 @@ export interface BarrierControl extends Store {
 export const SEAL_CONFIG_KEY = 'shared/core/seal-config';
 export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
 export const KEYRING_KEY = 'shared/core/keyring';
+/** The root key as this cluster's auto seals encrypted it. In clear, and not replicated. */
+export const WRAPPED_ROOT_KEY = 'own/core/wrapped-root-key';
 /** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
 export const PEERS_KEY = 'own/replication/dr/peers';
 /** Read through `Tx` as they are, without encryption. */
@@ -98,5 +100,6 @@ export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
   SEALED_ROOT_KEY,
   KEYRING_KEY,
   'shared/core/epochs',
+  WRAPPED_ROOT_KEY,
   PEERS_KEY,
 ]);

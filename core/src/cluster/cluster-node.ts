@@ -7,6 +7,7 @@ import type { FollowingLedger } from '../ledger/ledger.ts';
 import { followLedger } from '../ledger/open.ts';
 import { leasedNetwork } from '../replication/link/leased-network.ts';
 import { KeyProofs } from '../seal/key-proofs.ts';
+import { SealMemory } from '../seal/seal-memory.ts';
 import type { StorageEngine } from '../storage/engine.ts';
 import { createVault, type Vault, type VaultDeps } from '../vault.ts';
 import { type ClusterParts, Election } from './election.ts';
@@ -50,12 +51,17 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
   };
   const election = new Election(parts);
   const keyProofs = new KeyProofs();
+  const { sealMemory = new SealMemory() } = deps.vault;
 
   async function openInstance(previous?: FollowingLedger): Promise<Instance> {
     const ledger = await followLedger(engine, env, previous?.seen());
     const ha = new ClusterMode(parts, election, () => loop.state);
     const network = leasedNetwork(deps.vault.network, ha);
-    return { ledger, ha, vault: await createVault({ ...deps.vault, env, ledger, ha, keyProofs, network }) };
+    return {
+      ledger,
+      ha,
+      vault: await createVault({ ...deps.vault, env, ledger, ha, keyProofs, sealMemory, network }),
+    };
   }
 
   const loop: LeaderLoop = new LeaderLoop({ ...parts, engine, election, openInstance }, await openInstance());

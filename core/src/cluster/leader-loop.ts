@@ -57,6 +57,7 @@ export class LeaderLoop {
       this.#log.write('error', `${task} stopped after an error`, { reason: String(error) });
     this.#scope.run((signal) => this.#deps.database.watch(signal), failed('the database monitor'));
     this.#scope.run((signal) => this.#run(signal), failed('the leader election'));
+    this.#state.instance.vault.core.seal.start();
   }
 
   /** Seals, and releases the lease so that another node takes over at once. */
@@ -86,6 +87,7 @@ export class LeaderLoop {
       'a vault is replaced exactly when its node has stepped down',
     );
     this.#state = next;
+    if (replaced) next.instance.vault.core.seal.start();
   }
 
   async #run(signal: Signal): Promise<void> {

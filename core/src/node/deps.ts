@@ -10,9 +10,10 @@ import type { HandlerSource } from '../kernel/handler-table.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ReplicationDeps } from '../replication/replication.ts';
 import type { KeyProofs } from '../seal/key-proofs.ts';
+import type { SealDeps } from '../seal/seal.ts';
 import type { HaMode } from './ha-mode.ts';
 
-export type VaultDeps = {
+export type VaultDeps = SealDeps & {
   readonly env: Env;
   readonly ledger: Ledger;
   readonly config: CoreConfig;

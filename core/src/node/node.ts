@@ -16,6 +16,7 @@ import type { Gate } from '../kernel/gate.ts';
 import type { HandlerTable } from '../kernel/handler-table.ts';
 import { inactiveMounts } from '../kernel/mount-instances.ts';
 import type { ReplicationLifecycle } from '../replication/control.ts';
+import type { WriteAccess } from '../seal/control.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
 import type { HaMode } from './ha-mode.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
@@ -189,6 +190,7 @@ export class Node {
   /** Seals, and waits for the backups and drills that this has aborted. */
   async close(): Promise<void> {
     const { seal, backups, drills } = this.#core;
+    seal.stop();
     await seal.seal();
     if (this.#deps.runsBackups) await Promise.all([backups.stopped(), drills.stopped()]);
   }
@@ -224,7 +226,9 @@ export class Node {
   }
 
   #noteInitialized(): void {
-    if (this.#state.kind === 'uninitialized') this.#become({ kind: 'sealed' });
+    if (this.#state.kind !== 'uninitialized') return;
+    this.#become({ kind: 'sealed' });
+    this.#core.seal.wake();
   }
 
   #noteOtherKeys(): void {
@@ -259,6 +263,7 @@ export class Node {
       await barrier.unseal(rootKey).finally(() => wipe(rootKey));
       await this.#start(continues);
       if (lost) await this.#openEpochAfterLoss();
+      seal.wake();
     });
   }
 
@@ -292,6 +297,11 @@ export class Node {
   /** Whether this node answers for its cluster. A role change only delays requests. */
   isServing(): boolean {
     return 'since' in this.#state && !this.#ha.isSteppingDown();
+  }
+
+  writeAccess(): WriteAccess {
+    if (this.#state.kind !== 'serving' || this.#ha.isSteppingDown()) return 'none';
+    return roleState(this.#core.replication) === 'active' ? 'all' : 'own';
   }
 
   /** Whether sealing has anything to stop. */

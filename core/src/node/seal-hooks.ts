@@ -27,6 +27,7 @@ export function sealHooks(
     sealed: () => parts().node.sealed(),
     isRunning: () => parts().node.isRunning(),
     isReopening: () => parts().node.isReopening(),
+    writeAccess: () => parts().node.writeAccess(),
     proved: (nonce) => keyProofs.note({ nonce, time: parts().core.env.clock.now() }),
   };
 }

@@ -30,6 +30,8 @@ export type SealSettings = {
   readonly multiseal: boolean;
   /** False with VAULT_SEAL_REWRAP_SAFETY=disable. */
   readonly rewrapSafety: boolean;
+  /** `recovery_strict`: an init creates recovery keys that cannot decrypt the root key. */
+  readonly strictRecovery?: boolean;
 };
 
 /**

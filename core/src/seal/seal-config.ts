@@ -14,6 +14,8 @@ export type SealConfig = {
   readonly nonce: string;
   /** Fingerprint of every share, base64. */
   readonly fingerprints: readonly string[];
+  /** The shares are strict recovery keys: a verifier is stored in place of the sealed root key. */
+  readonly strict?: true;
   /** Nonces of the sets before this one, newest first. Absent in the first set, and after a rekey by release 0.1.0. */
   readonly replaces?: readonly string[];
   /** When it replaced them, ms since 1970. */
@@ -35,7 +37,7 @@ export async function readSealConfig(ledger: Ledger): Promise<SealConfig | undef
 /** The configuration of a new set of shares (raw, as their holders will hand them in). */
 export function sealConfig(
   crypto: Crypto,
-  options: { shares: readonly Bytes[]; threshold: number; nonce: string },
+  options: { shares: readonly Bytes[]; threshold: number; nonce: string; strict?: boolean },
 ): SealConfig {
   return {
     type: 'shamir',
@@ -43,6 +45,7 @@ export function sealConfig(
     threshold: options.threshold,
     nonce: options.nonce,
     fingerprints: options.shares.map((share) => toBase64(fingerprint(crypto, share))),
+    ...(options.strict && { strict: true }),
   };
 }
 

@@ -6,7 +6,7 @@ import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { badRequest } from '../base/refusal.ts';
 import { checkShareNumbers, type SealConfig, sealConfig } from './seal-config.ts';
-import { sealRootKey } from './sealed-root-key.ts';
+import { sealRootKey, verifierOf } from './sealed-root-key.ts';
 import { split } from './shamir/split.ts';
 
 export type ShareOptions = {
@@ -25,10 +25,10 @@ export type ShareSet = {
 
 const UNSEAL_KEY_BYTES = 32;
 
-/** A set of shares for `rootKey`. Refusal 400 with Vault's texts behind `prefix` for options that cannot be. */
+/** A set of shares for `rootKey`, or without one a set of strict recovery keys. Refusal 400 with Vault's texts behind `prefix` for options that cannot be. */
 export async function makeShareSet(
   env: Env,
-  rootKey: Bytes,
+  rootKey: Bytes | undefined,
   options: ShareOptions,
   prefix: string,
 ): Promise<ShareSet> {
@@ -38,8 +38,13 @@ export async function makeShareSet(
     options.threshold === 1
       ? [unsealKey.slice()]
       : split(env.entropy, unsealKey, options.shares, options.threshold);
-  const config = sealConfig(env.crypto, { shares, threshold: options.threshold, nonce: uuid(env.entropy) });
-  const sealedRootKey = sealRootKey(env, unsealKey, rootKey);
+  const config = sealConfig(env.crypto, {
+    shares,
+    threshold: options.threshold,
+    nonce: uuid(env.entropy),
+    strict: rootKey === undefined,
+  });
+  const sealedRootKey = rootKey ? sealRootKey(env, unsealKey, rootKey) : verifierOf(env, unsealKey);
   wipe(unsealKey);
   if (options.pgpKeys.length === 0) return { config, sealedRootKey, shares };
   try {

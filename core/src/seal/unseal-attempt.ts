@@ -3,7 +3,7 @@ import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { badRequest } from '../base/refusal.ts';
-import type { SealStatus } from './control.ts';
+import type { SealStatus, UnsealOptions } from './control.ts';
 import type { SealConfig } from './seal-config.ts';
 import { createShareCollection, type Offer, type ShareCollection, WRONG_SHARE } from './share-collection.ts';
 
@@ -12,14 +12,23 @@ export class UnsealAttempt {
   readonly #collection: ShareCollection;
   /** '' exactly while no share counts. */
   #nonce = '';
+  /** The options of the shares that count. Each key holder consents to one purpose. */
+  #purpose = '';
 
   constructor(env: Env) {
     this.#env = env;
     this.#collection = createShareCollection(env.crypto, env.clock);
   }
 
-  submit(share: Bytes, config: SealConfig, rejectsWrong: boolean): Offer {
+  submit(share: Bytes, config: SealConfig, { rejectsWrong, migrate, recover }: UnsealOptions): Offer {
     if (rejectsWrong && !this.#collection.recognises(share, config)) throw badRequest(WRONG_SHARE);
+    const purpose = `${migrate ? 'migrate' : ''}${recover ? 'recover' : ''}`;
+    if (purpose !== this.#purpose) {
+      // Only a key holder may discard what was submitted for another purpose.
+      if (this.#nonce !== '' && !this.#collection.recognises(share, config)) throw badRequest(WRONG_SHARE);
+      this.reset();
+      this.#purpose = purpose;
+    }
     if (this.#nonce === '') this.#nonce = uuid(this.#env.entropy);
     const offer = this.#collection.offer(share, config);
     if (this.#collection.progress() === 0) this.#nonce = '';

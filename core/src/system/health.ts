@@ -5,6 +5,7 @@ import { Refusal } from '../base/refusal.ts';
 import { DATABASE_UNREACHABLE } from '../ha/database-monitor.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
+import { autoSealFields } from './seal-status.ts';
 import { type Standing, standingOf } from './standing.ts';
 
 type HealthFields = Fields<typeof sysHealth>;
@@ -79,6 +80,7 @@ function isOutOfService(core: Core, state: NodeState): boolean {
 function healthJson(core: Core, standing: Standing): Json {
   const { state, initialized, sealed, standby, performanceStandby } = standing;
   const open = !sealed;
+  const seal = core.seal.remembered();
   const identity = open ? core.identity() : undefined;
   return {
     initialized,
@@ -94,6 +96,7 @@ function healthJson(core: Core, standing: Standing): Json {
     echo_duration_ms: 0,
     clock_skew_ms: 0,
     replication_primary_canary_age_ms: 0,
+    ...(seal && autoSealFields(seal)),
     ...(open && !standby && core.replication.health()),
     ...(open && core.replication.forwarding.overlaps() && { forwarding_to_primary: true }),
     ...(isOutOfService(core, state) && { write_lease_lapsed: true }),

@@ -1,6 +1,6 @@
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { DATABASE_UNREACHABLE, DatabaseUnreachable } from '../ha/database-monitor.ts';
-import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
 import type { SealStatus } from '../seal/control.ts';
 import { standingOf } from './standing.ts';
@@ -8,13 +8,28 @@ import { standingOf } from './standing.ts';
 /** Vault's answer of seal-status and unseal; cluster name and id only while the node is open. */
 export function sealStatusJson(core: Core, status: SealStatus): Json {
   const { config } = core;
-  const reason = core.sealedFor?.();
   const { initialized, sealed } = standingOf(core);
   const identity = sealed ? undefined : core.identity();
+  const reason = status.auto ? undefined : core.sealedFor?.();
   return {
-    type: 'shamir',
+    ...sealStatusFields({ ...status, initialized, sealed }, config, identity),
+    ...(reason !== undefined && { seal_reason: reason }),
+    ...(core.ha.database.isUnreachable() && { storage_problem: DATABASE_UNREACHABLE }),
+  };
+}
+
+/** In Vault's order. A node that is joining a cluster answers with these too. */
+export function sealStatusFields(
+  status: SealStatus,
+  config: CoreConfig,
+  identity?: ReturnType<Core['identity']>,
+): Json {
+  const { initialized, auto, migratedAt } = status;
+  const type = auto?.type ?? 'shamir';
+  return {
+    type,
     initialized,
-    sealed,
+    sealed: status.sealed,
     t: status.threshold,
     n: status.shares,
     progress: status.progress,
@@ -22,12 +37,22 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
     nonce: status.nonce,
     version: config.apiLevel,
     build_date: config.buildDate,
-    migration: false,
+    migration: auto?.migration ?? false,
+    ...(migratedAt !== undefined && { migration_done_at_epoch: Math.floor(migratedAt / 1000) }),
     ...(identity && { cluster_name: identity.clusterName, cluster_id: identity.clusterId }),
-    recovery_seal: false,
+    recovery_seal: type !== 'shamir',
+    ...(type !== 'shamir' && initialized && { recovery_seal_type: 'shamir' }),
     storage_type: config.storageType,
-    ...(reason !== undefined && { seal_reason: reason }),
-    ...(core.ha.database.isUnreachable() && { storage_problem: DATABASE_UNREACHABLE }),
+    ...(auto && initialized && { recovery_strict: auto.strict }),
+    ...autoSealFields(status),
+  };
+}
+
+/** What sys/health reports too: why the node is sealed, or that it runs without its key service. */
+export function autoSealFields({ auto }: SealStatus): Json {
+  return {
+    ...(auto?.why && { seal_state: auto.why.state, seal_reason: auto.why.reason }),
+    ...(auto?.recovered && { unsealed_with_recovery_keys: true }),
   };
 }
 

@@ -3,7 +3,7 @@ import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 import { NO_CONTENT } from '../logical/request.ts';
 
 const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
-  await core.seal.seal();
+  await core.seal.sealByOperator();
   return NO_CONTENT;
 };
 

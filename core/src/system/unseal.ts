@@ -12,9 +12,8 @@ const update: SystemHandler<typeof sysUnseal> = async ({ core, fields }) => {
   }
   const share = decodeShare(fields.key);
   try {
-    // Vault's status for it.
-    if (fields.migrate) throw badRequest("can't perform a seal migration, no migration seal found");
-    return { bare: sealStatusJson(core, await core.seal.unseal(share, fields.reject_wrong_key)) };
+    const { reject_wrong_key: rejectsWrong, migrate, recover } = fields;
+    return { bare: sealStatusJson(core, await core.seal.unseal(share, { rejectsWrong, migrate, recover })) };
   } finally {
     wipe(share);
   }

@@ -18,6 +18,7 @@ import type { HttpAnswer } from '../kernel/answer.ts';
 import type { Json } from '../logical/request.ts';
 import type { UnwrapAtPrimary } from '../replication/dr/deps.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
+import type { SealSettings } from '../seal/key-wrapper.ts';
 import { FencedError, type FencingToken, type StorageEngine } from '../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import type { Vault } from '../vault.ts';
@@ -91,12 +92,14 @@ export class SeveralNodes {
   readonly #unwrapAtPrimary: UnwrapAtPrimary;
   readonly #leaserOf: (name: string) => Leaser;
   readonly #alone: boolean;
+  readonly #seals: ((name: string) => SealSettings) | undefined;
 
   constructor({
     env = testEnv(),
     prefix = 'n',
     leaserOf = (name) => this.leases.of(name),
     alone = false,
+    seals,
     network = () => NOBODY,
     unwrapAtPrimary = () => Promise.reject(new Fault('nobody is there')),
   }: {
@@ -105,6 +108,8 @@ export class SeveralNodes {
     readonly leaserOf?: (name: string) => Leaser;
     /** Each of the nodes is set up to have the store to itself. */
     readonly alone?: boolean;
+    /** The seals of the node with this name. */
+    readonly seals?: (name: string) => SealSettings;
     readonly network?: (address: string) => ReplicationNetwork;
     readonly unwrapAtPrimary?: UnwrapAtPrimary;
   } = {}) {
@@ -113,6 +118,7 @@ export class SeveralNodes {
     this.#prefix = prefix;
     this.#leaserOf = leaserOf;
     this.#alone = alone;
+    this.#seals = seals;
     this.#network = network;
     this.#unwrapAtPrimary = unwrapAtPrimary;
   }
@@ -121,13 +127,19 @@ export class SeveralNodes {
   async begin(count = 3): Promise<void> {
     for (let i = 1; i <= count; i++) await this.start(`${this.#prefix}${i}`);
     const first = this.nodes[0] as Node;
-    const made = await this.settle(
-      this.ask(first, 'update', 'sys/init', { secret_shares: 1, secret_threshold: 1 }),
-    );
+    const isAuto = first.vault.core.seal.health().kind === 'auto';
+    const numbers = isAuto
+      ? { recovery_shares: 1, recovery_threshold: 1 }
+      : { secret_shares: 1, secret_threshold: 1 };
+    const made = await this.settle(this.ask(first, 'update', 'sys/init', numbers));
     assert.equal(made.status, 200, JSON.stringify(made.json));
-    this.keys = made.json['keys'] as readonly string[];
+    this.keys = made.json[isAuto ? 'recovery_keys' : 'keys'] as readonly string[];
     this.token = String(made.json['root_token']);
-    for (const node of this.nodes) await this.unseal(node);
+    if (isAuto)
+      await this.until('all are unsealed', () =>
+        this.nodes.every(({ state }) => /standby|active/.test(state)),
+      );
+    else for (const node of this.nodes) await this.unseal(node);
     await this.until('a node is active', () => this.active() !== undefined);
   }
 
@@ -138,6 +150,7 @@ export class SeveralNodes {
     const sleep = node.through(timers.sleep);
     const env: Env = { ...own, clock, timers: { sleep } };
     const leaser = this.#leaserOf(name);
+    const seals = this.#seals;
     const config = { ...configOf(name), haEnabled: true };
     const info: NodeInfo = {
       id: name,
@@ -168,6 +181,7 @@ export class SeveralNodes {
       alone: this.#alone,
       vault: {
         handlers: HANDLERS,
+        seals: seals && (() => seals(name)),
         config,
         network: this.#network(`${name}.test:8201`),
         unwrapAtPrimary: this.#unwrapAtPrimary,

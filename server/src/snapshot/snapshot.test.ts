@@ -12,7 +12,8 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { sealOfSums } from '@holdfast/core/replication/dr/snapshot';
-import { rootKeyOf } from '@holdfast/core/seal/sealed-root-key';
+import { readSealEntries } from '@holdfast/core/seal/seal-entries';
+import { quorumOf } from '@holdfast/core/seal/sealed-root-key';
 import { memoryEngine } from '@holdfast/core/storage/memory';
 import { inspectSnapshot } from './inspect.ts';
 import { openSnapshot } from './open.ts';
@@ -63,7 +64,9 @@ test('a snapshot that this format’s first version wrote opens with its unseal 
     ['own/core/cluster', 'own/replication/dr/role', 'own/replication/dr/secondaries/…'],
   );
   const barrier = createBarrier(staged, env);
-  const rootKey = await rootKeyOf(env, staged, [Buffer.from(UNSEAL_KEY, 'base64')]);
+  const entries = await readSealEntries(staged);
+  const rootKey =
+    entries && quorumOf(env, entries.sealedRootKey, [Buffer.from(UNSEAL_KEY, 'base64')])?.rootKey;
   assert.ok(rootKey !== undefined);
   await barrier.unseal(rootKey);
   assert.deepEqual(Buffer.from(sealOfSums(barrier, opened.sums)), Buffer.from(opened.sealedSums));

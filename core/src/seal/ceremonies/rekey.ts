@@ -170,10 +170,8 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
   }
 
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
-    const rootKey = await deps.seal.rootKeyFromShares(shares);
-    shares.forEach(wipe);
-    if (rootKey === undefined) throw failed(current.nonce, address);
-    wipe(rootKey);
+    const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
+    if (!isQuorum) throw failed(current.nonce, address);
     const { options, nonce, pgpFingerprints } = current;
     const made = await deps.seal.newShares(options);
     // Copies: the originals may still have to be written to the backup, and are wiped after that.

@@ -14,9 +14,9 @@ import {
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import type { TokenCeremony } from '../ceremonies.ts';
+import { Seal } from '../seal.ts';
 import { sealConfig } from '../seal-config.ts';
 import { sealRootKey } from '../sealed-root-key.ts';
-import { ShamirSeal } from '../shamir-seal.ts';
 import { memoryBarrier } from '../testing/memory-barrier.ts';
 import { type CeremonyDeps, createCeremonies } from './token-ceremonies.ts';
 import { decodeToken } from './token-encoding.ts';
@@ -32,7 +32,7 @@ const ATTACKER = '198.51.100.66';
 async function node(numbers = { shares: 5, threshold: 3 }, hooks: Partial<CeremonyDeps> = {}) {
   const env = testEnv();
   const { barrier } = await memoryBarrier(env);
-  const seal = new ShamirSeal(barrier, env, {
+  const seal = new Seal(barrier, env, {
     prepare: async () => undefined,
     createRootToken: async () => 'hvs.first',
     unsealed: async () => undefined,
@@ -623,7 +623,7 @@ describe('shares that somebody who can write to the storage made for himself', (
     const all = await forged();
     const sealed = sealRootKey(all.env, FORGED, new Uint8Array(32).fill(6));
     await all.barrier.transact(async (tx) => tx.put(SEALED_ROOT_KEY, sealed));
-    assert.equal(await all.seal.rootKeyFromShares([FORGED.slice()]), undefined);
+    assert.equal(await all.seal.isQuorum([FORGED.slice()]), false);
   });
 });
 

@@ -286,13 +286,8 @@ async function complete(
 ): Promise<string> {
   const { env } = deps;
   const log = env.log.named('core');
-  try {
-    const rootKey = await deps.seal.rootKeyFromShares(shares);
-    if (rootKey === undefined) throw aborted(deps, attempt, remoteAddress);
-    wipe(rootKey);
-  } finally {
-    shares.forEach(wipe);
-  }
+  const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
+  if (!isQuorum) throw aborted(deps, attempt, remoteAddress);
   try {
     const token = await attempt.strategy.make(attempt.recipient);
     const encoded = await encodeToken(env, token, attempt.recipient);

@@ -34,7 +34,7 @@ import { SAFETY_DEFAULTS } from '../../replication/dr/safety/settings.ts';
 import { WriteGuard } from '../../replication/dr/safety/write-guard.ts';
 import { newSecondaryView } from '../../replication/dr/secondary/view.ts';
 import { createCeremonies } from '../../seal/ceremonies/token-ceremonies.ts';
-import { ShamirSeal } from '../../seal/shamir-seal.ts';
+import { Seal } from '../../seal/seal.ts';
 import { memoryBarrier } from '../../seal/testing/memory-barrier.ts';
 import { createRootToken, createToken, type TokenSpec } from '../../tokens/create.ts';
 import { systemRoutes } from '../routes.ts';
@@ -126,7 +126,7 @@ export async function systemNode(
     ['replication', 'info'],
   ]);
 
-  const seal = new ShamirSeal(barrier, env, {
+  const seal = new Seal(barrier, env, {
     async prepare(tx) {
       await createDefaultMounts(tx, env);
       await createDefaultPolicies(tx);

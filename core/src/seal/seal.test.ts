@@ -7,7 +7,7 @@ import { type Bytes, fromBase64, fromHex, text, toBase64, toHex, utf8 } from '..
 import { Refusal } from '../base/refusal.ts';
 import { type TestEnv, testEnv } from '../base/testing/env.ts';
 import type { InitOptions, SealHooks } from './control.ts';
-import { ShamirSeal } from './shamir-seal.ts';
+import { Seal } from './seal.ts';
 import { memoryBarrier } from './testing/memory-barrier.ts';
 
 const WRONG_KEYS =
@@ -16,7 +16,7 @@ const WRONG_KEYS =
 async function setUp(env: TestEnv, hooks: Partial<SealHooks> = {}) {
   const { barrier, disk } = await memoryBarrier(env);
   const events: string[] = [];
-  const seal = new ShamirSeal(barrier, env, {
+  const seal = new Seal(barrier, env, {
     async prepare(tx: Tx) {
       tx.put('shared/prepared', utf8('yes'));
     },
@@ -104,7 +104,8 @@ describe('init', () => {
 
   test('stores neither a share nor the root key in clear', async () => {
     const { barrier, disk, seal, shares } = await initialized(testEnv());
-    const rootKey = await seal.rootKeyFromShares(shares.slice(0, 3));
+    for (const one of shares.slice(0, 3)) await seal.unseal(one);
+    const rootKey = barrier.rootKey();
     assert.ok(rootKey);
     const stored = [...disk.rows.entries('', undefined)].map(([, value]) => toHex(value));
     const raw = await barrier.ledger.begin().get(SEAL_CONFIG_KEY);
@@ -327,7 +328,7 @@ describe('a restart', () => {
     const { disk, shares } = await initialized(testEnv());
     const env = testEnv('after the restart');
     const { barrier } = await memoryBarrier(env, disk);
-    const seal = new ShamirSeal(barrier, env, {
+    const seal = new Seal(barrier, env, {
       prepare: async () => undefined,
       createRootToken: async () => '',
       unsealed: async () => undefined,
@@ -368,22 +369,18 @@ describe('seal', () => {
   });
 });
 
-describe('the root key of shares', () => {
-  test('is found sealed or open, and wrong shares give nothing', async () => {
-    const { seal, shares } = await initialized(testEnv());
-    const rootKey = await seal.rootKeyFromShares(shares.slice(1, 4));
-    assert.equal(rootKey?.length, 32);
-    for (const i of [0, 1, 2]) await seal.unseal(share(shares, i));
-    assert.deepEqual(
-      await seal.rootKeyFromShares([share(shares, 4), share(shares, 0), share(shares, 2)]),
-      rootKey,
-    );
-    assert.equal(await seal.rootKeyFromShares(shares.slice(0, 2)), undefined);
+describe('a quorum', () => {
+  test('is recognised on a sealed node, and wrong shares are none', async () => {
+    const { seal, shares, barrier } = await initialized(testEnv());
+    assert.equal(await seal.isQuorum(shares.slice(1, 4)), true);
+    assert.equal(await seal.isQuorum([share(shares, 4), share(shares, 0), share(shares, 2)]), true);
+    assert.equal(barrier.sealed(), true);
+    assert.equal(await seal.isQuorum(shares.slice(0, 2)), false);
     assert.equal(
-      await seal.rootKeyFromShares([share(shares, 0), share(shares, 1), new Uint8Array(33).fill(9)]),
-      undefined,
+      await seal.isQuorum([share(shares, 0), share(shares, 1), new Uint8Array(33).fill(9)]),
+      false,
     );
-    assert.equal(await seal.rootKeyFromShares([share(shares, 0), share(shares, 0)]), undefined);
-    assert.equal(await seal.rootKeyFromShares([]), undefined);
+    assert.equal(await seal.isQuorum([share(shares, 0), share(shares, 0)]), false);
+    assert.equal(await seal.isQuorum([]), false);
   });
 });

@@ -1,0 +1,224 @@
+/**
+ * The background work of an auto seal: it unseals the node, checks each seal regularly, and rewraps the root key on the
+ * active node. It never holds the seal's mutex while it waits for a key service.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { BarrierControl } from '../barrier/barrier.ts';
+import { type Bytes, wipe } from '../base/bytes.ts';
+import type { Env, Log, Signal } from '../base/env.ts';
+import { Mutex } from '../base/mutex.ts';
+import { Refusal } from '../base/refusal.ts';
+import { createScope, type Scope } from '../base/scope.ts';
+import type { RewrapResult, WriteAccess } from './control.ts';
+import { migrateToShamir, rewrap } from './rewrap.ts';
+import type { RootKeyOpener } from './root-key-opener.ts';
+import { checkSeal } from './seal-calls.ts';
+import { SEAL_RETRY_MS } from './seal-checks.ts';
+import type { SealEntries } from './seal-entries.ts';
+import { needsWrap, reportHealth } from './seal-health.ts';
+import type { Approval, SealMemory } from './seal-memory.ts';
+import { type SealPlan, type SealSlot, targetOf, typeOf } from './seal-plan.ts';
+import { SEAL_TEXT } from './texts.ts';
+
+export type AutoSealDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  readonly opener: RootKeyOpener;
+  readonly memory: SealMemory;
+  readonly signal: Signal;
+  readEntries(): Promise<SealEntries | undefined>;
+  isSealed(): boolean;
+  writeAccess(): WriteAccess;
+  /** Unseals, unless an operator has sealed the node meanwhile. */
+  open(rootKey: Bytes): Promise<void>;
+};
+
+export class AutoSeal {
+  readonly #deps: AutoSealDeps;
+  readonly #log: Log;
+  /** Serialises the changes of the stored copies. */
+  readonly #writes = new Mutex();
+  /** Ends to cut the pause between two rounds short. */
+  #pause: Scope = createScope();
+  /** When the node may next unseal by itself, on the monotonic clock. */
+  #notBefore = Number.NEGATIVE_INFINITY;
+  /** The problem that the log named last. */
+  #logged = '';
+
+  constructor(deps: AutoSealDeps) {
+    this.#deps = deps;
+    this.#log = deps.env.log.named('core');
+  }
+
+  /** Runs until the signal is aborted. Under a Shamir seal it only waits for `wake`. */
+  async run(): Promise<void> {
+    const { env, signal } = this.#deps;
+    while (!signal.aborted) {
+      const pause = createScope(signal);
+      this.#pause = pause;
+      const isIdle = (await this.round(false)) === 'shamir';
+      const delay = this.#notBefore - env.clock.monotonic();
+      if (isIdle) await aborted(pause.signal);
+      else await env.timers.sleep(delay > 0 ? delay : SEAL_RETRY_MS, pause.signal).catch(() => undefined);
+      await pause.end();
+    }
+  }
+
+  wake(): void {
+    void this.#pause.end();
+  }
+
+  /** The node has sealed itself. It stays sealed for one retry interval, so that a failing start does not spin. */
+  delayUnseal(): void {
+    this.#notBefore = this.#deps.env.clock.monotonic() + SEAL_RETRY_MS;
+    this.wake();
+  }
+
+  /** Does what is due, or with `now` everything. It logs a failure, which the next round retries. */
+  async round(now: boolean): Promise<SealPlan['kind'] | undefined> {
+    const { opener, signal } = this.#deps;
+    try {
+      const entries = await this.#deps.readEntries();
+      if (opener.plan(entries).kind === 'shamir') {
+        this.#report(entries);
+        return 'shamir';
+      }
+      const tried = entries !== undefined && (await this.#unseal(entries, now));
+      if (!tried || !this.#deps.isSealed()) await this.#check(opener.plan(entries).slots, now);
+      await this.reconcile();
+      this.#logProblem(this.#problem(await this.#deps.readEntries()));
+      return opener.plan(entries).kind;
+    } catch (error) {
+      if (!signal.aborted) this.#logProblem(messageOf(error));
+      return undefined;
+    }
+  }
+
+  /** Commits an approved migration, or replaces the copies that the last checks found stale. */
+  reconcile(): Promise<void> {
+    const { opener, memory } = this.#deps;
+    return this.#writes.run(async () => {
+      const entries = await this.#deps.readEntries();
+      const plan = opener.plan(entries);
+      if (entries !== undefined && this.#deps.writeAccess() !== 'none') {
+        const { approval } = memory;
+        if (plan.kind === 'auto') await this.#rewrapStale(entries, plan);
+        else if (plan.kind !== 'shamir' && approval?.target === targetOf(plan))
+          await this.#migrate(entries, plan, approval);
+      }
+      this.#report(await this.#deps.readEntries());
+    });
+  }
+
+  /** Replaces the copy of every enabled seal. */
+  rewrapAll(): Promise<RewrapResult> {
+    const { env, barrier, opener, memory, signal } = this.#deps;
+    return this.#writes.run(async () => {
+      const entries = await this.#deps.readEntries();
+      const plan = opener.plan(entries);
+      if (entries === undefined || plan.kind === 'shamir') return { succeeded: 0, problems: [] };
+      if (plan.kind === 'refused') throw new Refusal(400, plan.reason);
+      if (plan.kind === 'migration') throw new Refusal(400, SEAL_TEXT.rewrapDuringMigration);
+      const { copies, problems } = await rewrap(
+        { env, barrier, checks: memory.checks },
+        entries,
+        plan,
+        plan.slots,
+        signal,
+      );
+      this.#report(await this.#deps.readEntries());
+      return { succeeded: copies.length, problems };
+    });
+  }
+
+  /** Whether it asked the seals for the root key. */
+  async #unseal(entries: SealEntries, now: boolean): Promise<boolean> {
+    const { env, opener, memory, signal } = this.#deps;
+    const isDue = now || env.clock.monotonic() >= this.#notBefore;
+    if (!isDue || !this.#deps.isSealed() || memory.sealedByOperator || !opener.opensByItself(entries))
+      return false;
+    const rootKey = await opener.unwrap(entries, signal).catch((error: unknown) => {
+      // The checks keep the reason.
+      if (!(error instanceof Refusal)) throw error;
+    });
+    if (rootKey) await this.#deps.open(rootKey).finally(() => wipe(rootKey));
+    return true;
+  }
+
+  async #check(slots: readonly SealSlot[], now: boolean): Promise<void> {
+    const { env, barrier, memory, signal } = this.#deps;
+    const isDue = (slot: SealSlot) =>
+      now || env.clock.monotonic() >= (memory.checks.of(slot)?.dueAt ?? Number.NEGATIVE_INFINITY);
+    const verify = (key: Bytes) => barrier.verifyRootKey(key);
+    await Promise.all(
+      slots
+        .filter(isDue)
+        .map(async (slot) => memory.checks.note(env, slot, await checkSeal(env, slot, verify, signal))),
+    );
+  }
+
+  async #rewrapStale(entries: SealEntries, plan: SealPlan): Promise<void> {
+    const { env, barrier, memory, signal } = this.#deps;
+    const { checks } = memory;
+    const stale = plan.slots.filter(
+      (slot) => checks.of(slot)?.keyId !== undefined && needsWrap(slot, checks.of(slot)),
+    );
+    const { stored, problems } = await rewrap({ env, barrier, checks }, entries, plan, stale, signal);
+    if (stored) this.#log.write('info', 'rewrapped the root key', { seals: targetOf(plan) });
+    if (problems.length > 0) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
+  }
+
+  async #migrate(entries: SealEntries, plan: SealPlan, approval: Approval): Promise<void> {
+    const { env, barrier, memory, signal } = this.#deps;
+    if (plan.slots.length > 0) {
+      const { stored, problems } = await rewrap(
+        { env, barrier, checks: memory.checks },
+        entries,
+        plan,
+        plan.slots,
+        signal,
+      );
+      if (!stored) throw new Refusal(503, SEAL_TEXT.cannotMigrate(problems.join('; ')));
+    } else {
+      if (entries.config.strict && this.#deps.writeAccess() !== 'all')
+        throw new Refusal(400, SEAL_TEXT.strictOnSecondary);
+      await migrateToShamir(barrier, entries, approval);
+    }
+    memory.approval = undefined;
+    memory.migratedAt = env.clock.now();
+    const from = plan.copies.map(({ type }) => type).join(', ') || 'shamir';
+    this.#log.write('info', 'seal migration complete', { from, to: typeOf(plan) });
+  }
+
+  /** A recovery and an approval end when the configured seal opens the storage, whichever node brought that about. */
+  #report(entries: SealEntries | undefined): void {
+    const { env, opener, memory } = this.#deps;
+    const health = opener.health(entries);
+    if (health.kind === 'shamir' || health.canUnseal) {
+      memory.recovered = false;
+      memory.approval = undefined;
+    }
+    if (health.kind === 'auto') reportHealth(env, { ...health, recovered: memory.recovered });
+  }
+
+  #problem(entries: SealEntries | undefined): string {
+    const { opener, memory } = this.#deps;
+    const plan = opener.plan(entries);
+    const why = opener.status(entries, this.#deps.isSealed()).auto?.why?.reason;
+    if (why !== undefined) return why === SEAL_TEXT.unsealing ? '' : why;
+    if (memory.recovered) return SEAL_TEXT.recovered;
+    return plan.kind === 'refused' ? plan.reason : '';
+  }
+
+  #logProblem(reason: string): void {
+    if (reason !== '' && reason !== this.#logged) {
+      const message = this.#deps.isSealed() ? 'this node stays sealed' : 'the seal needs attention';
+      this.#log.write('warn', message, { reason });
+    }
+    this.#logged = reason;
+  }
+}
+
+function aborted(signal: Signal): Promise<void> {
+  return new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener('abort', resolve)));
+}

@@ -1,0 +1,89 @@
+/** Compares the seals that the root key is stored under with the configured ones, and decides how a node opens. */
+import type { KeyWrapper, SealSettings } from './key-wrapper.ts';
+import type { SealEntries } from './seal-entries.ts';
+import { SEAL_TEXT } from './texts.ts';
+import { decodeCopies, type WrappedCopy } from './wrapped-root-key.ts';
+
+/** An enabled seal, with its stored copy of the root key if it has one. */
+export type SealSlot = { readonly wrapper: KeyWrapper; readonly copy: WrappedCopy | undefined };
+
+export type SealPlan = {
+  /** By priority. Without any, the configured seal is Shamir. */
+  readonly slots: readonly SealSlot[];
+  /** All stored copies, also those of seals that are disabled or no longer configured. */
+  readonly copies: readonly WrappedCopy[];
+} & (
+  | { readonly kind: 'shamir' }
+  | { readonly kind: 'auto' }
+  /** A quorum must approve the move to `slots`. */
+  | { readonly kind: 'migration' }
+  /** The configuration does not fit the storage. */
+  | { readonly kind: 'refused'; readonly reason: string }
+);
+
+/** `mayOpen`: whether the seal is believed to have the key that wrapped its copy. `entries` is undefined before init. */
+export function planOf(
+  entries: SealEntries | undefined,
+  settings: SealSettings,
+  mayOpen: (slot: SealSlot) => boolean,
+): SealPlan {
+  const stored = entries?.wrappedRootKey;
+  const copies = (stored && decodeCopies(stored)) ?? [];
+  const slots = slotsOf(settings.wrappers, copies);
+  const plan = (kind: 'shamir' | 'auto' | 'migration'): SealPlan => ({ kind, slots, copies });
+  const refused = (reason: string): SealPlan => ({ kind: 'refused', reason, slots, copies });
+  const migration = () => (slots.length > 1 ? refused(SEAL_TEXT.severalAtMigration) : plan('migration'));
+
+  if (slots.length > 1 && !settings.multiseal) return refused(SEAL_TEXT.needsMultiseal);
+  if (stored === undefined) {
+    if (slots.length === 0) return plan('shamir');
+    return entries === undefined ? plan('auto') : migration();
+  }
+  if (copies.length === 0) return refused(SEAL_TEXT.damaged);
+
+  const kept = slots.filter(({ copy }) => copy !== undefined);
+  const disabled = settings.wrappers.filter((wrapper) => wrapper.disabled);
+  if (kept.length === 0) {
+    if (disabled.some(({ type }) => copies.some((copy) => copy.type === type))) return migration();
+    if (slots.length > 0 && !settings.rewrapSafety) return plan('auto');
+    const configured = slots[0] === undefined ? 'Shamir' : `"${slots[0].wrapper.type}"`;
+    return refused(SEAL_TEXT.sealMissing(copies.map(({ type }) => type).join(', '), configured));
+  }
+  // Between two unnamed seals of one type, only a trial tells whose copy is stored.
+  const isContested = (slot: SealSlot) =>
+    !mayOpen(slot) &&
+    disabled.some((old) => old.type === slot.wrapper.type && !copies.some((copy) => isOf(copy, old)));
+  if (kept.every(isContested)) return migration();
+
+  const changes = slots.length - kept.length + (copies.length - kept.length);
+  return changes > 1 && settings.rewrapSafety ? refused(SEAL_TEXT.severalChanges) : plan('auto');
+}
+
+/** As sys/seal-status names the configured seal. */
+export function typeOf({ slots }: SealPlan): string {
+  return slots.length > 1 ? 'multiseal' : (slots[0]?.wrapper.type ?? 'shamir');
+}
+
+/** Identifies the enabled seals. */
+export function targetOf({ slots }: SealPlan): string {
+  return slots.map(({ wrapper: { type, name } }) => (name === type ? type : `${name} (${type})`)).join(', ');
+}
+
+/** A seal that was renamed takes a copy of its type that no other seal has. */
+function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]): readonly SealSlot[] {
+  const unclaimed = new Set(copies.filter((copy) => !wrappers.some((wrapper) => isOf(copy, wrapper))));
+  return wrappers
+    .filter(({ disabled }) => !disabled)
+    .toSorted((a, b) => a.priority - b.priority)
+    .map((wrapper) => {
+      const copy =
+        copies.find((each) => isOf(each, wrapper)) ??
+        [...unclaimed].find(({ type }) => type === wrapper.type);
+      if (copy !== undefined) unclaimed.delete(copy);
+      return { wrapper, copy };
+    });
+}
+
+function isOf(copy: WrappedCopy, wrapper: KeyWrapper): boolean {
+  return copy.type === wrapper.type && copy.name === wrapper.name;
+}

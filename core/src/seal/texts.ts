@@ -1,0 +1,43 @@
+/** What the seal tells operators about auto-unseal. Each refusal names the way out. */
+
+const RECOVER = '"holdfast operator unseal -recover" (sys/unseal with recover=true)';
+
+export const SEAL_TEXT = {
+  // Vault's texts.
+  migrateMissing: 'migrate option not provided and seal migration is pending',
+  nothingToMigrate: "can't perform a seal migration, no migration seal found",
+  wrongKeys:
+    'unable to retrieve stored keys: invalid key: failed to decrypt keys from storage: cipher: message authentication failed',
+  wrongRecoveryKeys: 'recovery key verification failed: recovery key does not match submitted values',
+
+  rightOnesKept: 'at least one of the keys is wrong; right ones are kept and count',
+  sealedByOperator: 'an operator sealed this node; unseal it with recovery keys, or restart it',
+  migrationPending: (keys: 'unseal' | 'recovery') =>
+    `a seal migration is pending; submit the ${keys} keys with "holdfast operator unseal -migrate" (sys/unseal with migrate=true)`,
+  waiting: (problem: string) => `waiting for the key service: ${problem}`,
+  ifLost: (strict: boolean) =>
+    strict
+      ? 'the recovery keys of this cluster are strict and cannot decrypt its data: restore access to the key service'
+      : `if the key service is lost, submit the recovery keys with ${RECOVER}`,
+  nothingToRecover: 'this cluster has a Shamir seal: submit its unseal keys without the recover option',
+  otherRootKey: 'the wrapped root key does not open the keyring',
+  unsealing: 'this node is about to unseal by itself',
+  noCopy: 'no configured seal has a copy of the root key',
+  recovered:
+    'this node was unsealed with recovery keys, and needs them again after a restart: repair the key service, or configure another seal',
+  cannotWrap: (problems: readonly string[]) => `failed to wrap the root key: ${problems.join('; ')}`,
+  cannotMigrate: (problem: string) => `cannot migrate to a seal that does not work: ${problem}`,
+  rewrapDuringMigration: 'cannot rewrap while a seal migration is pending',
+  rekeyedSinceApproval:
+    'the recovery keys have changed since the seal migration was approved: restart this node and unseal it with -migrate again',
+  damaged: 'the wrapped root key is damaged',
+  sealMissing: (stored: string, configured: string) =>
+    `cannot seal migrate from "${stored}" to ${configured}, no disabled seal in configuration: restore the old seal stanza, and to migrate, add disabled = "true" to it and unseal with -migrate`,
+  needsMultiseal: 'several seals are enabled: set enable_multiseal = true, or disable all but one',
+  severalAtMigration: 'cannot migrate to several seals at once: migrate to one, then add the others',
+  severalAtInit: 'cannot initialize with several seals: initialize with one, then add the others',
+  severalChanges:
+    'cannot add or remove more than one seal at a time: make one change, wait until sys/seal-backend-status reports fully_wrapped, then make the next (VAULT_SEAL_REWRAP_SAFETY=disable overrides this)',
+  strictOnSecondary:
+    'a DR secondary with strict recovery keys cannot migrate to a Shamir seal: migrate its primary first, or restore the seal stanza',
+} as const;
