@@ -96,6 +96,8 @@ export type BackupRestored = {
   readonly index?: number;
   readonly root?: string;
   readonly sealed?: boolean;
+  /** The backup is of another cluster: nothing of this one is kept, and its tokens stop working. */
+  readonly replaced?: true;
   /** What a dry run has not checked, or what the stranded set of a restore lacks. */
   readonly warnings?: readonly string[];
 };

@@ -88,6 +88,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     config,
     outside,
     identity,
+    seal,
     keyProofs,
     network: deps.network,
     unwrapAtPrimary: deps.unwrapAtPrimary,
@@ -105,6 +106,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const backupDeps: BackupDeps = {
     env,
     barrier,
+    seal,
     replication,
     config,
     identity,

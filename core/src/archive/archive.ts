@@ -46,13 +46,27 @@ export type StateSink = {
   end(head: Head): Promise<void>;
 };
 
-/** The first message of the state. */
-export type ArchiveBegin = { readonly format: 1; readonly software: string };
+/** What the file of a cluster with an auto seal carries, so that another server opens it with the same key service. */
+export type ArchiveSeal = {
+  /** The stored entry (docs/formats/wrapped-root-key.md). */
+  readonly wrappedRootKey: Bytes;
+  /** The recovery keys cannot open the data. */
+  readonly strict: boolean;
+};
+
+/** The first message of the state. `wrappedRootKey` is base64. */
+export type ArchiveBegin = {
+  readonly format: typeof ARCHIVE_FORMAT | typeof STRICT_ARCHIVE_FORMAT;
+  readonly software: string;
+  readonly wrappedRootKey?: string;
+};
 
 /** The last one: what must come out when everything before it was read. */
 export type ArchiveEnd = { readonly head: Head; readonly entries: number; readonly records: number };
 
 export const ARCHIVE_FORMAT = 1;
+/** Only a key service opens the data. A release without auto-unseal must refuse the file before it replaces its own data. */
+export const STRICT_ARCHIVE_FORMAT = 2;
 export const BEGIN_NAME = 'holdfast/begin';
 /** Begins an increment, which holds records alone. */
 export const INCREMENT_NAME = 'holdfast/increment';

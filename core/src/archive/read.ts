@@ -1,6 +1,6 @@
 /** Reads the state of a snapshot into a ledger that nobody uses yet, and proves that it is the one that was written. */
 import { MalformedBinary } from '../base/binary.ts';
-import { type Bytes, text, toHex } from '../base/bytes.ts';
+import { type Bytes, fromBase64, text, toHex } from '../base/bytes.ts';
 import { badRequest, Fault } from '../base/refusal.ts';
 import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
 import type { Entry } from '../storage/engine.ts';
@@ -10,6 +10,7 @@ import {
   INCREMENT_NAME,
   LOG_PREFIX,
   OWN_PREFIX,
+  STRICT_ARCHIVE_FORMAT,
   type StateSink,
 } from './archive.ts';
 import { Load } from './load.ts';
@@ -20,7 +21,11 @@ export type StateRead = {
   readonly entries: number;
   /** What the snapshot says of its cluster, as it is stored there. */
   readonly own: readonly Entry[];
+  /** The root key under the auto seals of the clusters that wrote the files, newest first. None under a Shamir seal. */
+  readonly wrappedRootKeys: readonly Bytes[];
 };
+
+type Begin = Pick<StateRead, 'wrappedRootKeys'>;
 
 /** Of one durable commit: small, so that it holds no request up. */
 const BATCH_RECORDS_MAX = 64;
@@ -49,26 +54,24 @@ export async function readMessages(
   sink: StateSink,
 ): Promise<StateRead> {
   const batch = new Batch(sink, sha256);
-  let begun = false;
+  let begin: Begin | undefined;
   const own: Entry[] = [];
   let end: ReturnType<typeof endOf> | undefined;
   try {
     for await (const message of messagesIn(state)) {
       const { name, value } = message;
-      if (!begun) {
-        checkBegin(message, sink.begin);
-        begun = true;
-      } else if (end !== undefined) throw badRequest(DAMAGED);
+      if (begin === undefined) begin = beginOf(message, sink.begin);
+      else if (end !== undefined) throw badRequest(DAMAGED);
       else if (name === END_NAME) end = endOf(value);
       else if (name.startsWith(OWN_PREFIX)) own.push({ key: name, value: value.slice() });
       else await batch.add(message);
     }
-    if (!begun) throw badRequest('the snapshot is empty');
+    if (begin === undefined) throw badRequest('the snapshot is empty');
     if (end === undefined) throw badRequest('the snapshot is incomplete: its end is missing');
     await batch.write();
     if (batch.entries !== end.entries || batch.records !== end.records) throw badRequest(DAMAGED);
     await sink.end(end.head);
-    return { head: end.head, entries: end.entries, own };
+    return { head: end.head, entries: end.entries, own, ...begin };
   } catch (error) {
     throw refusalOf(error);
   }
@@ -84,19 +87,23 @@ function refusalOf(error: unknown): unknown {
   return error instanceof Divergence || undecodable ? badRequest(`${DAMAGED} (${error.message})`) : error;
 }
 
-function checkBegin({ name, value }: Message, expected: string): void {
+function beginOf({ name, value }: Message, expected: string): Begin {
   if (name === INCREMENT_NAME && name !== expected) {
     throw badRequest('the file is an incremental backup: restore it with "operator dr backup restore"');
   }
   if (name !== expected) {
     throw badRequest('the snapshot was written by another program: Holdfast restores only its own snapshots');
   }
-  const format = (parse(value) as { readonly format?: unknown })?.format;
-  if (format !== ARCHIVE_FORMAT) {
+  const { format, wrappedRootKey } = (parse(value) ?? {}) as Readonly<Record<string, unknown>>;
+  if (format !== ARCHIVE_FORMAT && format !== STRICT_ARCHIVE_FORMAT) {
     throw badRequest(
-      `the snapshot has format ${typeof format === 'number' ? format : 'unknown'}, this version reads format ${ARCHIVE_FORMAT}: restore it with the version that wrote it, or a newer one`,
+      `the snapshot has format ${typeof format === 'number' ? format : 'unknown'}, this version reads formats up to ${STRICT_ARCHIVE_FORMAT}: restore it with the version that wrote it, or a newer one`,
     );
   }
+  if (wrappedRootKey === undefined) return { wrappedRootKeys: [] };
+  const wrapped = typeof wrappedRootKey === 'string' ? fromBase64(wrappedRootKey) : undefined;
+  if (wrapped === undefined) throw badRequest(DAMAGED);
+  return { wrappedRootKeys: [wrapped] };
 }
 
 function endOf(value: Bytes): { readonly head: Head; readonly entries: number; readonly records: number } {

@@ -8,7 +8,7 @@
  * Read in this order the result is the state at that head: a key that changed after the begin ends with the value of its
  * last record, or with an entry that was read after that record; every other key never changed.
  */
-import { type Bytes, utf8 } from '../base/bytes.ts';
+import { type Bytes, toBase64, utf8 } from '../base/bytes.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { EncodedRecord, Head, Ledger } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/record.ts';
@@ -19,10 +19,12 @@ import {
   ARCHIVE_FORMAT,
   type ArchiveBegin,
   type ArchiveEnd,
+  type ArchiveSeal,
   BEGIN_NAME,
   END_NAME,
   INCREMENT_NAME,
   LOG_PREFIX,
+  STRICT_ARCHIVE_FORMAT,
 } from './archive.ts';
 import { encodeMessages, type Message } from './message.ts';
 
@@ -38,6 +40,8 @@ export type StateFacts = {
   readonly software: string;
   /** Entries of the cluster's own that belong to it, as they are stored; asked for at the end. */
   readonly own: () => Promise<readonly Entry[]>;
+  /** Undefined under a Shamir seal. */
+  readonly seal?: () => Promise<ArchiveSeal | undefined>;
   /** Gets the head of the snapshot while it is still the head of the ledger. */
   readonly ended: (head: Head) => void;
   /** Awaited after each page, with the share that is done and about what its entries cost. May rest, or throw to stop. */
@@ -67,7 +71,7 @@ export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGener
 
   try {
     watch.check();
-    pieces.add([beginMessage(BEGIN_NAME, facts.software)]);
+    pieces.add([await beginMessage(BEGIN_NAME, facts)]);
     for (;;) {
       const page = await ledger.checkedScan(after, PAGE_BYTES);
       watch.check();
@@ -105,7 +109,7 @@ export async function* writeIncrement(
   const pieces = new Pieces();
   let records = 0;
   try {
-    pieces.add([beginMessage(INCREMENT_NAME, facts.software)]);
+    pieces.add([await beginMessage(INCREMENT_NAME, facts)]);
     for await (const page of logPages(ledger, after, head.index, watch.check)) {
       pieces.add(page.map(recordMessage));
       records += page.length;
@@ -174,8 +178,13 @@ function watchFor(ledger: Ledger): { check(): void; stop(): void } {
   };
 }
 
-function beginMessage(name: string, software: string): Message {
-  const begin: ArchiveBegin = { format: ARCHIVE_FORMAT, software };
+async function beginMessage(name: string, facts: StateFacts): Promise<Message> {
+  const seal = await facts.seal?.();
+  const begin: ArchiveBegin = {
+    format: seal?.strict ? STRICT_ARCHIVE_FORMAT : ARCHIVE_FORMAT,
+    software: facts.software,
+    ...(seal && { wrappedRootKey: toBase64(seal.wrappedRootKey) }),
+  };
   return { name, value: utf8(JSON.stringify(begin)) };
 }
 

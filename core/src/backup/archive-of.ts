@@ -3,6 +3,7 @@ import type { Archive, ArchiveSummary } from '../archive/archive.ts';
 import type { StateFacts } from '../archive/write.ts';
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
+import { archiveSealOf } from '../replication/dr/archived-seal.ts';
 import { sealOfSums } from '../replication/dr/snapshot.ts';
 import type { BackupDeps } from './deps.ts';
 
@@ -18,6 +19,7 @@ export function archiveOf(
       ...hooks,
       software: config.version,
       own: () => cluster.replication.ownEntries(),
+      seal: () => archiveSealOf(barrier.ledger),
       ended(head) {
         const nodeId = config.raftNodeId || (cluster.identity()?.clusterId ?? '');
         const nodeAddress = config.clusterAddress.replace(/^https?:\/\//, '');

@@ -190,6 +190,7 @@ export class Backups {
       return { ...answer, warnings: force ? [FILES_UNCHECKED] : [FILES_UNCHECKED, ofKeys] };
     }
     const before = deps.barrier.ledger.head().index;
+    const replaced = plan.full.lineage !== lineageOf(deps.barrier);
     const file = async (staged: Ledger) => {
       const read = await fill(deps, { ...source, plan }, staged, (done_bytes) => {
         this.#restoring = { done_bytes, total_bytes: plan.bytes };
@@ -203,7 +204,7 @@ export class Backups {
     };
     await deps.replication.restore({ file, force, seal });
     const sealed = deps.barrier.sealed();
-    if (sealed) return { ...answer, sealed, warnings: [] };
+    if (sealed || replaced) return { ...answer, sealed, ...(replaced && { replaced }), warnings: [] };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)

@@ -7,6 +7,7 @@ import { Fault, Refusal } from '../base/refusal.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { Request } from '../logical/request.ts';
 import type { ReplicationControl } from '../replication/control.ts';
+import type { OwnSeal } from '../replication/dr/own-seal.ts';
 import type { StorageEngine } from '../storage/engine.ts';
 import type { Isolation } from './isolation.ts';
 import type { Settings } from './settings.ts';
@@ -61,6 +62,7 @@ export interface Copy {
 export type BackupDeps = {
   readonly env: Env;
   readonly barrier: BarrierControl;
+  readonly seal: OwnSeal;
   readonly replication: ReplicationControl;
   readonly config: {
     readonly version: string;

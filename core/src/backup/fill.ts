@@ -14,6 +14,9 @@ import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, wayBefore } from './gap.ts';
 
+/** The seal changes from one file to the next with a failover, a migration or a rotated service key. */
+const WRAPPED_KEYS_MAX = 8;
+
 /** Refusal 400 names a damaged file, 503 one that could not be fetched. `progress` hears the bytes so far. */
 export async function fill(
   deps: BackupDeps,
@@ -25,6 +28,7 @@ export async function fill(
   const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
   let bytes = 0;
   let good: BackupFile | undefined;
+  let wrappedRootKeys: readonly Bytes[] = [];
 
   async function* fetched(file: BackupFile): AsyncGenerator<Bytes> {
     try {
@@ -42,6 +46,7 @@ export async function fill(
     try {
       const result = checked(deps, file, await edgeOf(deps).unpack(fetched(file)).read(take));
       good = file;
+      wrappedRootKeys = newestFirst(result.taken.wrappedRootKeys, wrappedRootKeys);
       return result;
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -68,7 +73,14 @@ export async function fill(
   for (const file of plan.increments) last = await read(file, (state) => readMessages(state, sha256, sink));
   if (unseen !== undefined) throw gapRefusal(unseen.gap);
   await replay.settle();
-  return { ...last, taken: { own: last.taken.own, head: ledger.head(), entries: entriesIn(ledger) } };
+  const { own } = last.taken;
+  return { ...last, taken: { own, wrappedRootKeys, head: ledger.head(), entries: entriesIn(ledger) } };
+}
+
+/** All files of a lineage have one root key, so the seal of any of them opens the result. */
+function newestFirst(newer: readonly Bytes[], older: readonly Bytes[]): readonly Bytes[] {
+  const others = older.filter((old) => !newer.some((wrapped) => equalConstantTime(wrapped, old)));
+  return [...newer, ...others].slice(0, WRAPPED_KEYS_MAX);
 }
 
 function checked(

@@ -1,10 +1,15 @@
 /** The proof of a backup: a real restore of the destination's files into a scratch server. */
 import type { BackupProof } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
+import type { StateRead } from '../archive/read.ts';
 import { throttleOf } from '../archive/throttle.ts';
+import { wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
-import { Fault, Refusal } from '../base/refusal.ts';
+import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import { unwrapArchived } from '../replication/dr/archived-seal.ts';
+import { canWrap, isStrict } from '../replication/dr/own-seal.ts';
 import type { Archiver, Progress } from './archiver.ts';
 import type { RestorePlan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';
@@ -54,6 +59,7 @@ export async function prove(
       };
       if (root !== taken.head.root)
         throw new Fault("checksum mismatch: the Merkle root of the restored data differs from the cluster's");
+      if (isStrict(deps.seal)) await mustUnwrap(deps, ledger, taken, signal);
       await mustServe(deps, await open());
     });
     return { proof: outcome(true, ''), isDamaged: false };
@@ -64,4 +70,17 @@ export async function prove(
       isDamaged: error instanceof Refusal && error.status === 400,
     };
   }
+}
+
+/** With strict recovery keys only the key service opens a backup on a new server. Refusal 400 if it works, but not on these files. */
+async function mustUnwrap(
+  { seal }: BackupDeps,
+  ledger: Ledger,
+  read: StateRead,
+  signal: Signal,
+): Promise<void> {
+  const unwrapped = await unwrapArchived(seal, ledger, read.wrappedRootKeys, signal);
+  if (unwrapped.kind === 'unwrapped') return wipe(unwrapped.rootKey);
+  const reason = `the key service does not open the backup, and its recovery keys are strict: ${unwrapped.reason}`;
+  throw (await canWrap(seal, signal)) ? badRequest(reason) : new Fault(reason);
 }

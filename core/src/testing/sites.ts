@@ -9,12 +9,14 @@ import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import { accountServer, accountsBackend } from '../engines/testing/accounts.ts';
 import { handlersOf } from '../handlers.ts';
+import type { CoreConfig } from '../kernel/core.ts';
 import { DURABILITY_HEADER } from '../kernel/cover.ts';
 import { openLedger } from '../ledger/open.ts';
 import type { Json } from '../logical/request.ts';
 import { UnwrapRefused } from '../replication/dr/deps.ts';
 import { SAFETY_DEFAULTS, type SafetySettings } from '../replication/dr/safety/settings.ts';
 import { World } from '../replication/testing/world.ts';
+import type { SealSettings } from '../seal/key-wrapper.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import { createVault, type Vault } from '../vault.ts';
 import { configOf } from './stage.ts';
@@ -30,6 +32,9 @@ export type Answer = {
   /** The given fields of each row of a list, joined by spaces. */
   rows(path: string, ...fields: string[]): string[];
 };
+
+/** `settings` may be replaced before a restart. */
+export type SiteSeal = { settings: SealSettings; readonly strict?: boolean };
 
 const OPERATION_TOKEN = 'hvs.the-operation-token-of-a-test';
 
@@ -52,11 +57,29 @@ export class Sites extends World {
     return { sites, a, b, clock: sites.env.clock };
   }
 
-  async add(name: string, safety: Partial<SafetySettings> = {}): Promise<Site> {
-    const { env } = this;
-    const engine = memoryEngine('inmem', new MemoryDisk());
+  async add(name: string, safety: Partial<SafetySettings> = {}, seal?: SiteSeal): Promise<Site> {
+    const disk = new MemoryDisk();
     const config = { ...configOf(name), safety: { ...SAFETY_DEFAULTS, ...safety } };
-    const vault = await createVault({
+    const start = () => this.#start(name, config, disk, seal);
+    const site = new Site(name, await start(), start);
+    this.#sites.set(config.apiAddress, site);
+    const isAuto = (seal?.settings.wrappers.length ?? 0) > 0;
+    const made = await site.write(
+      'sys/init',
+      isAuto
+        ? { recovery_shares: 1, recovery_threshold: 1, recovery_strict: seal?.strict === true }
+        : { secret_shares: 1, secret_threshold: 1 },
+    );
+    site.keys = { unseal: made.text(isAuto ? 'recovery_keys.0' : 'keys.0'), root: made.text('root_token') };
+    await site.write('sys/unseal', { key: site.keys.unseal });
+    return site;
+  }
+
+  async #start(name: string, config: CoreConfig, disk: MemoryDisk, seal?: SiteSeal): Promise<Vault> {
+    const { env } = this;
+    const engine = memoryEngine('inmem', disk);
+    return createVault({
+      seals: seal && (() => seal.settings),
       env,
       ledger: await openLedger(engine, await engine.acquire(), env),
       config,
@@ -73,12 +96,6 @@ export class Sites extends World {
       metrics: () => ({ contentType: 'text/plain', text: '' }),
       hostInfo: async () => ({}),
     });
-    const site = new Site(name, vault);
-    this.#sites.set(config.apiAddress, site);
-    const made = await site.write('sys/init', { secret_shares: 1, secret_threshold: 1 });
-    site.keys = { unseal: made.text('keys.0'), root: made.text('root_token') };
-    await site.write('sys/unseal', { key: site.keys.unseal });
-    return site;
   }
 
   async enable(primary: Site, secondary: Site): Promise<void> {
@@ -118,13 +135,21 @@ export class Sites extends World {
 export class Site {
   readonly name: string;
   readonly address: string;
-  readonly vault: Vault;
+  vault: Vault;
   keys = { unseal: '', root: '' };
+  readonly #start: () => Promise<Vault>;
 
-  constructor(name: string, vault: Vault) {
+  constructor(name: string, vault: Vault, start: () => Promise<Vault>) {
     this.name = name;
     this.address = `${name}.test:8201`;
     this.vault = vault;
+    this.#start = start;
+  }
+
+  /** A new process over the same disk. Nobody submits a key. */
+  async restart(): Promise<void> {
+    await this.vault.close();
+    this.vault = await this.#start();
   }
 
   /** The clock stands still meanwhile: a call that waits for a time needs `Sites.settle`. */

@@ -11,7 +11,7 @@ import { createScope } from '../../base/scope.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
 import type { Request } from '../../logical/request.ts';
-import { putOwn } from '../../replication/dr/commands/restore.ts';
+import { putOwn } from '../../replication/dr/snapshot.ts';
 import { archiveOf } from '../archive-of.ts';
 import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
 import { stampOf } from '../moment.ts';

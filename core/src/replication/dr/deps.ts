@@ -7,6 +7,7 @@ import type { Json } from '../../logical/request.ts';
 import type { KeyProofs } from '../../seal/key-proofs.ts';
 import type { ReplicationNetwork } from '../link/network.ts';
 import type { Follower } from '../sync/retention.ts';
+import type { OwnSeal } from './own-seal.ts';
 import type { SafetySettings } from './safety/settings.ts';
 
 /** An activation token, and how to reach and trust the primary's API. */
@@ -85,6 +86,8 @@ export type ReplicationDeps = {
   readonly relay?: Relay;
   /** For their declarations of key material. Absent where replication runs without a kernel. */
   readonly backends?: () => readonly Backend[];
+  /** Absent where replication runs without a node. It then behaves as under a Shamir seal. */
+  readonly seal?: OwnSeal;
   readonly keyProofs?: KeyProofs | undefined;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];

@@ -19,6 +19,7 @@ import type { DrState } from './context.ts';
 import { DisabledRole } from './disabled-role.ts';
 import { fenceIfOriginalRuns } from './fencing/copy.ts';
 import { runHousekeeping } from './housekeeping.ts';
+import { loadLastQuorum } from './keys/last-quorum.ts';
 import type { DrParts } from './parts.ts';
 import type { ChangeRole, Plan } from './plan.ts';
 import { PrimaryRole, type StartCause } from './primary/primary-role.ts';
@@ -155,6 +156,7 @@ export class RoleMachine implements DrState {
       const view = await loadView(deps.barrier, deps.env.clock);
       this.#current = { kind: 'stopped', last: { row: this.row(), view } };
       await stranded.recount();
+      await loadLastQuorum(deps);
       await observer.started(this.#scope.signal);
       runHousekeeping(this.#parts, this.#scope, async () => (await this.primary()?.followers()) ?? []);
       await this.#startRole(cause);

@@ -6,6 +6,7 @@
 import { type Bytes, concat, utf8 } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
+import type { Ledger } from '../../ledger/ledger.ts';
 import { type Entry, prefixEnd } from '../../storage/engine.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
@@ -20,6 +21,12 @@ export const CLUSTER_KEY = 'own/core/cluster';
 export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
   const identity = await dr.deps.barrier.ledger.begin().get(CLUSTER_KEY);
   return [...(identity === undefined ? [] : [{ key: CLUSTER_KEY, value: identity }]), ...(await roleOf(dr))];
+}
+
+export async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
+  const transaction = to.begin();
+  for (const { key, value } of entries) transaction.put(key, value);
+  await to.commit(transaction);
 }
 
 async function roleOf(dr: DrParts): Promise<readonly Entry[]> {

@@ -67,6 +67,16 @@ export const TEXT = {
     `This cluster holds writes that the primary does not have: ${walEntries(records)} or more, last written ${written}. They are kept as a stranded set before the primary's data replaces them.`,
   replacesAll: (names: string, written: string) =>
     `All data of this cluster is replaced and NOT kept, because it has no history in common with the primary: ${names}, last written ${written}. Until the first synchronization has finished, secondary/disable brings it back.`,
+  sealFails: (reason: string) =>
+    `the seal of this cluster does not work, so it could not unseal the new data; its data is unchanged: ${reason}`,
+  strictNeedsAutoSeal:
+    'the recovery keys of the primary are strict and cannot unseal a cluster with a Shamir seal: migrate this cluster to an auto seal first. Its data is unchanged',
+  strictNeedsUpgrade:
+    'the recovery keys of this replication set are strict, so a secondary needs an auto seal: upgrade the secondary and configure one',
+  recoveryKeysReplaced:
+    "This cluster keeps its own seal. The primary's key shares become its recovery keys, and the current ones stop working.",
+  strictnessLost:
+    "The primary's key shares are not strict: a quorum of them can decrypt the data of this cluster without its key service.",
   needsForce: (obstacles: readonly string[]) => `only "force" goes past this: ${obstacles.join(' ')}`,
   forceSkipped: (checks: readonly string[]) => `Force skipped these checks: ${checks.join(', ')}.`,
   otherCluster: (name: string, meant: string) =>

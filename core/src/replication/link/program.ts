@@ -30,6 +30,9 @@ const FORMAT_2: Abilities = {
 /** Of this program. The backends load after the start, so a test keeps the list equal to theirs. */
 export const ABILITIES: Abilities = { format: 3, types: FORMAT_2.types };
 
+/** Releases that read an older format have only the Shamir seal. */
+export const AUTO_UNSEAL_FORMAT = 3;
+
 /** Two releases call themselves 0.1.0 and send no abilities. The first uses protocol version 1, the second 3. */
 export function abilitiesOf({ version, abilities }: Greeting): Abilities {
   return abilities ?? (version < 3 ? FORMAT_1 : FORMAT_2);

@@ -39,7 +39,7 @@ export function sites(t: TestContext) {
   const network = new MemoryNetwork(env.timers);
   const edge = backupEdge(env, { kind: 'memory', type: 'inmem' });
 
-  async function start(name: string, more: Partial<VaultDeps> = {}) {
+  async function start(name: string, more: Partial<VaultDeps> = {}, init = {}) {
     const engine = memoryEngine();
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const vault = await createVault({
@@ -72,8 +72,11 @@ export function sites(t: TestContext) {
       if (answer.status >= 300) throw new Error(`${answer.status} ${json.errors}`);
       return json.data ?? json;
     };
-    const made = await call('POST', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
-    Object.assign(keys, { key: made.keys[0], token: made.root_token });
+    const numbers = more.seals
+      ? { recovery_shares: 1, recovery_threshold: 1 }
+      : { secret_shares: 1, secret_threshold: 1 };
+    const made = await call('POST', 'sys/init', { ...numbers, ...init });
+    Object.assign(keys, { key: made.keys[0] ?? made.recovery_keys[0], token: made.root_token });
     await call('POST', 'sys/unseal', { key: keys.key });
     await call('POST', 'sys/mounts/secret', { type: 'kv' });
     const row = async (): Promise<BackupRow> => (await call('GET', `${DR}/backup/status`)).backups[0];

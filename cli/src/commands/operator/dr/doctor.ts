@@ -32,7 +32,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
   needs the sudo capability.
 
   The server checks the address, DNS, route, TLS, certificate, ALPN, proxies,
-  clock and version. It changes nothing, and the activation token stays valid.
+  clock, version and auto seals. It changes nothing, and the activation token stays valid.
 
   It accepts the parameters of sys/replication/dr/secondary/enable:
 
@@ -89,12 +89,17 @@ function reportText(report: TreeMap): readonly string[] {
     const heading = `${title} ${textOf(own[0]?.get('target'))}`.trim();
     return `${heading}\n${rowsTable(own, { hop: 'Hop', state: 'State', reason: 'Finding' })}`;
   };
+  const seals = rowsOf(report.get('seals'));
+  const sealRemedies = seals
+    .filter((seal) => seal.get('state') !== 'go')
+    .map((seal) => `  seal: ${textOf(seal.get('remedy'))}`);
   const remedies = ['stop', 'warn']
     .flatMap((state) => hops.filter((hop) => hop.get('state') === state))
     .map((hop) => `  ${textOf(hop.get('port'))} ${textOf(hop.get('hop'))}: ${textOf(hop.get('remedy'))}`);
   return [
     port('api', 'API'),
     port('cluster', 'Cluster port'),
-    [textOf(report.get('summary')), ...remedies].join('\n'),
+    ...(seals.length === 0 ? [] : [`Seals\n${rowsTable(seals, { state: 'State', reason: 'Finding' })}`]),
+    [textOf(report.get('summary')), ...remedies, ...sealRemedies].join('\n'),
   ];
 }

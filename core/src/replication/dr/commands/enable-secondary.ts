@@ -7,6 +7,7 @@ import type { DrContext } from '../context.ts';
 import type { ConnectOptions } from '../deps.ts';
 import type { Dr } from '../dr.ts';
 import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
+import { hasAutoSeal, isStrict, mustBeAbleToWrap } from '../own-seal.ts';
 import type { ChangeRole } from '../plan.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { mustAllow } from '../role.ts';
@@ -25,6 +26,7 @@ export function enableSecondary(dr: Dr, options: ConnectOptions): Promise<Respon
     mustAllow(dr.state.role(), 'enable-secondary');
     const { token } = options;
     if (token === undefined || token.trim() === '') throw badRequest(TEXT.missingToken);
+    await mustBeAbleToWrap(dr.deps.seal, dr.state.signal());
     const resolved = await resolveToken(dr, { ...options, token });
     return beginBootstrap(dr, change, 'enable-secondary', { ...resolved, token });
   });
@@ -38,9 +40,16 @@ export async function beginBootstrap(
   activated: Activated,
 ): Promise<Response> {
   const { setId } = activated;
-  const { link, rootKey, history } = await fetchChecked(dr, activated).catch((error: unknown) => {
+  const { link, rootKey, history, strict } = await fetchChecked(dr, activated).catch((error: unknown) => {
     throw connectRefusal(error);
   });
+  const { seal } = dr.deps;
+  if (strict && !hasAutoSeal(seal)) {
+    wipe(rootKey);
+    throw badRequest(TEXT.strictNeedsAutoSeal);
+  }
+  const keys = hasAutoSeal(seal) ? TEXT.recoveryKeysReplaced : undefined;
+  const strictness = isStrict(seal) && !strict ? TEXT.strictnessLost : undefined;
   const replaced = await replacedData(dr, history);
   await change({
     transition,
@@ -54,7 +63,7 @@ export async function beginBootstrap(
     undo: () => wipe(rootKey),
   });
   dr.log.write('info', 'this cluster is becoming a secondary', { set: setId, secondary: link.secondaryId });
-  return accepted(WARNING.enableSecondary, replaced);
+  return accepted(WARNING.enableSecondary, replaced, keys, strictness);
 }
 
 /** The bootstrap package, unless following this primary would undo a rekey (R35). */

@@ -9,7 +9,7 @@
  *
  * A snapshot of another lineage turns this server into a copy of the cluster that it was taken from, as if an old disk of
  * that cluster had come back: with its role, its secondaries and its unseal keys. Its startup check fences it if one of those
- * secondaries knows more.
+ * secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the snapshot's root key.
  */
 
 import type { ArchiveFile, ArchiveRead } from '../../../archive/archive.ts';
@@ -21,18 +21,21 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../ledger/epochs.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import { NO_CONTENT, type Response } from '../../../logical/request.ts';
-import { type Entry, keyAfter, prefixEnd } from '../../../storage/engine.ts';
+import { readSealConfig } from '../../../seal/seal-config.ts';
+import { keyAfter, prefixEnd } from '../../../storage/engine.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
+import { unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS } from '../keys/notes.ts';
-import { noteRestoredShares } from '../keys/restored-shares.ts';
+import { hasLeftStrictMode, keepPresentShares, noteRestoredShares } from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
+import { hasAutoSeal, sealRowsFor } from '../own-seal.ts';
 import type { ChangeRole } from '../plan.ts';
 import { restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
-import { CLUSTER_KEY, sealOfSums } from '../snapshot.ts';
+import { CLUSTER_KEY, putOwn, sealOfSums } from '../snapshot.ts';
 import { keepDifferences } from '../stranded/own-writes.ts';
 import { keepStranded } from '../stranded/stranded.ts';
 
@@ -60,6 +63,8 @@ const OTHER_KEYS =
 const REKEYED =
   'the snapshot has other unseal keys than this server: a rekey changed them. Restore with -force only if the key shares of the restore point still exist: the server stays unsealed, those shares become valid again, and the current shares stop working';
 const NOT_SEALED_HERE = 'the snapshot was changed: its checksums do not match those that its cluster sealed';
+const STRICT = (reason: string) =>
+  `the recovery keys of the snapshot are strict, so only its key service can open it: configure that seal on this server. The data of this server is unchanged: ${reason}`;
 
 /** Entries of the cluster's own that count uses of keys which the snapshot may not have. */
 const ENCRYPTIONS_KEY = 'own/core/encryptions';
@@ -118,7 +123,8 @@ async function install(dr: Dr, staged: Staged, options: RestoreOptions): Promise
   const beside = barrier.over(staged.ledger);
   try {
     const sameLineage = await beside.verifyRootKey(rootKey);
-    if (!options.force) {
+    const keepsShares = sameLineage && (await hasLeftStrictMode(barrier.ledger, staged.ledger));
+    if (!options.force && !keepsShares) {
       if (!sameLineage) throw badRequest(OTHER_KEYS);
       if (!(await haveSameShares(barrier.ledger, staged.ledger))) throw badRequest(REKEYED);
     }
@@ -127,8 +133,7 @@ async function install(dr: Dr, staged: Staged, options: RestoreOptions): Promise
       return;
     }
     await beside.unseal(rootKey);
-    if (!equalConstantTime(sealOfSums(beside, staged.sums), staged.sealedSums))
-      throw badRequest(NOT_SEALED_HERE);
+    mustBeSealedBy(beside, staged);
     await dr.roles.command((change) => restoreInPlace(dr, change, staged, beside, rootKey));
   } finally {
     beside.seal();
@@ -174,6 +179,7 @@ async function restoreInPlace(
       await continueAfter(env, ledger, staged.ledger);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await beside.transact((tx) => beside.rotate(tx, barrier.keyStatus().term));
+      if (await hasLeftStrictMode(ledger, staged.ledger)) await keepPresentShares(barrier, beside);
       if (!(await haveSameShares(ledger, staged.ledger))) await noteRestoredShares(env, ledger, beside);
       beside.seal();
     },
@@ -248,13 +254,7 @@ async function carryOwn(from: Ledger, to: Ledger): Promise<void> {
   }
 }
 
-export async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
-  const transaction = to.begin();
-  for (const { key, value } of entries) transaction.put(key, value);
-  await to.commit(transaction);
-}
-
-/** This server becomes the cluster of the snapshot, sealed under the keys of that one. */
+/** This server becomes the cluster of the snapshot, with the key shares of that one. */
 async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): Promise<void> {
   const { head, own, entries } = staged.read;
   // Two members of a set with one id could not be told apart, if the original still runs.
@@ -264,13 +264,45 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
     own.filter(({ key }) => !(isMember && key === CLUSTER_KEY)),
   );
   await putOwn(staged.ledger, [restoreNote(staged.ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
+  await stageSeal(dr, staged);
   mustAllow(dr.state.role(), 'restore');
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {
     entries,
   });
   await options.seal(staged.adopt);
-  dr.log.write('info', 'restored a snapshot; unseal with the keys that it was taken under', {
-    index: head.index,
-    entries,
-  });
+  const { barrier, seal } = dr.deps;
+  if (hasAutoSeal(seal)) await seal?.checkNow();
+  const next = barrier.sealed() ? '; unseal with the keys that it was taken under' : '';
+  dr.log.write('info', `restored a snapshot${next}`, { index: head.index, entries });
+}
+
+/**
+ * Puts the snapshot's root key under this server's seal. Without it key holders have to unseal: with -recover, with -migrate
+ * for the snapshot of a Shamir seal, or as usual on a server with a Shamir seal. Refusal 400 when they could not.
+ */
+async function stageSeal({ deps, state }: Dr, staged: Staged): Promise<void> {
+  const { barrier, seal } = deps;
+  const { ledger, read } = staged;
+  const signal = state.signal();
+  const unwrapped =
+    seal !== undefined && hasAutoSeal(seal)
+      ? await unwrapArchived(seal, ledger, read.wrappedRootKeys, signal)
+      : ({ kind: 'failed', reason: 'it has a Shamir seal' } as const);
+  if (unwrapped.kind === 'failed') {
+    if ((await readSealConfig(ledger))?.strict) throw badRequest(STRICT(unwrapped.reason));
+    return;
+  }
+  const beside = barrier.over(ledger);
+  try {
+    await beside.unseal(unwrapped.rootKey);
+    mustBeSealedBy(beside, staged);
+    await putOwn(ledger, await sealRowsFor(seal, unwrapped.rootKey, signal));
+  } finally {
+    beside.seal();
+    wipe(unwrapped.rootKey);
+  }
+}
+
+function mustBeSealedBy(beside: BarrierControl, { sums, sealedSums }: Staged): void {
+  if (!equalConstantTime(sealOfSums(beside, sums), sealedSums)) throw badRequest(NOT_SEALED_HERE);
 }

@@ -8,6 +8,7 @@ import type { DrContext } from '../context.ts';
 import type { ConnectOptions } from '../deps.ts';
 import type { Dr } from '../dr.ts';
 import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
+import { mustBeAbleToWrap } from '../own-seal.ts';
 import type { Plan } from '../plan.ts';
 import { dialPrimary, RefusedByPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
@@ -53,6 +54,7 @@ export function updatePrimary(dr: Dr, options: UpdatePrimaryOptions): Promise<Re
     const resolved = await resolveToken(dr, { ...options, token });
     if (resolved.setId !== row.setId) {
       if (!options.force) throw badRequest(TEXT.otherSet);
+      await mustBeAbleToWrap(dr.deps.seal, dr.state.signal());
       return beginBootstrap(dr, change, 'join-other-set', { ...resolved, token });
     }
     await change(linkPlan(dr, await linkThatAnswers(dr, row, resolved.link, token)));

@@ -15,10 +15,12 @@ import type { Entry } from '../../../storage/engine.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { DrContext } from '../context.ts';
+import { hasAutoSeal } from '../own-seal.ts';
 import { askOver } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import type { Hello } from '../protocol/hello.ts';
 import type { Link } from '../rows.ts';
+import { TEXT } from '../texts.ts';
 import type { Activation, ShareConflict } from './share-conflict.ts';
 import { lostRekeyText } from './texts.ts';
 
@@ -56,8 +58,9 @@ export async function spentActivation(
   return activationOf(dr, setId, token).sha256 === sha256 ? { setId, link } : undefined;
 }
 
-/** Whether `mine` may replace `theirs`: a rekey that the primary made since is never undone. */
+/** Whether `mine` may replace `theirs`: a rekey that the primary made since is never undone, nor a migration to Shamir. */
 export function canCarryOver({ mine, theirs }: Pick<ShareConflict, 'mine' | 'theirs'>): boolean {
+  if (mine.strict && !theirs.strict) return false;
   return mine.replaces?.includes(theirs.nonce) ?? theirs.replaces === undefined;
 }
 
@@ -111,6 +114,8 @@ async function check(
   const [entry] = await askPrimary([toHex(env.crypto.sha256(utf8(SEAL_CONFIG_KEY)))]);
   if (entry?.key !== SEAL_CONFIG_KEY) throw new Fault('the primary did not send its seal configuration');
   const theirs = parseJsonEntry<SealConfig>(entry.value);
+  // The primary lacks the migration that ended the strict mode.
+  if (theirs.strict && !hasAutoSeal(dr.deps.seal)) throw badRequest(TEXT.strictNeedsAutoSeal);
   const before = await presentConflict(dr);
   if (haveSameShares(mine, theirs)) {
     if (before?.state === 'open') await saveConflict(dr, { ...before, state: 'carried-over' });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ABILITIES } from '../../link/program.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/hello.ts';
@@ -35,6 +36,7 @@ const FACTS: AdmissionFacts = {
   copy: false,
   proven: true,
   elsewhere: false,
+  strict: false,
   now: 500,
 };
 
@@ -47,6 +49,8 @@ test('each reason to refuse a secondary has its code, and nothing else is refuse
     ['another set', { setId: 'other' }, {}, 'set'],
     ['a token that was not used in time', {}, { now: 1001 }, 'expired'],
     ['a token that another cluster used', {}, { row: { ...ROW, usedBy: 'C' } }, 'used'],
+    ['a release without auto-unseal, of a strict set', {}, { strict: true }, 'version'],
+    ['this release, of a strict set', { abilities: ABILITIES }, { strict: true }, 'welcome'],
     ['a protocol that is too old', { version: 0 }, {}, 'version'],
     ['anybody while fenced', {}, { fenced: true }, 'fenced'],
     ['a second process of one secondary', {}, { elsewhere: true }, 'busy'],

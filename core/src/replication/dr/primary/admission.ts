@@ -1,5 +1,6 @@
 /** Decides whether a primary admits the sender of a hello. Pure, so that every refusal is tested. */
 
+import { AUTO_UNSEAL_FORMAT, abilitiesOf } from '../../link/program.ts';
 import type { History } from '../../sync/lineage.ts';
 import { type Threat, threatOf } from '../fencing/threat.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
@@ -31,6 +32,8 @@ export type AdmissionFacts = {
   readonly proven: boolean;
   /** Another process of the same secondary was active on another connection a moment ago. */
   readonly elsewhere: boolean;
+  /** Recovery keys cannot open the data, so a secondary needs an auto seal. */
+  readonly strict: boolean;
   readonly now: number;
 };
 
@@ -68,6 +71,8 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
     return refuse('unproven', 'news of another primary without proof that the sender is of this lineage');
   }
   if (facts.former && hello.purpose !== 'announce') return refuse('revoked', TEXT.ofEarlierEpoch);
+  if (facts.strict && abilitiesOf(hello).format < AUTO_UNSEAL_FORMAT)
+    return refuse('version', TEXT.strictNeedsUpgrade);
   if (facts.elsewhere) return refuse('busy', 'this secondary is connected from another process');
   return { kind: 'welcome', row };
 }

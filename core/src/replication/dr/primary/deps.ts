@@ -7,6 +7,7 @@ import type { Threat } from '../fencing/threat.ts';
 import type { KeyGuard } from '../keys/key-guard.ts';
 import type { RpcHandler } from '../peer-rpc.ts';
 import type { Hello } from '../protocol/hello.ts';
+import type { SealReport } from '../protocol/seal-report.ts';
 import type { Peer, PrimaryRow, Succession } from '../rows.ts';
 import type { WriteGuard } from '../safety/write-guard.ts';
 
@@ -18,6 +19,9 @@ export type PrimaryDeps = {
   readonly guard: Pick<WriteGuard, 'settings' | 'recount' | 'wake'>;
   readonly keys: Pick<KeyGuard, 'wake'>;
   readonly keyProofs?: KeyProofs | undefined;
+  readonly sealReport: () => SealReport | undefined;
+  /** Recovery keys cannot open the data of this replication set. */
+  readonly isStrict: () => boolean;
   readonly clusterId: string;
   readonly clusterName: string | undefined;
   /** Identifies this process. A restored copy has its original's certificate, and could mistake its own call for that one's. */

@@ -65,7 +65,7 @@ export class Handshake {
     known: AdmissionFacts['row'],
     peer: Pick<AdmissionFacts, 'mineAtTheirHead' | 'proven' | 'copy'>,
   ): AdmissionFacts {
-    const { env, barrier, row, clusterId, fenced } = this.#deps;
+    const { env, barrier, row, clusterId, fenced, isStrict } = this.#deps;
     const { pin, sessions } = this.#incoming;
     const formerRow =
       known === undefined ? row.formerSecondaries?.find((secondary) => secondary.pin === pin) : undefined;
@@ -79,6 +79,7 @@ export class Handshake {
       row: known ?? former,
       former: former !== undefined,
       elsewhere: sessions.isConnectedElsewhere(hello, env.clock.monotonic()),
+      strict: isStrict(),
       now: env.clock.now(),
     };
   }

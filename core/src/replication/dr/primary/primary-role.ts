@@ -17,6 +17,7 @@ import { Fencer } from '../fencing/fencer.ts';
 import { FormerPeers } from '../fencing/former-peers.ts';
 import { StartupCheck } from '../fencing/startup-check.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
+import { isStrict, sealReportOf } from '../own-seal.ts';
 import type { DrParts } from '../parts.ts';
 import type { Transition } from '../role.ts';
 import type { PrimaryRow } from '../rows.ts';
@@ -200,6 +201,8 @@ export class PrimaryRole {
       guard,
       keys,
       keyProofs,
+      sealReport: () => sealReportOf(deps.seal),
+      isStrict: () => isStrict(deps.seal),
       clusterId,
       clusterName,
       instanceId,

@@ -191,7 +191,7 @@ export class PrimarySide {
   }
 
   #newSession(channel: Channel, admitted: Admitted): Session {
-    const { env, barrier, guard, keys, keyProofs, self, successor } = this.#deps;
+    const { env, barrier, guard, keys, keyProofs, sealReport, isStrict, self, successor } = this.#deps;
     const { id } = admitted.secondary;
     return new Session({
       env,
@@ -202,6 +202,8 @@ export class PrimarySide {
       // A grant of the write lease outlives its connection.
       leaseAsked: this.#sessions.view(id)?.leaseAsked,
       keyProofs,
+      sealReport,
+      isStrict,
       confirmed() {
         guard.wake();
         keys.wake();

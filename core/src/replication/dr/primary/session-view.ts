@@ -1,6 +1,7 @@
 /** A snapshot of one secondary's session, for status and for the primary's quorums. */
 import type { Head } from '../../../ledger/ledger.ts';
 import type { Abilities } from '../../link/program.ts';
+import type { SealReport } from '../protocol/seal-report.ts';
 
 /**
  *   compare   it is syncing, or has not requested records yet
@@ -22,6 +23,7 @@ export type Heartbeat = {
   readonly roundTripMs: number;
   readonly canaryAgeMs: number;
   readonly strandedRecords: number;
+  readonly seal?: SealReport | undefined;
   /** Its head; undefined before the first ping and while it syncs. */
   readonly held: Head | undefined;
   /** Unix time in ms of the last ping whose Merkle root matched the primary's. */

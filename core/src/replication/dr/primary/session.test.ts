@@ -39,6 +39,8 @@ test('the log is kept from the first request of a sync on, however often the hea
     ledger: a.ledger,
     leaseMs: undefined,
     leaseAsked: undefined,
+    isStrict: () => false,
+    sealReport: () => undefined,
     confirmed: () => undefined,
     channel: channelOver(connection, a.env.timers),
     hello: {

@@ -18,6 +18,7 @@ import { serveSyncRequest } from '../../sync/server.ts';
 import { type Channel, type Frame, type FrameKind, STRANDED_VERSION } from '../protocol/frames.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { Hello } from '../protocol/hello.ts';
+import type { SealReport } from '../protocol/seal-report.ts';
 import type { Follow } from '../protocol/stream.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
 import { Waiters } from '../safety/waiters.ts';
@@ -50,6 +51,8 @@ export type SessionDeps = {
   /** The last grant of this secondary's previous session. */
   readonly leaseAsked: Moment | undefined;
   readonly keyProofs?: KeyProofs | undefined;
+  readonly isStrict: () => boolean;
+  readonly sealReport: () => SealReport | undefined;
   /** The secondary has acknowledged records or granted the lease. */
   readonly confirmed: () => void;
   readonly self: () => { readonly apiAddress: string; readonly clusterAddresses: readonly string[] };
@@ -228,7 +231,7 @@ export class Session {
   }
 
   #onPing(ping: Ping): Promise<void> {
-    const { env, ledger, leaseMs, keyProofs, self, successorsAt } = this.#deps;
+    const { env, ledger, leaseMs, keyProofs, sealReport, self, successorsAt } = this.#deps;
     const { sequence, apiAddress, clusterAddresses, clockSkewMs, roundTripMs, canaryAgeMs, strandedRecords } =
       ping;
     const now = env.clock.now();
@@ -236,7 +239,7 @@ export class Session {
     const held = ping.syncing ? undefined : ping.head;
     const provedEqual = held?.root === head.root ? now : this.#heartbeat.provedEqual;
     const reported = { apiAddress, clusterAddresses, clockSkewMs, roundTripMs, canaryAgeMs, strandedRecords };
-    this.#heartbeat = { ...reported, lastHeartbeat: now, held, provedEqual };
+    this.#heartbeat = { ...reported, seal: ping.seal, lastHeartbeat: now, held, provedEqual };
     env.metrics.gauge('vault.replication.rpc.server.last_heartbeat', Math.floor(now / 1000));
     if (leaseMs !== undefined) this.#lease.requested(sequence);
     const successor = this.#deps.successor();
@@ -250,6 +253,7 @@ export class Session {
       ...(successor !== undefined && { successor }),
       ...(leaseMs !== undefined && { leaseMs }),
       keyProof: keyProofs?.latest(),
+      seal: sealReport(),
     });
   }
 
@@ -310,7 +314,8 @@ export class Session {
 
   async #onRootKeyRequest(publicKey: Bytes): Promise<void> {
     const sealed = await this.#deps.encryptedRootKey(publicKey);
-    if (sealed !== undefined) return this.#send({ kind: 'bootstrap-package', sealed });
+    const strict = this.#deps.isStrict();
+    if (sealed !== undefined) return this.#send({ kind: 'bootstrap-package', sealed, strict });
     await this.#send({ kind: 'refuse', code: 'used', text: TEXT.otherPackageKey });
     throw new Fault('requested the root key for a key that is not its package key');
   }

@@ -14,6 +14,7 @@ import {
   writeHead,
 } from '../../link/frames/wire.ts';
 import { WRITE_LEASE_MS_MAX } from '../safety/settings.ts';
+import { readSealReport, type SealReport, writeSealReport } from './seal-report.ts';
 import { readSuccessor, type SaidSuccessor, writeSuccessor } from './successor.ts';
 
 export type Ping = {
@@ -32,6 +33,7 @@ export type Ping = {
   readonly strandedRecords: number;
   readonly apiAddress: string;
   readonly clusterAddresses: readonly string[];
+  readonly seal?: SealReport | undefined;
 };
 
 export type Pong = {
@@ -49,6 +51,7 @@ export type Pong = {
   readonly leaseMs?: number;
   /** The last quorum of key holders that the sender knows of. Absent from an earlier release. */
   readonly keyProof?: KeyProof | undefined;
+  readonly seal?: SealReport | undefined;
 };
 
 /** The secondary grants the write lease that the pong with this sequence number requested. */
@@ -67,6 +70,7 @@ export function writePing(to: FrameWriter, frame: Ping): void {
     .number(frame.strandedRecords)
     .text(frame.apiAddress)
     .list(frame.clusterAddresses, (address) => to.text(address));
+  writeSealReport(to, frame.seal);
 }
 
 export function readPing(from: FrameReader): Ping {
@@ -82,6 +86,7 @@ export function readPing(from: FrameReader): Ping {
     strandedRecords: from.number(),
     apiAddress: from.text(),
     clusterAddresses: from.list(SECONDARY_ADDRESSES_MAX, () => from.text()),
+    ...readSealReport(from),
   };
 }
 
@@ -94,6 +99,7 @@ export function writePong(to: FrameWriter, frame: Pong): void {
   writeSuccessor(to, frame.successor);
   to.number(frame.leaseMs ?? 0);
   to.text(frame.keyProof?.nonce ?? '').number(frame.keyProof?.time ?? 0);
+  writeSealReport(to, frame.seal);
 }
 
 export function readPong(from: FrameReader): Pong {
@@ -108,6 +114,7 @@ export function readPong(from: FrameReader): Pong {
     ...readSuccessor(from),
     ...readLease(from),
     ...readKeyProof(from),
+    ...readSealReport(from),
   };
 }
 

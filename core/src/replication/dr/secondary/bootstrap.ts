@@ -14,12 +14,16 @@ import { RECONNECT_MS_MAX, RECONNECT_MS_MIN } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/scope.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
+import { readSealConfig } from '../../../seal/seal-config.ts';
+import type { Entry } from '../../../storage/engine.ts';
 import type { Identity } from '../../link/identity.ts';
 import { NotConverging } from '../../sync/run.ts';
+import { sealRowsFor } from '../own-seal.ts';
 import type { DrParts } from '../parts.ts';
 import type { ChangeRole } from '../plan.ts';
 import { RefusedByPrimary } from '../protocol/dial.ts';
 import { type BootstrapRow, DISABLED, type Link } from '../rows.ts';
+import { putOwn } from '../snapshot.ts';
 import { TEXT } from '../texts.ts';
 import { fetchPackage } from './fetch-package.ts';
 import { initialSync } from './initial-sync.ts';
@@ -27,17 +31,20 @@ import { SecondaryTracker } from './tracker.ts';
 import type { SecondaryView } from './view.ts';
 
 /**
- * Own rows that describe the old data or the old role, and so are not carried over. Stranded sets are carried: they are the
+ * Own rows that describe the old data, its root key or the old role, and so are not carried over. Stranded sets are carried: they are the
  * only copy of what they hold.
  */
 const NOT_CARRIED =
-  /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|dr-operation-token$|restores\/))/;
+  /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|wrapped-root-key$|dr-operation-token$|restores\/))/;
 const OWN_ROWS_PER_PAGE = 200;
 /** The chunks of stranded records are large. */
 const OWN_ROWS_PER_COMMIT = 8;
 
 /** Runs `work` under the command lock. */
 type RunCommand = (work: (change: ChangeRole) => Promise<void>) => Promise<void>;
+
+/** No seal of this cluster could open the staged data. */
+class Unopenable extends Error {}
 
 export class Bootstrap {
   readonly kind = 'bootstrapping';
@@ -95,7 +102,8 @@ export class Bootstrap {
         this.#wipeRootKey();
         this.#tracker.disconnected(error);
         const final = error instanceof RefusedByPrimary && error.code !== 'busy' && error.code !== 'fenced';
-        if (error instanceof NotConverging || final) return this.#abandon(error);
+        if (error instanceof NotConverging || error instanceof Unopenable || final)
+          return this.#abandon(error);
         log.write('warn', 'could not finish the initial sync; retrying', { error: messageOf(error) });
       }
       await deps.env.timers.sleep(waitMs, signal);
@@ -103,14 +111,18 @@ export class Bootstrap {
   }
 
   async #attempt(signal: Signal): Promise<void> {
-    const { env, network, barrier, config } = this.#parts.deps;
+    const { env, network, barrier, config, seal } = this.#parts.deps;
     const { ledger } = barrier;
     this.#rootKey ??= (await fetchPackage(env, network, this.#identity, this.#link, ledger, signal)).rootKey;
     this.#staged ??= await ledger.stage();
     const syncBytesPerSecond = config.syncBytesPerSecond ?? 0;
     const own = { identity: this.#identity, link: this.#link, tracker: this.#tracker };
     await initialSync({ env, barrier, network, syncBytesPerSecond, ...own }, this.#staged, signal);
-    await this.#asCommand((change) => this.#finish(change));
+    // The key service is called before the role change, which holds all requests.
+    const sealRows = await sealRowsFor(seal, this.#rootKey, signal);
+    if (sealRows.length === 0 && (await readSealConfig(this.#staged))?.strict)
+      throw new Unopenable(TEXT.strictNeedsAutoSeal);
+    await this.#asCommand((change) => this.#finish(change, sealRows));
   }
 
   /** The role change stops this role and waits for its task, so the task stops waiting for the change then. */
@@ -122,7 +134,7 @@ export class Bootstrap {
   }
 
   /** Swaps the staged data in, and becomes a secondary in the same commit. */
-  async #finish(change: ChangeRole): Promise<void> {
+  async #finish(change: ChangeRole, sealRows: readonly Entry[]): Promise<void> {
     const { deps, log, store, stranded } = this.#parts;
     const { barrier } = deps;
     const staged = this.#staged;
@@ -138,6 +150,7 @@ export class Bootstrap {
         // The key must open the new data before the old data is given up.
         await beside.unseal(rootKey);
         await carryOwnRows(barrier, beside);
+        if (sealRows.length > 0) await putOwn(staged, sealRows);
         await store.stage(beside, 'finish-bootstrap', {
           mode: 'secondary',
           setId: this.#identity.setId,

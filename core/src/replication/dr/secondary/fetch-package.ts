@@ -18,6 +18,8 @@ const ROOT_KEY_BYTES = 32;
 export type BootstrapPackage = {
   /** Wipe it after use. */
   readonly rootKey: Uint8Array;
+  /** The recovery keys of the primary cannot open its data. */
+  readonly strict: boolean;
   /** The link with the primary's identity and addresses. */
   readonly link: Link;
   /** The position of the primary's data. */
@@ -42,12 +44,13 @@ export async function fetchPackage(
     await channel.send({ kind: 'bootstrap-request', publicKey: pair.publicKey });
     const response = await channel.receiveWithin(CONNECT_MS_MAX);
     if (response?.kind === 'refuse') throw new RefusedByPrimary(response.code, response.text);
-    const { sealed } = expectFrame(response, 'bootstrap-package');
+    const { sealed, strict = false } = expectFrame(response, 'bootstrap-package');
     const rootKey = openBox(env.crypto, pair, 'bootstrap', sealed);
     if (rootKey?.length !== ROOT_KEY_BYTES) throw new Fault('the bootstrap package could not be decrypted');
     const { clusterId: primaryClusterId, clusterName: primaryClusterName, epochs, head } = welcome;
     return {
       rootKey,
+      strict,
       link: { ...withAddressesOf(link, welcome), primaryClusterId, primaryClusterName },
       history: { epochs, head },
     };

@@ -5,6 +5,7 @@ import type { KeyProofs } from '../../../seal/key-proofs.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
 import type { SyncClient } from '../../sync/client.ts';
+import type { SealReport } from '../protocol/seal-report.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
 import type { Link } from '../rows.ts';
 import type { LeaseGrantor } from '../safety/lease-grantor.ts';
@@ -24,6 +25,7 @@ export type FollowerDeps = {
   readonly syncBytesPerSecond: number;
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
   readonly keyProofs?: KeyProofs | undefined;
+  readonly sealReport: () => SealReport | undefined;
   /** Records in the stranded sets that this cluster keeps. */
   readonly strandedRecords: () => number;
   readonly saveLink: (link: Link) => Promise<void>;

@@ -63,7 +63,7 @@ export class FollowerSession implements FrameHandler {
   }
 
   pingFacts(): PingFacts {
-    const { env, identity, tracker, strandedRecords } = this.#context;
+    const { env, identity, tracker, strandedRecords, sealReport } = this.#context;
     const { clockSkewMs, roundTripMs, fresh } = tracker.snapshot();
     const syncing = this.#ledger.repairing();
     return {
@@ -75,6 +75,7 @@ export class FollowerSession implements FrameHandler {
       strandedRecords: strandedRecords(),
       apiAddress: identity.apiAddress,
       clusterAddresses: identity.clusterAddresses,
+      seal: sealReport(),
     };
   }
 
@@ -107,6 +108,7 @@ export class FollowerSession implements FrameHandler {
     });
     this.#noteContact(pong.head);
     this.#checkRoot(pong.head);
+    tracker.sealReported(pong.seal);
     if (pong.keyProof !== undefined) keyProofs?.note(pong.keyProof);
     if (pong.successor !== undefined) succeeded(pong.successor);
     await link.update(this.#dialled.welcome, pong);

@@ -14,6 +14,7 @@ import { successorOf } from '../fencing/fence.ts';
 import { askSiblings, promotionOf } from '../fencing/siblings.ts';
 import { isPast } from '../fencing/threat.ts';
 import { checkSharesOver } from '../keys/lost-rekey.ts';
+import { sealReportOf } from '../own-seal.ts';
 import type { DrParts } from '../parts.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
 import { CONTACT_KEY, type Link, type SecondaryRow } from '../rows.ts';
@@ -125,6 +126,7 @@ export class SecondaryRole {
       barrier,
       network,
       keyProofs,
+      sealReport: () => sealReportOf(deps.seal),
       grantor,
       link,
       identity: self.identity(setId),

@@ -11,6 +11,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/env.ts';
 import type { Head } from '../../../ledger/ledger.ts';
 import { newProgress, type SyncProgress } from '../../sync/progress.ts';
+import type { SealReport } from '../protocol/seal-report.ts';
 import type { Contact } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { type Freshness, newSecondaryView, type SecondaryView } from './view.ts';
@@ -127,6 +128,10 @@ export class SecondaryTracker {
       roundTripMs,
       clockSkewMs: Math.round(primaryTime + roundTripMs / 2 - this.#clock.now()),
     });
+  }
+
+  sealReported(primarySeal: SealReport | undefined): void {
+    this.#observe({ primarySeal });
   }
 
   /** The primary announced its head. `fresh` is undefined when that proves nothing new. */

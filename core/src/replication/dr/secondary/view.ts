@@ -5,6 +5,7 @@ import type { Store } from '../../../barrier/store.ts';
 import type { Clock } from '../../../base/env.ts';
 import type { Abilities } from '../../link/program.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
+import type { SealReport } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, isOtherPrimary, type RoleRow } from '../rows.ts';
 
 /** Vault's state machine of a secondary. */
@@ -35,6 +36,7 @@ export type SecondaryView = {
   readonly primaryClusterId: string | undefined;
   readonly primaryClusterName: string | undefined;
   readonly primaryAbilities: Abilities | undefined;
+  readonly primarySeal: SealReport | undefined;
   /** The last index that was streamed; 0 before the first stream. */
   readonly lastRemoteWal: number;
   /** Over the latest connection. */
@@ -60,6 +62,7 @@ export function newSecondaryView(): SecondaryView {
     primaryClusterId: undefined,
     primaryClusterName: undefined,
     primaryAbilities: undefined,
+    primarySeal: undefined,
     lastRemoteWal: 0,
     bytesReceived: 0,
     syncs: 0,
@@ -89,5 +92,6 @@ export function carriedView(last: LastView | undefined, row: RoleRow): Secondary
     heardMonotonic: undefined,
     primaryClusterId: undefined,
     primaryClusterName: undefined,
+    primarySeal: undefined,
   };
 }

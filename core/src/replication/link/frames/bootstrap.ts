@@ -13,6 +13,8 @@ export type BootstrapPackage = {
   readonly kind: 'bootstrap-package';
   /** The root key in a box of `enroll/sealed-box.ts`. */
   readonly sealed: Bytes;
+  /** The recovery keys cannot open the data. An earlier release, which would ignore this, is refused at its hello. */
+  readonly strict?: boolean;
 };
 
 export function writeBootstrapRequest(to: FrameWriter, frame: BootstrapRequest): void {
@@ -25,8 +27,9 @@ export function readBootstrapRequest(from: FrameReader): BootstrapRequest {
 
 export function writeBootstrapPackage(to: FrameWriter, frame: BootstrapPackage): void {
   to.bytes(frame.sealed);
+  if (frame.strict) to.flag(true);
 }
 
 export function readBootstrapPackage(from: FrameReader): BootstrapPackage {
-  return { kind: 'bootstrap-package', sealed: from.bytes() };
+  return { kind: 'bootstrap-package', sealed: from.bytes(), ...(from.more && { strict: from.flag() }) };
 }

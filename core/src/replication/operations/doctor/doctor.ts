@@ -1,13 +1,17 @@
 /** doctor: checks each hop of the connection that an enable would make. It uses up no token and changes nothing on either side. */
 
+import type { Check } from '@holdfast/api/failover';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import { resolveToken } from '../../dr/commands/resolve-token.ts';
 import type { ConnectOptions } from '../../dr/deps.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { canWrap, hasAutoSeal, sealReportOf } from '../../dr/own-seal.ts';
 import type { Link } from '../../dr/rows.ts';
 import { addressOfJwt, isJwt } from '../../link/enroll/activation.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
+import { snapshotOf } from '../facts/snapshot.ts';
+import { ownSealCheck, peerSealChecks } from '../readiness/seal-checks.ts';
 import { type ApiResult, visitApi } from './api-port.ts';
 import { visitCluster } from './cluster-port.ts';
 import {
@@ -60,14 +64,30 @@ export async function doctor(dr: Dr, prober: Prober | undefined, options: Doctor
       : await visitCluster({ prober, now: env.clock.now(), address, ...expected });
   const apiRows = rowsOf('api', apiAddress, api.findings);
   return {
-    data: reportOf([
-      ...(known ? apiRows.map(asWarning) : apiRows),
-      ...rowsOf('cluster', address, {
-        ...cluster,
-        ...otherAddress(address, known?.link.primaryAddress ?? api.clusterAddress),
-      }),
-    ]),
+    data: reportOf(
+      [
+        ...(known ? apiRows.map(asWarning) : apiRows),
+        ...rowsOf('cluster', address, {
+          ...cluster,
+          ...otherAddress(address, known?.link.primaryAddress ?? api.clusterAddress),
+        }),
+      ],
+      await sealChecks(dr),
+    ),
   };
+}
+
+/** Tries this cluster's auto seal now. A cluster that is no secondary yet cannot become one while that fails. */
+async function sealChecks(dr: Dr): Promise<readonly Check[]> {
+  const { seal } = dr.deps;
+  if (hasAutoSeal(seal)) await seal?.checkNow();
+  const report = sealReportOf(seal);
+  const peers = peerSealChecks(snapshotOf(dr));
+  if (report === undefined) return peers;
+  const own = ownSealCheck(report);
+  const blocksEnable =
+    own.state !== 'go' && dr.state.role() === 'disabled' && !(await canWrap(seal, dr.state.signal()));
+  return [blocksEnable ? { ...own, state: 'stop' } : own, ...peers];
 }
 
 /** The link in a sealed token, which opens without being spent; without a token or an address, that of this secondary. */
@@ -120,20 +140,27 @@ function rowsOf(port: Port, address: string, findings: Findings): readonly Row[]
   return HOPS[port].map((hop) => ({ port, hop, target, ...(findings[hop] ?? skipped('')) }));
 }
 
-function reportOf(hops: readonly Row[]): Json {
+function reportOf(hops: readonly Row[], seals: readonly Check[]): Json {
   const failure = hops.find(({ state }) => state === 'stop');
   const warning = hops.find(({ state }) => state === 'warn');
   const where = ({ hop, port, target, reason }: Row) =>
     `"${hop}" for the primary's ${`${PORT_NAMES[port]} ${target}`.trim()}. ${reason}`;
-  const summary = failure
-    ? `Failed at ${where(failure)}`
-    : warning
-      ? `Passed with a warning at ${where(warning)}`
+  const atSeal = (state: Check['state']) => {
+    const found = seals.find((check) => check.state === state);
+    return found && `"seal". ${found.reason}`;
+  };
+  const failed = failure ? where(failure) : atSeal('stop');
+  const warned = warning ? where(warning) : atSeal('warn');
+  const summary = failed
+    ? `Failed at ${failed}`
+    : warned
+      ? `Passed with a warning at ${warned}`
       : 'All checks passed.';
   return {
-    verdict: (failure ?? warning)?.state ?? 'go',
+    verdict: failed ? 'stop' : warned ? 'warn' : 'go',
     summary,
     wrong_hop: failure === undefined ? null : { port: failure.port, hop: failure.hop },
     hops,
+    ...(seals.length > 0 && { seals }),
   };
 }

@@ -7,6 +7,7 @@ import type { Signal } from '../../../base/env.ts';
 import type { SealConfig } from '../../../seal/seal-config.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
+import { sealReportOf } from '../../dr/own-seal.ts';
 import { OPERATION_TOKEN_KEY } from '../../dr/rows.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import type { OperationsDeps } from '../deps.ts';
@@ -75,15 +76,20 @@ export class ReadinessChecker {
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
       ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),
     ];
+    const autoSeal = sealReportOf(deps.seal);
     // The barrier also closes for a moment at the end of an initial sync, which is not a seal.
     if (deps.identity() === undefined || (deps.barrier.sealed() && !bootstrapping))
-      return sealedReadiness((await storedPeerList(deps.barrier.ledger))?.self.clusterName ?? '');
+      return sealedReadiness(
+        (await storedPeerList(deps.barrier.ledger))?.self.clusterName ?? '',
+        autoSeal !== undefined,
+      );
     return readinessOf({
       snapshot: snapshotOf(dr),
       stored,
       probe: this.host.results(),
       otherChecks: [...checks, ...(this.#backupChecks?.() ?? [])],
       quorumTime: stored?.seal && deps.keyProofs?.timeOf(stored.seal.nonce),
+      autoSeal,
       promotionWaitMs: dr.grantor.promotionWaitMs() ?? 0,
       isOutOfService: stopsReads(guard),
     });

@@ -13,17 +13,22 @@ export type KeyFacts = {
   /** When a quorum last used the shares, on this node or on its primary, ms since 1970. */
   readonly quorumTime: number | undefined;
   readonly hasToken: boolean;
+  /** The shares are recovery keys here: a restart does not need them. */
+  readonly hasAutoSeal?: boolean;
 };
 
-export function keysCheck({ seal, quorumTime, hasToken }: KeyFacts, now: number): Check {
-  const shares = `${seal.threshold} of ${counted(seal.shares, 'key share')}`;
+export function keysCheck({ seal, quorumTime, hasToken, hasAutoSeal }: KeyFacts, now: number): Check {
+  const shares = `${seal.threshold} of ${counted(seal.shares, hasAutoSeal ? 'recovery key' : 'key share')}`;
+  const later = hasAutoSeal ? 'A new token' : 'After a restart it';
   const needs = hasToken
-    ? `This cluster has a DR operation token. After a restart it needs ${shares}.`
+    ? `This cluster has a DR operation token. ${later} needs ${shares}.`
     : `A failover needs ${shares}, or a prepared batch token.`;
   const remedy = hasToken ? `${REMEDY} The new token replaces the current one.` : REMEDY;
   if (quorumTime === undefined) {
-    const unused =
-      'No quorum is known to have used the current shares, for example after a rekey without verification.';
+    const why = hasAutoSeal
+      ? 'and auto-unseal does not test them'
+      : 'for example after a rekey without verification';
+    const unused = `No quorum is known to have used the current shares, ${why}.`;
     return warn('keys', '', `${unused} ${needs}`, remedy);
   }
   const days = daysSince(quorumTime, now);

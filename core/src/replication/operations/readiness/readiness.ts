@@ -3,6 +3,7 @@ import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover'
 import type { SealConfig } from '../../../seal/seal-config.ts';
 import { lagRecords, lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../dr/facts/words.ts';
+import type { SealReport } from '../../dr/protocol/seal-report.ts';
 import type { Promotion } from '../../dr/rows.ts';
 import type { LastCheck } from '../facts/last-check.ts';
 import type { LastDrill } from '../facts/last-drill.ts';
@@ -13,6 +14,7 @@ import { daysAgo, daysSince, nameOf } from '../facts/words.ts';
 import { go, stop, warn, worstOf } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
+import { ownSealCheck, peerSealChecks } from './seal-checks.ts';
 import { secondaryChecks } from './secondary-checks.ts';
 
 export type StoredFacts = {
@@ -34,6 +36,8 @@ export type ReadinessFacts = {
   readonly otherChecks: readonly Check[];
   /** When a quorum last used the current key shares, ms since 1970. */
   readonly quorumTime: number | undefined;
+  /** Undefined under a Shamir seal. */
+  readonly autoSeal?: SealReport | undefined;
   readonly promotionWaitMs: number;
   /** The write lease has lapsed, and `stop_reads` is set. */
   readonly isOutOfService: boolean;
@@ -57,7 +61,8 @@ export function readinessOf(facts: ReadinessFacts): Readiness {
     ...facts.otherChecks,
     ...(serves ? primaryChecks(facts) : [...secondaryChecks(snapshot), ...takeOverChecks(facts)]),
     ...(hostChecks(snapshot, probe) ?? []),
-    ...(role === 'bootstrapping' ? [] : [sealCheck(probe), storageCheck(probe, stored, now)]),
+    ...(role === 'bootstrapping' ? [] : [sealCheck(facts), storageCheck(probe, stored, now)]),
+    ...peerSealChecks(snapshot),
   ].toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
   return {
     ...UNKNOWN,
@@ -69,8 +74,10 @@ export function readinessOf(facts: ReadinessFacts): Readiness {
   };
 }
 
-export function sealedReadiness(name: string): Readiness {
-  const remedy = 'Run "holdfast operator unseal". A DR secondary uses the key shares of its primary.';
+export function sealedReadiness(name: string, hasAutoSeal = false): Readiness {
+  const remedy = hasAutoSeal
+    ? 'Run "holdfast status" for the cause. The node unseals itself once its key service works, unless an operator sealed it.'
+    : 'Run "holdfast operator unseal". A DR secondary uses the key shares of its primary.';
   const check = stop('seal', '', 'This node is sealed.', remedy);
   const summary = `${name || 'This cluster'} can take over: no. ${check.reason}`;
   return { ...UNKNOWN, cluster_name: name, state: 'stop', can_take_over: false, summary, checks: [check] };
@@ -136,16 +143,20 @@ function protectionCheck(protection: Protection): Check {
 }
 
 /** What only a cluster that may be promoted needs. */
-function takeOverChecks({ snapshot: { now }, stored, probe, quorumTime }: ReadinessFacts): readonly Check[] {
+function takeOverChecks(facts: ReadinessFacts): readonly Check[] {
+  const { stored, probe, quorumTime } = facts;
+  const { now } = facts.snapshot;
+  const hasAutoSeal = facts.autoSeal !== undefined;
   return [
-    stored?.seal && keysCheck({ seal: stored.seal, hasToken: stored.hasToken, quorumTime }, now),
+    stored?.seal && keysCheck({ seal: stored.seal, hasToken: stored.hasToken, quorumTime, hasAutoSeal }, now),
     stored && drillCheck(stored.drill, now),
     probe?.audit.length === 0 ? go('audit', '', 'No audit device is enabled.') : undefined,
   ].filter((check) => check !== undefined);
 }
 
-function sealCheck(probe: ProbeResults | undefined): Check {
-  if (probe?.keyringOpens !== false) return go('seal', '', 'This node is unsealed.');
+function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
+  if (probe?.keyringOpens !== false)
+    return autoSeal ? ownSealCheck(autoSeal) : go('seal', '', 'This node is unsealed.');
   const reason = 'The primary has changed its root key, and this node still holds the old one.';
   return warn(
     'seal',

@@ -6,6 +6,7 @@ import { type BaseCall, command } from '../../../../command.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printTree } from '../../../../output/print.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
+import { autoSealAdvice } from '../../restored-seal.ts';
 import { askDr, watch } from '../long-work.ts';
 import { fromFlag, sourceIn, statusOf, timeFlag } from './client.ts';
 
@@ -63,7 +64,8 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     if (call.host.stderr.isTerminal) await showProgress(call, client, answer);
     const restored = await answer;
     if (call.terminal.format !== 'table') return printTree(call.terminal, restored);
-    call.terminal.output(doneText(call, restored, force));
+    const advice = force && !dry_run ? await autoSealAdvice(client, call.program) : undefined;
+    call.terminal.output(doneText(call, restored, force, advice));
     for (const warning of restored.warnings ?? []) call.terminal.warn(warning);
     return 0;
   },
@@ -81,22 +83,23 @@ async function showProgress(call: BaseCall, client: Client, answer: Promise<unkn
   await watch(call.host, () => Promise.race([ended, look()]));
 }
 
-function doneText({ program }: BaseCall, restored: BackupRestored, force: boolean): string {
+function doneText({ program }: BaseCall, restored: BackupRestored, force: boolean, advice?: string): string {
   const { restored_to, files, bytes, index, root } = restored;
   if (restored.dry_run) {
     return `This cluster would be restored to ${restored_to}. Files to read: ${files} (${byteSize(bytes)}).`;
   }
+  const isReplaced = restored.sealed || restored.replaced;
   return [
     `Success! Restored this cluster to ${restored_to}.`,
     `Checksum matches: Merkle root ${root} at WAL index ${index}.`,
-    restored.sealed
-      ? 'The server is sealed. Unseal it with the keys that were valid at the restore point.'
+    isReplaced
+      ? (advice ?? 'The server is sealed. Unseal it with the keys that were valid at the restore point.')
       : `"${program} operator dr stranded" lists the later writes.`,
-    ...(force && !restored.sealed
+    ...(force && !isReplaced
       ? ['The unseal keys of the restore point are valid again, even if a later rekey replaced them.']
       : []),
     'Tokens and other credentials that were revoked after the restore point are valid again.',
-    ...(restored.sealed
+    ...(isReplaced
       ? []
       : [
           `"${program} operator dr revived" lists them, and revokes them with -revoke.`,

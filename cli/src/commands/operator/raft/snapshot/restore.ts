@@ -5,6 +5,7 @@ import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
+import { autoSealAdvice } from '../../restored-seal.ts';
 import { oneFile, progressOf } from './one-file.ts';
 import { sourceFile } from './source-file.ts';
 
@@ -28,6 +29,10 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   sealed; unseal it with the keys of the snapshot:
 
       $ {program} operator raft snapshot restore -force backup.snap
+
+  A server with an auto seal unseals itself if it has the key service of the
+  snapshot. Otherwise submit the snapshot's recovery keys with
+  "{program} operator unseal -recover".
 `,
   flags: flags({
     force: {
@@ -56,7 +61,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     } finally {
       progress.end();
     }
-    if (call.terminal.format === 'table') call.terminal.output(done);
+    if (call.terminal.format !== 'table') return 0;
+    const advice = call.flags.force ? await autoSealAdvice(client, call.program) : undefined;
+    call.terminal.output(advice === undefined ? done : `Success! Restored the snapshot. ${advice}`);
     return 0;
   },
 });

@@ -3,6 +3,7 @@ import type { ArchiveFile } from '../../../../archive/archive.ts';
 import { writeState } from '../../../../archive/write.ts';
 import { type Bytes, concat, utf8 } from '../../../../base/bytes.ts';
 import type { Cluster } from '../../../testing/world.ts';
+import { archiveSealOf } from '../../archived-seal.ts';
 import { sealOfSums } from '../../snapshot.ts';
 
 const SUMS = utf8('checksums');
@@ -14,7 +15,13 @@ export async function snapshotOf(cluster: {
   readonly replication: Pick<Cluster['replication'], 'ownEntries'>;
 }): Promise<Snapshot> {
   const pieces: Bytes[] = [];
-  const facts = { software: '0.1.0', own: () => cluster.replication.ownEntries(), ended: () => undefined };
+  const seal = () => archiveSealOf(cluster.barrier.ledger);
+  const facts = {
+    software: '0.1.0',
+    seal,
+    own: () => cluster.replication.ownEntries(),
+    ended: () => undefined,
+  };
   for await (const piece of writeState(cluster.barrier.ledger, facts)) pieces.push(piece);
   return { state: concat(...pieces), sealedSums: sealOfSums(cluster.barrier, SUMS) };
 }

@@ -1,0 +1,48 @@
+/** The wrapped root key in a snapshot or backup, with which the same key service opens it on another server. */
+
+import type { ArchiveSeal } from '../../archive/archive.ts';
+import { WRAPPED_ROOT_KEY } from '../../barrier/barrier.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { Ledger } from '../../ledger/ledger.ts';
+import { readSealEntries } from '../../seal/seal-entries.ts';
+import type { OwnSeal } from './own-seal.ts';
+import { putOwn } from './snapshot.ts';
+
+export type Unwrapped =
+  /** Wipe `rootKey` after use. */
+  | { readonly kind: 'unwrapped'; readonly rootKey: Bytes }
+  | { readonly kind: 'failed'; readonly reason: string };
+
+/** Undefined under a Shamir seal. */
+export async function archiveSealOf(ledger: Ledger): Promise<ArchiveSeal | undefined> {
+  const entries = await readSealEntries(ledger);
+  if (entries?.wrappedRootKey === undefined) return undefined;
+  return { wrappedRootKey: entries.wrappedRootKey, strict: entries.config.strict === true };
+}
+
+/**
+ * Asks this cluster's seals for the root key of `staged`. It leaves the candidate that worked in `staged`, or else the
+ * first, which the seal then retries after the swap.
+ */
+export async function unwrapArchived(
+  seal: OwnSeal,
+  staged: Ledger,
+  candidates: readonly Bytes[],
+  signal: Signal,
+): Promise<Unwrapped> {
+  const stage = (value: Bytes) => putOwn(staged, [{ key: WRAPPED_ROOT_KEY, value }]);
+  const reasons = new Set<string>();
+  for (const candidate of candidates) {
+    await stage(candidate);
+    try {
+      return { kind: 'unwrapped', rootKey: await seal.unwrapFrom(staged, signal) };
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      reasons.add(error.message);
+    }
+  }
+  if (candidates[0] !== undefined) await stage(candidates[0]);
+  return { kind: 'failed', reason: [...reasons].join('; ') || 'it contains no wrapped root key' };
+}

@@ -1,0 +1,29 @@
+/**
+ * Stores when a quorum last used the current key shares, because a cluster with an auto seal restarts without one. The row is
+ * the cluster's own and in no WAL entry, so a returning primary writes no history by storing it.
+ */
+import { SEAL_CONFIG_KEY } from '../../../barrier/barrier.ts';
+import { getJson, putJson } from '../../../barrier/json-entry.ts';
+import type { KeyProof } from '../../../seal/key-proofs.ts';
+import type { SealConfig } from '../../../seal/seal-config.ts';
+import type { ReplicationDeps } from '../deps.ts';
+import { sealReportOf } from '../own-seal.ts';
+
+const LAST_QUORUM_KEY = 'own/replication/dr/last-quorum';
+
+export async function loadLastQuorum({ barrier, keyProofs, seal }: ReplicationDeps): Promise<void> {
+  if (sealReportOf(seal) === undefined) return;
+  const stored = await barrier.read((tx) => getJson<KeyProof>(tx, LAST_QUORUM_KEY));
+  if (stored !== undefined) keyProofs?.note(stored);
+}
+
+export async function saveLastQuorum({ barrier, keyProofs, seal }: ReplicationDeps): Promise<void> {
+  if (sealReportOf(seal) === undefined || barrier.ledger.repairing()) return;
+  await barrier.transact(async (tx) => {
+    const nonce = (await getJson<SealConfig>(tx, SEAL_CONFIG_KEY))?.nonce ?? '';
+    const time = keyProofs?.timeOf(nonce);
+    const stored = await getJson<KeyProof>(tx, LAST_QUORUM_KEY);
+    if (time === undefined || (stored?.nonce === nonce && stored.time >= time)) return;
+    putJson(tx, LAST_QUORUM_KEY, { nonce, time });
+  });
+}

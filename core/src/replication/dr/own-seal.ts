@@ -1,0 +1,72 @@
+/**
+ * This cluster's seal, as replication sees it. Each cluster of a replication set has its own: the key shares are replicated,
+ * and the wrapped root key is not.
+ *
+ * Invariants
+ *   R37  Data that replaces this cluster's data contains its root key under this cluster's seal before the swap.
+ *   -    A cluster with a Shamir seal never takes data whose recovery keys are strict: nothing could unseal it.
+ */
+import { KEY_BYTES } from '../../barrier/keyring.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { SealControl } from '../../seal/control.ts';
+import type { AutoSealHealth } from '../../seal/seal-health.ts';
+import type { Entry } from '../../storage/engine.ts';
+import type { SealCondition, SealReport } from './protocol/seal-report.ts';
+import { TEXT } from './texts.ts';
+
+export type OwnSeal = Pick<SealControl, 'health' | 'checkNow' | 'entriesFor' | 'unwrapFrom'>;
+
+/** Undefined under a Shamir seal. */
+export function sealReportOf(seal: OwnSeal | undefined): SealReport | undefined {
+  const health = seal?.health();
+  return health?.kind === 'auto' ? { type: health.type, condition: conditionOf(health) } : undefined;
+}
+
+/** Whether the recovery keys of this cluster cannot open its data. */
+export function isStrict(seal: OwnSeal | undefined): boolean {
+  const health = seal?.health();
+  return health?.kind === 'auto' && health.strict;
+}
+
+/** Whether a key service is configured to unseal this cluster. */
+export function hasAutoSeal(seal: OwnSeal | undefined): boolean {
+  const health = seal?.health();
+  return health?.kind === 'auto' && health.type !== 'shamir';
+}
+
+/** The own rows with which this cluster's seal opens data under `rootKey`. Refusal 503 when the key service fails. */
+export async function sealRowsFor(
+  seal: OwnSeal | undefined,
+  rootKey: Bytes,
+  signal: Signal,
+): Promise<readonly Entry[]> {
+  try {
+    return (await seal?.entriesFor(rootKey, signal)) ?? [];
+  } catch (error) {
+    throw error instanceof Refusal ? new Refusal(503, TEXT.sealFails(error.message)) : error;
+  }
+}
+
+/** Tries the seal with a key that protects nothing, before a command spends or changes anything. Throws as `sealRowsFor`. */
+export async function mustBeAbleToWrap(seal: OwnSeal | undefined, signal: Signal): Promise<void> {
+  await sealRowsFor(seal, new Uint8Array(KEY_BYTES), signal);
+}
+
+export function canWrap(seal: OwnSeal | undefined, signal: Signal): Promise<boolean> {
+  return mustBeAbleToWrap(seal, signal).then(
+    () => true,
+    () => false,
+  );
+}
+
+function conditionOf(health: AutoSealHealth): SealCondition {
+  const failure = health.backends.find(({ error }) => error !== undefined)?.error?.kind;
+  if (health.recovered) return 'recovery-keys';
+  if (health.migrationPending || health.misconfiguration !== undefined) return 'misconfigured';
+  if (health.canUnseal === undefined) return 'unknown';
+  if (!health.canUnseal) return failure ?? 'wrong-key';
+  if (failure !== undefined) return 'degraded';
+  return health.fullyWrapped ? 'healthy' : 'not-wrapped';
+}

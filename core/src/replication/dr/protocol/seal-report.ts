@@ -1,0 +1,43 @@
+/**
+ * The last field of a heartbeat: the health of the sender's auto seal. A cluster with a Shamir seal and an earlier release send
+ * none. It holds no message of the key service, because readiness shows it without a token.
+ */
+import type { FrameReader, FrameWriter } from '../../link/frames/wire.ts';
+
+/**
+ *   unknown        the seal was not checked yet
+ *   degraded       a restart works, but a seal fails
+ *   not-wrapped    a restart works, but not every seal holds the root key under its current key
+ *   recovery-keys  the cluster was opened with recovery keys, and a restart would need them again
+ *   misconfigured  the configured seals do not fit the storage, or a migration is pending
+ * The others are the kinds of SealError: a restart would wait for the key service.
+ */
+export const SEAL_CONDITIONS = [
+  'unknown',
+  'healthy',
+  'degraded',
+  'not-wrapped',
+  'recovery-keys',
+  'misconfigured',
+  'unreachable',
+  'denied',
+  'key-unusable',
+  'wrong-key',
+] as const;
+export type SealCondition = (typeof SEAL_CONDITIONS)[number];
+
+export type SealReport = { readonly type: string; readonly condition: SealCondition };
+
+const TEXT_BYTES_MAX = 64;
+
+export function writeSealReport(to: FrameWriter, report: SealReport | undefined): void {
+  if (report !== undefined) to.text(report.type).text(report.condition);
+}
+
+/** A condition of a later release reads as unknown. */
+export function readSealReport(from: FrameReader): { readonly seal?: SealReport } {
+  if (!from.more) return {};
+  const type = from.text(TEXT_BYTES_MAX).replace(/\p{C}/gu, '');
+  const sent = from.text(TEXT_BYTES_MAX);
+  return { seal: { type, condition: SEAL_CONDITIONS.find((known) => known === sent) ?? 'unknown' } };
+}
