@@ -3,20 +3,24 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../base/testing/env.ts';
 import type { Json } from '../logical/request.ts';
+import { fileOf, snapshotOf } from '../replication/dr/commands/testing/snapshot.ts';
 import { UnwrapRefused } from '../replication/dr/deps.ts';
 import { MemoryNetwork } from '../replication/testing/memory-network.ts';
+import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 
 const DR_POLICY = `
 path "sys/replication/dr/secondary/*" { capabilities = ["update", "sudo"] }
 path "sys/seal" { capabilities = ["update", "sudo"] }`;
 
-async function pair() {
+async function pair({ autoSeals = false } = {}) {
   const env = testEnv();
   const network = new MemoryNetwork(env.timers);
   const clusters: SeveralNodes[] = [];
   const make = (prefix: string) => {
+    const settings = sealsOf(new TestKeyService(env).wrapper());
     const made = new SeveralNodes({
+      ...(autoSeals && { seals: () => settings }),
       env,
       prefix,
       network: (address) => network.at(address),
@@ -158,6 +162,42 @@ test('the standby nodes of a fenced cluster fail health checks, as its active no
     });
   }
   assert.equal(a.nodes.filter(({ state }) => state === 'standby').length, 2);
+  await a.close();
+  await b.close();
+});
+
+function allUnderKeyOf(cluster: SeveralNodes, other: Node | undefined): Promise<number> {
+  const rootKey = String(other?.vault.core.barrier.rootKey());
+  const isOpen = ({ vault: { core } }: Node) =>
+    !core.barrier.sealed() && String(core.barrier.rootKey()) === rootKey;
+  return cluster.until(
+    'every node has the new root key',
+    () => cluster.nodes.every(isOpen) && cluster.active() !== undefined,
+  );
+}
+
+test('the standby nodes of a new secondary with an auto seal unseal themselves under the new root key', async () => {
+  const { a, b } = await pair({ autoSeals: true });
+  await order(a, 'primary/enable');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  await allUnderKeyOf(b, a.active());
+  await a.close();
+  await b.close();
+});
+
+test('every node unseals itself after the forced restore of another cluster with the same key service', async () => {
+  const env = testEnv();
+  const settings = sealsOf(new TestKeyService(env).wrapper());
+  const [a, b] = ['a', 'b'].map((prefix) => new SeveralNodes({ env, prefix, seals: () => settings }));
+  assert.ok(a && b);
+  await a.begin(1);
+  await b.begin();
+  const [from, to] = [a.active()?.vault.core, b.active()?.vault.core];
+  assert.ok(from && to);
+  const file = fileOf(await a.settle(snapshotOf(from)));
+  await b.settle(to.replication.restore({ file, force: true, seal: (swap) => to.seal.seal(swap) }));
+  await allUnderKeyOf(b, a.active());
   await a.close();
   await b.close();
 });
