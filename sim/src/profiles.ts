@@ -22,6 +22,7 @@ import {
   updatePrimary,
 } from './actors/operator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
+import { troubleSeals } from './actors/seals.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
 import { brokenSwitchover, crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
 import type { Machine } from './world/machine.ts';
@@ -948,6 +949,20 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       await rejoin(world, b, a);
       await troubled;
     },
+  },
+  seals: {
+    about: 'each cluster has its own seal: key services fail, rotate and are lost, and seals are migrated',
+    scenario: {
+      ...QUIET,
+      seals: true,
+      clients: 1,
+      tenants: 0,
+      thinkMs: 1000,
+      operatorMs: 4000,
+      faults: { crash: 15_000, 'power-loss': 20_000, partition: 15_000, 'slow-disk': 15_000 },
+      commands: { switchover: 3, failover: 3, rejoin: 6, disable: 1, enable: 3, seal: 1, rotate: 1 },
+    },
+    story: troubleSeals,
   },
   failover: crashedAtEveryStep('failover'),
   switchover: crashedAtEveryStep('switchover'),

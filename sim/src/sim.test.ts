@@ -70,9 +70,9 @@ test('keys are used only when confirmed, and a lost rekey stops the rejoin', asy
   for (const profile of ['synchronous-keys', 'lost-rekey']) await mustHold(scenarioOf(1, profile));
 });
 
-test('every invariant from R1 to R36 is watched', () => {
+test('every invariant from R1 to R37 is watched', () => {
   const watched = INVARIANTS.map(({ id }) => id);
-  const expected = Array.from({ length: 36 }, (_, i) => `R${i + 1}`);
+  const expected = Array.from({ length: 37 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched, expected);
 });
 

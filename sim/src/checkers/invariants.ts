@@ -37,6 +37,7 @@ import { R33 } from './r33-a-write-lease-leaves-one-writer.ts';
 import { R34 } from './r34-no-answer-rests-on-an-unconfirmed-key.ts';
 import { R35 } from './r35-the-kept-shares-open-every-cluster.ts';
 import { R36 } from './r36-no-term-comes-back.ts';
+import { R37 } from './r37-a-cluster-opens-by-its-own-seal.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -75,4 +76,5 @@ export const INVARIANTS: readonly Invariant[] = [
   R34,
   R35,
   R36,
+  R37,
 ];

@@ -10,6 +10,7 @@ import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
 import { SAFETY_MUTANTS } from '../../mutants/safety.ts';
+import { SEAL_MUTANTS } from '../../mutants/seals.ts';
 import { TOKEN_MUTANTS } from '../../mutants/tokens.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -24,5 +25,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...NODE_MUTANTS,
   ...SAFETY_MUTANTS,
   ...KEY_MUTANTS,
+  ...SEAL_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];

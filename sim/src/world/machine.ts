@@ -20,6 +20,7 @@ import { machineOf, type SimNetwork } from './network.ts';
 import { MachineClock, Process, timeOf } from './process.ts';
 import { Random } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
+import type { SimSeal } from './seal.ts';
 
 export type MachineWatch = {
   log(machine: Machine, level: string, subsystem: string, message: string, fields: Json): void;
@@ -42,6 +43,7 @@ export type MachineOptions = {
   readonly realCrypto: boolean;
   readonly logRetainedBytesMax: number | undefined;
   readonly safety?: Partial<SafetySettings> | undefined;
+  readonly seal?: SimSeal | undefined;
   readonly watch: MachineWatch;
   readonly peer: (name: string) => Machine | undefined;
   readonly outside: (process: Process) => Outside;
@@ -90,6 +92,10 @@ export class Machine {
     return this.#vault;
   }
 
+  get seal(): SimSeal | undefined {
+    return this.options.seal;
+  }
+
   /** Up, unsealed and not paused. */
   get serving(): boolean {
     return this.vault !== undefined && this.process?.paused === false && !this.booting;
@@ -116,7 +122,8 @@ export class Machine {
       try {
         const vault = await this.#open(process);
         this.#vault = vault;
-        if (this.unsealKeys.length > 0) await this.unseal(vault);
+        if (this.seal) await this.seal.open(vault, process, (options) => this.unseal(vault, options));
+        else if (this.unsealKeys.length > 0) await this.unseal(vault);
         this.booting = false;
         watch.booted(this, undefined);
       } catch (error) {
@@ -222,7 +229,13 @@ export class Machine {
     const env = this.envOf(process, this.name);
     const engine = this.disk.open(process);
     const ledger = await openLedger(engine, await engine.acquire(), env);
-    return createVault({ ...this.partsOf(process, this.name), env, ledger });
+    const settings = this.seal?.settingsOf(process);
+    return createVault({
+      ...this.partsOf(process, this.name),
+      env,
+      ledger,
+      seals: settings && (() => settings),
+    });
   }
 
   /** What a vault on the host `host` of this cluster is made of, besides its ledger. */
@@ -270,11 +283,13 @@ export class Machine {
     };
   }
 
-  protected async unseal(vault: Vault): Promise<void> {
+  protected async unseal(vault: Vault, options: Json = {}): Promise<void> {
     for (const key of this.unsealKeys) {
       this.#requests += 1;
       const id = `${this.name}-${this.starts}-${this.#requests}`;
-      const answer = await vault.handle(apiRequest(id, 'update', 'sys/unseal', { body: { key } }));
+      const answer = await vault.handle(
+        apiRequest(id, 'update', 'sys/unseal', { body: { key, ...options } }),
+      );
       const reply = replyOf(answer);
       if (reply.kind === 'answered' && reply.body['sealed'] === false) return;
     }

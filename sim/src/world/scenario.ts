@@ -79,6 +79,8 @@ export type Scenario = {
   readonly borrows?: true;
   /** Whether keys are watched: those that a client `uses` and rotates, or those that the story `rekeys`. */
   readonly keys?: 'uses' | 'rekeys';
+  /** Whether each cluster draws a seal of its own. All have a Shamir seal otherwise. */
+  readonly seals?: true;
   /** Synchronous mode and the write lease, on every cluster. */
   readonly safety?: Partial<SafetySettings>;
 };

@@ -13,6 +13,7 @@ import { AccountServer } from './outside.ts';
 import { Random } from './random.ts';
 import type { Scenario } from './scenario.ts';
 import { Scheduler } from './scheduler.ts';
+import { SimSeal } from './seal.ts';
 import type { SeveralNodes } from './several-nodes.ts';
 import { Trace } from './trace.ts';
 
@@ -200,6 +201,7 @@ export class World {
         realCrypto: scenario.realCrypto,
         logRetainedBytesMax: scenario.logRetainedBytesMax,
         safety: scenario.safety,
+        seal: scenario.seals && new SimSeal(this.random(`seal/${name}`)),
         peer: (other) => this.machines.find((each) => each.name === other),
         outside: (process) => this.accounts.seenFrom(process),
         watch: {
