@@ -117,6 +117,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
     server.openLog();
     for (const warning of startWarnings(environment, process.execArgv)) log.write('warn', warning);
     for (const warning of config.warnings) log.write('warn', warning);
+    if (config.note !== undefined) log.write('info', config.note);
     for (const flag of args.ignored) log.write('warn', `flag -${flag} has no effect`);
     ending.onReload(() => reload(server, supervisor, args.configPaths.length > 0 ? read : undefined, out));
     const { core } = server.vault;

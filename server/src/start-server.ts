@@ -6,6 +6,7 @@ import type { Env } from '@holdfast/core/base/env';
 import { SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
+import { gaugeState } from '@holdfast/core/system/state-gauges';
 import { thisNode } from '@holdfast/core/system/storage/raft/this-node';
 import type { Vault } from '@holdfast/core/vault';
 import type { Service } from './cluster/port.ts';
@@ -27,6 +28,7 @@ import { type LogFile, openLogFile } from './process/log-file.ts';
 import { createMetrics, type MetricsRegistry } from './process/metrics.ts';
 import { reportRuntime } from './process/runtime-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
+import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
 import { openThreadPrograms } from './threads/programs.ts';
 
@@ -80,18 +82,36 @@ export async function startServer(options: {
   const listeners: Listener[] = [];
   let open: OpenVault | undefined;
   let forwarded: ClusterListener | undefined;
+  let registration: Registration | undefined;
+  let stopPushing: (() => void) | undefined;
   const closeAll = async (): Promise<void> => {
     start.resolve();
+    const deregistered = registration?.stop();
     front.closeConnections();
     await Promise.all(listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)));
     await open?.close();
     // Last: until another node is active, standbys are told that their requests did nothing here.
     await forwarded?.close();
+    await deregistered;
+    stopPushing?.();
     for (const file of files) file.close();
   };
   try {
     for (const listener of config.listeners) {
       listeners.push(await openListener(listener, { front, log: log.named('http'), clock, pool }));
+    }
+    if (config.registration !== undefined) {
+      const { startRegistration } = await import('./registration/registration.ts');
+      registration = startRegistration(
+        config.registration,
+        env,
+        options.release.apiLevel,
+        () => handler?.core,
+      );
+    }
+    if (config.telemetry.collectors.length > 0) {
+      const { pushMetrics } = await import('./process/statsd/push.ts');
+      stopPushing = pushMetrics(config.telemetry, registry, env, () => handler && gaugeState(handler.core));
     }
     const { clusterPort, ...edges } = options.edges(
       env,
@@ -132,6 +152,7 @@ export async function startServer(options: {
       if (next !== undefined) {
         reloadListeners(listeners, next, log);
         log.setLevel(next.log.level);
+        if (next.registration !== undefined) registration?.reload(next.registration);
         config = { ...config, ...reloadable(next) };
       }
       for (const file of files) file.reopen();
@@ -175,8 +196,9 @@ function openLog(config: ServerConfig, clock: Env['clock'], gate: LogSink, files
 }
 
 function openMetrics(config: ServerConfig, clock: Env['clock']): MetricsRegistry {
-  const { prefix, prometheusRetentionMs } = config.telemetry;
-  const registry = createMetrics({ clock, prefix, retentionMs: prometheusRetentionMs });
+  const { prefix, filter, prometheusRetentionMs: retentionMs, hostnameLabel } = config.telemetry;
+  const labels = hostnameLabel ? { host: hostname() } : {};
+  const registry = createMetrics({ clock, prefix, retentionMs, filter, labels });
   reportRuntime(registry);
   // Prometheus sees a rise only of what was there before: the first loss must not bring the counter with it.
   registry.onRead(() => registry.increment('vault.storage.lost_records', 0));

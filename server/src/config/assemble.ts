@@ -10,6 +10,7 @@ import { databaseOf } from './database-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
 import { type Findings, type Place, type Placed, placeText } from './place.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
+import { registrationOf } from './registration-stanza.ts';
 import { REPLICATION_DEFAULTS, withFence } from './replication-stanza.ts';
 import { sanitizedState } from './sanitized.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
@@ -65,6 +66,7 @@ export function assemble(
   checkListeners(settings.listeners, findings);
   if (!disableClustering) checkClusterPorts(settings.listeners, findings);
   const addresses = addressesOf(settings, environment, findings);
+  const registration = registrationOf(settings.registration, addresses.apiAddr, environment, findings);
   const log = logOf(settings, environment, findings);
   const lockoutDisabled = booleanFrom('VAULT_DISABLE_USER_LOCKOUT', environment, findings);
   const ui = booleanFrom('VAULT_UI', environment, findings) ?? settings.ui?.value ?? false;
@@ -89,10 +91,12 @@ export function assemble(
     responseHeaderHostname: settings.responseHeaderHostname?.value ?? false,
     responseHeaderRaftNodeId: settings.responseHeaderRaftNodeId?.value ?? false,
     unauthenticatedAccess: settings.unauthenticatedAccess?.value ?? UNAUTHENTICATED_GROUPS,
+    ...(registration && { registration }),
     telemetry: settings.telemetry ?? TELEMETRY_DEFAULTS,
     replication: withFence(settings.replication ?? REPLICATION_DEFAULTS, settings.fence),
     userLockout: { stanzas: settings.userLockout ?? {}, disabled: lockoutDisabled },
     warnings: findings.warnings,
+    ...(findings.note !== undefined && { note: findings.note }),
     ...(findings.unobeyed.length > 0 && { unobeyed: findings.unobeyed }),
   };
   return { ...config, sanitized: sanitizedState(config) };
@@ -104,10 +108,13 @@ const UNOBEYED_SWITCHES: Readonly<Record<string, string>> = {
   VAULT_ENABLE_FILE_PERMISSIONS_CHECK: 'the permissions of configuration files are not checked',
 };
 
+const NEEDLESS_VARIABLES = ['VAULT_LICENSE', 'VAULT_LICENSE_PATH', 'OPTOUT_LICENSE_REPORTING'];
+
 function checkVariables(environment: Environment, findings: Findings): void {
   const seal = environment['VAULT_SEAL_TYPE']?.trim() ?? '';
   if (seal !== '' && seal.toLowerCase() !== 'shamir')
     findings.restriction(undefined, `VAULT_SEAL_TYPE "${seal}" is not supported: only "shamir" is`);
+  for (const name of NEEDLESS_VARIABLES) if (environment[name]) findings.needless(name);
   for (const [name, why] of Object.entries(UNOBEYED_SWITCHES)) {
     if (parseBool(environment[name] ?? '')) findings.restriction(undefined, `${name} has no effect: ${why}`);
   }

@@ -7,7 +7,7 @@
 import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
-import { type Block, blocks } from '@holdfast/core/base/hcl/blocks';
+import { type Block, blocks, plain } from '@holdfast/core/base/hcl/blocks';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseDuration } from '@holdfast/core/base/time';
@@ -131,6 +131,13 @@ export class BlockReader {
     });
   }
 
+  /** The value as plain JSON, whatever its shape. */
+  plain(name: string): unknown {
+    this.#known.set(folded(name), name);
+    const item = this.#items(name).at(-1);
+    return item && plain(item.value);
+  }
+
   /** The blocks called `name`; mistakes in their shape are reported and give none. */
   blocks(name: string, labelCount: number): readonly (Block & { readonly place: Place })[] {
     this.#known.set(folded(name), name);
@@ -178,6 +185,12 @@ export class BlockReader {
     for (const item of this.#items(name)) {
       this.findings.warning(this.#placeOf(item), `"${name}"${this.#where} has no effect: ${why}`);
     }
+  }
+
+  /** A setting of Vault Enterprise that nothing here needs. */
+  needless(name: string): void {
+    this.#known.set(folded(name), name);
+    if (this.#items(name).length > 0) this.findings.needless(name);
   }
 
   /** An ignored setting whose value may restrict. Then a new node does not start with it. */

@@ -55,7 +55,10 @@ test('every setting without a value has its default', () => {
     responseHeaderHostname: false,
     responseHeaderRaftNodeId: false,
     unauthenticatedAccess: ['generate-root', 'rekey', 'generate-operation-token'],
-    telemetry: { prometheusRetentionMs: 24 * HOUR, prefix: 'vault', disableHostname: false },
+    telemetry: {
+      ...{ prometheusRetentionMs: 24 * HOUR, prefix: 'vault', disableHostname: false },
+      ...{ hostnameLabel: false, filter: undefined, collectors: [] },
+    },
     replication: { logRetainedBytesMax: undefined, syncBytesPerSecond: 0, safety: SAFETY_DEFAULTS },
     userLockout: { stanzas: {}, disabled: undefined },
     warnings: [],
@@ -410,18 +413,13 @@ test('settings of Vault that mean nothing here are accepted with a warning that 
     ],
     ['plugin_directory = "/p"', 'c.hcl:1:1: "plugin_directory" has no effect: external plugins are not run'],
     ['disable_mlock = false', 'c.hcl:1:1: memory cannot be locked: disable or encrypt swap'],
-    ['license_path = "/l"', 'c.hcl:1:1: "license_path" has no effect: no license is needed'],
-    [
-      'service_registration "consul" { address = "x" }',
-      'c.hcl:1:1: "service_registration" has no effect: nodes do not register themselves; let health checks ask sys/health',
-    ],
     [
       'replication { logshipper_buffer_length = 4 }',
       'c.hcl:1:15: "logshipper_buffer_length" in "replication" has no effect: the WAL kept for secondaries is bounded by bytes, see logshipper_buffer_size',
     ],
     [
-      'telemetry { statsd_address = "a:1" }',
-      'c.hcl:1:13: "statsd_address" in "telemetry" has no effect: metrics are scraped from sys/metrics, not pushed',
+      'telemetry { stackdriver_location = "a" }',
+      'c.hcl:1:13: "stackdriver_location" in "telemetry" has no effect: metrics go to Prometheus, statsd, statsite and DogStatsD only',
     ],
   ] as const) {
     assert.deepEqual(withLine(line).warnings, [warning], line);
@@ -430,6 +428,25 @@ test('settings of Vault that mean nothing here are accepted with a warning that 
     'storage "raft" {\n path = "/d"\n trailing_logs = 1\n snapshot_threshold = 8\n}\nlistener "tcp" { tls_disable = true }',
   );
   assert.equal(raft.warnings.length, 2);
+});
+
+test('the harmless settings of Vault Enterprise give one note in all, which holds no license', () => {
+  const lines =
+    'license_path = "/l"\nreporting { license { enabled = false } }\ndisable_performance_standby = true';
+  const { note, warnings } = withLine(lines, { VAULT_LICENSE: '02MV4UU43', VAULT_LICENSE_PATH: '' });
+  assert.deepEqual(warnings, []);
+  assert.equal(
+    note,
+    'these settings of Vault Enterprise are not needed and have no effect: license_path, reporting, disable_performance_standby, VAULT_LICENSE',
+  );
+});
+
+test('storage that is refused names the way to raft and to the import', () => {
+  const way = /is not supported: .*use storage "raft", and copy the data .* "holdfast operator import"/;
+  for (const type of ['consul', 'dynamodb', 'gcs']) {
+    assert.throws(() => read(`storage "${type}" {}\nlistener "tcp" { tls_disable = true }`), way, type);
+  }
+  assert.throws(() => withLine('ha_storage "consul" {}'), way);
 });
 
 test('names are taken in every spelling of Vault, and the last of two values counts', () => {
@@ -475,7 +492,6 @@ test('settings that only a newer Vault or another program knows are warned about
     'frobnicate = 1',
     '__proto__ = 1',
     'constructor = 1',
-    'sentinel {}',
     'administrative_namespace_path = "a/"',
   ]) {
     const { warnings } = withLine(line);

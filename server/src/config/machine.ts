@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { DATABASE_FOLDER } from '../compose.ts';
 import { tlsFileErrors } from '../http/tls.ts';
+import { inClusterServer } from '../outside/kubernetes/api.ts';
+import { POD_FOLDER } from '../outside/pod-files.ts';
 import { type Environment, folderVariable } from './assemble.ts';
 import type { Findings } from './place.ts';
 import type { Settings } from './settings.ts';
@@ -17,7 +19,15 @@ export function checkMachine(settings: Settings, environment: Environment, findi
     if (tls === undefined) continue;
     for (const error of tlsFileErrors(tls)) findings.problem(error.place ?? place, error.text);
   }
-  const { pidFile } = settings;
+  const { pidFile, registration } = settings;
+  if (
+    registration?.type === 'kubernetes' &&
+    inClusterServer(environment) &&
+    !existsSync(join(POD_FOLDER, 'token'))
+  ) {
+    const text = `service_registration "kubernetes" needs the token of a service account in ${POD_FOLDER}`;
+    findings.restriction(registration.place, text);
+  }
   if (pidFile === undefined || pidFile.value === '') return;
   const reason = whyUnwritable(pidFile.value);
   if (reason !== undefined) {

@@ -30,6 +30,7 @@ export class Findings {
   readonly #problems: { readonly place: Place | undefined; readonly text: string }[] = [];
   readonly #warnings: string[] = [];
   readonly #unobeyed: string[] = [];
+  readonly #needless = new Set<string>();
 
   problem(place: Place, message: string): void {
     this.#problems.push({ place, text: `${placeText(place)}: ${message}` });
@@ -52,6 +53,16 @@ export class Findings {
     const text = place === undefined ? message : `${placeText(place)}: ${message}`;
     this.#warnings.push(text);
     this.#unobeyed.push(text);
+  }
+
+  /** A setting or variable of Vault Enterprise that nothing here needs. All of them share one note. */
+  needless(name: string): void {
+    this.#needless.add(name);
+  }
+
+  get note(): string | undefined {
+    if (this.#needless.size === 0) return undefined;
+    return `these settings of Vault Enterprise are not needed and have no effect: ${[...this.#needless].join(', ')}`;
   }
 
   get unobeyed(): readonly string[] {

@@ -1,5 +1,7 @@
 /** The configuration as `sys/config/state/sanitized` shows it: Vault's member names, nothing secret. */
+import { hostPortText } from './address.ts';
 import type { ServerConfig } from './server-config.ts';
+import type { CollectorConfig } from './telemetry-stanza.ts';
 
 export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonly<Record<string, unknown>> {
   const { storage } = config;
@@ -34,6 +36,7 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
     raw_storage_endpoint: config.rawStorageEndpoint,
     ...(config.strictParsing && { strict_parsing: true }),
     seals: [{ disabled: false, type: 'shamir' }],
+    ...(config.registration && { service_registration: { type: config.registration.type } }),
     storage: {
       cluster_addr: config.clusterAddr,
       disable_clustering: config.disableClustering,
@@ -41,10 +44,21 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
       type: storage.type,
     },
     telemetry: {
+      ...Object.fromEntries(config.telemetry.collectors.flatMap(collectorFields)),
       disable_hostname: config.telemetry.disableHostname,
       metrics_prefix: config.telemetry.prefix === 'vault' ? '' : config.telemetry.prefix,
       // Go prints a duration as nanoseconds.
       prometheus_retention_time: config.telemetry.prometheusRetentionMs * 1_000_000,
     },
   };
+}
+
+function collectorFields(collector: CollectorConfig): readonly (readonly [string, unknown])[] {
+  const { address } = collector;
+  const text = 'path' in address ? `unix://${address.path}` : hostPortText(address);
+  if (collector.protocol !== 'dogstatsd') return [[`${collector.protocol}_address`, text]];
+  return [
+    ['dogstatsd_addr', text],
+    ['dogstatsd_tags', collector.tags],
+  ];
 }

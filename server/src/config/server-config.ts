@@ -3,6 +3,7 @@ import type { LockoutConfig } from '@holdfast/core/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { LogFormat } from '../process/log-line.ts';
 import type { ListenerConfig } from './listener-stanza.ts';
+import type { RegistrationConfig } from './registration-stanza.ts';
 import type { ReplicationConfig } from './replication-stanza.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 import type { TelemetryConfig } from './telemetry-stanza.ts';
@@ -39,11 +40,14 @@ export type ServerConfig = {
   readonly responseHeaderHostname: boolean;
   readonly responseHeaderRaftNodeId: boolean;
   readonly unauthenticatedAccess: readonly string[];
+  readonly registration?: RegistrationConfig | undefined;
   readonly telemetry: TelemetryConfig;
   readonly replication: ReplicationConfig;
   readonly userLockout: LockoutConfig;
   /** For the log: settings without effect, unsafe choices. */
   readonly warnings: readonly string[];
+  /** For the log: the settings of Vault Enterprise that are not needed; absent when there are none. */
+  readonly note?: string;
   /** The warnings about restrictions that this server cannot obey; absent when there are none. A new node does not start. */
   readonly unobeyed?: readonly string[];
   /** What sys/config/state/sanitized shows. */

@@ -13,9 +13,10 @@ import { BlockReader } from './block-reader.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
 import type { Findings, Placed } from './place.ts';
+import { type RegistrationStanza, readRegistration } from './registration-stanza.ts';
 import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
 import { readFence } from './safety-settings.ts';
-import { readStorage, type StorageStanza } from './storage-stanza.ts';
+import { readStorage, type StorageStanza, WAY_TO_RAFT } from './storage-stanza.ts';
 import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
 
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
@@ -47,6 +48,7 @@ export type Settings = {
   readonly responseHeaderRaftNodeId?: Placed<boolean> | undefined;
   readonly unauthenticatedAccess?: Placed<readonly string[]> | undefined;
   readonly pluginDirectory?: Placed<string> | undefined;
+  readonly registration?: RegistrationStanza | undefined;
   readonly telemetry?: TelemetryConfig | undefined;
   readonly replication?: ReplicationConfig | undefined;
   readonly fence?: WriteLeaseSettings | undefined;
@@ -55,7 +57,6 @@ export type Settings = {
 
 const NOTHING_TO_CACHE = 'the storage engine keeps its own cache';
 const NO_PLUGINS = 'external plugins are not run';
-const ONE_NODE = 'standby nodes do not serve reads';
 const FIXED = 'this behavior is not configurable';
 const FOR_AGENTS = 'it is for agents and proxies, not for servers';
 
@@ -66,11 +67,9 @@ const IGNORED: Readonly<Record<string, string>> = {
   disable_indexing: FIXED,
   disable_printable_check: 'paths with unprintable characters are always refused',
   disable_sealwrap: 'there is no seal wrapping',
-  disable_sentinel_trace: 'there is no Sentinel',
-  sentinel: 'there is no Sentinel',
   administrative_namespace_path: 'there are no namespaces below root',
   observations: 'use the audit log instead',
-  disable_standby_reads: ONE_NODE,
+  disable_standby_reads: 'standby nodes do not serve reads',
   initialize: 'initialize the server with "operator init"',
   unsafe_cross_namespace_identity: 'there are no namespaces below root',
   auto_auth: FOR_AGENTS,
@@ -81,7 +80,6 @@ const IGNORED: Readonly<Record<string, string>> = {
   template_config: FOR_AGENTS,
   env_template: FOR_AGENTS,
   exec: FOR_AGENTS,
-  disable_performance_standby: ONE_NODE,
   introspection_endpoint: FIXED,
   enable_introspection_endpoint: FIXED,
   imprecise_lease_role_tracking: FIXED,
@@ -89,11 +87,8 @@ const IGNORED: Readonly<Record<string, string>> = {
   detect_deadlocks: FIXED,
   log_requests_level: 'completed requests are in the audit log',
   cluster_cipher_suites: 'the cluster port speaks TLS 1.3 only',
-  license_path: 'no license is needed',
-  reporting: 'no usage data is reported',
   experiments: 'there are none',
   entropy: 'entropy comes from the operating system',
-  service_registration: 'nodes do not register themselves; let health checks ask sys/health',
   kms_library: 'only the shamir seal is supported',
   enable_multiseal: 'only the shamir seal is supported',
   request_limiter: 'limits of connections and requests are always on',
@@ -110,6 +105,16 @@ const IGNORED: Readonly<Record<string, string>> = {
   plugin_download_max_size: NO_PLUGINS,
   adaptive_overload_protection: 'limits of connections and requests are always on',
 };
+
+/** Vault Enterprise's settings that ask for nothing: there is no license, usage report, Sentinel or read on a standby node. */
+const NEEDLESS = [
+  'license_path',
+  'license_entitlement',
+  'reporting',
+  'disable_performance_standby',
+  'disable_sentinel_trace',
+  'sentinel',
+];
 
 /** Reads the tree of one file. Mistakes and warnings go to `findings`. */
 export function readSettings(file: string, root: HclObject, findings: Findings): Settings {
@@ -145,6 +150,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     responseHeaderRaftNodeId: reader.bool('enable_response_header_raft_node_id'),
     unauthenticatedAccess: readGroups(reader, findings),
     pluginDirectory: reader.string('plugin_directory'),
+    registration: readRegistration(reader),
     telemetry: optional(reader.block('telemetry'), readTelemetry),
     replication: optional(reader.block('replication'), readReplication),
     fence: optional(reader.block('fence'), readFence),
@@ -152,6 +158,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
   };
   readSeals(reader, findings);
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
+  for (const name of NEEDLESS) reader.needless(name);
   const apiAudit = 'unsafe_allow_api_audit_creation';
   reader.unobeyed(
     apiAudit,
@@ -159,8 +166,9 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     (allowed) => !allowed,
     'audit devices are enabled through the API',
   );
-  reader.refused('ha_storage', 'one storage backend holds all data');
-  reader.refused('ha_backend', 'one storage backend holds all data');
+  for (const name of ['ha_storage', 'ha_backend']) {
+    reader.refused(name, `one storage holds the data and elects the active node; ${WAY_TO_RAFT}`);
+  }
   reader.refused('audit', 'enable audit devices with "audit enable", which every node then has');
   reader.finish();
   warnAbout(settings, findings);

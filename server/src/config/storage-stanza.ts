@@ -69,6 +69,9 @@ const VAULTS: ReadonlySet<string> = new Set([
   'zookeeper',
 ]);
 
+export const WAY_TO_RAFT =
+  'use storage "raft", and copy the data from the running Vault with "holdfast operator import" (docs/moving-in.md)';
+
 /** Reads the block that stands under `name`. Undefined (and a finding) when its type is not ours. */
 export function readStorage(
   name: string,
@@ -81,8 +84,9 @@ export function readStorage(
   if (label !== written) findings.warning(block.place, `${name} type "${written}" is read as "${label}"`);
   const type = OURS.find((known) => known === label);
   if (type === undefined) {
-    const list = 'use "raft" or "file" (one machine), "postgresql" (several) or "inmem" (lost at exit)';
-    const why = VAULTS.has(label) ? `is not supported: ${list}` : `is unknown${didYouMean(label, OURS)}`;
+    const why = VAULTS.has(label)
+      ? `is not supported: ${WAY_TO_RAFT}`
+      : `is unknown${didYouMean(label, OURS)}`;
     findings.problem(block.place, `storage type "${label}" ${why}`);
     return undefined;
   }

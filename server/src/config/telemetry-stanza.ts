@@ -1,28 +1,46 @@
 /** The `telemetry` stanza. */
+import type { MetricsFilter } from '../process/metrics.ts';
+import { type HostPort, parseHostPort } from './address.ts';
 import type { BlockReader } from './block-reader.ts';
+
+/** Where metrics are pushed to. */
+export type CollectorConfig =
+  | { readonly protocol: 'statsd' | 'statsite'; readonly address: HostPort }
+  | {
+      readonly protocol: 'dogstatsd';
+      readonly address: HostPort | { readonly path: string };
+      readonly tags: readonly string[];
+    };
 
 export type TelemetryConfig = {
   /** 0 switches the Prometheus form off, as in Vault. */
   readonly prometheusRetentionMs: number;
   /** Replaces the leading "vault" of metric names. */
   readonly prefix: string;
+  /** Leaves the host name out of the names of gauges for statsd and statsite. */
   readonly disableHostname: boolean;
+  /** Every metric has the label `host`. */
+  readonly hostnameLabel: boolean;
+  /** Undefined keeps all metrics. */
+  readonly filter: MetricsFilter | undefined;
+  readonly collectors: readonly CollectorConfig[];
 };
 
 export const TELEMETRY_DEFAULTS: TelemetryConfig = {
   prometheusRetentionMs: 24 * 3_600_000,
   prefix: 'vault',
   disableHostname: false,
+  hostnameLabel: false,
+  filter: undefined,
+  collectors: [],
 };
 
-const NOT_SENT = 'metrics are scraped from sys/metrics, not pushed';
-const ALWAYS = 'all metrics are kept';
+const STATSD_PORT = 8125;
+
+const NOT_SENT = 'metrics go to Prometheus, statsd, statsite and DogStatsD only';
+const ALWAYS = 'the set of metrics and their periods are fixed';
 
 const IGNORED: Readonly<Record<string, string>> = {
-  statsite_address: NOT_SENT,
-  statsd_address: NOT_SENT,
-  dogstatsd_addr: NOT_SENT,
-  dogstatsd_tags: NOT_SENT,
   circonus_api_token: NOT_SENT,
   circonus_api_app: NOT_SENT,
   circonus_api_url: NOT_SENT,
@@ -40,9 +58,6 @@ const IGNORED: Readonly<Record<string, string>> = {
   stackdriver_location: NOT_SENT,
   stackdriver_namespace: NOT_SENT,
   stackdriver_debug_logs: NOT_SENT,
-  enable_hostname_label: 'metrics carry no host name',
-  filter_default: ALWAYS,
-  prefix_filter: ALWAYS,
   usage_gauge_period: ALWAYS,
   maximum_gauge_cardinality: 'the number of series has a fixed limit',
   lease_metrics_epsilon: ALWAYS,
@@ -58,8 +73,48 @@ export function readTelemetry(reader: BlockReader): TelemetryConfig {
       reader.duration('prometheus_retention_time')?.value ?? TELEMETRY_DEFAULTS.prometheusRetentionMs,
     prefix: reader.string('metrics_prefix')?.value || TELEMETRY_DEFAULTS.prefix,
     disableHostname: reader.bool('disable_hostname')?.value ?? TELEMETRY_DEFAULTS.disableHostname,
+    hostnameLabel: reader.bool('enable_hostname_label')?.value ?? TELEMETRY_DEFAULTS.hostnameLabel,
+    filter: readFilter(reader),
+    collectors: readCollectors(reader),
   };
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
   reader.finish();
   return config;
+}
+
+function readFilter(reader: BlockReader): MetricsFilter | undefined {
+  const keepsOthers = reader.bool('filter_default')?.value ?? true;
+  const given = reader.list('prefix_filter');
+  const isRule = (rule: string) => /^[+-]/.test(rule);
+  const wrong = given?.value.find((rule) => !isRule(rule));
+  if (wrong !== undefined) {
+    reader.findings.restriction(given?.place, `"prefix_filter": "${wrong}" must begin with "+" or "-"`);
+  }
+  const rules = (given?.value ?? [])
+    .filter(isRule)
+    .map((rule) => ({ prefix: rule.slice(1), keeps: rule[0] === '+' }));
+  return rules.length === 0 && keepsOthers ? undefined : { rules, keepsOthers };
+}
+
+function readCollectors(reader: BlockReader): readonly CollectorConfig[] {
+  const statsd = readAddress(reader, 'statsd_address');
+  const statsite = readAddress(reader, 'statsite_address');
+  const [, path] = /^unix(?:gram)?:\/\/(.+)$/.exec(reader.given('dogstatsd_addr')?.value.trim() ?? '') ?? [];
+  const dogstatsd = path === undefined ? readAddress(reader, 'dogstatsd_addr') : { path };
+  const tags = reader.list('dogstatsd_tags')?.value ?? [];
+  return [
+    statsd && ({ protocol: 'statsd', address: statsd } as const),
+    statsite && ({ protocol: 'statsite', address: statsite } as const),
+    dogstatsd && ({ protocol: 'dogstatsd', address: dogstatsd, tags } as const),
+  ].filter((collector) => collector !== undefined);
+}
+
+function readAddress(reader: BlockReader, name: string): HostPort | undefined {
+  const given = reader.given(name);
+  if (given === undefined) return undefined;
+  // To Go, ":8125" is this machine.
+  const address = parseHostPort(given.value.trim().replace(/^:(?=\d+$)/, '127.0.0.1:'), STATSD_PORT);
+  if (address !== undefined && address.port > 0) return address;
+  reader.findings.restriction(given.place, `"${name}" must be host:port, such as "127.0.0.1:${STATSD_PORT}"`);
+  return undefined;
 }

@@ -1,7 +1,8 @@
 /**
- * Datagrams to a unix socket, which is how systemd wants to hear of a service. Node has no such sockets, so this calls
- * the C library (docs/decisions/0025-systemd.md). Loaded only where a service manager asks for it.
+ * Datagrams to a unix socket, for systemd and for the Datadog agent. Node has no such sockets, so this calls the C
+ * library (docs/decisions/0025-systemd.md). Loaded on demand.
  */
+import { closeSync } from 'node:fs';
 import koffi from 'koffi';
 
 const AF_UNIX = 1;
@@ -16,6 +17,7 @@ const PATH_BYTES_MAX = 108;
 export type Datagrams = {
   /** Sends without waiting. False when the receiver has no room now; throws when the address takes nothing. */
   send(text: string): boolean;
+  close(): void;
 };
 
 /** A socket that sends to `address`: a path, or `@name` of the abstract namespace of Linux. */
@@ -37,6 +39,7 @@ export function openDatagrams(address: string): Datagrams {
       if (name === 'EAGAIN' || name === 'ENOBUFS') return false;
       throw new Error(`cannot send to ${address}: ${name}`);
     },
+    close: () => closeSync(file),
   };
 }
 

@@ -40,6 +40,15 @@ export type Series = {
   previousValues: number[];
 };
 
+/** One report of a metric, under the name and labels that are shown. */
+export type Measurement = Pick<Series, 'kind' | 'name' | 'labels'> & { readonly value: number };
+
+/** `prefix_filter` and `filter_default`. The longest prefix that matches a name decides, and of two equal ones the block. */
+export type MetricsFilter = {
+  readonly rules: readonly { readonly prefix: string; readonly keeps: boolean }[];
+  readonly keepsOthers: boolean;
+};
+
 export type MetricsRegistry = Metrics & {
   /** All live series, by name and then labels, with intervals moved on to now. */
   series(): readonly Series[];
@@ -47,6 +56,10 @@ export type MetricsRegistry = Metrics & {
   interval(): number;
   /** Runs before every reading, to report gauges that cost something to measure. */
   onRead(collect: () => void): void;
+  /** Runs those functions without a reading. */
+  collect(): void;
+  /** Gives every measurement from now on to `push`. */
+  onRecord(push: (measurement: Measurement) => void): void;
 };
 
 /** Metrics that Vault labels with the cluster's name: dashboards list clusters by them. */
@@ -61,14 +74,17 @@ const GAUGE_RETENTION_MS_MIN = 1_200_000;
  * at all of them: no series is left behind when it becomes known.
  *
  * `prefix` replaces the leading "vault" of every name (`telemetry.metrics_prefix`). A series that was not
- * reported for `retentionMs` is forgotten (`prometheus_retention_time`); 0 keeps it for ever.
+ * reported for `retentionMs` is forgotten (`prometheus_retention_time`); 0 keeps it for ever. Every series
+ * has `labels` after its own.
  */
 export function createMetrics(options: {
   readonly clock: Clock;
   readonly prefix?: string;
   readonly retentionMs?: number;
+  readonly filter?: MetricsFilter | undefined;
+  readonly labels?: Labels;
 }): MetricsRegistry {
-  const { clock, prefix = 'vault', retentionMs = 0 } = options;
+  const { clock, prefix = 'vault', retentionMs = 0, filter, labels: common = {} } = options;
   const all = new Map<string, Series>();
   /** The series of `all` without labels, by name alone: each request reports seven. */
   const plain = new Map<string, Series>();
@@ -79,6 +95,12 @@ export function createMetrics(options: {
     return others;
   };
   const collectors: (() => void)[] = [];
+  const collect = (): void => {
+    for (const collector of collectors) collector();
+  };
+  let push: ((measurement: Measurement) => void) | undefined;
+  const shown = (name: string) => (prefix === 'vault' ? name : name.replace(/^vault(?=\.|$)/, prefix));
+  const keeps = filter && keeperOf(filter);
 
   const interval = (): number => Math.floor(clock.now() / METRICS_INTERVAL_MS);
   const find = (kind: Series['kind'], name: string, labels: Labels): Series | undefined => {
@@ -87,8 +109,7 @@ export function createMetrics(options: {
     if (series === undefined) {
       if (all.size >= (name.startsWith('vault.route.') ? ROUTE_SERIES_MAX : METRICS_SERIES_MAX))
         return undefined;
-      const shown = prefix === 'vault' ? name : name.replace(/^vault(?=\.|$)/, prefix);
-      series = newSeries(kind, shown, labels, interval());
+      series = newSeries(kind, shown(name), { ...labels, ...common }, interval());
       if (OF_CLUSTER.test(name)) ofCluster.add(series);
       all.set(id, series);
     }
@@ -102,7 +123,7 @@ export function createMetrics(options: {
     return series;
   };
   const record = (kind: Series['kind'], name: string, value: number, given?: Labels): void => {
-    if (!Number.isFinite(value)) return;
+    if (!Number.isFinite(value) || keeps?.(shown(name)) === false) return;
     const labels = given && 'cluster' in given && OF_CLUSTER.test(name) ? withoutCluster(given) : given;
     const series = labels === undefined ? findPlain(kind, name) : find(kind, name, labels);
     if (series === undefined) return;
@@ -112,17 +133,25 @@ export function createMetrics(options: {
     add(series.total, value);
     add(series.current, value);
     if (kind === 'sample') keep(series, value);
+    if (push === undefined) return;
+    // The order of the labels is a part of the name for statsd, and Vault has the cluster after the metric's own.
+    const pushed = ofCluster.has(series) ? { ...labels, cluster, ...common } : series.labels;
+    push({ kind, name: series.name, value, labels: pushed });
   };
   return {
     increment: (name, by = 1, labels) => record('counter', name, by, labels),
     gauge: (name, value, labels) => record('gauge', name, value, labels),
     sample: (name, value, labels) => record('sample', name, value, labels),
     interval,
-    onRead: (collect) => {
-      collectors.push(collect);
+    onRead: (collector) => {
+      collectors.push(collector);
+    },
+    collect,
+    onRecord: (receiver) => {
+      push = receiver;
     },
     series() {
-      for (const collect of collectors) collect();
+      collect();
       const now = clock.now();
       plain.clear();
       for (const [id, series] of all) {
@@ -136,6 +165,13 @@ export function createMetrics(options: {
       );
     },
   };
+}
+
+function keeperOf({ rules, keepsOthers }: MetricsFilter): (name: string) => boolean {
+  const ordered = rules.toSorted(
+    (a, b) => b.prefix.length - a.prefix.length || Number(a.keeps) - Number(b.keeps),
+  );
+  return (name) => ordered.find(({ prefix }) => name.startsWith(prefix))?.keeps ?? keepsOthers;
 }
 
 function seriesId(kind: Series['kind'], name: string, labels: Labels): string {

@@ -1,0 +1,84 @@
+/**
+ * The `service_registration` stanza. Released versions ignored it, so what makes it unusable is a restriction: it stops a
+ * new node, and an initialized one warns and runs without registration.
+ */
+import { didYouMean } from '@holdfast/core/base/suggest';
+import { inClusterServer, NOT_IN_A_POD } from '../outside/kubernetes/api.ts';
+import type { Environment } from './assemble.ts';
+import { BlockReader } from './block-reader.ts';
+import { type ConsulConfig, type ConsulStanza, consulOf, readConsul } from './consul-stanza.ts';
+import type { Findings, Place } from './place.ts';
+
+export type PodConfig = {
+  readonly type: 'kubernetes';
+  /** The API server. */
+  readonly server: string;
+  readonly namespace: string;
+  readonly podName: string;
+};
+
+export type RegistrationConfig = PodConfig | ConsulConfig;
+
+type PodStanza = {
+  readonly type: 'kubernetes';
+  readonly namespace: string | undefined;
+  readonly podName: string | undefined;
+};
+
+export type RegistrationStanza = { readonly place: Place } & (PodStanza | ConsulStanza);
+
+const NAME = 'service_registration';
+const TYPES = ['kubernetes', 'consul'];
+
+export function readRegistration(file: BlockReader): RegistrationStanza | undefined {
+  const { findings } = file;
+  const [block, second] = file.blocks(NAME, 1);
+  if (second !== undefined) findings.restriction(second.place, `only one "${NAME}" block is permitted`);
+  if (block === undefined) return undefined;
+  const { place } = block;
+  const type = (block.labels[0] ?? '').toLowerCase();
+  if (!TYPES.includes(type)) {
+    const hint = didYouMean(type, TYPES) || ': use "kubernetes" or "consul"';
+    findings.restriction(place, `${NAME} type "${type}" is unknown${hint}`);
+    return undefined;
+  }
+  const reader = new BlockReader(file.file, block.body, ` in ${NAME} "${type}"`, findings);
+  const stanza = type === 'consul' ? readConsul(reader) : readPod(reader);
+  reader.finish();
+  return stanza && { place, ...stanza };
+}
+
+/** What the stanza and the environment say together. */
+export function registrationOf(
+  stanza: RegistrationStanza | undefined,
+  apiAddr: string,
+  environment: Environment,
+  findings: Findings,
+): RegistrationConfig | undefined {
+  if (stanza === undefined) return undefined;
+  const config =
+    stanza.type === 'consul' ? consulOf(stanza, apiAddr, environment) : podOf(stanza, environment);
+  if ('type' in config) return config;
+  findings.restriction(stanza.place, `${NAME} "${stanza.type}" ${config.mistake}`);
+  return undefined;
+}
+
+function readPod(reader: BlockReader): PodStanza {
+  return {
+    type: 'kubernetes',
+    namespace: reader.given('namespace')?.value,
+    podName: reader.given('pod_name')?.value,
+  };
+}
+
+function podOf(stanza: PodStanza, environment: Environment): PodConfig | { readonly mistake: string } {
+  // OpenBao's chart sets the same variables with its own prefix.
+  const variable = (name: string) => environment[`VAULT_K8S_${name}`] || environment[`BAO_K8S_${name}`];
+  const namespace = (variable('NAMESPACE') || stanza.namespace)?.trim();
+  const podName = (variable('POD_NAME') || stanza.podName)?.trim();
+  const server = inClusterServer(environment);
+  if (!namespace) return { mistake: 'needs "namespace" or VAULT_K8S_NAMESPACE' };
+  if (!podName) return { mistake: 'needs "pod_name" or VAULT_K8S_POD_NAME' };
+  if (server === undefined) return { mistake: `works only in a pod: ${NOT_IN_A_POD}` };
+  return { type: 'kubernetes', server, namespace, podName };
+}

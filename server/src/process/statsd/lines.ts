@@ -1,0 +1,36 @@
+/** One measurement as a line of statsd or DogStatsD, in the form that Vault's go-metrics writes. */
+import type { Measurement } from '../metrics.ts';
+
+export type Format = (measurement: Measurement) => string;
+
+const TYPES = { counter: 'c', gauge: 'g', sample: 'ms' } as const;
+
+/** statsd has no tags, so the values of the labels extend the name. A gauge has `host` after its prefix, unless that is ''. */
+export function statsdFormat(prefix: string, host: string): Format {
+  return ({ kind, name, value, labels }) => {
+    const hasHost = kind === 'gauge' && host !== '' && name.startsWith(`${prefix}.`);
+    const named = hasHost ? `${prefix}.${host}${name.slice(prefix.length)}` : name;
+    const key = safe([named, ...Object.values(labels)].join('.'));
+    // A sign makes statsd change a gauge by that amount, so a negative value needs a reset first.
+    const reset = kind === 'gauge' && value < 0 ? `${key}:0.000000|g\n` : '';
+    return `${reset}${key}:${value.toFixed(6)}|${TYPES[kind]}\n`;
+  };
+}
+
+/** `tags` come first on every line. */
+export function dogstatsdFormat(tags: readonly string[]): Format {
+  const constant = tags.map((tag) => tag.replace(/[,|\n]/g, '_'));
+  return ({ kind, name, value, labels }) => {
+    const own = Object.entries(labels).map(([label, text]) =>
+      text === '' ? label : `${label}:${safe(text)}`,
+    );
+    const all = [...constant, ...own];
+    const number = kind === 'sample' ? value.toFixed(6) : value;
+    return `${safe(name)}:${number}|${TYPES[kind]}${all.length > 0 ? `|#${all.join(',')}` : ''}\n`;
+  };
+}
+
+/** Names and labels hold the paths of mounts, which must not end a field or a line. */
+function safe(text: string): string {
+  return text.replace(/[:|,\s]/g, '_');
+}

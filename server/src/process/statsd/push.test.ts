@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { hostname } from 'node:os';
+import { type TestContext, test } from 'node:test';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { parseConfig } from '../../config/load.ts';
+import { createMetrics, type Measurement } from '../metrics.ts';
+import { dogstatsdFormat, statsdFormat } from './lines.ts';
+import { pushMetrics } from './push.ts';
+import { Sink } from './sink.ts';
+
+const COUNT: Measurement = { kind: 'counter', name: 'vault.token.creation', value: 1, labels: {} };
+
+function telemetryOf(lines: string) {
+  const text = `storage "inmem" {}\nlistener "tcp" { tls_disable = true }\ntelemetry {\n${lines}\n}`;
+  return parseConfig([{ file: 'c.hcl', text }], {});
+}
+
+/** Pushes one gauge again and again: the first ones come before the socket is open. */
+function push(t: TestContext, lines: string): void {
+  const env = testEnv();
+  const registry = createMetrics({ clock: env.clock });
+  const stop = pushMetrics(telemetryOf(lines).telemetry, registry, env, () => undefined);
+  const timer = setInterval(() => registry.gauge('vault.core.unsealed', 1, { cluster: 'east' }), 5);
+  t.after(() => {
+    clearInterval(timer);
+    stop();
+  });
+}
+
+// The expected lines are those of Vault 2.0.1.
+test('lines have the form of go-metrics', () => {
+  const [statsd, dogstatsd] = [statsdFormat('vault', 'vm'), dogstatsdFormat(['env:prod'])];
+  for (const [measurement, plain, tagged] of [
+    [
+      { ...COUNT, labels: { namespace: 'root', mount_point: 'auth/token/' } },
+      'vault.token.creation.root.auth/token/:1.000000|c',
+      'vault.token.creation:1|c|#env:prod,namespace:root,mount_point:auth/token/',
+    ],
+    [
+      { kind: 'gauge', name: 'vault.core.unsealed', value: 0, labels: { cluster: '' } },
+      'vault.vm.core.unsealed.:0.000000|g',
+      'vault.core.unsealed:0|g|#env:prod,cluster',
+    ],
+    [
+      { kind: 'sample', name: 'vault.core.handle_request', value: 8.22963, labels: {} },
+      'vault.core.handle_request:8.229630|ms',
+      'vault.core.handle_request:8.229630|ms|#env:prod',
+    ],
+  ] as const) {
+    assert.deepEqual([statsd(measurement), dogstatsd(measurement)], [`${plain}\n`, `${tagged}\n`]);
+  }
+});
+
+test('a label cannot forge a line, and a negative gauge is not taken for a decrement', () => {
+  const forged = { ...COUNT, labels: { mount_point: 'a:1|c\nb,c' } };
+  assert.equal(statsdFormat('vault', '')(forged), 'vault.token.creation.a_1_c_b_c:1.000000|c\n');
+  assert.equal(dogstatsdFormat([])(forged), 'vault.token.creation:1|c|#mount_point:a_1_c_b_c\n');
+  const unknown = { kind: 'gauge', name: 'vault.lag', value: -1, labels: {} } as const;
+  assert.equal(statsdFormat('vault', '')(unknown), 'vault.lag:0.000000|g\nvault.lag:-1.000000|g\n');
+});
+
+test('statsd and DogStatsD get datagrams', async (t) => {
+  for (const [settings, line] of [
+    ['statsd_address = ":PORT"', `vault.${hostname()}.core.unsealed.east:1.000000|g`],
+    ['statsd_address = "127.0.0.1:PORT"\ndisable_hostname = true', 'vault.core.unsealed.east:1.000000|g'],
+    [
+      'dogstatsd_addr = "localhost:PORT"\ndogstatsd_tags = ["a:b"]',
+      'vault.core.unsealed:1|g|#a:b,cluster:east',
+    ],
+  ] as const) {
+    const collector = createSocket('udp4').bind(0, '127.0.0.1');
+    t.after(() => collector.close());
+    await once(collector, 'listening');
+    push(t, settings.replace('PORT', String(collector.address().port)));
+    const [packet] = await once(collector, 'message');
+    assert.equal(String(packet).split('\n')[0], line);
+  }
+});
+
+test('statsite gets a stream', async (t) => {
+  const collector = createServer().listen(0, '127.0.0.1');
+  t.after(() => collector.close());
+  await once(collector, 'listening');
+  const { port } = collector.address() as AddressInfo;
+  push(t, `statsite_address = "127.0.0.1:${port}"\ndisable_hostname = true`);
+  const [socket] = await once(collector, 'connection');
+  const [data] = await once(socket, 'data');
+  assert.match(String(data), /^vault\.core\.unsealed\.east:1\.000000\|g\n/);
+});
+
+test('packets stay small, and an absent collector costs one warning and its measurements', async () => {
+  const env = testEnv();
+  const collector = { isUp: false, packets: [] as string[] };
+  const open = async () => {
+    if (!collector.isUp) throw new Error('connection refused');
+    return { send: (packet: string) => void collector.packets.push(packet), close: () => undefined };
+  };
+  const sink = new Sink({ address: 'collector:8125', format: statsdFormat('vault', ''), open }, env);
+  const round = async () => {
+    await env.clock.advance(2000);
+    await sink.tick();
+    for (let count = 0; count < 100; count++) sink.add(COUNT);
+  };
+  await round();
+  await round();
+  collector.isUp = true;
+  await round();
+  sink.close();
+  assert.equal(collector.packets.join('').match(/\n/g)?.length, 100);
+  assert.ok(collector.packets.every((packet) => packet.length <= 1400));
+  assert.deepEqual(
+    env.log.lines.map(({ level }) => level),
+    ['warn'],
+  );
+});
+
+test('the longest prefix decides which metrics are scraped and pushed, and each has the host label', () => {
+  const kept = (lines: string) => {
+    const { filter, prefix } = telemetryOf(lines).telemetry;
+    const registry = createMetrics({ clock: testEnv().clock, filter, prefix, labels: { host: 'vm' } });
+    const pushed: Measurement[] = [];
+    registry.onRecord((measurement) => pushed.push(measurement));
+    for (const name of ['core.a', 'expire.a', 'expire.num_leases']) registry.gauge(`vault.${name}`, 1);
+    const shown = (all: readonly Measurement[]) => all.map(({ name, labels }) => `${name}@${labels['host']}`);
+    assert.deepEqual(shown(pushed), shown(registry.series()));
+    return shown(pushed);
+  };
+  const rules = 'prefix_filter = ["+vault.expire.num", "-vault.expire"]';
+  assert.deepEqual(kept(rules), ['vault.core.a@vm', 'vault.expire.num_leases@vm']);
+  assert.deepEqual(kept(`${rules}\nfilter_default = false`), ['vault.expire.num_leases@vm']);
+  assert.deepEqual(kept('metrics_prefix = "hf"\nprefix_filter = ["-hf.expire"]'), ['hf.core.a@vm']);
+});
+
+test('a filter or an address that cannot work stops a new node', () => {
+  assert.match(
+    telemetryOf('prefix_filter = ["vault.core"]').unobeyed?.join() ?? '',
+    /must begin with "\+" or "-"/,
+  );
+  assert.match(telemetryOf('statsd_address = "udp://a:1"').unobeyed?.join() ?? '', /must be host:port/);
+});

@@ -1,0 +1,75 @@
+/** The sockets to a collector of metrics. None waits: what cannot be sent now is dropped. */
+import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { HostPort } from '../../config/address.ts';
+
+export type Transport = {
+  send(packet: string): void;
+  close(): void;
+};
+
+/** `failed` is called when an open transport has become unusable. */
+export type OpenTransport = (failed: (error: unknown) => void) => Promise<Transport>;
+
+const QUEUE_BYTES_MAX = 1024 * 1024;
+const CONNECT_MS_MAX = 5000;
+
+export function overUdp({ host, port }: HostPort): OpenTransport {
+  return async (failed) => {
+    // Go prefers IPv4 too, and a collector at "localhost" often listens only there.
+    const { address, family } = await lookup(host, { order: 'ipv4first' });
+    const socket = createSocket(family === 6 ? 'udp6' : 'udp4').unref();
+    socket.connect(port, address);
+    await once(socket, 'connect').catch((error: unknown) => {
+      socket.close();
+      throw error;
+    });
+    socket.on('error', failed);
+    return {
+      send(packet) {
+        if (socket.getSendQueueSize() < QUEUE_BYTES_MAX)
+          socket.send(packet, (error) => error && failed(error));
+      },
+      // Sending begins in a later tick.
+      close: () => void setImmediate(() => socket.close()),
+    };
+  };
+}
+
+export function overTcp({ host, port }: HostPort): OpenTransport {
+  return async (failed) => {
+    const socket = connect({ host, port }).unref();
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS_MAX) }).catch((error: unknown) => {
+      socket.destroy();
+      throw error;
+    });
+    socket.on('error', failed).on('end', () => failed(new Error('the collector closed the connection')));
+    socket.resume();
+    return {
+      send(packet) {
+        if (socket.writableLength < QUEUE_BYTES_MAX) socket.write(packet);
+      },
+      close: () => void socket.destroy(),
+    };
+  };
+}
+
+/** The Datadog agent's socket for datagrams. */
+export function overUnixSocket(path: string): OpenTransport {
+  return async (failed) => {
+    const { openDatagrams } = await import('../datagrams.ts');
+    const datagrams = openDatagrams(path);
+    return {
+      send(packet) {
+        try {
+          datagrams.send(packet);
+        } catch (error) {
+          failed(error);
+        }
+      },
+      close: datagrams.close,
+    };
+  };
+}

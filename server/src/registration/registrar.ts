@@ -1,0 +1,121 @@
+/**
+ * Keeps a registry in step with the state of this node. One call is in flight at a time and carries the whole state as of
+ * then, so a retry never publishes an old state. No request waits for it.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '@holdfast/api/values';
+import type { Env, Signal } from '@holdfast/core/base/env';
+import { createScope } from '@holdfast/core/base/scope';
+import type { Registry, ServiceState } from './registry.ts';
+
+/** The state is read from memory, which costs microseconds, and so no transition can be missed. */
+const POLL_MS = 50;
+const RETRY_MS = 1000;
+/** Of the last calls. Vault's Helm chart leaves 5 s between SIGTERM and SIGKILL. */
+const WITHDRAW_MS_MAX = 2000;
+
+type World = Pick<Env, 'clock' | 'timers' | 'log' | 'metrics'>;
+
+type Outcome =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'published'; readonly state: ServiceState; readonly at: number }
+  | { readonly kind: 'failed'; readonly reason: string; readonly at: number };
+
+export class Registrar {
+  readonly #world: World;
+  readonly #state: () => ServiceState;
+  readonly #loop = createScope();
+  /** Outlasts the loop: a call that was cut off could still arrive after the withdrawal. */
+  readonly #calls = createScope();
+  #registry: Registry;
+  #last: Outcome = { kind: 'none' };
+  #next: Registry | undefined;
+
+  constructor(world: World, registry: Registry, state: () => ServiceState) {
+    this.#world = world;
+    this.#registry = registry;
+    this.#state = state;
+    this.#loop.run(
+      async (signal) => {
+        for (;;) {
+          await this.#step();
+          await world.timers.sleep(POLL_MS, signal);
+        }
+      },
+      (error) => world.log.write('error', 'service registration has stopped', { error: messageOf(error) }),
+    );
+  }
+
+  /** Continues with other settings. The old entry is withdrawn only if the new one does not replace it. */
+  replace(registry: Registry): void {
+    this.#next = registry;
+  }
+
+  /** Withdraws the entry. Never throws. */
+  async stop(): Promise<void> {
+    const calls = this.#calls;
+    const end = () => calls.end();
+    void this.#world.timers.sleep(WITHDRAW_MS_MAX, calls.signal).then(end, end);
+    await this.#loop.end();
+    await this.#withdraw(calls.signal);
+    await end();
+  }
+
+  async #step(): Promise<void> {
+    const { signal } = this.#calls;
+    const next = this.#next;
+    if (next !== undefined) {
+      this.#next = undefined;
+      if (next.entry !== this.#registry.entry) await this.#withdraw(signal);
+      this.#registry = next;
+      this.#last = { kind: 'none' };
+    }
+    const state = this.#state();
+    const call = this.#dueCall(state);
+    if (call === undefined) return;
+    const { clock } = this.#world;
+    const at = clock.monotonic();
+    try {
+      await this.#registry[call](state, signal);
+      this.#record({ kind: 'published', state, at });
+    } catch (error) {
+      this.#record({ kind: 'failed', reason: messageOf(error), at });
+    }
+  }
+
+  #dueCall(state: ServiceState): 'publish' | 'refresh' | undefined {
+    const last = this.#last;
+    if (last.kind === 'none') return 'publish';
+    const elapsedMs = this.#world.clock.monotonic() - last.at;
+    if (last.kind === 'failed') return elapsedMs >= RETRY_MS ? 'publish' : undefined;
+    if (!isDeepStrictEqual(state, last.state)) return 'publish';
+    return elapsedMs >= this.#registry.refreshMs ? 'refresh' : undefined;
+  }
+
+  /** Logs changes, not each retry. */
+  #record(outcome: Outcome): void {
+    const { log, metrics } = this.#world;
+    const { entry } = this.#registry;
+    const last = this.#last;
+    this.#last = outcome;
+    metrics.gauge('holdfast.service_registration.healthy', Number(outcome.kind === 'published'));
+    if (outcome.kind !== 'failed') {
+      if (last.kind !== 'published') log.write('info', 'registered', { entry });
+    } else if (last.kind !== 'failed' || last.reason !== outcome.reason) {
+      log.write('warn', 'could not register the state of this node; retrying', {
+        entry,
+        error: outcome.reason,
+      });
+    }
+  }
+
+  async #withdraw(signal: Signal): Promise<void> {
+    const registry = this.#registry;
+    await registry.withdraw(signal).catch((error: unknown) => {
+      this.#world.log.write('warn', 'could not deregister', {
+        entry: registry.entry,
+        error: messageOf(error),
+      });
+    });
+  }
+}

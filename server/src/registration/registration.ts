@@ -1,0 +1,37 @@
+/** Service registration of a running server. Loaded only when it is configured. */
+import type { Env } from '@holdfast/core/base/env';
+import type { Core } from '@holdfast/core/kernel/core';
+import { standingOf } from '@holdfast/core/system/standing';
+import type { RegistrationConfig } from '../config/registration-stanza.ts';
+import { consulService } from './consul.ts';
+import { podLabels } from './pod-labels.ts';
+import { Registrar } from './registrar.ts';
+import { NOT_SERVING, type ServiceState } from './registry.ts';
+
+export type Registration = {
+  reload(next: RegistrationConfig): void;
+  stop(): Promise<void>;
+};
+
+/**
+ * Start it before the storage is opened, when `core` still gives nothing: after a crash the registry may show this node
+ * as active.
+ */
+export function startRegistration(
+  config: RegistrationConfig,
+  env: Env,
+  version: string,
+  core: () => Core | undefined,
+): Registration {
+  const registryOf = (given: RegistrationConfig) =>
+    given.type === 'consul' ? consulService(given) : podLabels(given, version);
+  const world = { ...env, log: env.log.named('service_registration') };
+  const registrar = new Registrar(world, registryOf(config), () => stateOf(core()));
+  return { reload: (next) => registrar.replace(registryOf(next)), stop: () => registrar.stop() };
+}
+
+function stateOf(core: Core | undefined): ServiceState {
+  if (core === undefined) return NOT_SERVING;
+  const { initialized, sealed, standby, performanceStandby } = standingOf(core);
+  return { initialized, sealed, active: !sealed && !standby, performanceStandby };
+}

@@ -1,0 +1,29 @@
+/** A directory of services that is told the state of this node: the labels of its pod, or Consul. */
+import type { Signal } from '@holdfast/core/base/env';
+
+/** As in sys/health. The active node of a DR secondary is active, as in Vault: it leads its own cluster. */
+export type ServiceState = {
+  readonly initialized: boolean;
+  readonly sealed: boolean;
+  readonly active: boolean;
+  readonly performanceStandby: boolean;
+};
+
+/** Before the storage is open, and after the server has stopped. */
+export const NOT_SERVING: ServiceState = {
+  initialized: false,
+  sealed: true,
+  active: false,
+  performanceStandby: false,
+};
+
+/** Each call throws when the directory does not take it. */
+export interface Registry {
+  /** Equal for two registries that write the same entry. */
+  readonly entry: string;
+  readonly refreshMs: number;
+  publish(state: ServiceState, signal: Signal): Promise<void>;
+  /** Confirms the state that was published last, every `refreshMs`. */
+  refresh(state: ServiceState, signal: Signal): Promise<void>;
+  withdraw(signal: Signal): Promise<void>;
+}
