@@ -1,0 +1,178 @@
+/**
+ * One call to the cluster, tried on member after member until its deadline. A stalled attempt is not cancelled when the next
+ * begins: the first answer counts, so a slow cluster still makes progress.
+ */
+import type { Signal } from '@holdfast/core/base/env';
+import { type Method, type Request, type Response, revisionOf } from './api.ts';
+import type { Link, Pending, Stall } from './link.ts';
+import { EtcdProblem } from './problem.ts';
+import type { EtcdTime } from './time.ts';
+
+const TIMEOUT_MS = 5000;
+/** Pause after every member was tried, ms: doubled from the first to the last. */
+const PAUSE_MS_MIN = 5;
+const PAUSE_MS_MAX = 50;
+
+export type CallOptions = {
+  /** For all attempts together. 5 s by default. */
+  readonly timeoutMs?: number;
+  readonly signal?: Signal;
+  /**
+   * The call may be sent again while the outcome of an earlier attempt is unknown. Reads always are. A transaction is if its
+   * comparison fails once it has been applied; its caller then has to recognize its own write.
+   */
+  readonly repeatable?: boolean;
+  /** Repeats it after this long without any sign of trouble, then after twice as long: Raft may drop a proposal silently. */
+  readonly repeatAfterMs?: number;
+  /** Answers of members that have not reached this revision are discarded. */
+  readonly revisionMin?: number;
+  /** Told when an attempt is left without an answer: it may have been applied before the attempt that is answered. */
+  readonly onUnsure?: () => void;
+};
+
+export type Plan<M extends Method> = CallOptions & {
+  readonly method: M;
+  readonly request: Request<M>;
+  /** Whether a member without a leader can answer. */
+  readonly isLocalRead: boolean;
+  /** One attempt at one member, with or without a leader. */
+  readonly once?: boolean;
+  /** The members to try, best first. */
+  links(): readonly Link[];
+};
+
+type Running = {
+  readonly link: Link;
+  readonly pending: Pending;
+  state: 'awaited' | 'stalled' | 'superseded';
+};
+
+export class Call<M extends Method> {
+  readonly response: Promise<Response<M>>;
+  readonly #plan: Plan<M>;
+  readonly #time: EtcdTime;
+  readonly #settle = Promise.withResolvers<Response<M>>();
+  readonly #running = new Set<Running>();
+  /** The members that were tried since the last pause. */
+  readonly #tried = new Set<Link>();
+  readonly #stopDeadline: () => void;
+  readonly #abort = () => this.fail('the request was cancelled');
+  /** Of the pause, or of the wait before a repetition. */
+  #stopTimer: (() => void) | undefined;
+  #pauseMs = PAUSE_MS_MIN;
+  #repeatAfterMs: number | undefined;
+  #unsure = false;
+  #lastProblem: EtcdProblem | undefined;
+
+  constructor(plan: Plan<M>, time: EtcdTime) {
+    this.response = this.#settle.promise;
+    this.#plan = plan;
+    this.#time = time;
+    this.#repeatAfterMs = plan.repeatAfterMs;
+    this.#stopDeadline = time.after(plan.timeoutMs ?? TIMEOUT_MS, () => this.fail());
+    plan.signal?.addEventListener('abort', this.#abort);
+    if (plan.signal?.aborted === true) this.#abort();
+    else this.#next();
+  }
+
+  /** Ends the call now. */
+  fail(why: string = this.#lastProblem?.message ?? 'etcd did not respond in time'): void {
+    const isLost = this.#end();
+    this.#settle.reject(new EtcdProblem(isLost ? 'lost' : 'unavailable', why, this.#lastProblem?.reason));
+  }
+
+  #next(): void {
+    this.#stopTimer?.();
+    this.#stopTimer = undefined;
+    const running = [...this.#running];
+    if (running.some(({ state }) => state === 'awaited')) return;
+    const isFree = (link: Link) =>
+      !this.#tried.has(link) && !running.some((other) => other.link === link && other.state === 'stalled');
+    const link = this.#plan.links().find(isFree);
+    if (link !== undefined) {
+      this.#attempt(link);
+      return;
+    }
+    this.#tried.clear();
+    this.#stopTimer = this.#time.after(this.#pauseMs, () => this.#next());
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+  }
+
+  #attempt(link: Link): void {
+    const { method, request, isLocalRead, once } = this.#plan;
+    // A read requires a leader at first, so that a member that is cut off is noticed and others are preferred.
+    const needsLeader = once !== true && (!isLocalRead || link.health === 'healthy');
+    const pending = link.start({
+      ...{ method, request, needsLeader },
+      answered: (response) => this.#answered(running, response),
+      failed: (problem) => this.#failed(running, problem),
+      stalled: (why) => this.#stalled(running, why),
+    });
+    const running: Running = { link, pending, state: 'awaited' };
+    this.#running.add(running);
+    this.#tried.add(link);
+    if (this.#repeatAfterMs === undefined) return;
+    const waitMs = this.#repeatAfterMs;
+    this.#stopTimer = this.#time.after(waitMs, () => {
+      this.#repeatAfterMs = 2 * waitMs;
+      this.#stalled(running, 'new-term');
+    });
+  }
+
+  #answered(running: Running, response: Response<M>): void {
+    if (revisionOf(response) < (this.#plan.revisionMin ?? 0)) {
+      const message = 'the member has not yet applied the latest writes';
+      this.#failed(running, new EtcdProblem('unavailable', message, 'future-revision'));
+      return;
+    }
+    this.#running.delete(running);
+    if (this.#end()) this.#plan.onUnsure?.();
+    this.#settle.resolve(response);
+  }
+
+  #failed(running: Running, problem: EtcdProblem): void {
+    this.#running.delete(running);
+    const { name } = running.link.endpoint;
+    // What a member said explains more than a failed connection to another.
+    if (problem.reason !== undefined || this.#lastProblem?.reason === undefined) {
+      this.#lastProblem = new EtcdProblem(problem.kind, `${name}: ${problem.message}`, problem.reason);
+    }
+    this.#unsure ||= problem.kind === 'lost';
+    if (problem.kind === 'refused') {
+      if (this.#end()) this.#plan.onUnsure?.();
+      this.#settle.reject(problem);
+    } else if (this.#mayGoOn(problem)) this.#next();
+    else this.fail(`${name}: ${problem.message}`);
+  }
+
+  #mayGoOn(problem: EtcdProblem): boolean {
+    if (problem.reason === 'stale-token') return true;
+    return this.#plan.once !== true && (problem.kind !== 'lost' || this.#plan.repeatable === true);
+  }
+
+  #stalled(running: Running, why: Stall): void {
+    if (this.#plan.once === true) return;
+    if (!running.pending.wasSent && this.#plan.repeatable !== true) {
+      // Only one attempt of such a call may ever be sent. The connection goes on opening.
+      running.pending.cancel();
+      this.#failed(running, new EtcdProblem('unavailable', 'the member does not respond'));
+    } else if (this.#plan.repeatable === true && running.state !== 'superseded') {
+      running.state = why === 'new-term' && running.pending.wasSent ? 'superseded' : 'stalled';
+      if (running.state === 'superseded') this.#tried.delete(running.link);
+      this.#next();
+    }
+  }
+
+  /** Stops everything. Returns whether an attempt without an answer may have taken effect. */
+  #end(): boolean {
+    this.#stopDeadline();
+    this.#stopTimer?.();
+    this.#plan.signal?.removeEventListener('abort', this.#abort);
+    for (const { pending } of this.#running) {
+      this.#unsure ||= pending.wasSent;
+      pending.cancel();
+    }
+    this.#running.clear();
+    return this.#unsure;
+  }
+}

@@ -1,0 +1,24 @@
+/** What the engine and its maintenance expect of the members that Holdfast runs itself. */
+
+const MIB = 1024 * 1024;
+
+/** The largest database that etcd recommends, bytes. */
+export const OWN_QUOTA_BYTES: number = 8192 * MIB;
+/** The largest request that etcd recommends, bytes. */
+export const OWN_REQUEST_BYTES: number = 10 * MIB;
+export const OWN_OPERATIONS_MAX = 16_384;
+
+/** Flags that etcd 3.4, 3.5 and 3.6 all accept. */
+export function memberFlags(quotaBytes: number = OWN_QUOTA_BYTES): readonly string[] {
+  return [
+    `--quota-backend-bytes=${quotaBytes}`,
+    `--max-request-bytes=${OWN_REQUEST_BYTES}`,
+    `--max-txn-ops=${OWN_OPERATIONS_MAX}`,
+    // A follower calls an election after one to two timeouts, which has to fit into the leader lease with a renewal.
+    '--heartbeat-interval=50',
+    '--election-timeout=400',
+    '--pre-vote=true',
+    // etcd keeps this many entries in memory; 100,000 by default before 3.6.
+    '--snapshot-count=5000',
+  ];
+}

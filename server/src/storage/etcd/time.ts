@@ -1,0 +1,20 @@
+/** The time in which client, engine and leaser wait. The simulation supplies its own. */
+
+export type EtcdTime = {
+  /** Monotonic, ms. */
+  now(): number;
+  /** Calls `work` after `ms`, unless the returned function is called first. */
+  after(ms: number, work: () => void): () => void;
+};
+
+export const REAL_TIME: EtcdTime = {
+  now: () => performance.now(),
+  after(ms, work) {
+    const timer = setTimeout(work, ms);
+    return () => clearTimeout(timer);
+  },
+};
+
+export function pause(time: EtcdTime, ms: number): Promise<void> {
+  return new Promise((resolve) => time.after(ms, resolve));
+}
