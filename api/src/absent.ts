@@ -131,8 +131,6 @@ export const ABSENT_PATHS: readonly Absent[] = [
     name: 'sys/quotas/lease-count',
     instead: 'limit requests (sys/quotas/rate-limit), and give tokens a short TTL',
   },
-  { name: 'sys/rekey/recovery-key-backup', instead: 'the seal has unseal keys; read sys/rekey/backup' },
-  { name: 'sys/seal-backend-status', instead: '"read sys/seal-status" shows the seal' },
   { name: 'sys/sync', instead: 'copy secrets with a job' },
 ];
 

@@ -115,10 +115,10 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     reason: 'requests are always counted by client address',
   },
   {
-    at: ['sys rekey/init'],
+    at: ['sys rekey/init', 'sys rekey-recovery-key/init'],
     names: ['stored_shares'],
     kind: 'harmless',
-    reason: 'Vault ignores it too with a Shamir seal',
+    reason: 'Vault ignores it too',
   },
   {
     at: ['sys storage/raft/snapshot-auto'],

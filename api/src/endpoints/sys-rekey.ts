@@ -1,6 +1,7 @@
 /**
  * sys/rekey/*: new key shares with the consent of their holders. OpenBao does the same at sys/rotate/root/*, always with a
- * token and with answers in the usual envelope.
+ * token and with answers in the usual envelope. Recovery keys have the same pair: sys/rekey-recovery-key/* and
+ * sys/rotate/recovery/*.
  */
 import { declare, type Field, type NodeState } from '../endpoint.ts';
 import { CONTROL } from './sys-states.ts';
@@ -36,7 +37,9 @@ const REKEY_INIT = {
   synopsis: 'Starts, shows or cancels a replacement of the key shares.',
   description: `A rekey generates new key shares and invalidates the current ones. A threshold of the current
 holders submit their shares at sys/rekey/update; the last response contains the new shares. The data encryption key is
-unchanged: rotate it with sys/rotate. DR secondaries of this cluster use the new shares from then on.`,
+unchanged: rotate it with sys/rotate. DR secondaries of this cluster use the new shares from then on.
+
+With an auto seal it takes recovery keys, returns no shares, and only wraps the root key again.`,
   fields: {
     secret_shares: { type: 'int', default: 0, description: 'Number of new key shares, 1 to 255.' },
     secret_threshold: { type: 'int', default: 0, description: 'Number of new shares required to unseal.' },
@@ -161,6 +164,106 @@ export const sysRekeyBackup = declare({
 export const sysRotateRootBackup = declare({
   backend: 'sys',
   path: 'rotate/root/backup',
+  ...REKEY_BACKUP,
+  operations: {
+    read: { summary: 'Show the copy.', access: 'token' },
+    delete: { summary: 'Delete the copy.', access: 'token', status: 204 },
+  },
+});
+
+const RECOVERY_INIT = {
+  synopsis: 'Starts, shows or cancels a replacement of the recovery keys.',
+  description: `Only with an auto seal. A threshold of the current holders submit their recovery keys at
+sys/rekey-recovery-key/update; the last response contains the new ones. The key service is not needed. DR secondaries of
+this cluster use the new keys from then on.`,
+  fields: {
+    ...REKEY_INIT.fields,
+    secret_threshold: {
+      type: 'int',
+      default: 0,
+      description: 'Number of new recovery keys that make a quorum.',
+    },
+    backup: {
+      type: 'bool',
+      default: false,
+      description: 'Keep a copy of the encrypted keys at sys/rekey/recovery-key-backup. Needs pgp_keys.',
+    },
+  },
+} as const;
+
+export const sysRekeyRecoveryKeyInit = declare({
+  backend: 'sys',
+  path: 'rekey-recovery-key/init',
+  ...RECOVERY_INIT,
+  operations: {
+    read: { summary: 'Show the rekey.', ...OPEN },
+    update: { summary: 'Start a rekey.', ...OPEN },
+    delete: { summary: 'Cancel the rekey.', status: 204, ...OPEN },
+  },
+});
+
+export const sysRotateRecoveryInit = declare({
+  backend: 'sys',
+  path: 'rotate/recovery/init',
+  ...RECOVERY_INIT,
+  operations: {
+    read: { summary: 'Show the rekey.', ...CONTROL },
+    update: { summary: 'Start a rekey.', ...CONTROL },
+    delete: { summary: 'Cancel the rekey.', status: 204, ...CONTROL },
+  },
+});
+
+export const sysRekeyRecoveryKeyUpdate = declare({
+  backend: 'sys',
+  path: 'rekey-recovery-key/update',
+  ...REKEY_UPDATE,
+  operations: { update: { summary: 'Submit a current key share.', ...OPEN } },
+});
+
+export const sysRotateRecoveryUpdate = declare({
+  backend: 'sys',
+  path: 'rotate/recovery/update',
+  ...REKEY_UPDATE,
+  operations: {
+    update: { summary: 'Submit a current key share.', ...CONTROL },
+  },
+});
+
+export const sysRekeyRecoveryKeyVerify = declare({
+  backend: 'sys',
+  path: 'rekey-recovery-key/verify',
+  ...REKEY_VERIFY,
+  operations: {
+    read: { summary: 'Show the verification.', ...OPEN },
+    update: { summary: 'Submit a new key share.', ...OPEN },
+    delete: { summary: 'Restart the verification.', ...OPEN },
+  },
+});
+
+export const sysRotateRecoveryVerify = declare({
+  backend: 'sys',
+  path: 'rotate/recovery/verify',
+  ...REKEY_VERIFY,
+  operations: {
+    read: { summary: 'Show the verification.', ...CONTROL },
+    update: { summary: 'Submit a new key share.', ...CONTROL },
+    delete: { summary: 'Restart the verification.', ...CONTROL },
+  },
+});
+
+export const sysRekeyRecoveryKeyBackup = declare({
+  backend: 'sys',
+  path: 'rekey/recovery-key-backup',
+  ...REKEY_BACKUP,
+  operations: {
+    read: { summary: 'Show the copy.', access: 'token' },
+    delete: { summary: 'Delete the copy.', access: 'token', status: 204 },
+  },
+});
+
+export const sysRotateRecoveryBackup = declare({
+  backend: 'sys',
+  path: 'rotate/recovery/backup',
   ...REKEY_BACKUP,
   operations: {
     read: { summary: 'Show the copy.', access: 'token' },

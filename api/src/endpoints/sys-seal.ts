@@ -85,7 +85,10 @@ export const sysUnseal = declare({
   synopsis: 'Accepts one key share for unsealing this node.',
   description: `Each key holder submits one share. The node unseals once it has a threshold of shares. A duplicate
 share is ignored. A wrong share is detected at the threshold: the progress is reset to 0, and the valid shares stay
-accepted.`,
+accepted.
+
+With an auto seal the shares are recovery keys. They authorize the unseal and the key service decrypts the root key,
+unless every share is submitted with recover=true.`,
   fields: {
     key: {
       type: 'string',
@@ -146,11 +149,31 @@ export const sysSealStatus = declare({
   path: 'seal-status',
   synopsis: 'Shows whether this node is sealed, and the unseal progress.',
   description: `Shows whether the node is initialized and sealed, the number of shares (n), the threshold (t), and
-the number submitted (progress). No token is required.`,
+the number submitted (progress). With an auto seal, n and t count recovery keys, and seal_state and seal_reason say why
+the node is sealed. No token is required.`,
   fields: {},
   operations: {
     read: {
       summary: 'Show the state of the seal.',
+      access: 'unauthenticated',
+      states: ON_EACH_NODE,
+      unaudited: true,
+      outsideTransaction: true,
+    },
+  },
+});
+
+export const sysSealBackendStatus = declare({
+  backend: 'sys',
+  path: 'seal-backend-status',
+  synopsis: 'Shows whether the seals of this node work.',
+  description: `Every node checks its auto seals regularly: it encrypts a value and decrypts the stored root key. This
+shows the result for each seal, and whether the root key is stored under the current key of all of them (fully_wrapped).
+No token is required.`,
+  fields: {},
+  operations: {
+    read: {
+      summary: 'Show the health of the seals.',
       access: 'unauthenticated',
       states: ON_EACH_NODE,
       unaudited: true,

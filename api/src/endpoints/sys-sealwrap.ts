@@ -1,15 +1,16 @@
 /** sys/sealwrap: what the seal itself protects, besides the barrier. */
 import { declare } from '../endpoint.ts';
+import { CONTROL } from './sys-states.ts';
 
 export const sysSealwrapRewrap = declare({
   backend: 'sys',
   path: 'sealwrap/rewrap',
-  synopsis: 'Shows whether everything that the seal protects is under its current keys.',
-  description: `The key shares protect one entry directly: the root key, which protects the rest. It is wrapped
-again with every rekey, in the same step, so no rewrap is ever in progress or missing.`,
+  synopsis: 'Wraps the root key again with the current key of every seal, or shows whether it is.',
+  description: `The seal protects one entry directly: the root key, which protects the rest. The active node rewraps it
+automatically after a seal was added or removed, or its key was rotated. A Shamir seal has nothing to rewrap.`,
   fields: {},
   operations: {
-    read: { summary: 'Show the state of the rewrap.', access: 'token' },
-    update: { summary: 'Ask for a rewrap. There is nothing left to wrap.', access: 'token' },
+    read: { summary: 'Show the state of the rewrap.', ...CONTROL },
+    update: { summary: 'Rewrap the root key, and wait for the result.', status: 204, ...CONTROL },
   },
 });

@@ -20,6 +20,8 @@ export const SECOND_NAMES: readonly (readonly [second: string, main: string])[] 
   ['sys/mounts/auth', 'sys/auth'],
   ['sys/generate-root-token', 'sys/generate-root'],
   ['sys/rotate/root', 'sys/rekey'],
+  ['sys/rotate/recovery/backup', 'sys/rekey/recovery-key-backup'],
+  ['sys/rotate/recovery', 'sys/rekey-recovery-key'],
   ['sys/rotate/keyring', 'sys/rotate'],
   ['sys/storage/raft/snapshot-auto/config', `${DR}/backup/config`],
   [`${DR}/reindex`, 'sys/replication/reindex'],

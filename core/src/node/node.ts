@@ -139,6 +139,7 @@ export class Node {
   #cancelCeremonies(): void {
     this.#core.ceremonies.generateRoot.cancel();
     this.#core.ceremonies.rekey.cancel();
+    this.#core.ceremonies.recoveryRekey.cancel();
   }
 
   // Init, unseal and seal. The seal holds its mutex while it calls `unsealed` and `sealing`.

@@ -9,13 +9,13 @@ import type { Env, Log, Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { Refusal } from '../base/refusal.ts';
 import { createScope, type Scope } from '../base/scope.ts';
-import type { RewrapResult, WriteAccess } from './control.ts';
+import type { WriteAccess } from './control.ts';
 import { migrateToShamir, rewrap } from './rewrap.ts';
 import type { RootKeyOpener } from './root-key-opener.ts';
 import { checkSeal } from './seal-calls.ts';
 import { SEAL_RETRY_MS } from './seal-checks.ts';
 import type { SealEntries } from './seal-entries.ts';
-import { needsWrap, reportHealth } from './seal-health.ts';
+import { needsWrap } from './seal-health.ts';
 import type { Approval, SealMemory } from './seal-memory.ts';
 import { type SealPlan, type SealSlot, targetOf, typeOf } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
@@ -33,6 +33,9 @@ export type AutoSealDeps = {
   open(rootKey: Bytes): Promise<void>;
 };
 
+/** How long a status request waits for the first check of a seal, ms. */
+const FIRST_CHECK_WAIT_MS = 1000;
+
 export class AutoSeal {
   readonly #deps: AutoSealDeps;
   readonly #log: Log;
@@ -44,6 +47,8 @@ export class AutoSeal {
   #notBefore = Number.NEGATIVE_INFINITY;
   /** The problem that the log named last. */
   #logged = '';
+  /** The round that status requests share. They need no token, so they must not multiply the calls to a key service. */
+  #requested: Promise<unknown> | undefined;
 
   constructor(deps: AutoSealDeps) {
     this.#deps = deps;
@@ -85,7 +90,7 @@ export class AutoSeal {
       }
       const tried = entries !== undefined && (await this.#unseal(entries, now));
       if (!tried || !this.#deps.isSealed()) await this.#check(opener.plan(entries).slots, now);
-      await this.reconcile();
+      await this.#reconcile();
       this.#logProblem(this.#problem(await this.#deps.readEntries()));
       return opener.plan(entries).kind;
     } catch (error) {
@@ -94,8 +99,23 @@ export class AutoSeal {
     }
   }
 
+  /** Right after a start, an init or a reload, the state of a seal would be unknown. */
+  async awaitFirstChecks(entries: SealEntries | undefined): Promise<void> {
+    const { env, opener, memory, signal } = this.#deps;
+    if (opener.plan(entries).slots.every((slot) => memory.checks.isComplete(slot))) return;
+    this.#requested ??= this.round(false).finally(() => {
+      this.#requested = undefined;
+    });
+    const wait = createScope(signal);
+    await Promise.race([
+      this.#requested,
+      env.timers.sleep(FIRST_CHECK_WAIT_MS, wait.signal).catch(() => undefined),
+    ]);
+    await wait.end();
+  }
+
   /** Commits an approved migration, or replaces the copies that the last checks found stale. */
-  reconcile(): Promise<void> {
+  #reconcile(): Promise<void> {
     const { opener, memory } = this.#deps;
     return this.#writes.run(async () => {
       const entries = await this.#deps.readEntries();
@@ -111,15 +131,15 @@ export class AutoSeal {
   }
 
   /** Replaces the copy of every enabled seal. */
-  rewrapAll(): Promise<RewrapResult> {
+  rewrapAll(): Promise<void> {
     const { env, barrier, opener, memory, signal } = this.#deps;
     return this.#writes.run(async () => {
       const entries = await this.#deps.readEntries();
       const plan = opener.plan(entries);
-      if (entries === undefined || plan.kind === 'shamir') return { succeeded: 0, problems: [] };
+      if (entries === undefined || plan.kind === 'shamir') return;
       if (plan.kind === 'refused') throw new Refusal(400, plan.reason);
       if (plan.kind === 'migration') throw new Refusal(400, SEAL_TEXT.rewrapDuringMigration);
-      const { copies, problems } = await rewrap(
+      const { problems } = await rewrap(
         { env, barrier, checks: memory.checks },
         entries,
         plan,
@@ -127,7 +147,7 @@ export class AutoSeal {
         signal,
       );
       this.#report(await this.#deps.readEntries());
-      return { succeeded: copies.length, problems };
+      if (problems.length > 0) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
     });
   }
 
@@ -198,7 +218,7 @@ export class AutoSeal {
       memory.recovered = false;
       memory.approval = undefined;
     }
-    if (health.kind === 'auto') reportHealth(env, { ...health, recovered: memory.recovered });
+    memory.gauges.report(env, opener.health(entries));
   }
 
   #problem(entries: SealEntries | undefined): string {

@@ -47,7 +47,11 @@ describe('init under an auto seal', () => {
       await refusal({ secret_shares: 1, secret_threshold: 1 }),
       'parameters secret_shares,secret_threshold not applicable to seal type transit',
     );
-    assert.match(await refusal({}), /^invalid recovery configuration: /);
+    assert.equal(await refusal({}), 'recovery configuration must specify a positive number of shares');
+    assert.equal(
+      await refusal({ recovery_shares: 1 }),
+      'invalid recovery configuration: threshold must be at least one',
+    );
     kms.encryptsOnly = true;
     assert.match(
       await refusal({ recovery_shares: 1, recovery_threshold: 1 }),
@@ -124,7 +128,7 @@ describe('a node that an operator sealed', () => {
     const { site, kms } = await setUp();
     await site.write('sys/seal');
     const { errors } = await site.submit('sys/unseal', {}, ['11'.repeat(33), '22'.repeat(33)]);
-    assert.match(errors, /recovery key verification failed/);
+    assert.match(errors, /failed to verify recovery key/);
     await site.start(kms.wrapper());
     assert.ok(await site.serves());
   });
@@ -202,7 +206,7 @@ describe('a lost key service', () => {
     assert.equal((await site.unseal()).json['sealed'], false);
   });
 
-  test('is no reason to refuse a damaged wrapped root key its repair', async () => {
+  test('or a damaged wrapped root key is repaired by a recovery', async () => {
     const { site, kms } = await setUp();
     await site.core.barrier.transact(async (tx) => tx.put(WRAPPED_ROOT_KEY, utf8('{"vers')));
     await site.start(kms.wrapper());
@@ -246,7 +250,7 @@ describe('strict recovery keys', () => {
 describe('the regular check', () => {
   test('reports an expired token before a restart needs it, and a reloaded one ends that', async () => {
     const { site, kms } = await setUp();
-    const backend = { name: 'transit', configured: true, disabled: false, healthy: true };
+    const backend = { name: 'transit', type: 'transit', configured: true, disabled: false, healthy: true };
     assert.deepEqual((await site.send('read', BACKEND_STATUS)).json, {
       healthy: true,
       backends: [backend],

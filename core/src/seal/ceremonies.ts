@@ -147,5 +147,7 @@ export interface RekeyCeremony {
 export interface Ceremonies {
   readonly generateRoot: TokenCeremony;
   readonly drOperationToken: TokenCeremony;
+  /** sys/rekey. Under an auto seal it replaces no shares, and rewraps the root key. */
   readonly rekey: RekeyCeremony;
+  readonly recoveryRekey: RekeyCeremony;
 }

@@ -48,13 +48,6 @@ export type UnsealOptions = {
   readonly recover?: boolean | undefined;
 };
 
-export type RewrapResult = {
-  /** Seals that have a new copy of the root key. */
-  readonly succeeded: number;
-  /** One for each seal that failed. */
-  readonly problems: readonly string[];
-};
-
 /** What a node may write: nothing while it is sealed or a standby, and only own/ on a DR secondary or a fenced primary. */
 export type WriteAccess = 'none' | 'own' | 'all';
 
@@ -123,8 +116,10 @@ export interface SealControl {
   checkNow(): Promise<void>;
   /** From memory. It is available while the node is sealed. */
   health(): SealHealth;
-  /** Wraps the root key again with every enabled seal. Only on the active node. */
-  rewrap(): Promise<RewrapResult>;
+  /** The same, but it waits briefly for a seal that has not been checked yet. */
+  checkedHealth(): Promise<SealHealth>;
+  /** Wraps the root key again with every enabled seal. Only on the active node. Refusal 503 names the seals that failed. */
+  rewrap(): Promise<void>;
   /**
    * The own/ rows with which this cluster's seals open `rootKey`, for data that is to replace the current data. None under
    * a Shamir seal. Refusal 503 when no seal works.

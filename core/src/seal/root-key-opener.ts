@@ -114,7 +114,7 @@ export class RootKeyOpener {
     checkShareLength(share, 'invalid key: ');
     const { config } = entries;
     const wrongKeys = plan.copies.length > 0 ? SEAL_TEXT.wrongRecoveryKeys : SEAL_TEXT.wrongKeys;
-    const offer = this.#attempt.submit(share, config, options);
+    const offer = this.#attempt.submit(share, entries, options);
     if (offer.kind === 'failed') {
       this.#env.log.named('core').write('warn', 'unseal failed: at least one of the shares is wrong');
       throw new Refusal(400, config.threshold === 1 ? wrongKeys : [wrongKeys, SEAL_TEXT.rightOnesKept]);

@@ -44,6 +44,12 @@ export class SealChecks {
     return isSameCopy ? check : undefined;
   }
 
+  /** Whether the seal has failed, or has both wrapped and unwrapped. An unseal only unwraps. */
+  isComplete(slot: SealSlot): boolean {
+    const check = this.of(slot);
+    return check?.error !== undefined || check?.keyId !== undefined;
+  }
+
   /** A seal that is down or refuses the credentials may still have the key. */
   mayOpen(slot: SealSlot): boolean {
     const check = this.of(slot);
@@ -55,8 +61,8 @@ export class SealChecks {
     const { error, keyId } = outcome;
     const time = env.clock.now();
     const unhealthySince = error && (before?.unhealthySince ?? time);
-    const isComplete = error === undefined && keyId !== undefined;
-    const dueAt = env.clock.monotonic() + (isComplete ? SEAL_CHECK_MS : 0);
+    const works = error === undefined && keyId !== undefined;
+    const dueAt = env.clock.monotonic() + (works ? SEAL_CHECK_MS : 0);
     this.#last.set(slot.wrapper, { ...outcome, slot, time, unhealthySince, dueAt });
     if (error?.message !== before?.error?.message) logChange(env.log.named('core'), slot.wrapper, error);
   }

@@ -1,5 +1,4 @@
 /** The state of the seals at their last check: for sys/seal-backend-status, metrics and readiness. */
-import type { Env } from '../base/env.ts';
 import type { SealErrorKind, SealSettings } from './key-wrapper.ts';
 import type { SealCheck } from './seal-checks.ts';
 import type { SealEntries } from './seal-entries.ts';
@@ -28,7 +27,7 @@ export type AutoSealHealth = {
   readonly migrationPending: boolean;
   /** Why the configured seals do not fit the storage. */
   readonly misconfiguration?: string;
-  /** The root key is stored under the current key of every enabled seal, and under no other seal. */
+  /** The root key is known to be stored under the current key of every enabled seal, and under no other seal. */
   readonly fullyWrapped: boolean;
   /** Whether a restart would unseal this node by itself. Undefined before the first check. */
   readonly canUnseal: boolean | undefined;
@@ -57,7 +56,7 @@ export function healthOf(
     fullyWrapped:
       plan.kind === 'auto' &&
       plan.copies.length === plan.slots.length &&
-      plan.slots.every((slot, n) => !needsWrap(slot, results[n])),
+      plan.slots.every((slot, n) => results[n]?.keyId !== undefined && !needsWrap(slot, results[n])),
     canUnseal: plan.kind === 'auto' && (entries === undefined ? undefined : opens),
     backends: [
       ...plan.slots.map((slot, n) => backendOf(slot, results[n])),
@@ -71,18 +70,6 @@ export function needsWrap({ copy }: SealSlot, check: SealCheck | undefined): boo
   if (copy === undefined) return true;
   if (check?.keyId === undefined) return false;
   return check.keyId !== copy.keyId || (!check.opens && check.error?.kind !== 'unreachable');
-}
-
-export function reportHealth({ metrics, clock }: Env, health: AutoSealHealth): void {
-  for (const { name, healthy, unhealthySince } of health.backends) {
-    if (healthy === undefined) continue;
-    const labels = { seal_wrapper_name: name };
-    metrics.gauge('vault.seal.healthy', Number(healthy), labels);
-    metrics.gauge('vault.seal.unreachable.time', unhealthySince ? clock.now() - unhealthySince : 0, labels);
-  }
-  if (health.canUnseal !== undefined) metrics.gauge('vault.seal.can_unseal', Number(health.canUnseal));
-  metrics.gauge('vault.seal.fully_wrapped', Number(health.fullyWrapped));
-  metrics.gauge('vault.seal.recovered', Number(health.recovered));
 }
 
 function backendOf({ wrapper: { name, type } }: SealSlot, check: SealCheck | undefined): BackendHealth {

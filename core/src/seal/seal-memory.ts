@@ -1,6 +1,7 @@
 /** What a process knows about its seal. It outlives the vaults of a cluster node, which are replaced at each step-down. */
 import type { Bytes } from '../base/bytes.ts';
 import { SealChecks } from './seal-checks.ts';
+import { SealGauges } from './seal-gauges.ts';
 
 /** A quorum's consent to store the root key under other seals. A restart forgets it, and the storage is then unchanged. */
 export type Approval = {
@@ -12,6 +13,7 @@ export type Approval = {
 
 export class SealMemory {
   readonly checks: SealChecks = new SealChecks();
+  readonly gauges: SealGauges = new SealGauges();
   /** The node then does not unseal by itself. */
   sealedByOperator = false;
   /** Recovery keys decrypted the root key, and no seal has done so since. */

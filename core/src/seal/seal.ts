@@ -23,7 +23,6 @@ import type {
   InitOptions,
   InitResult,
   NewShares,
-  RewrapResult,
   SealControl,
   SealHooks,
   SealStatus,
@@ -106,6 +105,11 @@ export class Seal implements SealControl {
     return this.#opener.health(this.#stored?.entries);
   }
 
+  async checkedHealth(): Promise<SealHealth> {
+    await this.#auto.awaitFirstChecks(await this.#readEntries());
+    return this.health();
+  }
+
   start(): void {
     if (this.#hasSeals) void this.#auto.run();
   }
@@ -123,7 +127,7 @@ export class Seal implements SealControl {
     this.wake();
   }
 
-  rewrap(): Promise<RewrapResult> {
+  rewrap(): Promise<void> {
     return this.#auto.rewrapAll().catch(refuseIfStopped);
   }
 

@@ -17,11 +17,14 @@ import { type Bytes, toHex, wipe } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import type { Clock } from '../base/env.ts';
 import { COLLECTED_SHARES_MS_MAX } from '../base/limits.ts';
+import { badRequest, type Refusal } from '../base/refusal.ts';
 import { fingerprint, knows, type SealConfig } from './seal-config.ts';
 
 /** For a holder who asks to be told at once. A share has 256 bits, so the answer helps nobody guess one. */
-export const WRONG_SHARE =
-  'this key is not one of the current unseal keys of this cluster; it was not counted';
+export function wrongShare(areRecoveryKeys: boolean): Refusal {
+  const kind = areRecoveryKeys ? 'recovery' : 'unseal';
+  return badRequest(`this key is not one of the current ${kind} keys of this cluster; it was not counted`);
+}
 
 export type Offer =
   /** Handed in before in this round; nothing changed. */

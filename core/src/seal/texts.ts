@@ -8,7 +8,8 @@ export const SEAL_TEXT = {
   nothingToMigrate: "can't perform a seal migration, no migration seal found",
   wrongKeys:
     'unable to retrieve stored keys: invalid key: failed to decrypt keys from storage: cipher: message authentication failed',
-  wrongRecoveryKeys: 'recovery key verification failed: recovery key does not match submitted values',
+  wrongRecoveryKeys:
+    'invalid key: failed to verify recovery key: recovery key does not match submitted values',
 
   rightOnesKept: 'at least one of the keys is wrong; right ones are kept and count',
   sealedByOperator: 'an operator sealed this node; unseal it with recovery keys, or restart it',

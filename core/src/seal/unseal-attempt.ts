@@ -2,10 +2,9 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
-import { badRequest } from '../base/refusal.ts';
 import type { SealStatus, UnsealOptions } from './control.ts';
-import type { SealConfig } from './seal-config.ts';
-import { createShareCollection, type Offer, type ShareCollection, WRONG_SHARE } from './share-collection.ts';
+import type { SealEntries } from './seal-entries.ts';
+import { createShareCollection, type Offer, type ShareCollection, wrongShare } from './share-collection.ts';
 
 export class UnsealAttempt {
   readonly #env: Env;
@@ -20,12 +19,18 @@ export class UnsealAttempt {
     this.#collection = createShareCollection(env.crypto, env.clock);
   }
 
-  submit(share: Bytes, config: SealConfig, { rejectsWrong, migrate, recover }: UnsealOptions): Offer {
-    if (rejectsWrong && !this.#collection.recognises(share, config)) throw badRequest(WRONG_SHARE);
+  submit(
+    share: Bytes,
+    { config, wrappedRootKey }: SealEntries,
+    { rejectsWrong, migrate, recover }: UnsealOptions,
+  ): Offer {
+    if (rejectsWrong && !this.#collection.recognises(share, config))
+      throw wrongShare(wrappedRootKey !== undefined);
     const purpose = `${migrate ? 'migrate' : ''}${recover ? 'recover' : ''}`;
     if (purpose !== this.#purpose) {
       // Only a key holder may discard what was submitted for another purpose.
-      if (this.#nonce !== '' && !this.#collection.recognises(share, config)) throw badRequest(WRONG_SHARE);
+      if (this.#nonce !== '' && !this.#collection.recognises(share, config))
+        throw wrongShare(wrappedRootKey !== undefined);
       this.reset();
       this.#purpose = purpose;
     }

@@ -23,10 +23,15 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
   if (misplaced.length > 0) {
     throw badRequest(`parameters ${misplaced.join(',')} not applicable to seal type ${type}`);
   }
+  const pgpKeys = (isAuto ? fields.recovery_pgp_keys : fields.pgp_keys) ?? [];
+  if (isAuto && fields.recovery_shares < 1)
+    throw badRequest('recovery configuration must specify a positive number of shares');
+  if (isAuto && pgpKeys.length > 0 && pgpKeys.length !== fields.recovery_shares)
+    throw badRequest('incorrect number of PGP keys for recovery');
   const { shares, rootToken } = await core.seal.initialize({
     shares: isAuto ? fields.recovery_shares : fields.secret_shares,
     threshold: isAuto ? fields.recovery_threshold : fields.secret_threshold,
-    pgpKeys: (isAuto ? fields.recovery_pgp_keys : fields.pgp_keys) ?? [],
+    pgpKeys,
     rootTokenPgpKey: fields.root_token_pgp_key === '' ? undefined : fields.root_token_pgp_key,
     strict: fields.recovery_strict,
   });

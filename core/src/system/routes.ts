@@ -52,10 +52,10 @@ import { policyNameRoute, policyRoute } from './policy.ts';
 import { quotasConfigRoute } from './quotas/config.ts';
 import { quotasRateLimitRoute, quotasRateLimitsRoute } from './quotas/rate-limit.ts';
 import { rawRoute } from './raw.ts';
-import { rekeyBackupRoute, rotateRootBackupRoute } from './rekey/backup.ts';
-import { rekeyInitRoute, rotateRootInitRoute } from './rekey/init.ts';
-import { rekeyUpdateRoute, rotateRootUpdateRoute } from './rekey/update.ts';
-import { rekeyVerifyRoute, rotateRootVerifyRoute } from './rekey/verify.ts';
+import { rekeyBackupRoutes } from './rekey/backup.ts';
+import { rekeyInitRoutes } from './rekey/init.ts';
+import { rekeyUpdateRoutes } from './rekey/update.ts';
+import { rekeyVerifyRoutes } from './rekey/verify.ts';
 import { remountStatusRoute } from './remount/status.ts';
 import { remountRoute } from './remount.ts';
 import { generateOperationTokenAttemptRoute } from './replication/dr/secondary/generate-operation-token/attempt.ts';
@@ -64,6 +64,7 @@ import { replicationRoutes } from './replication/routes.ts';
 import { rotateConfigRoute } from './rotate/config.ts';
 import { rotateKeyringRoute, rotateRoute } from './rotate.ts';
 import { sealRoute } from './seal.ts';
+import { sealBackendStatusRoute } from './seal-backend-status.ts';
 import { sealStatusRoute } from './seal-status.ts';
 import { sealwrapRewrapRoute } from './sealwrap/rewrap.ts';
 import { searchRoute } from './search.ts';
@@ -138,21 +139,18 @@ export const systemRoutes: readonly Route[] = [
   quotasRateLimitRoute,
   quotasRateLimitsRoute,
   rawRoute,
-  rekeyBackupRoute,
-  rekeyInitRoute,
-  rekeyUpdateRoute,
-  rekeyVerifyRoute,
+  ...rekeyBackupRoutes,
+  ...rekeyInitRoutes,
+  ...rekeyUpdateRoutes,
+  ...rekeyVerifyRoutes,
   remountRoute,
   remountStatusRoute,
   ...replicationRoutes,
   rotateConfigRoute,
   rotateKeyringRoute,
-  rotateRootBackupRoute,
-  rotateRootInitRoute,
-  rotateRootUpdateRoute,
-  rotateRootVerifyRoute,
   rotateRoute,
   sealRoute,
+  sealBackendStatusRoute,
   sealStatusRoute,
   sealwrapRewrapRoute,
   stepDownRoute,

@@ -1,5 +1,6 @@
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
+import type { SealControl } from '../control.ts';
 import { readSealConfig, type SealConfig } from '../seal-config.ts';
 
 /** The seal configuration of an open node; Refusal 400 before init, 503 while sealed. */
@@ -8,4 +9,9 @@ export async function openConfig(deps: { readonly ledger: Ledger; sealed(): bool
   if (config === undefined) throw badRequest('server is not yet initialized');
   if (deps.sealed()) throw new Refusal(503, 'Vault is sealed');
   return config;
+}
+
+/** Whether the shares are recovery keys on this cluster. Another cluster of the replication set may unseal with them. */
+export async function hasRecoveryKeys({ seal }: { readonly seal: SealControl }): Promise<boolean> {
+  return (await seal.status()).auto !== undefined;
 }

@@ -4,6 +4,9 @@
  * The root key stays: only what it is sealed with changes. So nodes that follow this cluster keep running, and
  * take the new shares at their next unseal. Data written with a key that may be known is another matter:
  * sys/rotate.
+ *
+ * Under an auto seal the shares are recovery keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no
+ * shares, and has the key services wrap the root key again.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -26,11 +29,11 @@ import {
   type RekeyVerified,
 } from '../ceremonies.ts';
 import type { NewShares, SealControl } from '../control.ts';
-import { checkShareNumbers } from '../seal-config.ts';
+import { checkShareNumbers, type SealConfig } from '../seal-config.ts';
 import { createShareCollection } from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
 import { cancelLimit, startLimit, wrongShareLimit } from './address-limit.ts';
-import { openConfig } from './open-config.ts';
+import { hasRecoveryKeys, openConfig } from './open-config.ts';
 import { putRekeyBackup } from './rekey-backup.ts';
 
 export type RekeyDeps = {
@@ -41,8 +44,13 @@ export type RekeyDeps = {
   readonly rekeyGuard?: RekeyGuard;
 };
 
+/** As `operator rekey -target` names them. */
+export type RekeyTarget = 'barrier' | 'recovery';
+
 type Attempt = {
   readonly options: RekeyOptions;
+  /** sys/rekey under an auto seal. */
+  readonly onlyRewraps: boolean;
   readonly nonce: string;
   readonly pgpFingerprints: readonly string[] | null;
   /** Of the last look at the secondaries. */
@@ -53,9 +61,14 @@ type Attempt = {
 
 const UNKNOWN_REACH =
   'It is not known whether the DR secondaries have this rekey: keep the old shares until they have.';
-const INVALID = 'invalid rekey seal configuration: ';
+const INVALID = {
+  barrier: 'invalid rekey seal configuration: ',
+  recovery: 'invalid recovery configuration: ',
+};
+const ONLY_REWRAPS =
+  'This cluster has an auto seal, so this rekey only wraps the root key again. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key). To rotate the encryption key, use sys/rotate.';
 
-export function createRekey(deps: RekeyDeps): RekeyCeremony {
+export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony {
   const { env } = deps;
   const log = env.log.named('core');
   const alone = new Mutex();
@@ -67,6 +80,13 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
   let attempt: Attempt | undefined;
   /** The last attempt, when the node itself ended it. */
   let ended: EndedAttempt | undefined;
+
+  async function open(): Promise<SealConfig> {
+    const config = await openConfig(deps);
+    if (target === 'recovery' && !(await hasRecoveryKeys(deps)))
+      throw badRequest('recovery rekeying not supported');
+    return config;
+  }
 
   function cancel(): void {
     attempt?.pending?.made.shares.forEach(wipe);
@@ -84,7 +104,7 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
   }
 
   async function status(): Promise<RekeyStatus> {
-    const { threshold } = await openConfig(deps);
+    const { threshold } = await open();
     return {
       nonce: attempt?.nonce ?? '',
       started: attempt !== undefined,
@@ -101,22 +121,25 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
     };
   }
 
-  async function start(options: RekeyOptions, address: string): Promise<RekeyStatus> {
+  async function start(asked: RekeyOptions, address: string): Promise<RekeyStatus> {
+    const onlyRewraps = target === 'barrier' && (await hasRecoveryKeys(deps));
+    const options = onlyRewraps ? withoutShares(asked) : asked;
     if (options.backup && options.pgpKeys.length === 0) {
       throw badRequest('cannot request a backup of the new keys without providing PGP keys for encryption');
     }
     if (options.pgpKeys.length > 0 && options.pgpKeys.length !== options.shares) {
       throw badRequest('incorrect number of PGP keys for rekey');
     }
-    checkShareNumbers(options, INVALID);
-    const fingerprints = await fingerprintsOf(env, options.pgpKeys);
-    await openConfig(deps);
+    checkShareNumbers(options, INVALID[target]);
+    const fingerprints = await fingerprintsOf(env, options.pgpKeys, INVALID[target]);
+    await open();
     if (attempt !== undefined) throw badRequest('rekey already in progress');
     limitStart(address);
-    const warnings = (await deps.rekeyGuard?.admit(true)) ?? [];
+    const warnings = onlyRewraps ? [ONLY_REWRAPS] : ((await deps.rekeyGuard?.admit(true)) ?? []);
     cancel();
     attempt = {
       options,
+      onlyRewraps,
       nonce: uuid(env.entropy),
       pgpFingerprints: fingerprints,
       warnings,
@@ -133,8 +156,8 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
 
   async function update(share: Bytes, nonce: string, address: string): Promise<RekeyStatus | RekeyResult> {
     checkShareLength(share, '');
-    const config = await openConfig(deps);
-    if (attempt === undefined) throw badRequest('no barrier rekey in progress');
+    const config = await open();
+    if (attempt === undefined) throw badRequest(`no ${target} rekey in progress`);
     if (attempt.pending !== undefined) {
       throw badRequest(
         `rekey operation already finished; verification must be performed; nonce for the verification operation is "${attempt.pending.nonce}"`,
@@ -160,18 +183,21 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
 
   /** Before a share counts, so that a refusal leaves the progress as it is. */
   async function admit(current: Attempt): Promise<void> {
+    if (current.onlyRewraps) return;
     current.warnings = (await deps.rekeyGuard?.admit(current.warnings.length > 0)) ?? [];
-    if (attempt !== current) throw badRequest('no barrier rekey in progress');
+    if (attempt !== current) throw badRequest(`no ${target} rekey in progress`);
   }
 
   function failed(nonce: string, address: string): Refusal {
     log.write('warn', 'rekey failed: wrong key shares', { nonce, remote_address: address });
-    return badRequest('failed to read root key: at least one of the keys is wrong; the valid ones are kept');
+    const failure = target === 'recovery' ? 'recovery key verification failed' : 'failed to read root key';
+    return badRequest(`${failure}: at least one of the keys is wrong; the valid ones are kept`);
   }
 
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
     const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
     if (!isQuorum) throw failed(current.nonce, address);
+    if (current.onlyRewraps) return rewrap(current);
     const { options, nonce, pgpFingerprints } = current;
     const made = await deps.seal.newShares(options);
     // Copies: the originals may still have to be written to the backup, and are wiped after that.
@@ -195,6 +221,20 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
     };
   }
 
+  async function rewrap({ nonce, warnings }: Attempt): Promise<RekeyResult> {
+    await deps.seal.rewrap();
+    cancel();
+    return {
+      nonce,
+      shares: [],
+      pgpFingerprints: null,
+      backup: false,
+      verificationRequired: false,
+      verificationNonce: '',
+      warnings,
+    };
+  }
+
   async function install(
     { options, nonce, pgpFingerprints }: Attempt,
     made: NewShares,
@@ -209,7 +249,7 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
   }
 
   async function verification(): Promise<RekeyVerification> {
-    await openConfig(deps);
+    await open();
     if (attempt === undefined) throw badRequest('no rekey configuration found');
     const { pending, options } = attempt;
     return {
@@ -227,7 +267,7 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
     address: string,
   ): Promise<RekeyVerification | RekeyVerified> {
     checkShareLength(share, '');
-    await openConfig(deps);
+    await open();
     if (attempt === undefined) throw badRequest('no rekey in progress');
     const { pending } = attempt;
     if (pending === undefined) throw badRequest('no rekey verification in progress');
@@ -273,14 +313,26 @@ export function createRekey(deps: RekeyDeps): RekeyCeremony {
   };
 }
 
+/** Vault's checks of a rekey that returns no shares. It ignores the numbers, for which clients send their defaults. */
+function withoutShares(options: RekeyOptions): RekeyOptions {
+  if (options.pgpKeys.length > 0) throw badRequest('PGP key encryption not supported when using stored keys');
+  if (options.verification)
+    throw badRequest('requiring verification not supported when rekeying the barrier key with recovery keys');
+  return { ...options, shares: 1, threshold: 1 };
+}
+
 /** Fingerprints of the keys, or null without keys. Refusal 400 for a key that cannot encrypt. */
-async function fingerprintsOf(env: Env, pgpKeys: readonly string[]): Promise<readonly string[] | null> {
+async function fingerprintsOf(
+  env: Env,
+  pgpKeys: readonly string[],
+  invalid: string,
+): Promise<readonly string[] | null> {
   if (pgpKeys.length === 0) return null;
   try {
     await Promise.all(pgpKeys.map((key) => env.crypto.pgpEncrypt(key, new Uint8Array())));
     return await Promise.all(pgpKeys.map((key) => env.crypto.pgpFingerprint(key)));
   } catch (error) {
-    throw badRequest(`${INVALID}error parsing given PGP key: ${messageOf(error)}`);
+    throw badRequest(`${invalid}error parsing given PGP key: ${messageOf(error)}`);
   }
 }
 

@@ -24,10 +24,10 @@ import {
   type TokenCeremony,
 } from '../ceremonies.ts';
 import type { SealControl } from '../control.ts';
-import { createShareCollection, type ShareCollection, WRONG_SHARE } from '../share-collection.ts';
+import { createShareCollection, type ShareCollection, wrongShare } from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
 import { type AddressLimit, cancelLimit, startLimit, wrongShareLimit } from './address-limit.ts';
-import { openConfig } from './open-config.ts';
+import { hasRecoveryKeys, openConfig } from './open-config.ts';
 import { createRekey } from './rekey.ts';
 import {
   encodeToken,
@@ -97,7 +97,8 @@ export function createCeremonies(deps: CeremonyDeps): Ceremonies {
       make: (recipient) =>
         deps.makeRootToken(recipient.kind === 'legacy-otp' ? newToken(deps.env, recipient) : undefined),
     }),
-    rekey: createRekey(deps),
+    rekey: createRekey(deps, 'barrier'),
+    recoveryRekey: createRekey(deps, 'recovery'),
     drOperationToken: ceremony(deps, slot, {
       name: 'dr operation token',
       root: false,
@@ -233,7 +234,7 @@ async function update(
   }
   if (!collection.recognises(share, config)) {
     slot.limit(remoteAddress);
-    if (rejectsWrong) throw badRequest(WRONG_SHARE);
+    if (rejectsWrong) throw wrongShare(await hasRecoveryKeys(deps));
   }
   const offer = collection.offer(share, config);
   let encoded = '';

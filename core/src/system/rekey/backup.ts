@@ -1,4 +1,9 @@
-import { sysRekeyBackup, sysRotateRootBackup } from '@holdfast/api/endpoints/sys-rekey';
+import {
+  sysRekeyBackup,
+  sysRekeyRecoveryKeyBackup,
+  sysRotateRecoveryBackup,
+  sysRotateRootBackup,
+} from '@holdfast/api/endpoints/sys-rekey';
 import { fromHex, toBase64 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
@@ -23,5 +28,10 @@ const remove: SystemHandler<typeof sysRekeyBackup> = async ({ tx }) => {
   return NO_CONTENT;
 };
 
-export const rekeyBackupRoute = systemRoute(sysRekeyBackup, { read, delete: remove });
-export const rotateRootBackupRoute = systemRoute(sysRotateRootBackup, { read, delete: remove });
+/** There is one copy: the same shares are unseal keys on one cluster of a replication set and recovery keys on another. */
+export const rekeyBackupRoutes = [
+  systemRoute(sysRekeyBackup, { read, delete: remove }),
+  systemRoute(sysRotateRootBackup, { read, delete: remove }),
+  systemRoute(sysRekeyRecoveryKeyBackup, { read, delete: remove }),
+  systemRoute(sysRotateRecoveryBackup, { read, delete: remove }),
+];

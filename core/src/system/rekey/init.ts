@@ -1,14 +1,17 @@
-import { sysRekeyInit, sysRotateRootInit } from '@holdfast/api/endpoints/sys-rekey';
-import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
+import {
+  sysRekeyInit,
+  sysRekeyRecoveryKeyInit,
+  sysRotateRecoveryInit,
+  sysRotateRootInit,
+} from '@holdfast/api/endpoints/sys-rekey';
+import { systemRoute } from '../../kernel/core.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
-import { atRekey, atRotate } from './doors.ts';
+import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
 
-const read: SystemHandler<typeof sysRekeyInit> = async (context) => {
-  return { bare: await context.core.ceremonies.rekey.status() };
-};
+const read: RekeyHandler<typeof sysRekeyInit> = async (_context, rekey) => ({ bare: await rekey.status() });
 
-const update: SystemHandler<typeof sysRekeyInit> = async (context) => {
-  const { fields, core, request } = context;
+const update: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
+  const { fields, request } = context;
   const options = {
     shares: fields.secret_shares,
     threshold: fields.secret_threshold,
@@ -16,25 +19,36 @@ const update: SystemHandler<typeof sysRekeyInit> = async (context) => {
     backup: fields.backup,
     verification: fields.require_verification,
   };
-  return { bare: await core.ceremonies.rekey.start(options, request.remoteAddress) };
+  return { bare: await rekey.start(options, request.remoteAddress) };
 };
 
-const cancel: SystemHandler<typeof sysRekeyInit> = async (context) => {
-  const { core, fields, request } = context;
-  const { rekey } = core.ceremonies;
+const cancel: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
+  const { fields, request } = context;
   // Says no on a node that is not open.
   await rekey.status();
   rekey.cancel({ nonce: fields.nonce, remoteAddress: request.remoteAddress });
   return NO_CONTENT;
 };
 
-export const rekeyInitRoute = systemRoute(sysRekeyInit, {
-  read: atRekey(read),
-  update: atRekey(update),
-  delete: atRekey(cancel),
-});
-export const rotateRootInitRoute = systemRoute(sysRotateRootInit, {
-  read: atRotate(read),
-  update: atRotate(update),
-  delete: atRotate(cancel),
-});
+export const rekeyInitRoutes = [
+  systemRoute(sysRekeyInit, {
+    read: atRekey('rekey', read),
+    update: atRekey('rekey', update),
+    delete: atRekey('rekey', cancel),
+  }),
+  systemRoute(sysRotateRootInit, {
+    read: atRotate('rekey', read),
+    update: atRotate('rekey', update),
+    delete: atRotate('rekey', cancel),
+  }),
+  systemRoute(sysRekeyRecoveryKeyInit, {
+    read: atRekey('recoveryRekey', read),
+    update: atRekey('recoveryRekey', update),
+    delete: atRekey('recoveryRekey', cancel),
+  }),
+  systemRoute(sysRotateRecoveryInit, {
+    read: atRotate('recoveryRekey', read),
+    update: atRotate('recoveryRekey', update),
+    delete: atRotate('recoveryRekey', cancel),
+  }),
+];

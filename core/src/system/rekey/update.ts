@@ -1,14 +1,19 @@
-import { sysRekeyUpdate, sysRotateRootUpdate } from '@holdfast/api/endpoints/sys-rekey';
+import {
+  sysRekeyRecoveryKeyUpdate,
+  sysRekeyUpdate,
+  sysRotateRecoveryUpdate,
+  sysRotateRootUpdate,
+} from '@holdfast/api/endpoints/sys-rekey';
 import { toBase64, toHex, wipe } from '../../base/bytes.ts';
-import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
+import { systemRoute } from '../../kernel/core.ts';
 import { decodeShare, shareText } from '../../seal/share-text.ts';
-import { atRekey, atRotate } from './doors.ts';
+import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
 
-const update: SystemHandler<typeof sysRekeyUpdate> = async (context) => {
-  const { fields, request, core } = context;
+const update: RekeyHandler<typeof sysRekeyUpdate> = async (context, rekey) => {
+  const { fields, request } = context;
   const share = decodeShare(shareText(fields.key));
   try {
-    const result = await core.ceremonies.rekey.update(share, fields.nonce, request.remoteAddress);
+    const result = await rekey.update(share, fields.nonce, request.remoteAddress);
     if (!('shares' in result)) return { bare: result };
     const answer = {
       nonce: result.nonce,
@@ -28,5 +33,9 @@ const update: SystemHandler<typeof sysRekeyUpdate> = async (context) => {
   }
 };
 
-export const rekeyUpdateRoute = systemRoute(sysRekeyUpdate, { update: atRekey(update) });
-export const rotateRootUpdateRoute = systemRoute(sysRotateRootUpdate, { update: atRotate(update) });
+export const rekeyUpdateRoutes = [
+  systemRoute(sysRekeyUpdate, { update: atRekey('rekey', update) }),
+  systemRoute(sysRotateRootUpdate, { update: atRotate('rekey', update) }),
+  systemRoute(sysRekeyRecoveryKeyUpdate, { update: atRekey('recoveryRekey', update) }),
+  systemRoute(sysRotateRecoveryUpdate, { update: atRotate('recoveryRekey', update) }),
+];

@@ -1,34 +1,51 @@
-import { sysRekeyVerify, sysRotateRootVerify } from '@holdfast/api/endpoints/sys-rekey';
+import {
+  sysRekeyRecoveryKeyVerify,
+  sysRekeyVerify,
+  sysRotateRecoveryVerify,
+  sysRotateRootVerify,
+} from '@holdfast/api/endpoints/sys-rekey';
 import { wipe } from '../../base/bytes.ts';
-import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
+import { systemRoute } from '../../kernel/core.ts';
 import { decodeShare, shareText } from '../../seal/share-text.ts';
-import { atRekey, atRotate } from './doors.ts';
+import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
 
-const read: SystemHandler<typeof sysRekeyVerify> = async (context) => {
-  return { bare: await context.core.ceremonies.rekey.verification() };
-};
+const read: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({
+  bare: await rekey.verification(),
+});
 
-const update: SystemHandler<typeof sysRekeyVerify> = async (context) => {
-  const { fields, request, core } = context;
+const update: RekeyHandler<typeof sysRekeyVerify> = async (context, rekey) => {
+  const { fields, request } = context;
   const share = decodeShare(shareText(fields.key));
   try {
-    return { bare: await core.ceremonies.rekey.verify(share, fields.nonce, request.remoteAddress) };
+    return { bare: await rekey.verify(share, fields.nonce, request.remoteAddress) };
   } finally {
     wipe(share);
   }
 };
 
-const restart: SystemHandler<typeof sysRekeyVerify> = async (context) => {
-  return { bare: await context.core.ceremonies.rekey.restartVerification() };
-};
+const restart: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({
+  bare: await rekey.restartVerification(),
+});
 
-export const rekeyVerifyRoute = systemRoute(sysRekeyVerify, {
-  read: atRekey(read),
-  update: atRekey(update),
-  delete: atRekey(restart),
-});
-export const rotateRootVerifyRoute = systemRoute(sysRotateRootVerify, {
-  read: atRotate(read),
-  update: atRotate(update),
-  delete: atRotate(restart),
-});
+export const rekeyVerifyRoutes = [
+  systemRoute(sysRekeyVerify, {
+    read: atRekey('rekey', read),
+    update: atRekey('rekey', update),
+    delete: atRekey('rekey', restart),
+  }),
+  systemRoute(sysRotateRootVerify, {
+    read: atRotate('rekey', read),
+    update: atRotate('rekey', update),
+    delete: atRotate('rekey', restart),
+  }),
+  systemRoute(sysRekeyRecoveryKeyVerify, {
+    read: atRekey('recoveryRekey', read),
+    update: atRekey('recoveryRekey', update),
+    delete: atRekey('recoveryRekey', restart),
+  }),
+  systemRoute(sysRotateRecoveryVerify, {
+    read: atRotate('recoveryRekey', read),
+    update: atRotate('recoveryRekey', update),
+    delete: atRotate('recoveryRekey', restart),
+  }),
+];

@@ -34,7 +34,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
       ),
     ],
   'It stores nothing: it computes an answer, keeps its state in memory, or always refuses.': [
-    ...of('sys', 'decode-token generate-root/attempt rekey/init sealwrap/rewrap'),
+    ...of('sys', 'decode-token generate-root/attempt rekey/init rekey-recovery-key/init sealwrap/rewrap'),
     ...below(
       'replication/performance',
       `primary/enable primary/demote primary/disable primary/secondary-token primary/revoke-secondary primary/paths-filter/{id}
@@ -60,7 +60,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   'A rekey needs the key holders. It is listed as sys/rekey/update, and "follow" carries it over.': of(
     'sys',
     `rekey/update rekey/verify rekey/backup replication/dr/lost-rekey/carry-over replication/dr/lost-rekey/confirm
-    replication/dr/primary/carried-rekey`,
+    replication/dr/primary/carried-rekey rekey-recovery-key/update rekey-recovery-key/verify rekey/recovery-key-backup`,
   ),
   'It clears what has expired or notes progress. This cluster does the same by itself.': [
     ...of('sys', 'leases/tidy replication/dr/grace replication/dr/backup/verify/{name}'),
