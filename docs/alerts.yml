@@ -14,7 +14,37 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} is sealed: unseal it with the key shares"
+          summary: "{{ $labels.instance }} is sealed: 'holdfast status' says what it needs"
+      - alert: HoldfastCannotUnseal
+        expr: vault_seal_can_unseal == 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} would stay sealed after a restart: see 'holdfast read sys/seal-backend-status'"
+      - alert: HoldfastOnRecoveryKeys
+        expr: vault_seal_recovered == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} was unsealed with recovery keys: repair its key service, or configure another"
+      - alert: HoldfastSealFailing
+        expr: vault_seal_healthy == 0
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "The seal {{ $labels.seal_wrapper_name }} of {{ $labels.instance }} is failing: check its credentials and its key"
+      - alert: HoldfastSealNotWrapped
+        expr: vault_seal_fully_wrapped == 0
+        for: 30m
+        labels: { severity: warn }
+        annotations:
+          summary: "The root key of {{ $labels.instance }} is not wrapped under the current key of every seal: keep the previous keys"
+      - alert: HoldfastSealNotReady
+        expr: vault_replication_dr_check{check="seal"} > 0
+        for: 10m
+        labels: { severity: warn }
+        annotations:
+          summary: "A cluster in the replication set of {{ $labels.instance }} may stay sealed after a restart: see 'holdfast operator dr verdict'"
       - alert: HoldfastReplaced
         expr: vault_core_fenced == 1
         labels: { severity: page }

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { ROOT } from '../../tools/layers.ts';
-import { follow, startSite } from './site.ts';
+import { follow, startSite, staticSeal } from './site.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -41,7 +41,7 @@ function seriesOfDashboard(): readonly RegExp[] {
 test('every metric of the alert rules and of the page for operators is there, on both sides', async (t) => {
   const ports = [await freePort(), await freePort()] as const;
   const [a, b] = await Promise.all([
-    startSite(t, 'a', { extraConfig: listener(ports[0]) }),
+    startSite(t, 'a', { extraConfig: listener(ports[0]), seal: staticSeal() }),
     startSite(t, 'b', { extraConfig: listener(ports[1]) }),
   ]);
   await a.must('POST', 'sys/audit/file', {

@@ -1,5 +1,6 @@
 /** Sites for acceptance tests: real processes, initialised and unsealed, removed when the test ends. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -80,14 +81,27 @@ export class Site {
   }
 }
 
+export type SiteOptions = Partial<NodeOptions> & {
+  readonly shares?: number;
+  readonly threshold?: number;
+  /** The stanza of an auto seal. The site's keys are then recovery keys. */
+  readonly seal?: string;
+  readonly strict?: boolean;
+};
+
+/** A `static` seal with a new key. */
+export function staticSeal(): string {
+  return `seal "static" {\n  current_key_id = "one"\n  current_key    = "${randomBytes(32).toString('hex')}"\n}`;
+}
+
 /** A started, initialised, unsealed site. */
 export async function startSite(
   t: Cleanup,
   name: string,
-  options: Partial<NodeOptions> & { readonly shares?: number; readonly threshold?: number } = {},
+  options: SiteOptions = {},
 ): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-  const node = await ClusterNode.create({ name, folder, ...options });
+  const node = await ClusterNode.create({ name, folder, ...options, extraConfig: [options.extraConfig, options.seal].join('\n') });
   t.after(async () => {
     await node.retire();
     rmSync(folder, { recursive: true, force: true });
@@ -98,10 +112,12 @@ export async function startSite(
   const init = await site.must(
     'PUT',
     'sys/init',
-    { secret_shares: options.shares ?? 3, secret_threshold: site.threshold },
+    options.seal === undefined
+      ? { secret_shares: options.shares ?? 3, secret_threshold: site.threshold }
+      : { recovery_shares: options.shares ?? 3, recovery_threshold: site.threshold, recovery_strict: options.strict },
     { token: '' },
   );
-  site.keys = init.keys_base64;
+  site.keys = options.seal === undefined ? init.keys_base64 : init.recovery_keys_base64;
   site.rootToken = init.root_token;
   await site.unseal();
   return site;

@@ -1,0 +1,121 @@
+/** A DR pair whose clusters have different key services, and the runbook for a lost one, with real processes. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { Check } from '@holdfast/api/failover';
+import { until } from '../../tools/cluster/node.ts';
+import { ROOT } from '../../tools/layers.ts';
+import { follow, get, inSync, operationToken, put, type Site, startSite, staticSeal } from './site.ts';
+
+const DR = 'sys/replication/dr';
+
+async function transitSeal(service: Site): Promise<string> {
+  await service.must('POST', 'sys/mounts/transit', { type: 'transit' });
+  await service.must('POST', 'transit/keys/unseal', {});
+  return `seal "transit" {
+  address     = "${service.node.address}"
+  token       = "${service.rootToken}"
+  tls_ca_cert = "${service.node.tls.caFile}"
+  mount_path  = "transit/"
+  key_name    = "unseal"
+}`;
+}
+
+/** Nobody submits a key. */
+async function restartUnattended(site: Site): Promise<void> {
+  await site.node.stop('SIGKILL');
+  await site.node.start();
+  await until(`${site.node.name} unseals itself`, async () =>
+    [200, 472].includes((await site.call('GET', 'sys/health')).status),
+  );
+}
+
+async function succeeds(site: Site, args: readonly string[], stdin?: string): Promise<string> {
+  const { code, stdout, stderr } = await site.cli(args, stdin === undefined ? {} : { stdin });
+  assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+async function sealChecks(site: Site): Promise<readonly Check[]> {
+  const { checks } = (await site.must('GET', `${DR}/verdict`)).data;
+  return checks.filter(({ name }: Check) => name === 'seal');
+}
+
+/** The arguments of each command in that section of the runbook. */
+function runbookCommands(): readonly (readonly string[])[] {
+  const page = readFileSync(join(ROOT, 'docs/runbook.md'), 'utf8');
+  const [, section = ''] = /^## The key service is lost$(.*?)^## /ms.exec(page) ?? [];
+  return [...section.matchAll(/^ +holdfast (.+)$/gm)].map(([, line = '']) => line.split(' '));
+}
+
+test('a pair with a transit seal and a static seal', async (t) => {
+  const ofB = staticSeal();
+  const [service, b, fresh] = await Promise.all([
+    startSite(t, 'service'),
+    startSite(t, 'b', { seal: ofB }),
+    startSite(t, 'fresh', { seal: ofB }),
+  ]);
+  const ofA = await transitSeal(service);
+  const a = await startSite(t, 'a', { seal: ofA });
+  const snapshot = join(a.node.folder, 'a.snap');
+  const backups = join(b.node.folder, 'backups');
+  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await put(a, 'app', 'kept');
+  await succeeds(a, ['operator', 'raft', 'snapshot', 'save', snapshot]);
+  await follow(a, b);
+
+  await t.test('switches over with recovery keys, and both clusters restart without key holders', async () => {
+    await restartUnattended(b);
+    await inSync(a, b);
+    const token = (await succeeds(b, ['operator', 'dr', 'token'], a.keys.join('\n'))).trim();
+    await b.must('POST', `${DR}/switchover`, { dr_operation_token: token });
+    await Promise.all([a, b].map(restartUnattended));
+    await inSync(b, a);
+    assert.equal(await get(b, 'app'), 'kept');
+  });
+
+  await t.test("shows the secondary's lost key service in the doctor, and in readiness on the primary", async () => {
+    await service.node.retire();
+    const doctor = await succeeds(a, ['operator', 'dr', 'doctor', `-dr-token=${await operationToken(a)}`]);
+    assert.match(doctor, /warn +The transit seal of this cluster cannot reach its key service/);
+    await until('the primary warns', async () =>
+      (await sealChecks(b)).some(({ subject, reason }) => subject !== '' && /stay sealed after a restart/.test(reason)),
+    );
+  });
+
+  await t.test('moves that secondary to a new key service by the runbook', async () => {
+    const [recover = []] = runbookCommands();
+    await a.node.stop();
+    writeFileSync(a.node.configFile, readFileSync(a.node.configFile, 'utf8').replace(ofA, staticSeal()));
+    await a.node.start();
+    assert.equal((await a.call('PUT', 'sys/unseal', { key: a.keys[0] })).status, 400);
+    for (const key of a.keys.slice(0, a.threshold)) await succeeds(a, [...recover, key]);
+    await until('its seal passes', async () => (await sealChecks(a)).every(({ state }) => state === 'go'));
+    await restartUnattended(a);
+    await inSync(b, a);
+  });
+
+  await t.test('restores a backup on a new server with the same service key, without key holders', async () => {
+    await succeeds(b, ['operator', 'dr', 'backup', 'configure', `-to=${backups}`, 'main']);
+    await succeeds(b, ['operator', 'dr', 'backup', 'run']);
+    await Promise.all([a.node.retire(), b.node.stop()]);
+    const said = await succeeds(fresh, ['operator', 'dr', 'backup', 'restore', '-force', `-from=${backups}`]);
+    assert.match(said, /The server is unsealed, and keeps its own seal/);
+    fresh.rootToken = b.rootToken;
+    assert.equal(await get(fresh, 'app'), 'kept');
+  });
+
+  await t.test('opens a snapshot of the lost key service on a new server by the runbook', async (t) => {
+    const [recover = [], status = []] = runbookCommands();
+    const other = await startSite(t, 'other', { seal: staticSeal() });
+    await succeeds(other, ['operator', 'raft', 'snapshot', 'inspect', snapshot]);
+    const said = await succeeds(other, ['operator', 'raft', 'snapshot', 'restore', '-force', snapshot]);
+    assert.match(said, /The server is sealed.*operator unseal -recover/s);
+    for (const key of a.keys.slice(0, a.threshold)) await succeeds(other, [...recover, key]);
+    other.rootToken = a.rootToken;
+    await until('it is fully wrapped', async () => /fully_wrapped +true/.test(await succeeds(other, status)));
+    await restartUnattended(other);
+    assert.equal(await get(other, 'app'), 'kept');
+  });
+});
