@@ -32,8 +32,8 @@ async function restartUnattended(site: Site): Promise<void> {
 }
 
 async function succeeds(site: Site, args: readonly string[], stdin?: string): Promise<string> {
-  const { code, stdout, stderr } = await site.cli(args, stdin === undefined ? {} : { stdin });
-  assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);
+  const { status, stdout, stderr } = await site.cli(args, stdin === undefined ? {} : { stdin });
+  assert.equal(status, 0, `${args.join(' ')}: ${stdout}${stderr}`);
   return stdout;
 }
 
@@ -65,7 +65,7 @@ test('a pair with a transit seal and a static seal', async (t) => {
   await succeeds(a, ['operator', 'raft', 'snapshot', 'save', snapshot]);
   await follow(a, b);
 
-  await t.test('switches over with recovery keys, and both clusters restart without key holders', async () => {
+  await t.test('switches over with recovery keys, and both restart unattended', async () => {
     await restartUnattended(b);
     await inSync(a, b);
     const token = (await succeeds(b, ['operator', 'dr', 'token'], a.keys.join('\n'))).trim();
@@ -75,12 +75,14 @@ test('a pair with a transit seal and a static seal', async (t) => {
     assert.equal(await get(b, 'app'), 'kept');
   });
 
-  await t.test("shows the secondary's lost key service in the doctor, and in readiness on the primary", async () => {
+  await t.test("shows the secondary's lost key service there and on the primary", async () => {
     await service.node.retire();
     const doctor = await succeeds(a, ['operator', 'dr', 'doctor', `-dr-token=${await operationToken(a)}`]);
     assert.match(doctor, /warn +The transit seal of this cluster cannot reach its key service/);
     await until('the primary warns', async () =>
-      (await sealChecks(b)).some(({ subject, reason }) => subject !== '' && /stay sealed after a restart/.test(reason)),
+      (await sealChecks(b)).some(
+        ({ subject, reason }) => subject !== '' && /stay sealed after a restart/.test(reason),
+      ),
     );
   });
 
@@ -96,7 +98,7 @@ test('a pair with a transit seal and a static seal', async (t) => {
     await inSync(b, a);
   });
 
-  await t.test('restores a backup on a new server with the same service key, without key holders', async () => {
+  await t.test('opens a backup on a new server with the same service key', async () => {
     await succeeds(b, ['operator', 'dr', 'backup', 'configure', `-to=${backups}`, 'main']);
     await succeeds(b, ['operator', 'dr', 'backup', 'run']);
     await Promise.all([a.node.retire(), b.node.stop()]);

@@ -95,13 +95,14 @@ export function staticSeal(): string {
 }
 
 /** A started, initialised, unsealed site. */
-export async function startSite(
-  t: Cleanup,
-  name: string,
-  options: SiteOptions = {},
-): Promise<Site> {
+export async function startSite(t: Cleanup, name: string, options: SiteOptions = {}): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-  const node = await ClusterNode.create({ name, folder, ...options, extraConfig: [options.extraConfig, options.seal].join('\n') });
+  const node = await ClusterNode.create({
+    name,
+    folder,
+    ...options,
+    extraConfig: [options.extraConfig, options.seal].join('\n'),
+  });
   t.after(async () => {
     await node.retire();
     rmSync(folder, { recursive: true, force: true });
@@ -114,7 +115,11 @@ export async function startSite(
     'sys/init',
     options.seal === undefined
       ? { secret_shares: options.shares ?? 3, secret_threshold: site.threshold }
-      : { recovery_shares: options.shares ?? 3, recovery_threshold: site.threshold, recovery_strict: options.strict },
+      : {
+          recovery_shares: options.shares ?? 3,
+          recovery_threshold: site.threshold,
+          recovery_strict: options.strict,
+        },
     { token: '' },
   );
   site.keys = options.seal === undefined ? init.keys_base64 : init.recovery_keys_base64;

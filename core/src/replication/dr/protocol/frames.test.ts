@@ -85,7 +85,10 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
     },
   ],
   'bootstrap-request': [{ kind: 'bootstrap-request', publicKey: new Uint8Array(32).fill(9) }],
-  'bootstrap-package': [{ kind: 'bootstrap-package', sealed: new Uint8Array(0) }],
+  'bootstrap-package': [
+    { kind: 'bootstrap-package', sealed: new Uint8Array(0) },
+    { kind: 'bootstrap-package', sealed: new Uint8Array(0), strict: true },
+  ],
   follow: [{ kind: 'follow', index: 0, hash: hash('0') }],
   'follow-answer': [{ kind: 'follow-answer', result: 'diverged', oldest: 1 }],
   records: [
@@ -121,6 +124,7 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
       ...WHO,
       successorsAt: ['c:8201'],
       keyProof: { nonce: 'n', time: 3 },
+      seal: { type: 'awskms', condition: 'denied' },
     },
   ],
   'head-request': [{ kind: 'head-request', id: 1 }],

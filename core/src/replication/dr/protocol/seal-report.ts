@@ -12,7 +12,7 @@ import type { FrameReader, FrameWriter } from '../../link/frames/wire.ts';
  *   misconfigured  the configured seals do not fit the storage, or a migration is pending
  * The others are the kinds of SealError: a restart would wait for the key service.
  */
-export const SEAL_CONDITIONS = [
+const SEAL_CONDITIONS = [
   'unknown',
   'healthy',
   'degraded',
@@ -31,13 +31,15 @@ export type SealReport = { readonly type: string; readonly condition: SealCondit
 const TEXT_BYTES_MAX = 64;
 
 export function writeSealReport(to: FrameWriter, report: SealReport | undefined): void {
-  if (report !== undefined) to.text(report.type).text(report.condition);
+  to.text(report?.type ?? '');
+  if (report !== undefined) to.text(report.condition);
 }
 
 /** A condition of a later release reads as unknown. */
 export function readSealReport(from: FrameReader): { readonly seal?: SealReport } {
-  if (!from.more) return {};
-  const type = from.text(TEXT_BYTES_MAX).replace(/\p{C}/gu, '');
+  const type = from.more ? from.text(TEXT_BYTES_MAX) : '';
+  if (type === '') return {};
   const sent = from.text(TEXT_BYTES_MAX);
-  return { seal: { type, condition: SEAL_CONDITIONS.find((known) => known === sent) ?? 'unknown' } };
+  const condition = SEAL_CONDITIONS.find((known) => known === sent) ?? 'unknown';
+  return { seal: { type: type.replace(/\p{C}/gu, ''), condition } };
 }

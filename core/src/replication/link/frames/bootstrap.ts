@@ -26,10 +26,13 @@ export function readBootstrapRequest(from: FrameReader): BootstrapRequest {
 }
 
 export function writeBootstrapPackage(to: FrameWriter, frame: BootstrapPackage): void {
-  to.bytes(frame.sealed);
-  if (frame.strict) to.flag(true);
+  to.bytes(frame.sealed).flag(frame.strict === true);
 }
 
 export function readBootstrapPackage(from: FrameReader): BootstrapPackage {
-  return { kind: 'bootstrap-package', sealed: from.bytes(), ...(from.more && { strict: from.flag() }) };
+  return {
+    kind: 'bootstrap-package',
+    sealed: from.bytes(),
+    ...(from.more && from.flag() && { strict: true }),
+  };
 }

@@ -32,7 +32,7 @@ test('new shares warn until a quorum has used them on either cluster, and stop n
     () => sites.settle(rekey(a, true)),
     () => ceremony(a, 'sys/generate-root'),
     () => ceremony(b, `${DR}/secondary/generate-operation-token`, 'operation'),
-    () => b.vault.close().then(() => b.write('sys/unseal', { key: b.keys.unseal })),
+    () => b.vault.core.seal.seal().then(() => b.write('sys/unseal', { key: b.keys.unseal })),
   ]) {
     await sites.settle(rekey(a, false));
     assert.equal(await state(), 'warn');
