@@ -23,6 +23,7 @@ export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly
     what: 'kv, cubbyhole, transit · token, approle, jwt, …',
   },
   { folders: ['backup'], what: 'scheduled backups, restore tests, drills' },
+  { folders: ['autopilot'], what: 'health and voters of a Raft cluster' },
   { folders: ['replication'], what: 'replication, in four layers:' },
   { folders: ['wrapping', 'audit'], what: 'response wrapping · the audit log' },
   { folders: ['leases'], what: 'leases and their expiry' },

@@ -621,6 +621,8 @@ test('the endpoints that a DR secondary opens to a DR operation token alone are 
     'update sys/seal',
     'update sys/step-down',
     'update sys/storage/raft/autopilot/configuration',
+    'update sys/storage/raft/demote',
+    'update sys/storage/raft/promote',
     'update sys/storage/raft/remove-peer',
   ]);
 });

@@ -2,6 +2,7 @@
 
 import { createAuditBroker } from './audit/devices.ts';
 import { createLockout } from './auth/lockout/lockout.ts';
+import { Autopilot } from './autopilot/autopilot.ts';
 import { Backups } from './backup/backups.ts';
 import type { BackupDeps } from './backup/deps.ts';
 import { Drills } from './backup/drill/drills.ts';
@@ -82,6 +83,10 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const hooks = sealHooks(() => ({ core, node }), keyProofs);
   const seal = new Seal(barrier, env, hooks, deps);
 
+  const { raft } = deps;
+  const autopilot: Autopilot | undefined =
+    raft && new Autopilot({ env, store: barrier, raft, ha, stepDown: () => node.stepDown() });
+
   const replication = createReplication({
     env,
     barrier,
@@ -99,6 +104,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     changeRole: (reason, commit) => node.changeRole(reason, commit),
     drainRequests: (work) => node.drainRequests(work),
     ...(deps.backupEdge && { logReaders: () => backups.logReaders(), backupChecks: () => backups.checks() }),
+    ...(autopilot && { raftChecks: () => autopilot.checks() }),
     ...(deps.hostFacts && { hostFacts: deps.hostFacts }),
     ...(ha.otherAddresses && { otherAddresses: ha.otherAddresses }),
   });
@@ -139,7 +145,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     drills,
     audit,
     ha,
-    ...(deps.raft && { raft: deps.raft }),
+    ...(raft && autopilot && { raft, autopilot }),
     identity,
     loggers: deps.loggers ?? NO_LOGGERS,
     metrics: deps.metrics,

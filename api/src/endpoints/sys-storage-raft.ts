@@ -4,7 +4,8 @@ import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { ALWAYS, UNSEALED } from './sys-states.ts';
 
 const ON_DR_SECONDARY = { onDrSecondary: 'dr-operation', states: ['active', 'dr-secondary'] } as const;
-const WITH_TOKEN = { access: 'token', ...ON_DR_SECONDARY } as const;
+/** They ask other nodes, which a transaction must not wait for. */
+const WITH_TOKEN = { access: 'token', outsideTransaction: true, ...ON_DR_SECONDARY } as const;
 /** Clients that carry a DR operation token in the body write where others read. */
 const READ_BY_UPDATE = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 
@@ -23,26 +24,48 @@ operation token takes the place of other tokens, in the body of an update or as 
   },
 });
 
+const SERVER_ID = {
+  server_id: { type: 'string', default: '', description: 'ID of the node (node_id of its storage).' },
+  ...DR_OPERATION_TOKEN,
+} as const;
+
 export const sysStorageRaftRemovePeer = declare({
   backend: 'sys',
   path: 'storage/raft/remove-peer',
   synopsis: 'Removes a node from this cluster.',
-  description: `${ONE_NODE} It cannot be removed: the cluster would be gone with it. Removing an unknown node succeeds.`,
-  fields: {
-    server_id: { type: 'string', default: '', description: 'ID of the node (node_id of its storage).' },
-    ...DR_OPERATION_TOKEN,
-  },
+  description: `The node loses its access to the cluster. A removal that would cost the quorum is refused, and so is
+that of the only node. Removing an unknown node succeeds.`,
+  fields: SERVER_ID,
   operations: {
     update: { summary: 'Remove a node.', ...WITH_TOKEN, status: 204 },
   },
+});
+
+export const sysStorageRaftPromote = declare({
+  backend: 'sys',
+  path: 'storage/raft/promote',
+  synopsis: 'Lets a permanent non-voter become a voter.',
+  description: 'Autopilot gives the node its vote once it is healthy and stable.',
+  fields: SERVER_ID,
+  operations: { update: { summary: 'Promote a node.', ...WITH_TOKEN, status: 204 } },
+});
+
+export const sysStorageRaftDemote = declare({
+  backend: 'sys',
+  path: 'storage/raft/demote',
+  synopsis: 'Makes a node a permanent non-voter.',
+  description:
+    'A non-voter never becomes active. Refused for the active node, and where it would cost the quorum.',
+  fields: SERVER_ID,
+  operations: { update: { summary: 'Demote a node.', ...WITH_TOKEN, status: 204 } },
 });
 
 export const sysStorageRaftAutopilotState = declare({
   backend: 'sys',
   path: 'storage/raft/autopilot/state',
   synopsis: 'Shows how healthy the nodes of this cluster are.',
-  description: `Shows the health and log position of each node, and the failure tolerance. ${ONE_NODE} On a DR secondary, use
-a DR operation token.`,
+  description: `Shows the health and log position of each node, the failure tolerance, redundancy zones and the
+progress of an automated upgrade. On a DR secondary, use a DR operation token.`,
   fields: DR_OPERATION_TOKEN,
   operations: {
     read: { summary: 'Show the health of the nodes.', ...WITH_TOKEN },
@@ -54,8 +77,8 @@ export const sysStorageRaftAutopilotConfiguration = declare({
   backend: 'sys',
   path: 'storage/raft/autopilot/configuration',
   synopsis: 'Shows or sets when a node counts as unhealthy or dead.',
-  description: `The settings belong to this cluster and are not replicated. They are kept for clusters of more
-nodes. An update of a DR secondary that carries nothing but its DR operation token shows the settings.`,
+  description: `The settings belong to this cluster and are not replicated. An update of a DR secondary
+that carries nothing but its DR operation token shows the settings.`,
   fields: {
     cleanup_dead_servers: { type: 'bool', description: 'Whether dead nodes are removed automatically.' },
     last_contact_threshold: {
@@ -69,11 +92,11 @@ nodes. An update of a DR secondary that carries nothing but its DR operation tok
     },
     max_trailing_logs: {
       type: 'int',
-      description: 'WAL entries a node may be behind before it counts as unhealthy.',
+      description: 'Raft log entries a node may be behind before it counts as unhealthy.',
     },
     min_quorum: {
       type: 'int',
-      description: 'Minimum number of nodes; at least 3 when dead nodes are removed.',
+      description: 'Minimum number of voters; at least 3 when dead nodes are removed.',
     },
     server_stabilization_time: {
       type: 'duration',
@@ -81,13 +104,13 @@ nodes. An update of a DR secondary that carries nothing but its DR operation tok
     },
     disable_upgrade_migration: {
       type: 'bool',
-      description: 'Whether nodes of a newer version wait for an operator before they take over.',
+      description: 'Whether autopilot ignores versions when it chooses the voters.',
     },
     ...DR_OPERATION_TOKEN,
   },
   operations: {
     read: { summary: 'Show the settings.', ...WITH_TOKEN },
-    update: { summary: 'Change settings.', ...WITH_TOKEN, outsideTransaction: true, status: 204 },
+    update: { summary: 'Change settings.', ...WITH_TOKEN, status: 204 },
   },
 });
 

@@ -7,6 +7,7 @@ import type { Endpoint, NodeState } from '@holdfast/api';
 import type { AuditBroker } from '../audit/broker.ts';
 import type { Lockout } from '../auth/lockout/lockout.ts';
 import type { LockoutConfig } from '../auth/lockout/settings.ts';
+import type { Autopilot } from '../autopilot/autopilot.ts';
 import type { Backups } from '../backup/backups.ts';
 import type { Drills } from '../backup/drill/drills.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
@@ -107,6 +108,8 @@ export interface Core {
   readonly ha: HaState;
   /** Absent on a lone Raft node, and with other storage. */
   readonly raft?: RaftCluster;
+  /** Present together with `raft`. */
+  readonly autopilot?: Autopilot;
   /** Cluster identity (sys/health `cluster_id`, `cluster_name`); undefined while sealed. */
   identity(): { readonly clusterId: string; readonly clusterName: string } | undefined;
   /** ms since 1970 when this node took up its present role; undefined while it is sealed. */

@@ -21,7 +21,7 @@ export type ActiveRole = {
 
 export type Role =
   | ActiveRole
-  /** A DR secondary or a fenced primary. Replication runs its own tasks; the node runs none. */
+  /** A DR secondary or a fenced primary. Replication runs its own tasks; the node runs only autopilot. */
   | { readonly kind: 'passive' };
 
 export type RoleDeps = {
@@ -35,6 +35,7 @@ export type RoleDeps = {
 /** Starts the role that replication has now. If that fails, nothing of it is left running. */
 export async function startRole(deps: RoleDeps): Promise<Role> {
   const { core } = deps;
+  core.autopilot?.start();
   if (roleState(core.replication) !== 'active') return { kind: 'passive' };
   const started: { edge?: EdgeSettings; scope?: ActiveScope } = {};
   core.barrier.setCaching(true);
@@ -62,7 +63,7 @@ async function stop(core: Core, { edge, scope }: Partial<ActiveRole>): Promise<v
   core.memory.clear();
   core.backups.stop();
   core.drills.stop();
-  await scope?.end();
+  await Promise.all([scope?.end(), core.autopilot?.stop()]);
 }
 
 async function upgradeStoredData(core: Core): Promise<void> {

@@ -1,6 +1,9 @@
 import { sysHaStatus } from '@holdfast/api/endpoints/sys-status';
+import { heartbeatOf } from '../autopilot/health.ts';
+import { upgradeVersionOf } from '../autopilot/upgrade.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Member } from '../ha/lease.ts';
+import type { RaftServer } from '../ha/raft.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
 import { requireToken } from './required-token.ts';
@@ -8,9 +11,20 @@ import { requireToken } from './required-token.ts';
 const read: SystemHandler<typeof sysHaStatus> = async (context) => {
   const { core } = context;
   if (core.nodeState() !== 'dr-secondary') await requireToken(context);
-  const nodes = (await core.ha.members()).map((member) => rowOf(core, member));
+  const [members, servers] = await Promise.all([core.ha.members(), core.raft?.servers()]);
+  const nodes =
+    servers?.flatMap((server) => raftRowOf(core, server, members)) ??
+    members.map((member) => rowOf(core, member));
   return { data: { nodes }, topLevel: true };
 };
+
+/** Going by the servers leaves out the heartbeat of a node that was removed. */
+function raftRowOf(core: Core, server: RaftServer, members: readonly Member[]): readonly Json[] {
+  const member = heartbeatOf(server, members);
+  if (member === undefined) return [];
+  const zone = server.zone !== '' && { redundancy_zone: server.zone };
+  return [{ ...rowOf(core, member), upgrade_version: upgradeVersionOf(server), ...zone }];
+}
 
 /** Only standby nodes report to the active one. */
 function rowOf(core: Core, member: Member): Json {

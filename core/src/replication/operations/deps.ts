@@ -25,6 +25,8 @@ export type OperationsDeps = {
   readonly outside?: Pick<Outside, 'http'>;
   /** One check for each backup that this cluster runs. */
   readonly backupChecks?: () => readonly Check[];
+  /** Absent outside of a Raft cluster. */
+  readonly raftChecks?: () => readonly Check[];
   /** A secondary uses these two to probe what it will need once it is promoted. Absent where there is nothing to probe. */
   readonly openAuditDevice?: OpenDevice;
   readonly hostFacts?: () => Promise<HostFacts>;

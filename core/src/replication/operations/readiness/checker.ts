@@ -29,11 +29,13 @@ export class ReadinessChecker {
   readonly host: HostProbe;
   readonly #dr: Dr;
   readonly #backupChecks: OperationsDeps['backupChecks'];
+  readonly #raftChecks: OperationsDeps['raftChecks'];
   readonly #census: FormatCensus;
   readonly #rekeys: StrandedRekeySearch;
 
   constructor(dr: Dr, deps: OperationsDeps) {
     this.#backupChecks = deps.backupChecks;
+    this.#raftChecks = deps.raftChecks;
     this.host = new HostProbe(dr, deps);
     this.#dr = dr;
     this.#census = new FormatCensus(dr);
@@ -87,7 +89,7 @@ export class ReadinessChecker {
       snapshot: snapshotOf(dr),
       stored,
       probe: this.host.results(),
-      otherChecks: [...checks, ...(this.#backupChecks?.() ?? [])],
+      otherChecks: [...checks, ...(this.#backupChecks?.() ?? []), ...(this.#raftChecks?.() ?? [])],
       quorumTime: stored?.seal && deps.keyProofs?.timeOf(stored.seal.nonce),
       autoSeal,
       promotionWaitMs: dr.grantor.promotionWaitMs() ?? 0,

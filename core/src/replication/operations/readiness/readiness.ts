@@ -32,7 +32,7 @@ export type ReadinessFacts = {
   /** Undefined when the storage cannot be read, and during the initial sync. */
   readonly stored: StoredFacts | undefined;
   readonly probe: ProbeResults | undefined;
-  /** The checks that read storage themselves: safety, versions, key material and backups. */
+  /** The checks that read storage themselves: safety, versions, key material, backups and Raft. */
   readonly otherChecks: readonly Check[];
   /** When a quorum last used the current key shares, ms since 1970. */
   readonly quorumTime: number | undefined;

@@ -2,14 +2,18 @@ import { sysStorageRaftRemovePeer } from '@holdfast/api/endpoints/sys-storage-ra
 import { badRequest } from '../../../base/refusal.ts';
 import { type SystemHandler, systemRoute } from '../../../kernel/core.ts';
 import { NO_CONTENT } from '../../../logical/request.ts';
-import { thisNode } from './this-node.ts';
+import { findServer } from './named-server.ts';
 
 const update: SystemHandler<typeof sysStorageRaftRemovePeer> = async ({ core, fields }) => {
-  if (fields.server_id === '') throw badRequest('no server id provided');
-  const { id } = thisNode(core);
-  if (fields.server_id === id) {
-    throw badRequest(`node ${JSON.stringify(id)} is the only one of this cluster and cannot be removed`);
+  const server = await findServer(core, fields.server_id);
+  if (server === undefined) return NO_CONTENT;
+  if (server.isOnlyNode) {
+    throw badRequest(
+      `node ${JSON.stringify(server.id)} is the only one of this cluster and cannot be removed`,
+    );
   }
+  await core.raft?.remove(server.id);
+  core.env.log.named('autopilot').write('info', 'removed server', { id: server.id });
   return NO_CONTENT;
 };
 

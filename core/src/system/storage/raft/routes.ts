@@ -5,7 +5,9 @@ import { storageRaftAutopilotStateRoute } from './autopilot/state.ts';
 import { storageRaftBootstrapAnswerRoute } from './bootstrap/answer.ts';
 import { storageRaftBootstrapChallengeRoute } from './bootstrap/challenge.ts';
 import { storageRaftConfigurationRoute } from './configuration.ts';
+import { storageRaftDemoteRoute } from './demote.ts';
 import { storageRaftJoinRoute } from './join.ts';
+import { storageRaftPromoteRoute } from './promote.ts';
 import { storageRaftRemovePeerRoute } from './remove-peer.ts';
 import { storageRaftSnapshotRoute } from './snapshot.ts';
 import { snapshotAutoConfigRoute, snapshotAutoConfigsRoute } from './snapshot-auto/config.ts';
@@ -21,7 +23,9 @@ export const storageRaftRoutes: readonly Route[] = [
   storageRaftBootstrapAnswerRoute,
   storageRaftBootstrapChallengeRoute,
   storageRaftConfigurationRoute,
+  storageRaftDemoteRoute,
   storageRaftJoinRoute,
+  storageRaftPromoteRoute,
   storageRaftRemovePeerRoute,
   storageRaftSnapshotRoute,
   storageRaftSnapshotForceRoute,

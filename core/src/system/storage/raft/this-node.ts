@@ -1,4 +1,5 @@
-/** This node, as the one member of a cluster whose storage type is raft. */
+/** This node, as a member of a cluster whose storage type is raft. */
+import { raftAddressOf } from '../../../autopilot/health.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Core } from '../../../kernel/core.ts';
 
@@ -14,10 +15,10 @@ export function requireRaft(core: Pick<Core, 'config'>): void {
 }
 
 /** Without a `node_id` the cluster's own id names its one node. Refusal 400 as `requireRaft`. */
-export function thisNode(core: Pick<Core, 'config' | 'identity'>): RaftNode {
+export function thisNode(core: Pick<Core, 'config' | 'identity' | 'raft'>): RaftNode {
   requireRaft(core);
   return {
-    id: core.config.raftNodeId || (core.identity()?.clusterId ?? ''),
-    address: core.config.clusterAddress.replace(/^https?:\/\//, ''),
+    id: core.raft?.nodeId || core.config.raftNodeId || (core.identity()?.clusterId ?? ''),
+    address: raftAddressOf(core.config.clusterAddress),
   };
 }

@@ -1,13 +1,20 @@
 import { sysStorageRaftAutopilotState } from '@holdfast/api/endpoints/sys-storage-raft';
+import type { RaftServerState, RaftState } from '@holdfast/api/raft-state';
+import { describeState } from '../../../../autopilot/describe.ts';
 import { rfc3339, ZERO_TIME } from '../../../../base/time.ts';
-import { type SystemHandler, systemRoute } from '../../../../kernel/core.ts';
+import { type Core, type SystemHandler, systemRoute } from '../../../../kernel/core.ts';
 import { thisNode } from '../this-node.ts';
 
-const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }) => {
+const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }) => ({
+  data: core.autopilot ? describeState(await core.autopilot.state(), core.config.apiLevel) : loneState(core),
+});
+
+/** A lone node has no Raft log. Its epoch and WAL index stand for term and index. */
+function loneState(core: Core): RaftState {
   const { id, address } = thisNode(core);
   const { ledger } = core.barrier;
   const since = core.activeSince();
-  const server = {
+  const server: RaftServerState = {
     id,
     name: id,
     address,
@@ -21,10 +28,8 @@ const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }
     version: core.config.apiLevel,
     node_type: 'voter',
   };
-  return {
-    data: { healthy: true, failure_tolerance: 0, servers: { [id]: server }, leader: id, voters: [id] },
-  };
-};
+  return { healthy: true, failure_tolerance: 0, servers: { [id]: server }, leader: id, voters: [id] };
+}
 
 export const storageRaftAutopilotStateRoute = systemRoute(sysStorageRaftAutopilotState, {
   read: show,

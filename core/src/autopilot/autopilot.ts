@@ -1,0 +1,159 @@
+/**
+ * Autopilot runs on the active node of a Raft cluster, in every DR role. Each round observes the servers (`health.ts`) and
+ * applies the next changes (`plan.ts`).
+ */
+import type { Check } from '@holdfast/api/failover';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { Store } from '../barrier/store.ts';
+import type { Env, Log, Signal } from '../base/env.ts';
+import { createScope, orAborted, type Scope, ScopeEnded } from '../base/scope.ts';
+import type { RaftCluster } from '../ha/raft.ts';
+import type { HaState } from '../ha/state.ts';
+import { assessHealth, type ServerHealth } from './health.ts';
+import { type Change, planChanges } from './plan.ts';
+import { logHealthChanges, raftCheck, reportMetrics } from './reports.ts';
+import { readSettings, type Settings } from './settings.ts';
+import { type Migration, type Upgrade, upgradeOf } from './upgrade.ts';
+
+export type AutopilotDeps = {
+  readonly env: Env;
+  readonly store: Store;
+  readonly raft: RaftCluster;
+  readonly ha: Pick<HaState, 'members' | 'confirmLease'>;
+  readonly stepDown: () => Promise<void>;
+};
+
+export type AutopilotState = {
+  readonly servers: readonly ServerHealth[];
+  readonly settings: Settings;
+  readonly upgrade: Upgrade;
+};
+
+type Survey = AutopilotState & {
+  readonly stored: Migration | undefined;
+  /** On the monotonic clock. */
+  readonly time: number;
+};
+
+const MIGRATION_KEY = 'own/core/raft/upgrade';
+const ROUND_MS = 1000;
+/** While a new server waits for its vote, the cluster may not survive a failure. */
+const ROUND_MS_JOINING = 250;
+const JOINING_MS_MAX = 5000;
+/** An older survey says nothing about the present. */
+const SURVEY_AGE_MS_MAX = 10_000;
+
+const LOG_LINES: { readonly [kind in Change['kind']]: string } = {
+  promote: 'promoting server',
+  demote: 'demoting server',
+  remove: 'removing dead server',
+  'step-down': 'transferring leadership',
+};
+
+export class Autopilot {
+  readonly #deps: AutopilotDeps;
+  readonly #log: Log;
+  #scope: Scope | undefined;
+  #latest: Survey | undefined;
+  /** A failure that repeats is logged once. */
+  #loggedFailure = '';
+
+  constructor(deps: AutopilotDeps) {
+    this.#deps = deps;
+    this.#log = deps.env.log.named('autopilot');
+  }
+
+  start(): void {
+    this.#scope = createScope();
+    this.#scope.run(
+      (signal) => this.#loop(signal),
+      (failure) => this.#failed(failure),
+    );
+  }
+
+  /** Does not wait for Raft requests in flight, which take long without a quorum. */
+  async stop(): Promise<void> {
+    await this.#scope?.end();
+    this.#scope = undefined;
+  }
+
+  /** Observes the servers now. */
+  state(): Promise<AutopilotState> {
+    return this.#survey();
+  }
+
+  /** For failover readiness. Only the active node knows. */
+  checks(): readonly Check[] {
+    if (this.#scope === undefined) return [];
+    const latest = this.#latest;
+    const isCurrent = latest && this.#deps.env.clock.monotonic() - latest.time < SURVEY_AGE_MS_MAX;
+    return [raftCheck(isCurrent ? latest.servers : undefined)];
+  }
+
+  async #loop(signal: Signal): Promise<void> {
+    for (;;) {
+      try {
+        await orAborted(this.#round(signal), signal);
+        this.#loggedFailure = '';
+      } catch (failure) {
+        if (failure instanceof ScopeEnded) return;
+        this.#failed(failure);
+      }
+      const isJoining = this.#latest?.servers.some(
+        ({ voter, nonVoter, stableMs }) => !voter && !nonVoter && stableMs < JOINING_MS_MAX,
+      );
+      await this.#deps.env.timers.sleep(isJoining ? ROUND_MS_JOINING : ROUND_MS, signal);
+    }
+  }
+
+  async #round(signal: Signal): Promise<void> {
+    const { env, store, ha } = this.#deps;
+    const { servers, settings, upgrade, stored } = await this.#survey();
+    if (signal.aborted) return;
+    reportMetrics(env.metrics, servers);
+    const migration = upgrade.kind === 'migrating' ? upgrade.migration : undefined;
+    if (migration?.version !== stored?.version) {
+      await store.transact(async (tx) =>
+        migration ? putJson(tx, MIGRATION_KEY, migration) : tx.delete(MIGRATION_KEY),
+      );
+    }
+    for (const change of planChanges(servers, settings, upgrade)) {
+      // Membership changes are not fenced, and this node may have been paused since the survey.
+      await ha.confirmLease();
+      if (signal.aborted) return;
+      if (this.#loggedFailure === '') this.#log.write('info', LOG_LINES[change.kind], { id: change.id });
+      await this.#apply(change);
+    }
+  }
+
+  async #survey(): Promise<Survey> {
+    const { env, store, raft, ha } = this.#deps;
+    const [servers, heartbeats, settings, stored] = await Promise.all([
+      raft.servers(),
+      ha.members(),
+      store.read(readSettings),
+      store.read((tx) => getJson<Migration>(tx, MIGRATION_KEY)),
+    ]);
+    const time = env.clock.monotonic();
+    const previous = this.#latest?.servers ?? [];
+    const elapsedMs = time - (this.#latest?.time ?? time);
+    const seen = { leaderId: raft.nodeId, servers, heartbeats, elapsedMs, now: env.clock.now() };
+    const health = assessHealth(previous, seen, settings);
+    logHealthChanges(this.#log, previous, health);
+    this.#latest = { servers: health, settings, upgrade: upgradeOf(health, settings, stored), stored, time };
+    return this.#latest;
+  }
+
+  #apply({ kind, id }: Change): Promise<void> {
+    const { raft, stepDown } = this.#deps;
+    if (kind === 'step-down') return stepDown();
+    return kind === 'remove' ? raft.remove(id) : raft.setVoter(id, kind === 'promote');
+  }
+
+  #failed(failure: unknown): void {
+    const reason = String(failure);
+    if (reason !== this.#loggedFailure)
+      this.#log.write('warn', 'failed to reconcile the servers; retrying', { reason });
+    this.#loggedFailure = reason;
+  }
+}

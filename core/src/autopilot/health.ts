@@ -1,0 +1,135 @@
+/**
+ * The health of each server, from its heartbeat and the state of its Raft member. Pure.
+ *
+ * The durations that autopilot acts on count only the time in which this node was watching. They start at zero on a new
+ * active node, and neither a process pause nor a step of the wall clock adds to them.
+ */
+import type { RaftProblem } from '@holdfast/api/raft-state';
+import { NODE_ECHO_MS } from '../base/limits.ts';
+import type { Member } from '../ha/lease.ts';
+import type { RaftServer } from '../ha/raft.ts';
+import type { Settings } from './settings.ts';
+
+export type ServerHealth = RaftServer & {
+  /** It is the active node. */
+  readonly leader: boolean;
+  /** Undefined while it is healthy. */
+  readonly problem: RaftProblem | undefined;
+  /** The Vault API level in its heartbeat. */
+  readonly apiLevel: string | undefined;
+  /** The age of its heartbeat. */
+  readonly lastContactMs: number;
+  /** The last known state of its member. */
+  readonly lastRaft: RaftServer['raft'];
+  /** For how long its member has not answered. */
+  readonly raftSilentMs: number;
+  /** For how long there was neither a heartbeat nor an answer of its member. */
+  readonly silentMs: number;
+  /** For how long it has been healthy, or unhealthy. */
+  readonly stableMs: number;
+  /** When that began, ms since 1970. For display only. */
+  readonly stableSince: number;
+};
+
+export type Observation = {
+  readonly leaderId: string;
+  readonly servers: readonly RaftServer[];
+  readonly heartbeats: readonly Member[];
+  /** Since the previous observation, on the monotonic clock. */
+  readonly elapsedMs: number;
+  readonly now: number;
+};
+
+/** A longer gap between two observations is a pause or an outage of the observer. */
+const STEP_MS_MAX = 3000;
+/** A heartbeat of this age shows that its node is running. */
+const FRESH_MS: number = 3 * NODE_ECHO_MS;
+
+export function assessHealth(
+  previous: readonly ServerHealth[],
+  seen: Observation,
+  settings: Settings,
+): readonly ServerHealth[] {
+  const reference = seen.servers.find(({ id }) => id === seen.leaderId)?.raft;
+  return seen.servers.map((server) => {
+    const before = previous.find(({ id }) => id === server.id);
+    const stepMs = before === undefined ? 0 : Math.min(seen.elapsedMs, STEP_MS_MAX);
+    const leader = server.id === seen.leaderId;
+    const heartbeat = heartbeatOf(server, seen.heartbeats);
+    const lastContactMs = leader ? 0 : (heartbeat?.lastEchoAgoMs ?? (before?.lastContactMs ?? 0) + stepMs);
+    const answers = server.raft !== undefined;
+    const isRunning = leader || answers || (heartbeat !== undefined && lastContactMs <= FRESH_MS);
+    const facts = {
+      ...server,
+      leader,
+      apiLevel: heartbeat?.version ?? before?.apiLevel,
+      lastContactMs,
+      lastRaft: server.raft ?? (server.hasMember ? before?.lastRaft : undefined),
+      raftSilentMs: answers || !server.hasMember ? 0 : (before?.raftSilentMs ?? 0) + stepMs,
+      silentMs: isRunning ? 0 : (before?.silentMs ?? 0) + stepMs,
+    };
+    const problem =
+      (leader ? undefined : heartbeatProblem(heartbeat, settings)) ?? raftProblem(facts, reference, settings);
+    return before !== undefined && isHealthy(before) === (problem === undefined)
+      ? { ...facts, problem, stableMs: before.stableMs + stepMs, stableSince: before.stableSince }
+      : { ...facts, problem, stableMs: 0, stableSince: seen.now };
+  });
+}
+
+/** A restarted process may have left an older heartbeat under the same address. */
+export function heartbeatOf(server: RaftServer, heartbeats: readonly Member[]): Member | undefined {
+  return heartbeats
+    .filter(({ clusterAddress }) => raftAddressOf(clusterAddress) === server.address)
+    .toSorted((one, other) => one.lastEchoAgoMs - other.lastEchoAgoMs)[0];
+}
+
+/** Host and port of a cluster address. */
+export function raftAddressOf(clusterAddress: string): string {
+  return clusterAddress.replace(/^https?:\/\/|\/$/g, '');
+}
+
+export function isHealthy({ problem }: ServerHealth): boolean {
+  return problem === undefined;
+}
+
+export function isDead({ silentMs }: ServerHealth, settings: Settings): boolean {
+  return settings.cleanupDeadServers && silentMs > settings.deadServerLastContactThresholdMs;
+}
+
+/** How many more voters may fail before the quorum is lost. As in Vault, a sealed voter counts as failed. */
+export function failureTolerance(servers: readonly ServerHealth[]): number {
+  const voters = servers.filter(({ voter }) => voter);
+  return Math.max(0, voters.filter(isHealthy).length - (Math.floor(voters.length / 2) + 1));
+}
+
+/** The same, if the failures come one by one and autopilot promotes a spare after each. */
+export function optimisticFailureTolerance(servers: readonly ServerHealth[]): number {
+  const tolerance = failureTolerance(servers);
+  const spares = servers.filter((server) => !server.voter && !server.nonVoter && isHealthy(server));
+  // A promotion needs a quorum.
+  return tolerance === 0 ? 0 : tolerance + spares.length;
+}
+
+function heartbeatProblem(heartbeat: Member | undefined, settings: Settings): RaftProblem | undefined {
+  if (heartbeat === undefined) return 'no-contact';
+  // A threshold below the heartbeat interval would make every server flap.
+  if (heartbeat.lastEchoAgoMs > Math.max(settings.lastContactThresholdMs, 2 * NODE_ECHO_MS))
+    return 'no-contact';
+  return heartbeat.sealed ? 'sealed' : undefined;
+}
+
+function raftProblem(
+  server: RaftServer & Pick<ServerHealth, 'lastRaft' | 'raftSilentMs'>,
+  reference: RaftServer['raft'],
+  settings: Settings,
+): RaftProblem | undefined {
+  if (!server.hasMember) return undefined;
+  if (server.lastRaft === undefined || server.raftSilentMs > settings.lastContactThresholdMs) {
+    return 'raft-unreachable';
+  }
+  if (server.raft === undefined || reference === undefined) return undefined;
+  if (server.raft.term !== reference.term) return 'other-term';
+  return reference.appliedIndex - server.raft.appliedIndex > settings.maxTrailingLogs
+    ? 'trailing'
+    : undefined;
+}
