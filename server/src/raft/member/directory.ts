@@ -1,0 +1,111 @@
+/** The files of a member in `<path>/raft` (docs/formats/raft-directory.md). */
+import { chmod, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isObject, messageOf } from '@holdfast/api/values';
+import { Fault } from '@holdfast/core/base/refusal';
+import { makeFolder } from '../../process/make-folder.ts';
+import type { Credentials } from './identity.ts';
+import { asRegistry, type Registry } from './registry.ts';
+
+const STATE_FILE = 'member.json';
+const DATA_FOLDER = 'etcd';
+const OLD_DATA_FOLDER = 'etcd.old';
+
+export type MemberState = Credentials & {
+  readonly format: 1;
+  /** The newest registry that this node has seen. */
+  readonly registry: Registry;
+  /** The etcd member to which the data folder belongs, and whether it has ever served. */
+  readonly data?: { readonly memberId: string; readonly served: boolean } | undefined;
+};
+
+export async function hasMember(folder: string): Promise<boolean> {
+  return exists(join(folder, STATE_FILE));
+}
+
+/** Makes the folder that of a node without a member. The data is kept in `etcd.old`. */
+export async function discardMember(folder: string): Promise<void> {
+  await rm(join(folder, STATE_FILE), { force: true });
+  await setDataAside(folder);
+}
+
+export function parseState(text: string): MemberState {
+  let document: unknown;
+  try {
+    document = JSON.parse(text);
+  } catch {
+    // The parser's message quotes the text, which holds private keys.
+    throw new Fault('it is not valid JSON');
+  }
+  if (!isObject(document) || document['format'] !== 1)
+    throw new Fault('its format is unknown to this version');
+  asRegistry(document['registry']);
+  // Only nodes of the cluster write this format.
+  return document as MemberState;
+}
+
+export async function readState(folder: string): Promise<MemberState> {
+  const path = join(folder, STATE_FILE);
+  try {
+    // Kubernetes opens every file of a volume to the pod's group. A file of another owner stays as it is.
+    await chmod(path, 0o600).catch(() => undefined);
+    return parseState(await readFile(path, 'utf8'));
+  } catch (error) {
+    throw new Fault(
+      `cannot read ${path}: ${messageOf(error)}. If the other nodes have a quorum, empty this node's storage directory and join it again`,
+    );
+  }
+}
+
+export async function writeState(folder: string, state: MemberState): Promise<void> {
+  await makeFolder(folder, 0o700);
+  const draft = join(folder, `${STATE_FILE}.new`);
+  {
+    await using file = await open(draft, 'w', 0o600);
+    await file.writeFile(JSON.stringify(state));
+    await file.sync();
+  }
+  await rename(draft, join(folder, STATE_FILE));
+  await syncFolder(folder);
+}
+
+export function dataFolder(folder: string): string {
+  return join(folder, DATA_FOLDER);
+}
+
+/** The files of etcd's write-ahead log, oldest first. Without any, etcd would start as a new member. */
+export async function walFiles(data: string): Promise<readonly string[]> {
+  const wal = join(data, 'member', 'wal');
+  const names = (await exists(wal)) ? await readdir(wal) : [];
+  return names
+    .filter((name) => name.endsWith('.wal'))
+    .sort()
+    .map((name) => join(wal, name));
+}
+
+/** Returns where the data is now. Only the latest copy is kept. */
+export async function setDataAside(folder: string): Promise<string> {
+  const old = join(folder, OLD_DATA_FOLDER);
+  if (await exists(dataFolder(folder))) {
+    await rm(old, { recursive: true, force: true });
+    await rename(dataFolder(folder), old);
+    await syncFolder(folder);
+  }
+  return old;
+}
+
+export async function syncFolder(folder: string): Promise<void> {
+  await using directory = await open(folder, 'r');
+  await directory.sync();
+}
+
+/** Only a file that is certainly absent counts as absent. */
+export async function exists(path: string): Promise<boolean> {
+  try {
+    await stat(path);
+    return true;
+  } catch (error) {
+    if (isObject(error) && error['code'] === 'ENOENT') return false;
+    throw error;
+  }
+}

@@ -1,0 +1,35 @@
+/** etcd exits when its disk is full, so the cluster refuses writes while a quorum of its voters still has a reserve. */
+import { statfs } from 'node:fs/promises';
+import type { Need } from '@holdfast/core/storage/engine';
+import { sizesFor } from '../../storage/room.ts';
+import { quorumOf } from './registry.ts';
+
+/** etcd allocates its log in files of this size. */
+const WAL_FILE_BYTES = 64_000_000;
+
+/** `reserve` is enough for urgent writes only. */
+export type Room = 'enough' | 'reserve' | 'none';
+
+export function roomOf(freeBytes: number, diskBytes: number): Room {
+  const { reserve } = sizesFor(diskBytes);
+  if (freeBytes >= WAL_FILE_BYTES + reserve) return 'enough';
+  return freeBytes >= reserve / 4 ? 'reserve' : 'none';
+}
+
+/** A file system that tells nothing counts as having room. */
+export async function roomIn(folder: string): Promise<Room> {
+  const facts = await statfs(folder).catch(() => undefined);
+  if (facts === undefined || facts.blocks === 0) return 'enough';
+  return roomOf(facts.bavail * facts.bsize, facts.blocks * facts.bsize);
+}
+
+/** `room` is undefined for a voter that does not answer. */
+export function noRoomAmong(
+  voters: readonly { readonly id: string; readonly room: Room | undefined }[],
+  need: Need,
+): string | undefined {
+  const short = voters.filter(({ room }) => room === 'none' || (room === 'reserve' && need !== 'urgent'));
+  const able = voters.filter((voter) => voter.room !== undefined && !short.includes(voter));
+  if (short.length === 0 || able.length >= quorumOf(voters.length)) return undefined;
+  return `no space left on device (Raft node ${short.map(({ id }) => `"${id}"`).join(', ')})`;
+}

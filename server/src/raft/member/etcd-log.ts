@@ -1,0 +1,48 @@
+/** What etcd writes to stderr, as lines of our log. The member reports elections and lost peers itself, by node ID. */
+import { isObject } from '@holdfast/api/values';
+import type { LogLevel } from '@holdfast/core/base/env';
+
+export type EtcdLine = {
+  readonly level: LogLevel;
+  readonly message: string;
+  /** etcd exits after it. */
+  readonly fatal: boolean;
+};
+
+const MESSAGE_LENGTH_MAX = 500;
+
+/** etcd warns of every reconnection and shutdown. These are the warnings on which an operator can act. */
+const WORTH_A_WARNING =
+  /slow fdatasync|clock drift|space exceeded|alarm|corrupt|mismatch|no space left|repair|failed to purge|locked by|flocked/i;
+/** Failures that another copy of the data would not cure. */
+const NOT_THE_DATA =
+  /no space left|quota exceeded|read-only file system|permission denied|too many open files|out of memory|cannot allocate|already locked|address already in use|downgrade|incompatible|version/i;
+
+export function readLine(text: string): EtcdLine {
+  const entry = parsed(text);
+  if (entry === undefined) {
+    const fatal = /^(?:panic|fatal error|unexpected fault address|flag provided but not defined)/.test(text);
+    return { level: 'debug', message: text.slice(0, MESSAGE_LENGTH_MAX), fatal };
+  }
+  // Other fields may quote a request.
+  const parts = [entry['msg'], entry['error']].filter((part) => typeof part === 'string');
+  const message = parts.join(': ').slice(0, MESSAGE_LENGTH_MAX);
+  const { level } = entry;
+  if (level === 'debug' || level === 'info') return { level: 'trace', message, fatal: false };
+  const fatal = level !== 'warn' && level !== 'error';
+  return { level: !fatal && WORTH_A_WARNING.test(message) ? 'warn' : 'debug', message, fatal };
+}
+
+/** Whether etcd's last words blame its files. */
+export function suggestsDamage(fatalMessage: string): boolean {
+  return !NOT_THE_DATA.test(fatalMessage) && !fatalMessage.startsWith('flag provided');
+}
+
+function parsed(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const entry: unknown = JSON.parse(text);
+    return isObject(entry) ? entry : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Runs etcd as a child process, one at a time.
+ *
+ * Invariants
+ *   -    etcd ends with this process, however that ends: a guard kills it when its pipe from this process closes.
+ *   -    Both are in sessions of their own, so a Ctrl-C leaves etcd running for the hand-over.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Env } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { dataFolder } from './directory.ts';
+import { readLine } from './etcd-log.ts';
+import { etcdEnvironment } from './find-etcd.ts';
+
+/** Reads etcd's current process ID, or an empty line, until the end of its input. Then it removes the folder in `$0`. */
+const GUARD = `trap '' HUP INT TERM; while read -r line; do pid=$line; done; [ -z "$pid" ] || kill -9 "$pid"; rm -rf "$0"`;
+const PID_FILE = 'etcd.pid';
+/** Nothing is lost by a kill, and etcd would wait seconds for peers that are gone. */
+const STOP_MS_MAX = 1000;
+/** How often the same warning of etcd is logged, ms. */
+const WARNING_EVERY_MS = 60_000;
+const WARNINGS_MAX = 100;
+
+export type Exit = {
+  readonly how: string;
+  /** The first fatal error that it logged. */
+  readonly fatal: string | undefined;
+};
+
+export type Run = { readonly exited: Promise<Exit>; stop(): Promise<void> };
+
+export class EtcdRunner {
+  readonly #env: Pick<Env, 'log' | 'clock'>;
+  readonly #folder: string;
+  readonly #sockets: string;
+  readonly #guard: ChildProcess;
+  readonly #guardEnded: Promise<unknown>;
+  readonly #warned = new Map<string, number>();
+
+  /** Owns the folder `sockets` from then on. */
+  constructor(env: Pick<Env, 'log' | 'clock'>, folder: string, sockets: string) {
+    this.#env = env;
+    this.#folder = folder;
+    this.#sockets = sockets;
+    this.#guard = spawn('/bin/sh', ['-c', GUARD, sockets], {
+      detached: true,
+      env: { PATH: '/usr/bin:/bin' },
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    // Without the guard, the next start ends a leftover etcd.
+    this.#guard.stdin?.on('error', () => undefined);
+    this.#guardEnded = once(this.#guard, 'exit').catch(() => undefined);
+  }
+
+  start(program: string, flags: readonly string[]): Run {
+    const child = spawn(program, flags, {
+      cwd: this.#sockets,
+      detached: true,
+      env: etcdEnvironment(),
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    this.#guard.stdin?.write(`${child.pid ?? ''}\n`);
+    child.once('exit', () => this.#guard.stdin?.write('\n'));
+    const exited = this.#watch(child, child.stderr);
+    return {
+      exited,
+      async stop() {
+        child.kill('SIGTERM');
+        const timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS_MAX);
+        await exited;
+        clearTimeout(timer);
+      },
+    };
+  }
+
+  async close(): Promise<void> {
+    this.#guard.stdin?.end();
+    await this.#guardEnded;
+    await rm(this.#sockets, { recursive: true, force: true });
+  }
+
+  async #watch(child: ChildProcess, stderr: NodeJS.ReadableStream): Promise<Exit> {
+    let fatal: string | undefined;
+    createInterface({ input: stderr }).on('line', (text) => {
+      const line = readLine(text);
+      if (line.fatal) fatal ??= line.message;
+      const isRepeated = line.level === 'warn' && this.#wasWarned(line.message);
+      this.#env.log.write(isRepeated ? 'debug' : line.level, `etcd: ${line.message}`);
+    });
+    const ended = once(child, 'close').then(
+      ([code, signal]) => (signal === null ? `exit status ${code}` : `signal ${signal}`),
+      (error: Error) => error.message,
+    );
+    const file = join(this.#folder, PID_FILE);
+    // A full disk must not keep etcd from starting.
+    await writeFile(file, `${child.pid} ${process.pid}\n`, { mode: 0o600 }).catch(() => undefined);
+    const how = await ended;
+    await rm(file, { force: true }).catch(() => undefined);
+    return { how, fatal };
+  }
+
+  #wasWarned(message: string): boolean {
+    const now = this.#env.clock.monotonic();
+    if (now - (this.#warned.get(message) ?? Number.NEGATIVE_INFINITY) < WARNING_EVERY_MS) return true;
+    if (this.#warned.size >= WARNINGS_MAX) this.#warned.clear();
+    this.#warned.set(message, now);
+    return false;
+  }
+}
+
+/** Kills an etcd that outlived both its server and its guard. Rejects with Fault if its server still runs. */
+export async function endLeftover(folder: string): Promise<void> {
+  const read = (path: string) => readFile(path, 'utf8').catch(() => '');
+  const [, pid, server] = /^(\d+) (\d+)$/m.exec(await read(join(folder, PID_FILE))) ?? [];
+  if (pid === undefined) return;
+  // The process ID may have been reused.
+  const flags = (await read(`/proc/${pid}/cmdline`)).split('\0');
+  if (!flags.includes(`--data-dir=${resolve(dataFolder(folder))}`)) return;
+  if (/^PPid:\s*(\d+)$/m.exec(await read(`/proc/${pid}/status`))?.[1] === server) {
+    throw new Fault(`${folder} is in use by another server (process ${server})`);
+  }
+  try {
+    process.kill(Number(pid), 'SIGKILL');
+  } catch {
+    // It has just ended by itself.
+  }
+}

@@ -1,0 +1,184 @@
+/** Keeps this node's etcd running as the member that the registry gives it. */
+import { rm } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import type { Signal } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { EtcdStatus } from '../../storage/etcd/api.ts';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import { dataFolder, type MemberState, setDataAside, walFiles } from './directory.ts';
+import { etcdFlags, type Launch } from './etcd-flags.ts';
+import { suggestsDamage } from './etcd-log.ts';
+import type { EtcdRunner, Exit, Run } from './etcd-process.ts';
+import type { MemberOptions } from './options.ts';
+import { type NodeRecord, peerUrl, withNewMember } from './registry.ts';
+import type { RegistryStore } from './registry-store.ts';
+import type { Roster } from './roster.ts';
+
+const RESTART_MS_MIN = 100;
+const RESTART_MS_MAX = 5000;
+/** After running this long, etcd's earlier exits no longer count, ms. */
+const STABLE_MS = 30_000;
+/** Fatal errors in a row after which the data counts as damaged. */
+const DAMAGE_EXITS = 3;
+const STATUS_MS_MAX = 500;
+const START_POLL_MS = 25;
+
+export type Duty =
+  /** It has no member: it waits for the learner slot, or was removed. */
+  | 'idle'
+  | 'run'
+  /** The data folder belongs to an earlier member. */
+  | 'start-empty'
+  /** Its member needs to be replaced, because the data is lost. */
+  | 'ask-for-member';
+
+export function dutyOf(
+  node: NodeRecord | undefined,
+  data: MemberState['data'],
+  files: 'usable' | 'absent' | 'damaged',
+): Duty {
+  if (node?.member === undefined) return 'idle';
+  if (data?.memberId !== node.member.id) return node.member.voter ? 'ask-for-member' : 'start-empty';
+  if (files === 'damaged' || (files === 'absent' && (data.served || node.member.voter)))
+    return 'ask-for-member';
+  return 'run';
+}
+
+type Parts = {
+  readonly options: MemberOptions;
+  readonly roster: Roster;
+  readonly runner: EtcdRunner;
+  readonly client: EtcdClient;
+  readonly store: RegistryStore;
+};
+
+type Running = { readonly run: Run; readonly since: number };
+
+export class LocalMember {
+  readonly #parts: Parts;
+  #running: Running | undefined;
+  #exits = 0;
+  #fatalExits = 0;
+  #startAt = 0;
+  /** The member whose loss has been logged. */
+  #lost: string | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  get isStarting(): boolean {
+    const now = this.#parts.options.env.clock.monotonic();
+    return this.#running !== undefined && now - this.#running.since < RESTART_MS_MAX;
+  }
+
+  /** Undefined unless etcd answers. */
+  async status(): Promise<EtcdStatus | undefined> {
+    if (this.#running === undefined) return undefined;
+    const { client, options } = this.#parts;
+    return client.status(options.self.id, { timeoutMs: STATUS_MS_MAX }).catch(() => undefined);
+  }
+
+  async converge(status: EtcdStatus | undefined): Promise<void> {
+    const { options, roster } = this.#parts;
+    const { self, state } = roster;
+    const duty = dutyOf(self, state.data, await this.#files());
+    if (duty !== 'run') await this.stop();
+    if (self?.member === undefined) return;
+    const memberId = self.member.id;
+    if (duty === 'ask-for-member') return this.#askForMember(memberId);
+    if (duty === 'start-empty') {
+      if (this.#lost === undefined) await rm(dataFolder(options.folder), { recursive: true, force: true });
+      else await setDataAside(options.folder);
+      [this.#exits, this.#fatalExits, this.#startAt, this.#lost] = [0, 0, 0, undefined];
+    }
+    // Durable before etcd starts, also after a write that failed.
+    await roster.setData({
+      memberId,
+      served: duty === 'run' && (state.data?.served === true || status !== undefined),
+    });
+    if (this.#running === undefined && options.env.clock.monotonic() >= this.#startAt) this.#start('join');
+  }
+
+  /** Starts etcd as the only voter, and returns its member ID once it leads. Rejects with Fault if it exits first. */
+  async startAlone(mode: 'found' | 'force', signal?: Signal): Promise<string> {
+    await this.stop();
+    const { exited } = this.#start(mode);
+    while (this.#running !== undefined) {
+      const status = await this.status();
+      if (status !== undefined && status.leader === status.header?.memberId) return status.leader;
+      await this.#parts.options.env.timers.sleep(START_POLL_MS, signal);
+    }
+    const { fatal, how } = await exited;
+    throw new Fault(`etcd did not start: ${fatal ?? how}`);
+  }
+
+  #start(mode: Launch['mode']): Run {
+    const { options, roster, runner } = this.#parts;
+    const urls = (nodes: readonly NodeRecord[]) =>
+      nodes.flatMap((node) => (node.member ? peerUrl(node, node.member.serial) : []));
+    const launch = {
+      mode,
+      data: resolve(dataFolder(options.folder)),
+      peerUrl: peerUrl(roster, roster.self?.member?.serial ?? 1),
+      others: mode === 'join' ? urls(roster.peers) : [],
+    };
+    const run = runner.start(
+      options.etcd.path,
+      etcdFlags(options.etcd.version, launch, options.performanceMultiplier),
+    );
+    const running = { run, since: options.env.clock.monotonic() };
+    this.#running = running;
+    void run.exited.then((exit) => {
+      if (this.#running === running) this.#exited(running, exit);
+    });
+    return run;
+  }
+
+  async stop(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    await running?.run.stop();
+  }
+
+  async #files(): Promise<'usable' | 'absent' | 'damaged'> {
+    const { options, roster } = this.#parts;
+    if (this.#running !== undefined) return 'usable';
+    // A member that never served has nothing that a rebuild would change.
+    if (this.#fatalExits >= DAMAGE_EXITS && roster.state.data?.served) return 'damaged';
+    return (await walFiles(dataFolder(options.folder))).length > 0 ? 'usable' : 'absent';
+  }
+
+  /** The registry changes only if the other nodes have a quorum, and the files stay where they are until then. */
+  async #askForMember(memberId: string): Promise<void> {
+    const { options, roster, store } = this.#parts;
+    if (this.#lost !== memberId) {
+      options.env.log.write(
+        'error',
+        'the Raft data of this node is damaged or missing; it is rebuilt from the other nodes when they have a quorum, and the old files are kept in etcd.old',
+        { path: options.folder },
+      );
+    }
+    this.#lost = memberId;
+    await store.update((registry) => withNewMember(registry, roster.pin, memberId));
+  }
+
+  #exited({ since }: Running, { how, fatal }: Exit): void {
+    const { options, roster } = this.#parts;
+    const { clock, log, metrics } = options.env;
+    this.#running = undefined;
+    if (clock.monotonic() - since > STABLE_MS) [this.#exits, this.#fatalExits] = [0, 0];
+    this.#fatalExits = fatal !== undefined && suggestsDamage(fatal) ? this.#fatalExits + 1 : 0;
+    const pauseMs = Math.min(RESTART_MS_MAX, RESTART_MS_MIN * 2 ** this.#exits++);
+    this.#startAt = clock.monotonic() + pauseMs;
+    // etcd ends when its member is removed, and a new member when the membership changed while it started.
+    const { self, state } = roster;
+    const isReplaced = self === undefined || self.leaving || self.member?.serial !== self.serial;
+    const isExpected = isReplaced || (state.data?.served !== true && this.#exits < DAMAGE_EXITS);
+    if (!isExpected) metrics.increment('vault.raft.etcd.restarts');
+    log.write(isExpected ? 'debug' : 'error', 'etcd exited; restarting it', {
+      reason: fatal ?? how,
+      backoff_ms: pauseMs,
+    });
+  }
+}

@@ -1,0 +1,103 @@
+/** `RaftCluster`: changes of the registry, as core asks for them. */
+import { type Bytes, utf8 } from '@holdfast/core/base/bytes';
+import { Fault, Refusal } from '@holdfast/core/base/refusal';
+import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/ha/raft';
+import type { MemberState } from './directory.ts';
+import { newCredentials, ownPin } from './identity.ts';
+import type { MemberOptions } from './options.ts';
+import type { Peers, Report } from './peers.ts';
+import { admitted, nodeWithId, type Registry, votes, withLeaving, withNode, withVote } from './registry.ts';
+import type { RegistryStore } from './registry-store.ts';
+import type { Roster } from './roster.ts';
+
+/** How long `remove` waits for the reconciler, which finishes the removal in any case. */
+const REMOVAL_MS_MAX = 5000;
+const REMOVAL_POLL_MS = 25;
+
+type Parts = {
+  readonly options: MemberOptions;
+  readonly roster: Roster;
+  readonly store: RegistryStore;
+  readonly peers: Peers;
+  report(): Promise<Report>;
+};
+
+export class Membership implements RaftCluster {
+  readonly nodeId: string;
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.nodeId = parts.options.self.id;
+    this.#parts = parts;
+  }
+
+  /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
+  async servers(): Promise<readonly RaftServer[]> {
+    const { roster, peers, report } = this.#parts;
+    const [own] = await Promise.all([report(), peers.refresh()]);
+    const reports = new Map(peers.reports).set(roster.pin, own);
+    return roster.registry.nodes
+      .filter(({ leaving }) => !leaving)
+      .map((node) => {
+        const { pin, leaving: _leaving, serial: _serial, member, ...server } = node;
+        return {
+          ...server,
+          voter: votes(node),
+          hasMember: member !== undefined,
+          raft: reports.get(pin)?.raft,
+        };
+      });
+  }
+
+  async admit(candidate: RaftCandidate): Promise<Bytes> {
+    const { options, roster, peers } = this.#parts;
+    const { crypto, log } = options.env;
+    const credentials = await newCredentials(crypto, roster.state.authority);
+    const pin = ownPin(crypto, credentials);
+    const rivals = roster.peers.filter(
+      ({ id, address }) => id === candidate.id || address === candidate.address,
+    );
+    await Promise.all(rivals.map((rival) => peers.ask(rival.pin)));
+    await this.#update((registry) => admitted(registry, candidate, pin, peers.live));
+    log.write('info', 'added node to the Raft configuration', {
+      node_id: candidate.id,
+      address: candidate.address,
+    });
+    return utf8(
+      JSON.stringify({ format: 1, ...credentials, registry: roster.registry } satisfies MemberState),
+    );
+  }
+
+  async setVoter(id: string, voter: boolean): Promise<void> {
+    const { peers } = this.#parts;
+    if (!voter) await peers.refresh();
+    await this.#update((registry) => withVote(registry, id, voter, peers.live));
+  }
+
+  async setNonVoter(id: string, nonVoter: boolean): Promise<void> {
+    await this.#update((registry) => withNode(registry, nodeWithId(registry, id).pin, { nonVoter }));
+  }
+
+  async remove(id: string): Promise<void> {
+    const { options, roster, peers } = this.#parts;
+    const isListed = (registry: Registry) => registry.nodes.some((node) => node.id === id);
+    await peers.refresh();
+    await this.#update((registry) => (isListed(registry) ? withLeaving(registry, id, peers.live) : registry));
+    options.env.log.write('info', 'removing node from the Raft configuration', { node_id: id });
+    // This node has to answer the request while it is still part of the cluster.
+    if (id === this.nodeId) return;
+    for (let waited = 0; waited < REMOVAL_MS_MAX && isListed(roster.registry); waited += REMOVAL_POLL_MS) {
+      await options.env.timers.sleep(REMOVAL_POLL_MS);
+    }
+  }
+
+  async #update(change: (registry: Registry) => Registry): Promise<void> {
+    try {
+      await this.#parts.store.update(change);
+    } catch (error) {
+      if (error instanceof Fault)
+        throw new Refusal(503, `cannot change the Raft configuration: ${error.message}`);
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/** What a node needs to take part in a Raft cluster, and what it gets. */
+import type { Env } from '@holdfast/core/base/env';
+import type { RaftCandidate, RaftCluster } from '@holdfast/core/ha/raft';
+import type { Need } from '@holdfast/core/storage/engine';
+import type { ClusterPort } from '../../cluster/port.ts';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import type { EtcdProgram } from './find-etcd.ts';
+
+export type MemberOptions = {
+  readonly env: Env;
+  /** `<path>/raft`. Its files are described in docs/formats/raft-directory.md. */
+  readonly folder: string;
+  readonly port: ClusterPort;
+  readonly etcd: EtcdProgram;
+  readonly self: Omit<RaftCandidate, 'etcdVersion'>;
+  /** `performance_multiplier`. */
+  readonly performanceMultiplier?: number | undefined;
+  /** Hosts at which other nodes may run, such as those of `retry_join`. Asked while no other node can be reached. */
+  readonly seeds?: (signal: AbortSignal) => Promise<readonly string[]>;
+};
+
+export interface RaftMember {
+  /** Its calls fail while no member with a quorum has started: etcd serves nothing until it has seen one. */
+  readonly client: EtcdClient;
+  readonly cluster: RaftCluster;
+  /** Whether this node votes and is meant to go on voting, and so may be active. */
+  isVoter(): boolean;
+  /** etcd's leadership follows the active node. */
+  setActive(active: boolean): void;
+  /** Why the cluster should take no writes now: too few voters have disk space. */
+  noRoom(need: Need): string | undefined;
+  /** Resolves when this node has been removed from the cluster, also after every later start. */
+  readonly removed: Promise<void>;
+  /** Hands etcd's leadership over, then stops etcd and closes the client. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,159 @@
+/**
+ * The reconciler's decisions: the one next step that moves etcd's membership towards the registry. Each step is a single
+ * write, and follows from the state alone, so the reconciler may crash or move to another node between any two.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { EtcdMember } from '../../storage/etcd/api.ts';
+import {
+  keepsVote,
+  type Live,
+  type NodeRecord,
+  peerUrl,
+  quorumOf,
+  type Registry,
+  votes,
+  withNode,
+  withoutNodes,
+} from './registry.ts';
+
+/** etcd 3.4 and 3.5 allow one learner. */
+export const LEARNERS_MAX = 32;
+/** A learner that trails the leader by more entries would delay commits if it voted. */
+const TRAILING_ENTRIES_MAX = 1000;
+
+export type View = {
+  readonly registry: Registry;
+  readonly members: readonly Pick<EtcdMember, 'id' | 'peerUrls' | 'isLearner'>[];
+  /** The pin of this node, whose member is etcd's leader. */
+  readonly self: string;
+  readonly live: Live;
+  /** By pin, for the members that serve. */
+  readonly applied: ReadonlyMap<string, number>;
+  /** The pin of the active node. */
+  readonly active: string | undefined;
+};
+
+export type Step =
+  | { readonly kind: 'record'; readonly registry: Registry }
+  | { readonly kind: 'add'; readonly node: NodeRecord }
+  | { readonly kind: 'promote' | 'move-leader'; readonly node: NodeRecord; readonly memberId: string }
+  | { readonly kind: 'remove'; readonly memberId: string };
+
+export function nextStep(view: View): Step | undefined {
+  return record(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view);
+}
+
+/** The voter that should lead when this node no longer does: the active node if it can. */
+export function successor({
+  registry,
+  self,
+  applied,
+  active,
+}: Omit<View, 'members' | 'live'>): NodeRecord | undefined {
+  const able = registry.nodes.filter((node) => node.pin !== self && keepsVote(node) && applied.has(node.pin));
+  const progress = ({ pin }: NodeRecord) => applied.get(pin) ?? 0;
+  return able.find(({ pin }) => pin === active) ?? able.toSorted((a, b) => progress(b) - progress(a))[0];
+}
+
+/** Whether the registry asks for nothing that a reconciler could do soon. */
+export function isSettled(registry: Registry, live: Live): boolean {
+  return registry.nodes.every(
+    (node) =>
+      !node.leaving &&
+      (node.member?.serial ?? node.serial) === node.serial &&
+      (votes(node) || !node.wantsVote || !live.has(node.pin)),
+  );
+}
+
+/** Brings the registry's `member` fields up to date. All later rules rely on them. */
+function record({ registry, members }: View): Step | undefined {
+  for (const node of registry.nodes) {
+    const [member] = [node.serial, node.member?.serial ?? node.serial].flatMap((serial) =>
+      members
+        .filter(({ peerUrls }) => peerUrls.includes(peerUrl(node, serial)))
+        .map(({ id, isLearner }) => ({ id, serial, voter: !isLearner })),
+    );
+    if (member === undefined && node.leaving)
+      return { kind: 'record', registry: withoutNodes(registry, [node]) };
+    if (!isDeepStrictEqual(member, node.member)) {
+      return { kind: 'record', registry: withNode(registry, node.pin, { member }) };
+    }
+  }
+  return undefined;
+}
+
+function removal(view: View): Step | undefined {
+  const { registry, members, self } = view;
+  const owner = (id: string) => registry.nodes.find((node) => node.member?.id === id);
+  const unwanted = members.filter(({ id }) => {
+    const node = owner(id);
+    return node === undefined || node.leaving || node.member?.serial !== node.serial;
+  });
+  for (const { id, isLearner } of unwanted) {
+    if (owner(id)?.pin === self) continue;
+    if (
+      isLearner ||
+      hasQuorum(
+        view,
+        voterIds(view).filter((other) => other !== id),
+      )
+    )
+      return { kind: 'remove', memberId: id };
+  }
+  // A leader that removes itself leaves the cluster without one until an election.
+  return unwanted.some(({ id }) => owner(id)?.pin === self) ? moveTo(successor(view)) : undefined;
+}
+
+function promotion(view: View): Step | undefined {
+  for (const node of view.registry.nodes) {
+    const { member } = node;
+    if (member === undefined || member.voter || member.serial !== node.serial || !node.wantsVote) continue;
+    if (hasCaughtUp(view, node) && hasQuorum(view, [...voterIds(view), member.id])) {
+      return { kind: 'promote', node, memberId: member.id };
+    }
+  }
+  return undefined;
+}
+
+/** Learner slots go to future voters first, and never stay with a silent node while another waits. */
+function addition({ registry, members, live }: View): Step | undefined {
+  const rank = (node: NodeRecord) => (!live.has(node.pin) ? 0 : node.wantsVote ? 2 : 1);
+  const [node] = registry.nodes
+    .filter((one) => one.member === undefined && live.has(one.pin))
+    .toSorted((a, b) => rank(b) - rank(a));
+  if (node === undefined) return undefined;
+  const slots = registry.etcdMinor >= 6 ? LEARNERS_MAX : 1;
+  if (members.filter(({ isLearner }) => isLearner).length < slots) return { kind: 'add', node };
+  const [holder] = registry.nodes
+    .filter((one) => one.member?.voter === false && rank(one) < rank(node))
+    .toSorted((a, b) => rank(a) - rank(b));
+  return (
+    holder && { kind: 'record', registry: withNode(registry, holder.pin, { serial: holder.serial + 1 }) }
+  );
+}
+
+/** A commit on the leader's own node saves a round trip. */
+function leadership(view: View): Step | undefined {
+  const node = successor(view);
+  return node !== undefined && node.pin === view.active && hasCaughtUp(view, node) ? moveTo(node) : undefined;
+}
+
+function moveTo(node: NodeRecord | undefined): Step | undefined {
+  return node?.member && { kind: 'move-leader', node, memberId: node.member.id };
+}
+
+function hasCaughtUp({ applied, self }: View, { pin }: NodeRecord): boolean {
+  const index = applied.get(pin);
+  return index !== undefined && (applied.get(self) ?? 0) - index <= TRAILING_ENTRIES_MAX;
+}
+
+function voterIds({ members }: View): readonly string[] {
+  return members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+}
+
+function hasQuorum({ registry, applied }: View, voters: readonly string[]): boolean {
+  const serving = registry.nodes.filter(
+    ({ pin, member }) => member && voters.includes(member.id) && applied.has(pin),
+  );
+  return serving.length >= quorumOf(voters.length);
+}

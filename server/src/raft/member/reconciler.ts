@@ -1,0 +1,56 @@
+/** Carries out the steps of `plan.ts`. It runs on the node whose member is etcd's leader, sealed or not. */
+import type { Log, Signal } from '@holdfast/core/base/env';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import { nextStep, type Step, type View } from './plan.ts';
+import { peerUrl } from './registry.ts';
+import type { RegistryStore, Stored } from './registry-store.ts';
+
+export const MOVE_LEADER_MS_MAX = 1000;
+
+export type Reconciling = {
+  readonly client: EtcdClient;
+  readonly store: RegistryStore;
+  readonly log: Log;
+  /** The client's endpoint for the local member. */
+  readonly endpoint: string;
+};
+
+/** Takes at most one step, and says whether there was one. */
+export async function reconcile(
+  parts: Reconciling,
+  seen: Omit<View, 'registry' | 'members'>,
+  signal: Signal,
+): Promise<boolean> {
+  const before = await parts.store.read();
+  const members = await parts.client.members({ signal });
+  const step = nextStep({ ...seen, registry: before.registry, members });
+  if (step === undefined) return false;
+  // A member that a newer leader added meanwhile would look like one that no node owns.
+  if ((await parts.store.read()).revision === before.revision) await take(parts, step, before, signal);
+  return true;
+}
+
+async function take(
+  { client, store, log, endpoint }: Reconciling,
+  step: Step,
+  before: Stored,
+  signal: Signal,
+): Promise<void> {
+  switch (step.kind) {
+    case 'record':
+      await store.replace(before, step.registry);
+      return;
+    case 'add':
+      await client.addMember(peerUrl(step.node, step.node.serial), 'learner', { signal });
+      return log.write('info', 'replicating to node', { node_id: step.node.id });
+    case 'promote':
+      await client.promoteMember(step.memberId, { signal });
+      return log.write('info', 'promoted node to voter', { node_id: step.node.id });
+    case 'remove':
+      await client.removeMember(step.memberId, { signal });
+      return log.write('debug', 'removed etcd member', { member_id: step.memberId });
+    case 'move-leader':
+      await client.moveLeader(endpoint, step.memberId, { signal, timeoutMs: MOVE_LEADER_MS_MAX });
+      return log.write('debug', 'transferred Raft leadership', { node_id: step.node.id });
+  }
+}

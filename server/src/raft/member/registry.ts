@@ -1,0 +1,184 @@
+/**
+ * The node registry: which nodes belong to the cluster, and which should vote. It is one document in etcd, and every node
+ * keeps a copy on disk. The functions here are its pure changes; `plan.ts` moves etcd's membership towards it.
+ *
+ * Invariants
+ *   -    A node is trusted exactly while its pin is in `nodes`. It stays there until its etcd member is gone, because the
+ *        removal of the member may need its vote.
+ *   -    An etcd member that lost its data is never started again: it may have voted. The node asks for the next `serial`.
+ */
+import { isObject } from '@holdfast/api/values';
+import { badRequest, Fault } from '@holdfast/core/base/refusal';
+import type { RaftCandidate } from '@holdfast/core/ha/raft';
+import { minorOf, versionProblem } from './versions.ts';
+
+const FORMAT = 1;
+/** An older removed node is still refused, but is no longer told why. */
+const REMOVED_MAX = 256;
+
+export type NodeRecord = RaftCandidate & {
+  /** SHA-256 of the public key in its certificate, hex. A node that joins again has another. */
+  readonly pin: string;
+  readonly wantsVote: boolean;
+  readonly leaving: boolean;
+  /** Counts the node's etcd members: this is the one that it should have. */
+  readonly serial: number;
+  /** The one that it has, as the reconciler last saw it. */
+  readonly member?: { readonly id: string; readonly serial: number; readonly voter: boolean } | undefined;
+};
+
+export type Registry = {
+  readonly format: typeof FORMAT;
+  /** Counts recoveries with `peers.json` that forced a new membership. */
+  readonly generation: number;
+  /** Counts changes. */
+  readonly version: number;
+  /** The minor version of etcd at which the cluster runs. */
+  readonly etcdMinor: number;
+  readonly nodes: readonly NodeRecord[];
+  /** Pins of removed nodes, the latest last. */
+  readonly removed: readonly string[];
+};
+
+export type Edition = Pick<Registry, 'generation' | 'version'>;
+
+/** Pins of the nodes that answer. */
+export type Live = ReadonlySet<string>;
+
+export function firstRegistry(founder: RaftCandidate, pin: string): Registry {
+  const nodes = [{ ...founder, nonVoter: false, pin, wantsVote: true, leaving: false, serial: 1 }];
+  return {
+    format: FORMAT,
+    generation: 0,
+    version: 0,
+    etcdMinor: minorOf(founder.etcdVersion),
+    nodes,
+    removed: [],
+  };
+}
+
+export function asRegistry(document: unknown): Registry {
+  if (!isObject(document) || document['format'] !== FORMAT) {
+    throw new Fault('the Raft node registry was written by a newer version of Holdfast: upgrade this node');
+  }
+  // Only nodes of the cluster write this format.
+  return document as Registry;
+}
+
+export function isNewer(one: Edition, other: Edition): boolean {
+  return (one.generation - other.generation || one.version - other.version) > 0;
+}
+
+/** The name of an etcd member, and of its socket. The URL names no host, so a node's address may change. */
+export function memberName({ pin }: Pick<NodeRecord, 'pin'>, serial: number): string {
+  return `${pin.slice(0, 12)}:${serial}`;
+}
+
+export function peerUrl(node: Pick<NodeRecord, 'pin'>, serial: number): string {
+  return `unix://${memberName(node, serial)}`;
+}
+
+export function nodeWithPin(registry: Registry, pin: string): NodeRecord | undefined {
+  return registry.nodes.find((node) => node.pin === pin);
+}
+
+export function votes(node: NodeRecord): boolean {
+  return node.member?.voter === true;
+}
+
+/** Whether it votes, and is meant to go on. */
+export function keepsVote(node: NodeRecord): boolean {
+  return votes(node) && !node.leaving && node.member?.serial === node.serial;
+}
+
+export function quorumOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}
+
+export function withNode(registry: Registry, pin: string, change: Partial<NodeRecord>): Registry {
+  return {
+    ...registry,
+    nodes: registry.nodes.map((node) => (node.pin === pin ? { ...node, ...change } : node)),
+  };
+}
+
+export function withoutNodes(registry: Registry, gone: readonly NodeRecord[]): Registry {
+  return {
+    ...registry,
+    nodes: registry.nodes.filter((node) => !gone.includes(node)),
+    removed: [...registry.removed, ...gone.map(({ pin }) => pin)].slice(-REMOVED_MAX),
+  };
+}
+
+/** A silent node with the same ID is replaced: it lost its directory, or never got the answer to its join. */
+export function admitted(registry: Registry, candidate: RaftCandidate, pin: string, live: Live): Registry {
+  if (nodeWithPin(registry, pin) !== undefined) return registry;
+  const problem = versionProblem(candidate.id, candidate.etcdVersion, registry.etcdMinor);
+  if (problem !== undefined) throw badRequest(problem);
+  for (const { id, address } of registry.nodes.filter((node) => live.has(node.pin))) {
+    if (id === candidate.id) {
+      throw badRequest(
+        `node_id "${id}" is in use by the running node at ${address}: give each node its own node_id`,
+      );
+    }
+    if (address === candidate.address) {
+      throw badRequest(
+        `cluster address ${address} is in use by the running node "${id}": give each node its own cluster_addr`,
+      );
+    }
+  }
+  const rest = withoutNodes(
+    registry,
+    registry.nodes.filter(({ id }) => id === candidate.id),
+  );
+  return {
+    ...rest,
+    nodes: [...rest.nodes, { ...candidate, pin, wantsVote: false, leaving: false, serial: 1 }],
+  };
+}
+
+/** etcd cannot demote a member, so a voter that loses its vote gets a new one. */
+export function withVote(registry: Registry, id: string, wantsVote: boolean, live: Live): Registry {
+  const node = nodeWithId(registry, id);
+  if (wantsVote || !keepsVote(node)) return withNode(registry, node.pin, { wantsVote });
+  assertQuorumWithout(registry, node, live, 'demote');
+  return withNode(registry, node.pin, { wantsVote, serial: node.serial + 1 });
+}
+
+export function withLeaving(registry: Registry, id: string, live: Live): Registry {
+  const node = nodeWithId(registry, id);
+  if (keepsVote(node)) assertQuorumWithout(registry, node, live, 'remove');
+  return withNode(registry, node.pin, { leaving: true, wantsVote: false });
+}
+
+/** What a node says about itself after a start. Whether it is a non-voter is the operator's decision by then. */
+export function described(registry: Registry, pin: string, self: RaftCandidate): Registry {
+  const { address, version, upgradeVersion, zone, etcdVersion } = self;
+  const changed = withNode(registry, pin, { address, version, upgradeVersion, zone, etcdVersion });
+  const oldest = Math.min(...changed.nodes.map((node) => minorOf(node.etcdVersion)));
+  return { ...changed, etcdMinor: Math.max(registry.etcdMinor, oldest) };
+}
+
+/** Asks for a new member in place of `memberId`, whose data is lost. */
+export function withNewMember(registry: Registry, pin: string, memberId: string): Registry {
+  const node = nodeWithPin(registry, pin);
+  if (node?.member?.id !== memberId || node.member.serial !== node.serial) return registry;
+  return withNode(registry, pin, { serial: node.serial + 1 });
+}
+
+export function nodeWithId(registry: Registry, id: string): NodeRecord {
+  const node = registry.nodes.find((one) => one.id === id);
+  if (node === undefined) throw badRequest(`node "${id}" is not in the Raft configuration`);
+  return node;
+}
+
+function assertQuorumWithout(registry: Registry, node: NodeRecord, live: Live, operation: string): void {
+  const rest = registry.nodes.filter((other) => other !== node && keepsVote(other));
+  const reachable = rest.filter(({ pin }) => live.has(pin)).length;
+  if (reachable >= quorumOf(rest.length)) return;
+  const why =
+    rest.length === 0
+      ? 'it is the only voter'
+      : `only ${reachable} of the other ${rest.length} voters can be reached, which is not a quorum`;
+  throw badRequest(`cannot ${operation} node "${node.id}": ${why}`);
+}

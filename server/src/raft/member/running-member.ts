@@ -1,0 +1,303 @@
+/** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
+import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '@holdfast/core/base/env';
+import { createScope, orAborted } from '@holdfast/core/base/scope';
+import type { Listener } from '@holdfast/core/replication/link/network';
+import type { Need } from '@holdfast/core/storage/engine';
+import type { EtcdStatus } from '../../storage/etcd/api.ts';
+import { EtcdClient } from '../../storage/etcd/client.ts';
+import { EtcdProblem } from '../../storage/etcd/problem.ts';
+import type { MemberState } from './directory.ts';
+import { noRoomAmong, type Room, roomIn } from './disk-room.ts';
+import { EtcdRunner } from './etcd-process.ts';
+import { LocalMember } from './local-member.ts';
+import { Membership } from './membership.ts';
+import type { MemberOptions, RaftMember } from './options.ts';
+import { Peers, type Report } from './peers.ts';
+import { isSettled, successor, type View } from './plan.ts';
+import { QuorumWatch } from './quorum-watch.ts';
+import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
+import { described, keepsVote, votes } from './registry.ts';
+import { RegistryStore } from './registry-store.ts';
+import { Roster } from './roster.ts';
+import { connectTo, SOCKETS, touchSockets } from './sockets.ts';
+import { Tunnels } from './tunnels.ts';
+
+/** Pause of each task, ms: while all is as it should be, and while something is about to change. */
+const CALM_MS = 500;
+const BUSY_MS = 100;
+const SEARCH_MS = 5000;
+const TOUCH_MS = 3_600_000;
+/** Lets the answer to a `remove-peer` of this node get out, ms. */
+const REMOVED_AFTER_MS = 1000;
+
+export class RunningMember implements RaftMember {
+  readonly client: EtcdClient = new EtcdClient([]);
+  readonly cluster: Membership;
+  readonly removed: Promise<void>;
+  readonly roster: Roster;
+  readonly store: RegistryStore;
+  readonly local: LocalMember;
+  readonly peers: Peers;
+  readonly tunnels: Tunnels;
+  readonly #options: MemberOptions;
+  readonly #sockets: string;
+  readonly #runner: EtcdRunner;
+  readonly #scope = createScope();
+  readonly #removal = Promise.withResolvers<void>();
+  /** Resolves when the registry or the active node changes, which ends the pauses. */
+  #change = Promise.withResolvers<void>();
+  #listener: Listener | undefined;
+  #closing: Promise<void> | undefined;
+  #status: EtcdStatus | undefined;
+  #room: Room = 'enough';
+  #active = false;
+  /** What this node reports while it recovers with `peers.json`. */
+  recovery: Report['recovery'];
+
+  /** Owns the folder `sockets` from then on. */
+  constructor(options: MemberOptions, state: MemberState, sockets: string) {
+    const { env, folder } = options;
+    const { client } = this;
+    const report = () => this.#report();
+    const roster = new Roster(folder, state, env.crypto);
+    const store = new RegistryStore(client, roster, this.#scope.signal);
+    this.#options = options;
+    this.#sockets = sockets;
+    this.#runner = new EtcdRunner(env, folder, sockets);
+    this.roster = roster;
+    this.store = store;
+    this.removed = this.#removal.promise;
+    this.tunnels = new Tunnels(env.crypto, roster, sockets);
+    this.peers = new Peers(options, roster, this.tunnels, report);
+    this.local = new LocalMember({ options, roster, runner: this.#runner, client, store });
+    this.cluster = new Membership({ options, roster, store, peers: this.peers, report });
+    this.#setEndpoints();
+    roster.onChange(() => {
+      this.#setEndpoints();
+      this.#wake();
+    });
+  }
+
+  async listen(): Promise<void> {
+    this.#listener = await this.#options.port.serve(
+      this.tunnels.services((socket, pin) => this.peers.accept(socket, pin)),
+    );
+  }
+
+  /** Starts the tasks, once `prepare` has succeeded. */
+  run(prepare: (signal: Signal) => Promise<void> = async () => undefined): void {
+    const { env, folder } = this.#options;
+    const quorum = new QuorumWatch(env, join(folder, 'peers.json'));
+    this.#keep('exchange status with Raft peers', async () => {
+      await this.peers.refresh();
+      return this.#pause();
+    });
+    this.#keep('start Raft storage', async (signal) => {
+      await prepare(signal);
+      this.#keep('run etcd', () => this.#tend(quorum));
+      this.#keep('change the Raft membership', (ending) => this.#lead(ending));
+      this.#keep('record this node in the Raft configuration', () => this.#describe());
+      this.#keep('look for Raft peers', (ending) => this.#search(ending));
+      this.#keep('keep the sockets of etcd', () =>
+        touchSockets(this.#sockets, new Date(env.clock.now())).then(() => TOUCH_MS),
+      );
+      return 'done';
+    });
+  }
+
+  isVoter(): boolean {
+    const { self } = this.roster;
+    return self !== undefined && keepsVote(self);
+  }
+
+  setActive(active: boolean): void {
+    this.#active = active;
+    this.#wake();
+  }
+
+  noRoom(need: Need): string | undefined {
+    const { roster, peers } = this;
+    const { reports } = peers;
+    const voters = roster.registry.nodes.filter(votes);
+    return noRoomAmong(
+      voters.map(({ id, pin }) => ({ id, room: pin === roster.pin ? this.#room : reports.get(pin)?.room })),
+      need,
+    );
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    this.#active = false;
+    await this.#scope.end();
+    // An election takes the place of a hand-over that fails.
+    await this.#handOver().catch(() => undefined);
+    this.client.close();
+    await this.local.stop();
+    this.roster.trustOnly(new Set());
+    this.tunnels.close();
+    await this.#listener?.close();
+    await this.#runner.close();
+    // The other nodes pass the registry on again if the disk is full.
+    await this.roster.save().catch(() => undefined);
+  }
+
+  async #handOver(): Promise<void> {
+    if (!leads(await this.local.status())) return;
+    await this.peers.refresh();
+    const next = successor({ ...this.#seen(), registry: this.roster.registry })?.member;
+    if (next !== undefined)
+      await this.client.moveLeader(this.#options.self.id, next.id, { timeoutMs: MOVE_LEADER_MS_MAX });
+  }
+
+  async #tend(quorum: QuorumWatch): Promise<number | 'done'> {
+    const { env, folder } = this.#options;
+    const { roster, peers, local } = this;
+    if (roster.self === undefined) {
+      env.log.write('warn', 'this node has been removed from the Raft cluster');
+      await local.stop();
+      await roster.save();
+      await env.timers.sleep(REMOVED_AFTER_MS, this.#scope.signal);
+      this.#removal.resolve();
+      return 'done';
+    }
+    const room = await roomIn(folder);
+    if (room !== 'enough' && this.#room === 'enough')
+      env.log.write('warn', 'the disk of Raft storage is nearly full', { path: folder });
+    this.#room = room;
+    const reports = [await this.#report(), ...peers.reports.values()];
+    quorum.observe(
+      reports.some(({ hasLeader }) => hasLeader),
+      roster.registry,
+      peers.live,
+    );
+    await this.tunnels.converge();
+    await local.converge(this.#status);
+    await roster.save();
+    return this.#pause();
+  }
+
+  async #lead(signal: Signal): Promise<number> {
+    const { env, self } = this.#options;
+    if (!leads(this.#status)) return this.#pause();
+    const parts = { client: this.client, store: this.store, log: env.log, endpoint: self.id };
+    if (!(await reconcile(parts, this.#seen(), signal))) return this.#pause();
+    await this.#report();
+    return 0;
+  }
+
+  async #describe(): Promise<'done'> {
+    const { self, etcd } = this.#options;
+    await this.store.update((registry) =>
+      described(registry, this.roster.pin, { ...self, etcdVersion: etcd.version }),
+    );
+    return 'done';
+  }
+
+  /** Nodes that moved find those that did not. This is for when all of them have moved. */
+  async #search(signal: Signal): Promise<number> {
+    const { env, seeds } = this.#options;
+    await env.timers.sleep(CALM_MS, signal);
+    if (
+      seeds !== undefined &&
+      !hasLeader(this.#status) &&
+      this.peers.reports.size < this.roster.peers.length
+    ) {
+      await orAborted(
+        seeds(AbortSignal.timeout(SEARCH_MS)).then((hosts) => this.peers.search(hosts)),
+        signal,
+      );
+    }
+    return SEARCH_MS;
+  }
+
+  async #report(): Promise<Report> {
+    const status = await this.local.status();
+    const before = this.#status;
+    this.#status = status;
+    if (leads(status) && !leads(before)) this.#wake();
+    const raft = status && { term: status.raftTerm, appliedIndex: status.raftAppliedIndex };
+    return {
+      active: this.#active,
+      room: this.#room,
+      raft,
+      hasLeader: hasLeader(status),
+      recovery: this.recovery,
+    };
+  }
+
+  #seen(): Omit<View, 'registry' | 'members'> {
+    const self = this.roster.pin;
+    const reports = [...this.peers.reports];
+    const applied = new Map(
+      reports.flatMap(([pin, { raft }]) => (raft ? [[pin, raft.appliedIndex] as const] : [])),
+    );
+    applied.set(self, this.#status?.raftAppliedIndex ?? 0);
+    const active = this.#active ? self : reports.find(([, report]) => report.active)?.[0];
+    return { self, live: this.peers.recentlyLive, applied, active };
+  }
+
+  #setEndpoints(): void {
+    const { roster, tunnels } = this;
+    const local = {
+      name: this.#options.self.id,
+      local: true,
+      open: () => connectTo(join(this.#sockets, SOCKETS.client)),
+    };
+    const remote = roster.peers
+      .filter(({ member }) => member !== undefined)
+      // A node that joins again keeps its endpoint, and has another pin.
+      .map(({ id }) => ({
+        name: id,
+        open: () => tunnels.open(roster.peers.find((node) => node.id === id)?.pin ?? '', 'client'),
+      }));
+    const hasMember = roster.self?.member !== undefined || roster.registry.version === 0;
+    this.client.setEndpoints(hasMember ? [local, ...remote] : remote);
+  }
+
+  #pause(): number {
+    const isStarting =
+      this.roster.self?.member !== undefined && this.#status === undefined && this.local.isStarting;
+    return isStarting || !isSettled(this.roster.registry, this.peers.live) ? BUSY_MS : CALM_MS;
+  }
+
+  #wake(): void {
+    this.#change.resolve();
+    this.#change = Promise.withResolvers();
+  }
+
+  /** Repeats `task` after the pause that it returns. Failures of etcd are expected without a quorum, which is logged once. */
+  #keep(what: string, task: (signal: Signal) => Promise<number | 'done'>): void {
+    const { log, timers } = this.#options.env;
+    const loop = async (signal: Signal) => {
+      let logged: string | undefined;
+      while (!signal.aborted) {
+        const changed = this.#change.promise;
+        const pauseMs = await task(signal).catch((error: unknown) => {
+          const reason = messageOf(error);
+          if (!signal.aborted && reason !== logged)
+            log.write(error instanceof EtcdProblem ? 'debug' : 'error', `cannot ${what}`, { reason });
+          logged = reason;
+          return error instanceof EtcdProblem ? BUSY_MS : CALM_MS;
+        });
+        if (pauseMs === 'done') return;
+        const pause = createScope(signal);
+        await Promise.race([timers.sleep(pauseMs, pause.signal), changed]).finally(() => pause.end());
+      }
+    };
+    this.#scope.run(loop, (error) => log.write('error', `cannot ${what}`, { reason: messageOf(error) }));
+  }
+}
+
+function hasLeader(status: EtcdStatus | undefined): boolean {
+  return status !== undefined && status.leader !== '0';
+}
+
+function leads(status: EtcdStatus | undefined): boolean {
+  return status !== undefined && status.leader === status.header?.memberId;
+}
