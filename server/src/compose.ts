@@ -23,7 +23,14 @@ export { DATABASE_FOLDER } from './storage/open-storage.ts';
 
 export type VaultEdges = Pick<
   VaultDeps,
-  'network' | 'unwrapAtPrimary' | 'prober' | 'outside' | 'openAuditDevice' | 'openLocalRecord' | 'backupEdge'
+  | 'seals'
+  | 'network'
+  | 'unwrapAtPrimary'
+  | 'prober'
+  | 'outside'
+  | 'openAuditDevice'
+  | 'openLocalRecord'
+  | 'backupEdge'
 >;
 
 export type OpenVault = {

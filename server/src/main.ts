@@ -14,6 +14,7 @@ import { configurationBanner, STARTED_LINE } from './banner.ts';
 import { type Environment, withOwnNames } from './config/assemble.ts';
 import { loadConfig } from './config/load.ts';
 import { ConfigError } from './config/place.ts';
+import { sealFacts } from './config/seal-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { nodeCrypto } from './crypto/node-crypto.ts';
 import { type DevCertificates, makeDevCertificates } from './dev/dev-certificates.ts';
@@ -189,6 +190,7 @@ function bannerFacts(server: RunningServer, facts: Release): ReadonlyMap<string,
   banner.set('log level', config.log.level);
   banner.set('mlock', 'supported: false, enabled: false');
   banner.set('recovery mode', 'false');
+  for (const [label, value] of sealFacts(config.seals)) banner.set(label, value);
   const { storage } = config;
   const available = storage.type === 'raft' || storage.type.endsWith('_ha');
   banner.set('storage', available ? `${storage.type} (HA available)` : storage.type);

@@ -30,6 +30,7 @@ import { reportRuntime } from './process/runtime-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
+import { Seals } from './seal/seals.ts';
 import { openThreadPrograms } from './threads/programs.ts';
 
 export type RunningServer = {
@@ -80,6 +81,7 @@ export async function startServer(options: {
   if (lowLimit !== undefined) log.write('warn', lowLimit);
   const pool = new ConnectionPool(shares.connections, log.named('http'), clock);
   const listeners: Listener[] = [];
+  const seals = new Seals(config.seals, log.named('seal'));
   let open: OpenVault | undefined;
   let forwarded: ClusterListener | undefined;
   let registration: Registration | undefined;
@@ -90,6 +92,7 @@ export async function startServer(options: {
     front.closeConnections();
     await Promise.all(listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)));
     await open?.close();
+    seals.close();
     // Last: until another node is active, standbys are told that their requests did nothing here.
     await forwarded?.close();
     await deregistered;
@@ -124,7 +127,7 @@ export async function startServer(options: {
       log,
       registry,
       release: options.release,
-      edges,
+      edges: { ...edges, seals: () => seals.current() },
       storageFailed: options.storageFailed,
       waiting: () => gate.open(),
     });
@@ -154,6 +157,8 @@ export async function startServer(options: {
         log.setLevel(next.log.level);
         if (next.registration !== undefined) registration?.reload(next.registration);
         config = { ...config, ...reloadable(next) };
+        seals.reload(next.seals);
+        void vault.core.seal.checkNow();
       }
       for (const file of files) file.reopen();
       await vault.core.audit.reload();

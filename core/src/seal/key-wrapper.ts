@@ -8,6 +8,12 @@ export type WrappedKey = {
   readonly ciphertext: Bytes;
 };
 
+/**
+ * By default a wrapper also decrypts with an earlier key of its service, which the wrapped value names. A value from another
+ * node, such as a join challenge, must not choose the key.
+ */
+export type KeyScope = 'any-key' | 'configured-key';
+
 export interface KeyWrapper {
   /** The label of the `seal` stanza, such as "awskms". */
   readonly type: string;
@@ -20,7 +26,7 @@ export interface KeyWrapper {
   /** Encrypts at most 128 bytes with the current version of the configured key. Rejects with SealError. */
   wrap(plaintext: Bytes, signal: Signal): Promise<WrappedKey>;
   /** Rejects with SealError. Wipe the result after use. */
-  unwrap(wrapped: WrappedKey, signal: Signal): Promise<Bytes>;
+  unwrap(wrapped: WrappedKey, signal: Signal, scope?: KeyScope): Promise<Bytes>;
 }
 
 /** The auto seals of a node as they are configured now. Without any, the node has a Shamir seal. */

@@ -8,11 +8,12 @@ import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address
 import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
-import { type Findings, type Place, type Placed, placeText } from './place.ts';
+import { type Findings, type Placed, placeText } from './place.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
 import { registrationOf } from './registration-stanza.ts';
 import { REPLICATION_DEFAULTS, withFence } from './replication-stanza.ts';
 import { sanitizedState } from './sanitized.ts';
+import { sealsOf } from './seal-stanza.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
 import { type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
 import type { StorageConfig, StorageStanza } from './storage-stanza.ts';
@@ -55,8 +56,7 @@ export function assemble(
   const defaultLeaseTtlMs = settings.defaultLeaseTtlMs?.value || LEASE_TTL_MS;
   const maxLeaseTtlMs = settings.maxLeaseTtlMs?.value || LEASE_TTL_MS;
   if (defaultLeaseTtlMs > maxLeaseTtlMs) {
-    report(
-      findings,
+    findings.problemAt(
       settings.defaultLeaseTtlMs?.place ?? settings.maxLeaseTtlMs?.place,
       `"default_lease_ttl" (${defaultLeaseTtlMs / 1000}s) is longer than "max_lease_ttl" (${maxLeaseTtlMs / 1000}s)`,
     );
@@ -70,6 +70,7 @@ export function assemble(
   const log = logOf(settings, environment, findings);
   const lockoutDisabled = booleanFrom('VAULT_DISABLE_USER_LOCKOUT', environment, findings);
   const ui = booleanFrom('VAULT_UI', environment, findings) ?? settings.ui?.value ?? false;
+  const seals = sealsOf(settings.seals ?? [], settings.multiseal?.value ?? false, environment, findings);
   checkVariables(environment, findings);
   findings.stopOnProblems();
   if (storage === undefined) throw new Error('a storage stanza without findings gave no storage');
@@ -77,6 +78,7 @@ export function assemble(
     sources,
     storage,
     listeners: settings.listeners,
+    seals,
     ...addresses,
     clusterName: settings.clusterName?.value || undefined,
     ui,
@@ -111,18 +113,10 @@ const UNOBEYED_SWITCHES: Readonly<Record<string, string>> = {
 const NEEDLESS_VARIABLES = ['VAULT_LICENSE', 'VAULT_LICENSE_PATH', 'OPTOUT_LICENSE_REPORTING'];
 
 function checkVariables(environment: Environment, findings: Findings): void {
-  const seal = environment['VAULT_SEAL_TYPE']?.trim() ?? '';
-  if (seal !== '' && seal.toLowerCase() !== 'shamir')
-    findings.restriction(undefined, `VAULT_SEAL_TYPE "${seal}" is not supported: only "shamir" is`);
   for (const name of NEEDLESS_VARIABLES) if (environment[name]) findings.needless(name);
   for (const [name, why] of Object.entries(UNOBEYED_SWITCHES)) {
     if (parseBool(environment[name] ?? '')) findings.restriction(undefined, `${name} has no effect: ${why}`);
   }
-}
-
-function report(findings: Findings, place: Place | undefined, message: string): void {
-  if (place === undefined) findings.outsideProblem(message);
-  else findings.problem(place, message);
 }
 
 /** No two listeners can have one address; the system's own message would name none of them. */
@@ -215,8 +209,7 @@ function addressesOf(
     const url = parseAddress(bare ? `https://${text}` : text);
     if (url === undefined) {
       const what = variable ?? `"${setting}"`;
-      report(
-        findings,
+      findings.problemAt(
         variable === undefined ? placed?.place : undefined,
         `${what} must be a URL such as "https://vault.example.com:8200", not "${text}"`,
       );

@@ -33,6 +33,7 @@ test('every setting without a value has its default', () => {
   assert.deepEqual(config, {
     sources: ['c.hcl'],
     storage: { kind: 'memory', type: 'inmem' },
+    seals: { seals: [], multiseal: false, rewrapSafety: true, strictRecovery: false },
     apiAddr: '',
     clusterAddr: '',
     clusterName: undefined,
@@ -643,7 +644,7 @@ test('a restriction that cannot be obeyed is told from a setting that restricts 
   assert.equal(withLine('unsafe_allow_api_audit_creation = false').unobeyed?.length, 1);
   assert.equal(withLine('unsafe_allow_api_audit_creation = true').unobeyed, undefined);
   assert.equal(
-    read(BASE, { VAULT_SEAL_TYPE: 'awskms', VAULT_DISABLE_PUBLIC_ACME: 'true' }).unobeyed?.length,
+    read(BASE, { VAULT_SEAL_TYPE: 'ocikms', VAULT_DISABLE_PUBLIC_ACME: 'true' }).unobeyed?.length,
     2,
   );
   assert.equal(

@@ -86,10 +86,7 @@ test('a mistake at the top of the file is reported with its place and a hint', (
       'enable_unauthenticated_access = ["rekei"]',
       '1:1: "enable_unauthenticated_access": unknown group "rekei"; did you mean "rekey"?',
     ],
-    [
-      'seal "awskms" {}',
-      '1:1: seal type "awskms" is not supported: only "shamir" is, which needs no seal block',
-    ],
+    ['seal "tranzit" {}', '1:1: seal type "tranzit" is unknown; did you mean "transit"?'],
     [
       'ha_storage "consul" {}',
       `1:1: "ha_storage" is not supported: one storage holds the data and elects the active node; ${WAY_TO_RAFT}`,

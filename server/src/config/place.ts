@@ -41,6 +41,11 @@ export class Findings {
     this.#problems.push({ place: undefined, text: message });
   }
 
+  problemAt(place: Place | undefined, message: string): void {
+    if (place === undefined) this.outsideProblem(message);
+    else this.problem(place, message);
+  }
+
   warning(place: Place, message: string): void {
     this.#warnings.push(`${placeText(place)}: ${message}`);
   }

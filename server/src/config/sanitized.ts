@@ -1,5 +1,6 @@
 /** The configuration as `sys/config/state/sanitized` shows it: Vault's member names, nothing secret. */
 import { hostPortText } from './address.ts';
+import type { SealsConfig } from './seal-stanza.ts';
 import type { ServerConfig } from './server-config.ts';
 import type { CollectorConfig } from './telemetry-stanza.ts';
 
@@ -35,7 +36,8 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
     plugin_directory: '',
     raw_storage_endpoint: config.rawStorageEndpoint,
     ...(config.strictParsing && { strict_parsing: true }),
-    seals: [{ disabled: false, type: 'shamir' }],
+    ...(config.seals.multiseal && { enable_multiseal: true }),
+    seals: sanitizedSeals(config.seals),
     ...(config.registration && { service_registration: { type: config.registration.type } }),
     storage: {
       cluster_addr: config.clusterAddr,
@@ -60,5 +62,13 @@ function collectorFields(collector: CollectorConfig): readonly (readonly [string
   return [
     ['dogstatsd_addr', text],
     ['dogstatsd_tags', collector.tags],
+  ];
+}
+
+function sanitizedSeals({ seals }: SealsConfig): readonly object[] {
+  const shamir = seals.every(({ disabled }) => disabled) ? [{ disabled: false, type: 'shamir' }] : [];
+  return [
+    ...seals.map(({ disabled, name, priority, type }) => ({ disabled, name, priority, type })),
+    ...shamir,
   ];
 }

@@ -5,6 +5,7 @@ import type { LogFormat } from '../process/log-line.ts';
 import type { ListenerConfig } from './listener-stanza.ts';
 import type { RegistrationConfig } from './registration-stanza.ts';
 import type { ReplicationConfig } from './replication-stanza.ts';
+import type { SealsConfig } from './seal-stanza.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 import type { TelemetryConfig } from './telemetry-stanza.ts';
 
@@ -23,6 +24,7 @@ export type ServerConfig = {
   readonly sources: readonly string[];
   readonly storage: StorageConfig;
   readonly listeners: readonly ListenerConfig[];
+  readonly seals: SealsConfig;
   /** `https://host:8200`, '' when none was given or could be found. */
   readonly apiAddr: string;
   /** `https://host:8201`, '' when none. */

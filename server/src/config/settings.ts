@@ -1,10 +1,9 @@
 /** What one configuration file sets, and how several files merge (Vault's rules). */
 
-import { messageOf, parseBool } from '@holdfast/api/values';
+import { messageOf } from '@holdfast/api/values';
 import type { LockoutStanzas } from '@holdfast/core/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { HclObject } from '@holdfast/core/base/hcl/ast';
-import { member } from '@holdfast/core/base/hcl/blocks';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import type { WriteLeaseSettings } from '@holdfast/core/replication/dr/safety/settings';
 import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
@@ -16,6 +15,7 @@ import type { Findings, Placed } from './place.ts';
 import { type RegistrationStanza, readRegistration } from './registration-stanza.ts';
 import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
 import { readFence } from './safety-settings.ts';
+import { readSeals, type SealStanza } from './seal-stanza.ts';
 import { readStorage, type StorageStanza, WAY_TO_RAFT } from './storage-stanza.ts';
 import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
 
@@ -26,6 +26,8 @@ export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-opera
 export type Settings = {
   readonly storage?: StorageStanza | undefined;
   readonly listeners: readonly ListenerConfig[];
+  readonly seals?: readonly SealStanza[] | undefined;
+  readonly multiseal?: Placed<boolean> | undefined;
   readonly apiAddr?: Placed<string> | undefined;
   readonly clusterAddr?: Placed<string> | undefined;
   readonly clusterName?: Placed<string> | undefined;
@@ -66,7 +68,7 @@ const IGNORED: Readonly<Record<string, string>> = {
   disable_cache: NOTHING_TO_CACHE,
   disable_indexing: FIXED,
   disable_printable_check: 'paths with unprintable characters are always refused',
-  disable_sealwrap: 'there is no seal wrapping',
+  disable_sealwrap: 'the seal wraps only the root key',
   administrative_namespace_path: 'there are no namespaces below root',
   observations: 'use the audit log instead',
   disable_standby_reads: 'standby nodes do not serve reads',
@@ -88,9 +90,8 @@ const IGNORED: Readonly<Record<string, string>> = {
   log_requests_level: 'completed requests are in the audit log',
   cluster_cipher_suites: 'the cluster port speaks TLS 1.3 only',
   experiments: 'there are none',
-  entropy: 'entropy comes from the operating system',
-  kms_library: 'only the shamir seal is supported',
-  enable_multiseal: 'only the shamir seal is supported',
+  entropy: 'entropy comes from the operating system, not from the seal',
+  kms_library: 'there are no managed keys',
   request_limiter: 'limits of connections and requests are always on',
   allow_audit_log_prefixing: FIXED,
   enable_post_unseal_trace: FIXED,
@@ -128,6 +129,8 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
       .blocks('listener', 1)
       .map((block) => readListener(block, file, findings))
       .filter((listener) => listener !== undefined),
+    seals: readSeals(reader),
+    multiseal: reader.bool('enable_multiseal'),
     apiAddr: filled(reader.string('api_addr'), findings),
     clusterAddr: filled(reader.string('cluster_addr'), findings),
     clusterName: reader.string('cluster_name'),
@@ -156,7 +159,6 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     fence: optional(reader.block('fence'), readFence),
     userLockout: readLockouts(reader, findings),
   };
-  readSeals(reader, findings);
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
   for (const name of NEEDLESS) reader.needless(name);
   const apiAudit = 'unsafe_allow_api_audit_creation';
@@ -175,7 +177,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
   return settings;
 }
 
-/** `later` wins, with Vault's exceptions: listeners add up, switches that are on stay on, TTLs take the longer. */
+/** `later` wins, with Vault's exceptions: listeners and seals add up, switches that are on stay on, TTLs take the longer. */
 export function mergeSettings(earlier: Settings, later: Settings): Settings {
   const merged = { ...earlier };
   for (const [name, value] of Object.entries(later)) {
@@ -184,6 +186,8 @@ export function mergeSettings(earlier: Settings, later: Settings): Settings {
   return {
     ...merged,
     listeners: [...earlier.listeners, ...later.listeners],
+    seals: [...(earlier.seals ?? []), ...(later.seals ?? [])],
+    multiseal: either(earlier.multiseal, later.multiseal),
     ui: either(earlier.ui, later.ui),
     strictParsing: either(earlier.strictParsing, later.strictParsing),
     rawStorageEndpoint: either(earlier.rawStorageEndpoint, later.rawStorageEndpoint),
@@ -205,32 +209,6 @@ function readStorages(reader: BlockReader, findings: Findings): StorageStanza | 
   const [first, second] = all;
   if (second !== undefined) findings.problem(second.block.place, 'only one storage block is permitted');
   return first && readStorage(first.name, first.block, reader.file, findings);
-}
-
-function readSeals(reader: BlockReader, findings: Findings): void {
-  for (const name of ['seal', 'hsm']) {
-    for (const block of reader.blocks(name, 1)) {
-      const type = (block.labels[0] ?? '').toLowerCase();
-      const disabled = member(block.body, 'disabled')?.value;
-      if (
-        disabled !== undefined &&
-        disabled.kind !== 'list' &&
-        disabled.kind !== 'object' &&
-        isTrue(disabled)
-      ) {
-        findings.warning(block.place, `${name} "${type}" has no effect: it is disabled`);
-      } else if (type !== 'shamir') {
-        findings.problem(
-          block.place,
-          `${name} type "${type}" is not supported: only "shamir" is, which needs no seal block`,
-        );
-      }
-    }
-  }
-}
-
-function isTrue({ value }: { readonly value: string | number | boolean }): boolean {
-  return parseBool(String(value)) === true;
 }
 
 function readGroups(reader: BlockReader, findings: Findings): Placed<readonly string[]> | undefined {

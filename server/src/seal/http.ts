@@ -1,0 +1,53 @@
+/** JSON calls to key services. */
+import { messageOf } from '@holdfast/api/values';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { HttpReply } from '@holdfast/core/base/outside';
+import { SealError, type SealErrorKind } from '@holdfast/core/seal/key-wrapper';
+import { askConfigured, fieldOf, jsonObjectOf, type Question } from '../outside/configured.ts';
+
+export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {
+  /** Empty when the body is not a JSON object. */
+  readonly json: Readonly<Record<string, unknown>>;
+};
+
+/** Throws SealError when there is no response. */
+export async function postJson(
+  question: Omit<Question, 'method' | 'body'>,
+  body: object,
+  signal: AbortSignal,
+): Promise<JsonReply> {
+  const headers = { ...question.headers, 'content-type': 'application/json' };
+  const reply = await askConfigured(
+    { ...question, method: 'POST', headers, body: JSON.stringify(body) },
+    signal,
+  ).catch((error: unknown) => {
+    throw new SealError('unreachable', messageOf(error));
+  });
+  return { status: reply.status, headers: reply.headers, json: jsonObjectOf(reply.body) };
+}
+
+/** Throws SealError when a successful response lacks the field: something else than the key service has answered. */
+export function requiredText(reply: JsonReply, ...path: readonly string[]): string {
+  const value = fieldOf(reply.json, ...path);
+  if (typeof value === 'string') return value;
+  throw new SealError(
+    'unreachable',
+    `the response has no "${path.join('.')}": check the address of the seal`,
+  );
+}
+
+/** Takes both alphabets. The result has its own memory, so wiping it leaves no copy in Node's buffer pool. */
+export function fromBase64(text: string): Bytes {
+  const bytes = Buffer.alloc(Buffer.byteLength(text, 'base64'));
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.write(text, 'base64'));
+}
+
+export function toBase64(bytes: Bytes, alphabet: 'base64' | 'base64url' = 'base64'): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(alphabet);
+}
+
+/** What a status means when the service gives no more specific code. */
+export function kindOfStatus(status: number): SealErrorKind {
+  if (status === 401 || status === 403) return 'denied';
+  return status === 400 || status === 404 || status === 409 ? 'key-unusable' : 'unreachable';
+}

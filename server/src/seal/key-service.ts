@@ -1,0 +1,32 @@
+/** What each type of seal implements. `Seals` adds the name, the deadline and the loading. */
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/seal/key-wrapper';
+
+export interface KeyService {
+  wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey>;
+  unwrap(wrapped: WrappedKey, signal: AbortSignal, scope: KeyScope): Promise<Bytes>;
+  /** Ends its background work. Calls that are under way finish. */
+  close?(): void;
+}
+
+/**
+ * Decrypts with the configured key, and failing that with the `earlier` one that the stored value names. The configured key
+ * goes first because it may be a copy of the other, restored under a new name.
+ */
+export async function decryptWithEither<Key>(
+  keys: { readonly configured: Key; readonly earlier: Key | undefined },
+  scope: KeyScope,
+  decrypt: (key: Key) => Promise<Bytes>,
+): Promise<Bytes> {
+  try {
+    return await decrypt(keys.configured);
+  } catch (error) {
+    const isRefusal = error instanceof SealError && error.kind !== 'unreachable';
+    if (!isRefusal || keys.earlier === undefined || scope === 'configured-key') throw error;
+    return decrypt(keys.earlier).catch((second: unknown) => {
+      if (!(second instanceof SealError)) throw second;
+      const message = `the value was wrapped with another key than the configured one: ${second.message}`;
+      throw new SealError(second.kind === 'unreachable' ? second.kind : error.kind, message);
+    });
+  }
+}

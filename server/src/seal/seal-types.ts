@@ -1,0 +1,26 @@
+/** Every type of auto seal. Its `settings.ts` is loaded at each start, and its `client.ts` only when it is configured. */
+import type { Log } from '@holdfast/core/base/env';
+import type { SealSetting, SealValues } from '../config/seal-values.ts';
+import type { KeyService } from './key-service.ts';
+import { STATIC } from './static/settings.ts';
+import { TRANSIT } from './transit/settings.ts';
+
+/** Credentials stay inside `open`, so nothing that prints a configuration can show them. */
+export type ServiceConfig = {
+  /** For the start banner, under Vault's labels. */
+  readonly facts: Readonly<Record<string, string | undefined>>;
+  open(log: Log): Promise<KeyService>;
+};
+
+export type SealType<Name extends string = string> = {
+  readonly settings: Readonly<Record<Name, SealSetting>>;
+  /** Settings without effect, and why. */
+  readonly ignored?: Readonly<Record<string, string>>;
+  /** The result is not used once `values` has a problem. */
+  read(values: SealValues<Name>): ServiceConfig;
+};
+
+export const SEAL_TYPES: ReadonlyMap<string, SealType> = new Map<string, SealType>([
+  ['static', STATIC],
+  ['transit', TRANSIT],
+]);

@@ -1,0 +1,50 @@
+/** AES-256-GCM with a key from the configuration. The ciphertext is nonce, encrypted value and tag. */
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { SealError } from '@holdfast/core/seal/key-wrapper';
+import type { KeyService } from '../key-service.ts';
+import type { StaticKey } from './settings.ts';
+
+/** Random nonces are safe for 2^32 messages per key (NIST SP 800-38D), far more than a seal ever wraps. */
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+
+export function staticKeys(current: StaticKey, previous: StaticKey | undefined): KeyService {
+  const keys = previous === undefined ? [current] : [current, previous];
+  return {
+    async wrap(plaintext) {
+      const nonce = randomBytes(NONCE_BYTES);
+      const cipher = createCipheriv('aes-256-gcm', current.key, nonce);
+      const parts = [nonce, cipher.update(plaintext), cipher.final(), cipher.getAuthTag()];
+      return { keyId: current.id, ciphertext: new Uint8Array(Buffer.concat(parts)) };
+    },
+    async unwrap({ keyId, ciphertext }) {
+      const key = keys.find(({ id }) => id === keyId)?.key;
+      if (key === undefined) {
+        throw new SealError(
+          'wrong-key',
+          `the value was wrapped with the static key "${keyId}", which is not configured: set it as previous_key and previous_key_id`,
+        );
+      }
+      const plaintext = decrypt(key, ciphertext);
+      if (plaintext !== undefined) return plaintext;
+      throw new SealError(
+        'wrong-key',
+        `the static key "${keyId}" does not decrypt the value: it is not the key that had this ID before`,
+      );
+    },
+  };
+}
+
+function decrypt(key: Buffer, sealed: Bytes): Bytes | undefined {
+  try {
+    const nonce = sealed.subarray(0, NONCE_BYTES);
+    const cipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
+    cipher.setAuthTag(sealed.subarray(-TAG_BYTES));
+    const plaintext = cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
+    cipher.final();
+    return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,81 @@
+/** Requests to the server that has the transit engine. */
+import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import {
+  type ConnectionOptions,
+  checkServerIdentity,
+  createSecureContext,
+  type SecureContext,
+} from 'node:tls';
+import { pastedText, withoutMark } from '@holdfast/api/text';
+import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { trusting, trustingMachine } from '../../outside/authorities.ts';
+import { quoted } from '../../outside/configured.ts';
+import { type JsonReply, postJson } from '../http.ts';
+import type { TransitConfig } from './settings.ts';
+
+/** A standby node redirects once. A leader change can add another. */
+const REDIRECTS_MAX = 3;
+
+export class TransitConnection {
+  readonly #config: TransitConfig;
+  #context: SecureContext | undefined;
+
+  constructor(config: TransitConfig) {
+    this.#config = config;
+  }
+
+  /** An agent may replace the token's file at any time. While that is missing or empty, the first token is used. */
+  async token(): Promise<string> {
+    const { token, tokenFile } = this.#config;
+    if (tokenFile === undefined) return token;
+    return pastedText(withoutMark(await readFile(tokenFile, 'utf8').catch(() => ''))) || token;
+  }
+
+  async post(path: string, body: object, signal: AbortSignal): Promise<JsonReply> {
+    const { address, namespace } = this.#config;
+    const token = await this.token();
+    const headers = {
+      // An agent with require_request_header refuses requests without it.
+      'x-vault-request': 'true',
+      ...(token !== '' && { 'x-vault-token': token }),
+      ...(namespace !== undefined && { 'x-vault-namespace': namespace }),
+    };
+    let socketPath = /^unix:\/\/(.+)$/.exec(address)?.[1];
+    const escaped = path.split('/').map(encodeURIComponent).join('/');
+    let url = new URL(`${socketPath === undefined ? address : 'http://localhost'}/v1/${escaped}`);
+    for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+      const tls = url.protocol === 'https:' ? await this.#tls() : undefined;
+      const reply = await postJson({ url, headers, tls, socketPath }, body, signal);
+      const { location } = reply.headers;
+      if (location === undefined || reply.status < 301 || reply.status > 308) return reply;
+      const next = URL.parse(location, url.href);
+      if (next === null || (next.protocol !== 'https:' && next.protocol !== url.protocol))
+        throw new SealError('unreachable', `${url.host} redirects to an address that is not https`);
+      if (next.origin !== url.origin) socketPath = undefined;
+      url = next;
+    }
+    throw new SealError('unreachable', `${address} redirects more than ${REDIRECTS_MAX} times`);
+  }
+
+  async #tls(): Promise<ConnectionOptions> {
+    const { ca, client, serverName, skipVerify } = this.#config.tls;
+    this.#context ??=
+      ca === undefined ? await trustingMachine(client) : createSecureContext({ ...trusting(ca), ...client });
+    return {
+      secureContext: this.#context,
+      rejectUnauthorized: !skipVerify,
+      ...(serverName !== undefined && {
+        // SNI cannot carry an IP address.
+        servername: isIP(serverName) === 0 ? serverName : '',
+        checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
+      }),
+    };
+  }
+}
+
+/** The messages of an error response, without the frame of Vault's error lists. */
+export function reasonOf({ json }: JsonReply): string {
+  const { errors } = json;
+  return quoted(Array.isArray(errors) ? errors.join('; ').replace(/\d+ errors? occurred:\s*\* /g, '') : '');
+}

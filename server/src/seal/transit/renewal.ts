@@ -1,0 +1,68 @@
+/** Keeps the token of a transit seal alive. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@holdfast/api/values';
+import type { Log } from '@holdfast/core/base/env';
+import { fieldOf } from '../../outside/configured.ts';
+import { reasonOf, type TransitConnection } from './connection.ts';
+
+const PAUSE_MS_MIN = 250;
+const PAUSE_MS_MAX = 3_600_000;
+const RETRY_MS_MAX = 30_000;
+
+type Outcome =
+  | { readonly kind: 'renewed'; readonly ttlMs: number }
+  | { readonly kind: 'not-renewable'; readonly reason: string }
+  | { readonly kind: 'failed'; readonly reason: string };
+
+/** Renews at a third of the TTL, which leaves two thirds for an outage. Ends with `signal`, and never rejects. */
+export async function renewToken(
+  connection: TransitConnection,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  let failures = 0;
+  let lastTtlMs = Number.POSITIVE_INFINITY;
+  let isCapped = false;
+  while (!signal.aborted) {
+    const outcome = await renewOnce(connection, signal);
+    if (signal.aborted) return;
+    if (outcome.kind === 'not-renewable') {
+      log.write('info', 'the transit token is not renewable', { reason: outcome.reason });
+      return;
+    }
+    let pauseMs: number;
+    if (outcome.kind === 'failed') {
+      if (failures === 0)
+        log.write('warn', 'could not renew the transit token; retrying', { error: outcome.reason });
+      pauseMs = Math.min(PAUSE_MS_MIN * 2 ** failures++, RETRY_MS_MAX, lastTtlMs / 6);
+    } else {
+      // TTLs are rounded to seconds.
+      if (!isCapped && Number.isFinite(lastTtlMs) && outcome.ttlMs < lastTtlMs - 1000) {
+        isCapped = true;
+        log.write('warn', 'the transit token is reaching its maximum TTL; replace it with a periodic token', {
+          expires_in_seconds: outcome.ttlMs / 1000,
+        });
+      }
+      failures = 0;
+      if (!isCapped) lastTtlMs = outcome.ttlMs;
+      pauseMs = Math.min(outcome.ttlMs / 3, PAUSE_MS_MAX);
+    }
+    await sleep(Math.max(pauseMs, PAUSE_MS_MIN), undefined, { signal, ref: false }).catch(() => undefined);
+  }
+}
+
+async function renewOnce(connection: TransitConnection, signal: AbortSignal): Promise<Outcome> {
+  try {
+    const reply = await connection.post('auth/token/renew-self', {}, signal);
+    // A root token, a batch token, or one that was created with renewable=false.
+    if (reply.status === 400) return { kind: 'not-renewable', reason: reasonOf(reply) };
+    const seconds = fieldOf(reply.json, 'auth', 'lease_duration');
+    if (typeof seconds !== 'number')
+      return { kind: 'failed', reason: `status ${reply.status}: ${reasonOf(reply)}` };
+    return seconds > 0
+      ? { kind: 'renewed', ttlMs: seconds * 1000 }
+      : { kind: 'not-renewable', reason: 'no TTL' };
+  } catch (error) {
+    return { kind: 'failed', reason: messageOf(error) };
+  }
+}
