@@ -84,6 +84,10 @@ function rows({ seal, leader, dr }: SealStatus): readonly (readonly [string, str
   const ha = leader.get('ha_enabled') === true;
   all.push(['HA Enabled', String(ha)]);
   if (ha && !sealed) all.push(...leaderRows(leader));
+  if (seal.get('recovery_strict') === true) all.push(['Strict Recovery Keys', 'true']);
+  if (seal.has('seal_reason')) all.push(['Seal Reason', textOf(seal.get('seal_reason'))]);
+  if (seal.get('unsealed_with_recovery_keys') === true)
+    all.push(['Unsealed With Recovery Keys', 'true: a restart needs them again, until a seal works']);
   const problem = textOf(seal.get('storage_problem'));
   if (problem !== '') all.push(['Storage Problem', problem]);
   return [...all, ...counterRows(seal, leader), ...standbyRows(dr), ...fenceRows(dr)];
@@ -175,6 +179,11 @@ function sealStruct({ seal, leader }: SealStatus): Struct {
     recovery_seal_type: filled(seal, 'recovery_seal_type'),
     storage_type: filled(seal, 'storage_type'),
     warnings: filled(seal, 'warnings'),
+    migration_done_at_epoch: filled(seal, 'migration_done_at_epoch'),
+    recovery_strict: filled(seal, 'recovery_strict'),
+    seal_state: filled(seal, 'seal_state'),
+    seal_reason: filled(seal, 'seal_reason'),
+    unsealed_with_recovery_keys: filled(seal, 'unsealed_with_recovery_keys'),
     ha_enabled: leader.get('ha_enabled') ?? false,
     is_self: filled(leader, 'is_self'),
     active_time: goRfc3339(textOf(leader.get('active_time')) || NEVER),

@@ -227,7 +227,8 @@ export class AutoSeal {
     const why = opener.status(entries, this.#deps.isSealed()).auto?.why?.reason;
     if (why !== undefined) return why === SEAL_TEXT.unsealing ? '' : why;
     if (memory.recovered) return SEAL_TEXT.recovered;
-    return plan.kind === 'refused' ? plan.reason : '';
+    if (plan.kind === 'refused') return plan.reason;
+    return entries && opener.settings().strictRecovery && !entries.config.strict ? SEAL_TEXT.notStrict : '';
   }
 
   #logProblem(reason: string): void {

@@ -33,6 +33,7 @@ describe('init under an auto seal', () => {
       'recovery_keys',
       'recovery_keys_base64',
       'root_token',
+      'recovery_strict',
     ]);
     assert.deepEqual([json['keys'], (json['recovery_keys'] as string[]).length], [[], 5]);
     assert.deepEqual(await site.status(...fields), ['awskms', false, true, 'shamir', 3, 5]);
@@ -230,6 +231,16 @@ describe('strict recovery keys', () => {
     await site.start(kms.wrapper());
     assert.match((await site.unseal({ recover: true })).errors, /strict and cannot decrypt/);
     assert.doesNotMatch(String(await site.status('seal_reason')), /-recover/);
+  });
+
+  test('cannot be had afterwards, but a stanza that asks for them forbids a recovery on this node', async () => {
+    const { site, kms } = await setUp();
+    site.seals = { ...site.seals, strictRecovery: true };
+    await site.pass(SEAL_RETRY_MS);
+    assert.equal(site.logged('were not created strict'), 1);
+    await site.write('sys/seal');
+    kms.state = 'unreachable';
+    assert.match((await site.unseal({ recover: true })).errors, /the seal stanza sets recovery_strict/);
   });
 
   test('are also chosen by the stanza, and refused under a Shamir seal', async () => {

@@ -13,6 +13,8 @@ export type CeremonyStatus = {
   readonly pgp_fingerprint: string;
   readonly otp: string;
   readonly otp_length: number;
+  /** The shares are recovery keys on this cluster. Absent under a Shamir seal. */
+  readonly recovery_seal?: true;
   /** How often enough shares came in this attempt, and one was wrong. Absent before the first time. */
   readonly failed_rounds?: number;
   /** How the attempt before ended, for those who watched it from elsewhere; not told while one runs. */
@@ -87,6 +89,8 @@ export type RekeyStatus = {
   readonly backup: boolean;
   readonly verification_required: boolean;
   readonly verification_nonce?: string;
+  /** As in `CeremonyStatus`. */
+  readonly recovery_seal?: true;
   readonly warnings?: readonly string[];
   /** The attempt before, when the node itself ended it; not told while one runs. */
   readonly last_attempt?: EndedAttempt;

@@ -65,6 +65,8 @@ export type InitResult = {
   /** Raw shares, or OpenPGP messages when PGP keys were given. Wipe after use. */
   readonly shares: readonly Bytes[];
   readonly rootToken: string;
+  /** The shares are strict recovery keys. */
+  readonly strict: boolean;
 };
 
 /** Shares that were generated and are not in use yet. */

@@ -17,6 +17,10 @@ import { makeShareSet } from './share-set.ts';
 /** `wrappedRootKey` is undefined under a Shamir seal. */
 export type FirstKeys = { readonly rootKey: Bytes; readonly wrappedRootKey: Bytes | undefined };
 
+/** Vault's command line does not say so, and its users expect otherwise. */
+const CAN_DECRYPT =
+  'a quorum of the recovery keys can decrypt the data without the key service: protect them like unseal keys';
+
 /** Leaves the barrier sealed. */
 export async function initialize(
   barrier: BarrierControl,
@@ -27,13 +31,9 @@ export async function initialize(
 ): Promise<InitResult> {
   const pgpKey = options.rootTokenPgpKey;
   if (pgpKey !== undefined) await checkPgpKey(env, pgpKey);
+  const strict = wrappedRootKey !== undefined && options.strict === true;
   const invalid = `invalid ${wrappedRootKey ? 'recovery' : 'seal'} configuration: `;
-  const set = await makeShareSet(
-    env,
-    wrappedRootKey && options.strict ? undefined : rootKey,
-    options,
-    invalid,
-  );
+  const set = await makeShareSet(env, strict ? undefined : rootKey, options, invalid);
   if (await barrier.initialized()) throw badRequest('Vault is already initialized');
   let rootToken = '';
   await barrier.initialize(rootKey, async (tx) => {
@@ -46,9 +46,11 @@ export async function initialize(
   barrier.seal();
   assert(rootToken !== '', 'init created no root token');
   const { shares, threshold } = options;
-  env.log.named('core').write('info', 'security barrier initialized', { shares, threshold });
+  const log = env.log.named('core');
+  log.write('info', 'security barrier initialized', { shares, threshold });
+  if (wrappedRootKey !== undefined && !strict) log.write('info', CAN_DECRYPT);
   if (pgpKey !== undefined) rootToken = toBase64(await env.crypto.pgpEncrypt(pgpKey, utf8(rootToken)));
-  return { shares: set.shares, rootToken };
+  return { shares: set.shares, rootToken, strict };
 }
 
 /** Refuses a bad key before anything is written. Afterwards the root token would be lost. */

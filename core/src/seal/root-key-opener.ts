@@ -132,6 +132,7 @@ export class RootKeyOpener {
     if (recover) {
       if (plan.kind === 'shamir') throw badRequest(SEAL_TEXT.nothingToRecover);
       if (strict) throw badRequest(SEAL_TEXT.ifLost(strict));
+      if (this.settings().strictRecovery) throw badRequest(SEAL_TEXT.strictStanza);
     } else if (plan.kind === 'refused') {
       throw new Refusal(400, [plan.reason, SEAL_TEXT.ifLost(strict)]);
     } else if (migrate) {
@@ -156,7 +157,10 @@ export class RootKeyOpener {
     if (plan.kind === 'auto' && !migrate && !recover) return this.unwrap(entries, signal);
     // A recovery must work while the configured seal does not.
     if (migrate && !recover) await this.#tryTarget(plan, signal);
-    const rootKey = quorum.rootKey?.slice() ?? (await this.unwrapAny(plan.copies, this.#verify, signal));
+    const mayDecrypt = entries.wrappedRootKey === undefined || !this.settings().strictRecovery;
+    const rootKey =
+      (mayDecrypt ? quorum.rootKey?.slice() : undefined) ??
+      (await this.unwrapAny(plan.copies, this.#verify, signal));
     if (plan.kind === 'shamir') return rootKey;
     // Only a check from now on can end the recovery.
     if (recover) this.#memory.checks.forget();

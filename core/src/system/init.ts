@@ -28,7 +28,7 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
     throw badRequest('recovery configuration must specify a positive number of shares');
   if (isAuto && pgpKeys.length > 0 && pgpKeys.length !== fields.recovery_shares)
     throw badRequest('incorrect number of PGP keys for recovery');
-  const { shares, rootToken } = await core.seal.initialize({
+  const { shares, rootToken, strict } = await core.seal.initialize({
     shares: isAuto ? fields.recovery_shares : fields.secret_shares,
     threshold: isAuto ? fields.recovery_threshold : fields.secret_threshold,
     pgpKeys,
@@ -40,7 +40,7 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
   const keys = isAuto
     ? { keys: [], keys_base64: [], recovery_keys: hex, recovery_keys_base64: base64 }
     : { keys: hex, keys_base64: base64 };
-  return { bare: { ...keys, root_token: rootToken } };
+  return { bare: { ...keys, root_token: rootToken, ...(isAuto && { recovery_strict: strict }) } };
 };
 
 /** Clients send zeros and empty lists for what they leave out. */

@@ -14,6 +14,7 @@ import { columns } from '../../output/table.ts';
 import { numberOf, type Struct, type TreeMap, textOf } from '../../output/tree.ts';
 import { wrap } from '../../output/wrap.ts';
 import { whyEnded } from './ended.ts';
+import { type KeyName, keyNameOf } from './key-name.ts';
 import { decodeLegacy, decodeModern, isLegacyPair, newOtp } from './operation-token.ts';
 import { pgpKey } from './pgp.ts';
 
@@ -57,10 +58,11 @@ export const generateRoot = command({
   help: `
 Usage: {program} operator generate-root [options] [KEY]
 
-  Generates a new root token from a quorum of key shares. To protect it in
-  transit, the token is encoded with a one-time password (OTP) or encrypted
-  with a PGP key. With -dr-token the command generates a DR operation token,
-  which can promote a DR secondary or demote a fenced primary.
+  Generates a new root token from a quorum of unseal keys, or of recovery keys
+  on a server with an auto seal. To protect it in transit, the token is encoded
+  with a one-time password (OTP) or encrypted with a PGP key. With -dr-token
+  the command generates a DR operation token, which can promote a DR secondary
+  or demote a fenced primary.
 
   Start an attempt. The server generates the OTP and shows it once:
 
@@ -185,13 +187,17 @@ async function provide(call: RootCall, argument: string): Promise<ExitCode> {
   }
   const asked = argument === '';
   const nonce = asked ? textOf(attempt.get('nonce')) : call.flags.nonce;
-  const key = asked ? await askForKey(call, nonce) : argument === '-' ? await keyOfStdin(call) : argument;
+  const key = asked
+    ? await askForKey(call, nonce, keyNameOf(attempt))
+    : argument === '-'
+      ? await keyOfStdin(call)
+      : argument;
   if (nonce === '') throw new Failure(1, 'Missing nonce value: specify it via the -nonce flag');
   const updated = client.json('PUT', `${pathOf(call)}/update`, { body: { key, nonce } });
-  return printAttempt(call, await orFail('Error posting unseal key', updated));
+  return printAttempt(call, await orFail(`Error posting ${keyNameOf(attempt).words}`, updated));
 }
 
-async function askForKey(call: RootCall, nonce: string): Promise<string> {
+async function askForKey(call: RootCall, nonce: string, name: KeyName): Promise<string> {
   if (call.nonInteractive) {
     const text =
       'Refusing to read from stdin with -non-interactive specified; specify nonce via the -nonce flag';
@@ -199,9 +205,9 @@ async function askForKey(call: RootCall, nonce: string): Promise<string> {
   }
   call.terminal.write(`Operation nonce: ${nonce}\n`);
   return askHidden(call.host, {
-    text: 'Unseal Key (will be hidden): ',
+    text: `${name.title} (will be hidden): `,
     to: 'stdout',
-    what: 'the unseal key',
+    what: `the ${name.words}`,
     instead: 'If you want to pipe the value, pass "-" as the argument to read from stdin.',
   });
 }

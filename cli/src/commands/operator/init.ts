@@ -2,7 +2,7 @@
 import { exactly } from '../../arguments.ts';
 import type { Client } from '../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../command.ts';
-import { orFail } from '../../failure.ts';
+import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { printTree } from '../../output/print.ts';
 import { type Struct, type TreeMap, textOf, textsOf } from '../../output/tree.ts';
@@ -31,6 +31,12 @@ Usage: {program} operator init [options]
 
       $ {program} operator init -key-shares=3 -key-threshold=2 \\
           -pgp-keys="alice.asc,bob.asc,carol.asc"
+
+  A server with an auto seal unseals itself, and the shares are recovery keys.
+  Unlike in Vault, a threshold of them can decrypt the data and its backups
+  without the key service. With -recovery-strict they cannot:
+
+      $ {program} operator init -recovery-shares=3 -recovery-threshold=2
 `,
   flags: flags({
     'key-shares': {
@@ -57,6 +63,11 @@ Usage: {program} operator init [options]
       kind: 'int',
       default: SHARES,
       usage: 'Number of recovery key shares of an auto-unsealed server.',
+    },
+    'recovery-strict': {
+      kind: 'bool',
+      usage:
+        'Generate recovery keys that cannot decrypt the data, as in Vault. Losing the key of the key service then loses the data and all backups.',
     },
     'recovery-threshold': {
       kind: 'int',
@@ -86,6 +97,8 @@ Usage: {program} operator init [options]
       client.forPreflight().json('GET', 'sys/seal-status'),
     );
     const recovery = seal.get('recovery_seal') === true;
+    if (call.flags['recovery-strict'] && !recovery)
+      throw new Failure(1, '-recovery-strict needs an auto seal, and this server has a Shamir seal');
     const request = {
       secret_shares: call.flags['key-shares'] || (recovery ? 0 : SHARES),
       secret_threshold: call.flags['key-threshold'] || (recovery ? 0 : THRESHOLD),
@@ -93,6 +106,7 @@ Usage: {program} operator init [options]
       recovery_shares: recovery ? call.flags['recovery-shares'] : 0,
       recovery_threshold: recovery ? call.flags['recovery-threshold'] : 0,
       recovery_pgp_keys: orNull(pgpKeys('recovery-pgp-keys', call.flags['recovery-pgp-keys'])),
+      ...(call.flags['recovery-strict'] && { recovery_strict: true }),
       root_token_pgp_key:
         call.flags['root-token-pgp-key'] === ''
           ? ''
@@ -147,7 +161,17 @@ function printKeys(call: BaseCall, counts: Counts, made: TreeMap): void {
     terminal.output(
       `\n${wrap(`Recovery key initialized with ${shares} key shares and a key threshold of ${threshold}. Please securely distribute the key shares printed above.`)}`,
     );
+    // Vault's answer lacks the field.
+    const strict = made.get('recovery_strict');
+    if (typeof strict === 'boolean') terminal.output(`\n${wrap(recoveryNotice(strict, threshold))}`);
+    if (strict === false) terminal.output(`\n    $ ${program} operator unseal -recover`);
   }
+}
+
+function recoveryNotice(strict: boolean, threshold: number): string {
+  return strict
+    ? 'These recovery keys are strict: they authorize operations, and cannot decrypt the data. If the key of the key service is lost, the data and all its backups are lost.'
+    : `Unlike in Vault, any ${threshold} of these recovery keys can decrypt the data and its backups without the key service, so protect them like unseal keys. Destroying the key of the key service does not destroy the data. If the key service is lost, unseal with:`;
 }
 
 /** Base64 where the server gives it, else hex. */
@@ -170,6 +194,7 @@ function machineForm(counts: Counts, made: TreeMap): Struct {
     recovery_keys_shares: counts.recovery_shares,
     recovery_keys_threshold: counts.recovery_threshold,
     root_token: textOf(made.get('root_token')),
+    recovery_strict: made.get('recovery_strict'),
   };
 }
 

@@ -15,6 +15,7 @@ import { table } from '../../output/table.ts';
 import { numberOf, type Struct, type TreeMap, textOf, textsOf } from '../../output/tree.ts';
 import { wrap } from '../../output/wrap.ts';
 import { whyEnded } from './ended.ts';
+import { type KeyName, keyNameOf, RECOVERY_KEY } from './key-name.ts';
 import { pgpKeys } from './pgp.ts';
 
 const rekeyFlags = flags({
@@ -74,6 +75,11 @@ Usage: {program} operator rekey [options] [KEY]
 
       $ {program} operator rekey -init -key-shares=2 -key-threshold=2 \\
           -pgp-keys="alice.asc,bob.asc" -backup
+
+  On a server with an auto seal, replace the recovery keys:
+
+      $ {program} operator rekey -target=recovery -init
+      $ {program} operator rekey -target=recovery
 `,
   flags: rekeyFlags,
   flagsTitle: 'Common Options',
@@ -148,6 +154,14 @@ function pathsOf(call: RekeyCall): { readonly base: string; readonly backup: str
   throw new Failure(1, `Unknown target: ${call.flags.target}`);
 }
 
+function isRecovery(call: RekeyCall): boolean {
+  return call.flags.target.trim().toLowerCase() !== 'barrier';
+}
+
+function nameOf(call: RekeyCall, status: TreeMap): KeyName {
+  return isRecovery(call) ? RECOVERY_KEY : keyNameOf(status);
+}
+
 /** The fields that are there, in the order in which Vault's client prints them. */
 function inOrder(answer: TreeMap, fields: readonly string[]): Struct {
   return Object.fromEntries(
@@ -170,10 +184,12 @@ async function start(call: RekeyCall, client: Client, base: string): Promise<Exi
     require_verification: call.flags.verify,
   };
   const status = await orFail('Error initializing rekey', client.json('PUT', `${base}/init`, { body }));
-  if (call.terminal.format === 'table' && keys.length === 0) {
+  // Under an auto seal, the barrier target returns no keys.
+  const returnsKeys = isRecovery(call) || status.get('recovery_seal') !== true;
+  if (call.terminal.format === 'table' && keys.length === 0 && returnsKeys) {
     call.terminal.warn(
       wrap(
-        'WARNING! If you lose the keys after they are returned, there is no recovery. Consider canceling this operation and re-initializing with the -pgp-keys flag to protect the returned unseal keys along with -backup to allow recovery of the encrypted keys in case of emergency. You can delete the stored keys later using the -backup-delete flag.',
+        `WARNING! If you lose the keys after they are returned, there is no recovery. Consider canceling this operation and re-initializing with the -pgp-keys flag to protect the returned ${nameOf(call, status).words}s along with -backup to allow recovery of the encrypted keys in case of emergency. You can delete the stored keys later using the -backup-delete flag.`,
       ),
     );
     call.terminal.output('');
@@ -187,14 +203,14 @@ async function provide(call: RekeyCall, client: Client, base: string, argument: 
     throw new Failure(
       1,
       wrap(
-        `${whyEnded(status)}No rekey is in progress. Start a rekey process by running "${call.program} operator rekey -init".`,
+        `${whyEnded(status)}No rekey is in progress. Start a rekey process by running "${call.program} operator rekey${isRecovery(call) ? ' -target=recovery' : ''} -init".`,
       ),
     );
   }
   const asked = argument === '';
   const nonce = asked ? textOf(status.get('nonce')) : call.flags.nonce;
   const key = asked
-    ? await askForKey(call, nonce)
+    ? await askForKey(call, nonce, nameOf(call, status))
     : argument === '-'
       ? (await call.host.stdin.readAll()).trim()
       : argument;
@@ -207,6 +223,8 @@ async function provide(call: RekeyCall, client: Client, base: string, argument: 
     call.terminal.output(
       wrap('Rekey verification successful. The rekey operation is complete and the new keys are now active.'),
     );
+  } else if (textsOf(answer.get('keys')).length === 0) {
+    call.terminal.output('Success! The rekey is complete. It returns no keys: the recovery keys stay valid.');
   } else {
     printNewKeys(call, status, answer);
   }
@@ -214,19 +232,18 @@ async function provide(call: RekeyCall, client: Client, base: string, argument: 
   return 0;
 }
 
-async function askForKey(call: RekeyCall, nonce: string): Promise<string> {
+async function askForKey(call: RekeyCall, nonce: string, name: KeyName): Promise<string> {
   if (call.nonInteractive) {
     throw new Failure(
       1,
       wrap('Refusing to read from stdin with -non-interactive specified; specify nonce via the -nonce flag'),
     );
   }
-  const kind = call.flags.target.trim().toLowerCase() === 'barrier' ? 'Unseal' : 'Recovery';
   call.terminal.write(`Rekey operation nonce: ${nonce}\n`);
   return askHidden(call.host, {
-    text: `${kind} Key (will be hidden): `,
+    text: `${name.title} (will be hidden): `,
     to: 'stdout',
-    what: `the ${kind.toLowerCase()} key`,
+    what: `the ${name.words}`,
     instead: 'If you want to pipe the value, pass "-" as the argument to read from stdin.',
   });
 }
@@ -248,15 +265,19 @@ function printNewKeys(call: RekeyCall, status: TreeMap, answer: TreeMap): void {
   terminal.output(`\nOperation nonce: ${textOf(answer.get('nonce'))}`);
   const shares = goValue(status.get('n'));
   const threshold = goValue(status.get('t'));
+  const { words } = nameOf(call, status);
+  const use = isRecovery(call)
+    ? ''
+    : ` When Vault is re-sealed, restarted, or stopped, you must supply at least ${threshold} of these keys to unseal it before it can start servicing requests.`;
   if (answer.get('verification_required') === true) {
     terminal.output(
-      `\n${wrap(`Vault has created a new unseal key, split into ${shares} key shares and a key threshold of ${threshold}. These will not be active until after verification is complete. Please securely distribute the key shares printed above. When Vault is re-sealed, restarted, or stopped, you must supply at least ${threshold} of these keys to unseal it before it can start servicing requests.`)}`,
+      `\n${wrap(`Vault has created a new ${words}, split into ${shares} key shares and a key threshold of ${threshold}. These will not be active until after verification is complete. Please securely distribute the key shares printed above.${use}`)}`,
     );
     terminal.output(`\nVerification nonce: ${textOf(answer.get('verification_nonce'))}`);
     return;
   }
   terminal.output(
-    `\n${wrap(`Vault unseal keys rekeyed with ${shares} key shares and a key threshold of ${threshold}. Please securely distribute the key shares printed above. When Vault is re-sealed, restarted, or stopped, you must supply at least ${threshold} of these keys to unseal it before it can start servicing requests.`)}`,
+    `\n${wrap(`Vault ${words}s rekeyed with ${shares} key shares and a key threshold of ${threshold}. Please securely distribute the key shares printed above.${use}`)}`,
   );
 }
 

@@ -7,6 +7,7 @@ import { askHidden } from '../../input/hidden.ts';
 import { printSealStatus, sealStatus } from '../../output/seal-status.ts';
 import { wrap } from '../../output/wrap.ts';
 import { WHOSE_KEYS } from './dr/token-hint.ts';
+import { RECOVERY_KEY, UNSEAL_KEY } from './key-name.ts';
 
 export const unseal = command({
   name: 'operator unseal',
@@ -21,9 +22,20 @@ Usage: {program} operator unseal [options] [KEY]
 
       $ {program} operator unseal
       Unseal Key (will be hidden):
+
+  A server with an auto seal unseals itself. It takes recovery keys after
+  "{program} operator seal", and for a seal migration:
+
+      $ {program} operator unseal -migrate
+
+  If its key service is lost, a threshold of recovery keys can decrypt the
+  data instead, unless they are strict. Repeat this on each node:
+
+      $ {program} operator unseal -recover
 `,
   flags: flags({
     migrate: { kind: 'bool', usage: 'Submit the share for a seal migration.' },
+    recover: { kind: 'bool', usage: 'Decrypt with the recovery keys, because the key service is lost.' },
     reset: { kind: 'bool', usage: 'Discard the shares entered so far.' },
   }),
   output: ['format'],
@@ -41,17 +53,26 @@ Usage: {program} operator unseal [options] [KEY]
           'Refusing to read from stdin with -non-interactive specified; specify unseal key as an argument to this command';
         throw new Failure(1, wrap(text));
       }
+      const { recover } = call.flags;
       key = await askHidden(call.host, {
-        text: 'Unseal Key (will be hidden): ',
+        text: `${(recover ? RECOVERY_KEY : UNSEAL_KEY).title} (will be hidden): `,
         to: 'stdout',
-        what: 'an unseal key',
+        what: recover ? 'a recovery key' : 'an unseal key',
         instead:
           'You should run the unseal command from a terminal for maximum security. If this is not an option, the unseal key can be provided as the first argument to the unseal command.',
       });
     }
-    const body = { key, reset: false, migrate: call.flags.migrate };
+    const body = {
+      key,
+      reset: false,
+      migrate: call.flags.migrate,
+      ...(call.flags.recover && { recover: true }),
+    };
     const seal = await orFail('Error unsealing', client.json('PUT', 'sys/unseal', { body })).catch(
-      hinting(/message authentication failed/, `Is this a DR secondary? ${WHOSE_KEYS}`),
+      hinting(
+        /invalid key: .*message authentication failed|failed to verify recovery key/,
+        `Is this a DR secondary? ${WHOSE_KEYS}`,
+      ),
     );
     return printSealStatus(call.terminal, await sealStatus(client, seal, call.terminal.format === 'table'));
   },

@@ -105,6 +105,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
 
   async function status(): Promise<RekeyStatus> {
     const { threshold } = await open();
+    const isRecovery = await hasRecoveryKeys(deps);
     return {
       nonce: attempt?.nonce ?? '',
       started: attempt !== undefined,
@@ -116,6 +117,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       backup: attempt?.options.backup ?? false,
       verification_required: attempt?.options.verification ?? false,
       ...(attempt?.pending && { verification_nonce: attempt.pending.nonce }),
+      ...(isRecovery && { recovery_seal: true }),
       ...warned(attempt?.warnings ?? []),
       ...(attempt === undefined && ended !== undefined && { last_attempt: ended }),
     };
@@ -190,8 +192,11 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
 
   function failed(nonce: string, address: string): Refusal {
     log.write('warn', 'rekey failed: wrong key shares', { nonce, remote_address: address });
-    const failure = target === 'recovery' ? 'recovery key verification failed' : 'failed to read root key';
-    return badRequest(`${failure}: at least one of the keys is wrong; the valid ones are kept`);
+    return target === 'recovery'
+      ? badRequest(
+          'recovery key verification failed: at least one of the keys is wrong; the valid ones are kept',
+        )
+      : badRequest('failed to read root key: at least one of the keys is wrong; the valid ones are kept');
   }
 
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {

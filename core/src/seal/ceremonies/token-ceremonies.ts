@@ -151,6 +151,7 @@ function checkCancel(deps: CeremonyDeps, slot: Slot, { nonce, remoteAddress }: C
 
 async function status(deps: CeremonyDeps, slot: Slot, otp: string): Promise<CeremonyStatus> {
   const { threshold } = await openConfig(deps);
+  const isRecovery = await hasRecoveryKeys(deps);
   const { attempt, ended } = slot;
   const failedRounds = slot.collection.failedRounds();
   return {
@@ -164,6 +165,7 @@ async function status(deps: CeremonyDeps, slot: Slot, otp: string): Promise<Cere
     pgp_fingerprint: attempt?.pgpFingerprint ?? '',
     otp,
     otp_length: TOKEN_LENGTH,
+    ...(isRecovery && { recovery_seal: true }),
     ...(failedRounds > 0 && { failed_rounds: failedRounds }),
     ...(attempt === undefined && ended !== undefined && { last_attempt: ended }),
   };

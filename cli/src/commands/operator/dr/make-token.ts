@@ -8,6 +8,7 @@ import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { askHidden } from '../../../input/hidden.ts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
+import { type KeyName, keyNameOf, UNSEAL_KEY } from '../key-name.ts';
 import { decodeModern, newOtp } from '../operation-token.ts';
 import { WHOSE_KEYS } from './token-hint.ts';
 
@@ -68,12 +69,13 @@ async function awaitShares(call: BaseCall, client: Client, attempt: TreeMap): Pr
 async function collectShares(call: BaseCall, client: Client, attempt: TreeMap): Promise<string> {
   const nonce = textOf(attempt.get('nonce'));
   const required = numberOf(attempt.get('required'));
+  const name = keyNameOf(attempt);
   let progress = numberOf(attempt.get('progress'));
   for (;;) {
     const key = await askHidden(call.host, {
-      text: `Unseal Key ${progress + 1} of ${required} (will be hidden): `,
+      text: `${name.title} ${progress + 1} of ${required} (will be hidden): `,
       to: 'stderr',
-      what: 'an unseal key',
+      what: name === UNSEAL_KEY ? 'an unseal key' : 'a recovery key',
       instead: 'Key shares can be piped, one per line.',
     });
     try {
@@ -81,17 +83,19 @@ async function collectShares(call: BaseCall, client: Client, attempt: TreeMap): 
       if (answer.get('complete') === true) return textOf(answer.get('encoded_token'));
       progress = numberOf(answer.get('progress'));
     } catch (error) {
-      if (!(error instanceof ApiError) || error.status !== 400) throw posting(error);
+      if (!(error instanceof ApiError) || error.status !== 400) throw posting(error, name);
       // Another key may be right: the server keeps those that are, and says where the count stands.
       const now = await client.json('GET', ATTEMPT);
-      if (textOf(now.get('nonce')) !== nonce) throw posting(error);
-      call.terminal.error(`Error posting unseal key: ${error.message}`);
+      if (textOf(now.get('nonce')) !== nonce) throw posting(error, name);
+      call.terminal.error(`Error posting ${name.words}: ${error.message}`);
       if (error.message.includes('generation aborted')) call.terminal.warn(WHOSE_KEYS);
       progress = numberOf(now.get('progress'));
     }
   }
 }
 
-function posting(error: unknown): unknown {
-  return error instanceof RequestError ? new Failure(2, `Error posting unseal key: ${error.message}`) : error;
+function posting(error: unknown, name: KeyName): unknown {
+  return error instanceof RequestError
+    ? new Failure(2, `Error posting ${name.words}: ${error.message}`)
+    : error;
 }

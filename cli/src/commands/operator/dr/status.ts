@@ -93,7 +93,7 @@ async function status(client: Client, program: string): Promise<Secret | undefin
   } catch (error) {
     if (!(error instanceof ApiError) || !error.message.includes('Vault is sealed')) throw error;
     throw new RequestError(
-      `${error.message}\n\nThe replication state is encrypted: unseal this server first with "${program} operator unseal".\nA DR secondary uses the unseal keys of its primary. You can also check the status on the other cluster.`,
+      `${error.message}\n\nThe replication state is encrypted: unseal this server first with "${program} operator unseal".\nA DR secondary uses the unseal keys of its primary. With an auto seal, "${program} status" shows why it is sealed. You can also check the status on the other cluster.`,
     );
   }
 }
