@@ -51,7 +51,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
   crash: { kind: 'proof', places: ['tests/crash'], alone: 2 },
   databases: {
     kind: 'proof',
-    places: ['server/src/storage/postgresql', 'server/src/migrate', 'tests/acceptance/databases'],
+    places: [
+      'server/src/storage/postgresql',
+      'server/src/storage/etcd/real',
+      'server/src/migrate',
+      'tests/acceptance/databases',
+    ],
     realTime: true,
   },
   browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 2 },

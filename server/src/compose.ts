@@ -77,7 +77,9 @@ export async function openVault(options: {
   // It outlives what happens to its database.
   if (storage.kind === 'postgresql') {
     const { openNode } = await import('./open-node.ts');
-    node = await openNode(storage, opened, env, { ...deps, handlers: await loadHandlers() });
+    const { sharePostgresql } = await import('./storage/postgresql/open.ts');
+    const shared = sharePostgresql(storage, opened, env);
+    node = await openNode(shared, env, { ...deps, handlers: await loadHandlers() });
     return node;
   }
   const engine = watchEngine(opened, options.storageFailed);

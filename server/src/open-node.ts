@@ -7,9 +7,8 @@ import {
   type ClusterNodeDeps,
   createClusterNode,
 } from '@holdfast/core/cluster/cluster-node';
+import type { Leaser } from '@holdfast/core/ha/lease';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
-import type { PostgresqlConfig } from './config/database-stanza.ts';
-import { postgresqlLeaser } from './storage/postgresql/leaser.ts';
 
 export type OpenNode = {
   readonly vault: ClusterNode;
@@ -17,25 +16,27 @@ export type OpenNode = {
   close(): Promise<void>;
 };
 
-/** Owns `engine` from then on. */
+/** A storage that several nodes share. */
+export type SharedStorage = {
+  readonly engine: StorageEngine;
+  readonly leaser: Leaser;
+  /** `ha_enabled` is off. */
+  readonly alone: boolean;
+  /** Closes leaser and engine. */
+  close(): Promise<void>;
+};
+
+/** Owns `storage` from then on. */
 export async function openNode(
-  storage: PostgresqlConfig,
-  engine: StorageEngine,
+  storage: SharedStorage,
   env: Env,
   vault: ClusterNodeDeps['vault'],
 ): Promise<OpenNode> {
-  const leaser = postgresqlLeaser(storage, { clock: env.clock, log: env.log.named('storage') });
-  const close = async (): Promise<void> => {
-    await leaser.close();
-    await engine.close();
-  };
+  const { engine, leaser, alone, close } = storage;
   const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
   const info = { id: uuid(env.entropy), hostname: hostname(), apiAddress, clusterAddress, version };
   try {
-    const node = await createClusterNode({
-      ...{ env, engine, leaser, info, vault },
-      alone: storage.haTable === undefined,
-    });
+    const node = await createClusterNode({ env, engine, leaser, info, vault, alone });
     return {
       vault: node,
       async close() {

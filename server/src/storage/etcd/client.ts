@@ -51,6 +51,10 @@ export class EtcdClient {
     return this.#links.map(({ endpoint }) => endpoint);
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
   /** An endpoint whose name is in the list already keeps its connection and its `open`. */
   setEndpoints(endpoints: readonly Endpoint[]): void {
     if (this.#closed) return;

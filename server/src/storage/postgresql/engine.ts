@@ -25,13 +25,22 @@ import {
   type Write,
 } from '@holdfast/core/storage/engine';
 import { GatheredReads } from '../gathered-reads.ts';
+import {
+  decodeTurn,
+  encodeTurn,
+  FIRST_TURN,
+  isSame,
+  movedOn,
+  type Turn,
+  takenOver,
+  wentBack,
+} from '../turn.ts';
 import type { Ask, Connection, Parameter, Row } from './connection.ts';
 import { bytesArray, textArray } from './parameter-array.ts';
 import { DatabaseProblem, passing, statementProblem } from './problem.ts';
 import { readRange } from './range.ts';
 import { readKey, readLongRow, storedKey, storedValue } from './row-key.ts';
 import { SLICE_BYTES, type Statements, statementsFor } from './statements.ts';
-import { decodeTurn, encodeTurn, FIRST_TURN, isSame, movedOn, type Turn, takenOver } from './turn.ts';
 
 const MIB = 1024 * 1024;
 
@@ -378,10 +387,6 @@ function commitValues(writes: readonly Write[]): CommitValues {
   }
   const packed = { deleted: textArray(deleted), keys: textArray(keys), values: bytesArray(values) };
   return { ...packed, bytes: packed.deleted.length + packed.keys.length + packed.values.length };
-}
-
-function wentBack(turn: Turn, found: Turn): string {
-  return `the database was reverted to an older state: ${turn.commits - found.commits} commits are missing`;
 }
 
 function fenced(why: string): FencedError {

@@ -1,10 +1,13 @@
 /** Opens a database as a storage engine: connections, tables, engine. Waits for a database that is not there yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Log } from '@holdfast/core/base/env';
+import type { Env, Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { StorageEngine } from '@holdfast/core/storage/engine';
 import type { PostgresqlConfig } from '../../config/database-stanza.ts';
+import type { SharedStorage } from '../../open-node.ts';
 import { Connection } from './connection.ts';
 import { PostgresqlEngine } from './engine.ts';
+import { postgresqlLeaser } from './leaser.ts';
 import { type DatabaseProblem, statementProblem } from './problem.ts';
 import { prepareTables } from './tables.ts';
 
@@ -40,6 +43,16 @@ export async function openPostgresqlEngine(
   }
   const reading = Array.from({ length: Math.min(storage.connections, READING_MAX) }, connect);
   return new PostgresqlEngine({ writing, reading }, { table, ...options });
+}
+
+/** Adds the leaser to an open engine. */
+export function sharePostgresql(storage: PostgresqlConfig, engine: StorageEngine, env: Env): SharedStorage {
+  const leaser = postgresqlLeaser(storage, { clock: env.clock, log: env.log.named('storage') });
+  const close = async (): Promise<void> => {
+    await leaser.close();
+    await engine.close();
+  };
+  return { engine, leaser, alone: storage.haTable === undefined, close };
 }
 
 async function whenThere(

@@ -40,3 +40,8 @@ export function decodeTurn(row: Uint8Array): Turn {
 export function isSame(a: Turn, b: Turn): boolean {
   return a.fence === b.fence && a.writer === b.writer && a.commits === b.commits;
 }
+
+/** Says how far `found` is behind the turn that this writer had reached. */
+export function wentBack(turn: Turn, found: Turn): string {
+  return `the database was reverted to an older state: ${turn.commits - found.commits} commits are missing`;
+}

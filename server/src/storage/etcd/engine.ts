@@ -1,0 +1,232 @@
+/** The storage engine in etcd. A commit is one transaction (writer.ts), or is staged if it does not fit into one (staging.ts). */
+import { assert } from '@holdfast/core/base/assert';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { Log } from '@holdfast/core/base/env';
+import { Mutex } from '@holdfast/core/base/mutex';
+import { Fault } from '@holdfast/core/base/refusal';
+import {
+  assertBatch,
+  assertRange,
+  type EngineLimits,
+  type Entry,
+  FencedError,
+  type FencingToken,
+  type Key,
+  type Need,
+  NoRoom,
+  type Range,
+  type StorageEngine,
+  type Write,
+} from '@holdfast/core/storage/engine';
+import { GatheredReads } from '../gathered-reads.ts';
+import type { Turn } from '../turn.ts';
+import type { Operation } from './api.ts';
+import type { EtcdClient } from './client.ts';
+import { isLarge, keyIn, Layout } from './layout.ts';
+import { EtcdProblem } from './problem.ts';
+import { RangeReader, wholeValue } from './range.ts';
+import { applyStaged, encodePiece, grouped, intoPieces, type RequestLimits, sizeOf } from './staging.ts';
+import { Views } from './views.ts';
+import { takeOver, type Waiting, write } from './writer.ts';
+
+const LIMITS: EngineLimits = {
+  batchWritesMax: 65_536,
+  batchBytesMax: 128 * 1024 * 1024,
+  rangeEntriesMax: 4096,
+};
+
+/** How long a read or a commit waits for a cluster that is away, ms. */
+const AWAY_MS_MAX = 15_000;
+/** The same once writes are refused, so that requests do not pile up. */
+const STILL_AWAY_MS_MAX = 1000;
+/** The database grows by about this many bytes for each that is written: pages are not full. */
+const GROWTH = 2;
+
+export type EngineOptions = {
+  /** As `sys/seal-status` reports it. */
+  readonly type: 'raft' | 'etcd';
+  readonly prefix: string;
+  readonly requestLimits: RequestLimits;
+  readonly timeoutMs?: number;
+  readonly log?: Log;
+  /** Why the disks of the members have no room for a commit, if they have none. */
+  readonly noRoom?: (need: Need) => string | undefined;
+  /** Told when etcd lacks what this engine has seen. Commits are refused until the next `acquire`. */
+  readonly lost?: (reason: string) => void;
+};
+
+/** What exists while this engine may write. */
+type Writing = {
+  turn: Turn;
+  /** The rows whose values have parts, which a write to them has to delete. */
+  readonly large: Set<Key>;
+};
+
+export class EtcdEngine implements StorageEngine {
+  readonly type: string;
+  readonly limits: EngineLimits = LIMITS;
+  readonly #client: EtcdClient;
+  readonly #options: EngineOptions;
+  readonly #layout: Layout;
+  readonly #views: Views;
+  readonly #ranges: RangeReader;
+  readonly #reads = new GatheredReads((keys) => this.#readMany(keys));
+  readonly #commits = new Mutex();
+  #writing: Writing | undefined;
+  #retreated = new AbortController();
+  /** What ordinary commits may still add, bytes, and why not more. */
+  #room = { bytes: Number.POSITIVE_INFINITY, why: '' };
+  /** Why no writes are taken now, as the log was told. */
+  #stopped: string | undefined;
+  #closed = false;
+
+  /** The client stays the caller's, and stays open. */
+  constructor(client: EtcdClient, options: EngineOptions) {
+    this.type = options.type;
+    this.#client = client;
+    this.#options = options;
+    this.#layout = new Layout(options.prefix);
+    this.#ranges = new RangeReader(this.#layout);
+    this.#views = new Views(client, this.#layout, options.timeoutMs ?? AWAY_MS_MAX, (reason) => {
+      this.#writing = undefined;
+      options.lost?.(reason);
+    });
+  }
+
+  async get(key: Key): Promise<Bytes | undefined> {
+    assert(!this.#closed, 'get from a closed engine');
+    return this.#reads.get(key);
+  }
+
+  async range(range: Range): Promise<readonly Entry[]> {
+    assert(!this.#closed, 'range of a closed engine');
+    assertRange(range, this.limits);
+    return this.#views.read((view) => this.#ranges.read(view, range));
+  }
+
+  async acquire(): Promise<FencingToken> {
+    assert(!this.#closed, 'acquire on a closed engine');
+    const waiting = this.#waiting();
+    return this.#commits.run(async () => {
+      this.#writing = undefined;
+      const { turn } = await takeOver(this.#client, this.#layout.writer, waiting);
+      this.#views.saw(await applyStaged(this.#client, this.#layout, waiting));
+      const { kvs } = await this.#client.range(this.#layout.large, waiting);
+      if (waiting.signal.aborted) throw new Fault('this node gave up writing while it took over the storage');
+      this.#writing = { turn, large: new Set(kvs.map(({ key }) => keyIn(this.#layout.large, key))) };
+      return { token: turn.fence };
+    });
+  }
+
+  async commit(writes: readonly Write[], fence: FencingToken, need: Need = 'ordinary'): Promise<void> {
+    assert(!this.#closed, 'commit to a closed engine');
+    assertBatch(writes, this.limits);
+    // etcd refuses a key that is written twice in one transaction. The last write counts.
+    const last = new Map(writes.map(({ key, value }) => [key, value]));
+    return this.#commits.run(() => this.#commit(last, fence, need));
+  }
+
+  /** Ordinary commits are refused with `why` once they have added `bytes` to the database. Deletions go on. */
+  limitGrowth(bytes: number, why: string): void {
+    this.#room = { bytes, why };
+  }
+
+  retreat(): void {
+    this.#retreated.abort();
+    this.#retreated = new AbortController();
+    this.#writing = undefined;
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.retreat();
+    await this.#commits.idle();
+  }
+
+  async #commit(writes: ReadonlyMap<Key, Bytes | undefined>, fence: FencingToken, need: Need): Promise<void> {
+    const writing = this.#writing;
+    if (writing?.turn.fence !== fence.token)
+      throw new FencedError('another writer has taken over the storage');
+    const operations: Operation[] = [];
+    for (const [key, value] of writes) this.#layout.write(operations, key, value, writing.large.has(key));
+    const added = GROWTH * operations.reduce((sum, each) => sum + (each.put ? sizeOf(each) : 0), 0);
+    const needsRoom = need === 'ordinary' && added > 0;
+    if (needsRoom && added > this.#room.bytes) throw this.#stop(this.#room.why, 'space is freed');
+    const diskFull = added > 0 ? this.#options.noRoom?.(need) : undefined;
+    if (diskFull !== undefined) throw this.#stop(diskFull, 'the disk is writable again');
+    this.#room.bytes -= added;
+    try {
+      await this.#write(writing, operations);
+    } catch (error) {
+      if (error instanceof EtcdProblem) throw this.#stop(explained(error), 'etcd is writable again');
+      this.#writing = undefined;
+      throw error;
+    }
+    for (const [key, value] of writes) {
+      if (isLarge(value)) writing.large.add(key);
+      else writing.large.delete(key);
+    }
+    if (!needsRoom || this.#stopped === undefined) return;
+    this.#stopped = undefined;
+    this.#options.log?.write('info', 'the database is writable again');
+  }
+
+  /** Rejects with EtcdProblem only if nothing was committed. */
+  async #write(writing: Writing, operations: readonly Operation[]): Promise<void> {
+    const { requestLimits } = this.#options;
+    const layout = this.#layout;
+    const waiting = this.#waiting();
+    const step = async (some: readonly Operation[]) => {
+      const { turn, revision } = await write(this.#client, layout.writer, writing.turn, some, waiting);
+      writing.turn = turn;
+      this.#views.saw(revision);
+    };
+    const pieces = intoPieces(operations, requestLimits);
+    if (pieces.length === 1) return step(grouped(operations, requestLimits));
+    for (const [i, piece] of pieces.entries()) {
+      await step([{ put: { key: layout.piece(i), value: encodePiece(piece, requestLimits) } }]);
+    }
+    // A commit that failed before its commit point may have left more pieces.
+    const leftOver = { key: layout.piece(pieces.length), rangeEnd: layout.pieces.rangeEnd };
+    await step([{ put: { key: layout.staged } }, { delete: leftOver }]);
+    try {
+      this.#views.saw(await applyStaged(this.#client, layout, { ...waiting, timeoutMs: AWAY_MS_MAX }));
+    } catch (error) {
+      throw new Fault(
+        `etcd stored the last writes, but did not apply them: ${(error as Error).message}`,
+        error,
+      );
+    }
+  }
+
+  #waiting(): Waiting {
+    const { timeoutMs = AWAY_MS_MAX } = this.#options;
+    const signal = this.#retreated.signal;
+    return { timeoutMs: this.#stopped === undefined ? timeoutMs : STILL_AWAY_MS_MAX, signal };
+  }
+
+  /** Says that no write is taken now, in the log only once. */
+  #stop(reason: string, until: string): NoRoom {
+    if (this.#stopped !== until)
+      this.#options.log?.write('error', `the storage is read-only until ${until}`, { reason });
+    this.#stopped = until;
+    return new NoRoom(reason, until);
+  }
+
+  #readMany(keys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
+    return this.#views.read(async (view) => {
+      const found = await view(keys.map((key) => ({ key: this.#layout.row(key) })));
+      const values: (Bytes | undefined)[] = [];
+      for (const [i, key] of keys.entries()) {
+        const row = found[i]?.kvs[0];
+        values.push(row && (await wholeValue(view, this.#layout, key, row.value)));
+      }
+      return values;
+    });
+  }
+}
+
+function explained({ reason, message }: EtcdProblem): string {
+  if (reason !== 'too-large' && reason !== 'too-many-operations') return message;
+  return `${message} (etcd needs at least its default --max-request-bytes and --max-txn-ops)`;
+}

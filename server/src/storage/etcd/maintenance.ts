@@ -1,0 +1,212 @@
+/**
+ * Keeps etcd's database within its quota: compaction, defragmentation of one member at a time, and the NOSPACE alarm. Above the
+ * quota etcd takes no write at all, not even for the leader lease, so the engine refuses ordinary writes well before.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '@holdfast/core/base/env';
+import { ALARMS, type EtcdStatus, revisionOf } from './api.ts';
+import type { EtcdClient } from './client.ts';
+import type { EtcdEngine } from './engine.ts';
+import { hasReason } from './problem.ts';
+
+const MIB = 1024 * 1024;
+const MEASURE_MS = 1000;
+/** Parts of the quota: where ordinary writes stop, and from where history and free pages are given up sooner. */
+const WRITABLE_PART = 0.8;
+const PRESSING_PART = 0.6;
+/** A file of this part of the quota may raise the alarm. */
+const ALARMING_PART = 0.95;
+/** Time from the end of one compaction to the next, ms. Each scans the whole database. */
+const COMPACT_MS = 5 * 60_000;
+const COMPACT_SOON_MS = 3000;
+/** Growth that is worth an earlier compaction, and free space that is worth a defragmentation, bytes. */
+const WORTHWHILE_BYTES = 64 * MIB;
+/** A database of this size is defragmented within the leader lease, so that no other member has to serve meanwhile. */
+const QUICK_BYTES = 32 * MIB;
+/** Pause after a failure, ms. */
+const RETRY_MS = 10_000;
+
+export type MaintenanceOptions = {
+  readonly engine: Pick<EtcdEngine, 'limitGrowth'>;
+  readonly env: Pick<Env, 'log' | 'metrics'>;
+  /** The members' `--quota-backend-bytes`. Otherwise it is known only from etcd 3.6, which reports it. */
+  readonly quotaBytes?: number | undefined;
+  /** Only measures: the cluster is someone else's to maintain. */
+  readonly readOnly?: boolean;
+  /** Decides which node does the work if none has a local member. Otherwise that with etcd's leader does, sealed or not. */
+  readonly isActive?: () => boolean;
+  /** Whether the disk of a member has room for a second copy of its data. */
+  readonly hasDiskRoom?: (endpoint: string, bytes: number) => boolean;
+};
+
+type Measured = EtcdStatus & { readonly endpoint: string; readonly local: boolean };
+
+type Survey = {
+  /** Those that answered. */
+  readonly members: readonly Measured[];
+  readonly allAnswered: boolean;
+  /** Of the fullest member, bytes. */
+  readonly inUse: number;
+  readonly size: number;
+  /** Infinite if it is unknown. */
+  readonly quota: number;
+  readonly revision: number;
+  readonly alarmed: boolean;
+};
+
+export type Maintenance = { close(): void };
+
+export function startMaintenance(client: EtcdClient, options: MaintenanceOptions): Maintenance {
+  return new Maintainer(client, options);
+}
+
+class Maintainer {
+  readonly #client: EtcdClient;
+  readonly #options: MaintenanceOptions;
+  readonly #closed = new AbortController();
+  #stopTimer: () => void;
+  /** One task runs at a time, while measuring goes on. */
+  #busy = false;
+  #notBefore = 0;
+  #previous: Survey | undefined;
+  #compacted: { readonly at: number; readonly revision: number; readonly inUse: number };
+
+  constructor(client: EtcdClient, options: MaintenanceOptions) {
+    this.#client = client;
+    this.#options = options;
+    this.#compacted = { at: client.time.now(), revision: 0, inUse: 0 };
+    this.#stopTimer = client.time.after(0, () => void this.#round());
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#stopTimer();
+  }
+
+  async #round(): Promise<void> {
+    const survey = await this.#survey();
+    if (this.#closed.signal.aborted) return;
+    this.#stopTimer = this.#client.time.after(MEASURE_MS, () => void this.#round());
+    if (survey === undefined) return;
+    this.#publish(survey);
+    const task = this.#isFree() ? this.#choose(survey) : undefined;
+    this.#previous = survey;
+    if (task === undefined) return;
+    this.#busy = true;
+    await task().catch((error: unknown) => {
+      this.#notBefore = this.#client.time.now() + RETRY_MS;
+      if (this.#closed.signal.aborted) return;
+      this.#options.env.log.write('warn', 'etcd maintenance failed; retrying', { reason: messageOf(error) });
+    });
+    this.#busy = false;
+  }
+
+  #isFree(): boolean {
+    return this.#options.readOnly !== true && !this.#busy && this.#client.time.now() >= this.#notBefore;
+  }
+
+  /** Undefined if no member answers. */
+  async #survey(): Promise<Survey | undefined> {
+    const asking = { timeoutMs: MEASURE_MS, signal: this.#closed.signal };
+    const answers = await Promise.allSettled(
+      this.#client.endpoints.map(async ({ name, local = false }) => ({
+        ...(await this.#client.status(name, asking)),
+        ...{ endpoint: name, local },
+      })),
+    );
+    const members = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+    if (members.length === 0) return undefined;
+    const reported = members.map(({ dbSizeQuota }) => dbSizeQuota).filter((quota) => quota > 0);
+    return {
+      members,
+      allAnswered: members.length === answers.length,
+      inUse: Math.max(...members.map(({ dbSizeInUse }) => dbSizeInUse)),
+      size: Math.max(...members.map(({ dbSize }) => dbSize)),
+      quota: Math.min(this.#options.quotaBytes ?? Number.POSITIVE_INFINITY, ...reported),
+      revision: Math.min(...members.map(revisionOf)),
+      alarmed: members.some(({ errors }) => errors.some((error) => error.includes('NOSPACE'))),
+    };
+  }
+
+  #publish({ inUse, size, quota, alarmed }: Survey): void {
+    const { engine, env } = this.#options;
+    env.metrics.gauge('vault.etcd.size_bytes', size);
+    env.metrics.gauge('vault.etcd.used_bytes', inUse);
+    env.metrics.gauge('vault.etcd.nospace_alarm', alarmed ? 1 : 0);
+    if (!Number.isFinite(quota)) return;
+    const limit = Math.floor(quota * WRITABLE_PART);
+    env.metrics.gauge('vault.etcd.limit_bytes', limit);
+    engine.limitGrowth(
+      limit - inUse,
+      `the database has reached its size limit of ${Math.round(limit / MIB)} MiB`,
+    );
+  }
+
+  #choose(survey: Survey): (() => Promise<void>) | undefined {
+    const hasLocal = this.#client.endpoints.some(({ local }) => local === true);
+    const leads = survey.members.some(({ local, leader, header }) => local && leader === header?.memberId);
+    if (hasLocal && !leads) return undefined;
+    // A second late, so that reads under way keep their revision.
+    const revision = this.#previous?.revision ?? 0;
+    const compact = this.#wantsCompaction(survey, revision)
+      ? () => this.#compact(revision, survey)
+      : undefined;
+    // Any node may compact. Under the alarm none is active.
+    if (!hasLocal && !survey.alarmed && this.#options.isActive?.() !== true) return compact;
+    const fragmented = survey.members.find((member) => this.#wantsDefragmentation(survey, member));
+    if (fragmented !== undefined) return () => this.#defragment(fragmented);
+    if (compact !== undefined) return compact;
+    const hasRoom = survey.size < survey.quota * ALARMING_PART && this.#compacted.revision >= survey.revision;
+    return survey.alarmed && hasRoom ? () => this.#disarm() : undefined;
+  }
+
+  #wantsCompaction({ inUse, quota, alarmed }: Survey, revision: number): boolean {
+    const last = this.#compacted;
+    const hasGrown = inUse - last.inUse > Math.max(WORTHWHILE_BYTES, last.inUse / 2);
+    const isDue = alarmed || hasGrown || inUse > quota * PRESSING_PART;
+    return (
+      revision > last.revision && this.#client.time.now() - last.at > (isDue ? COMPACT_SOON_MS : COMPACT_MS)
+    );
+  }
+
+  /** etcd reuses free pages, so this is needed only to return disk space, and because the quota counts them. */
+  #wantsDefragmentation({ members, allAnswered, quota, alarmed }: Survey, member: Measured): boolean {
+    const { dbSize, dbSizeInUse, endpoint } = member;
+    if (this.#options.hasDiskRoom?.(endpoint, dbSizeInUse) === false) return false;
+    const free = dbSize - dbSizeInUse;
+    if (alarmed || dbSize > quota * ALARMING_PART) return free > dbSize / 10;
+    // The member goes on voting, but serves no client meanwhile.
+    const isCovered = members.some(
+      (other) => other.header?.memberId !== member.header?.memberId && !other.isLearner,
+    );
+    const isWorthwhile = free > Math.max(dbSizeInUse, Math.min(WORTHWHILE_BYTES, quota / 4));
+    return isWorthwhile && allAnswered && (isCovered || dbSizeInUse < QUICK_BYTES);
+  }
+
+  async #compact(revision: number, { inUse }: Survey): Promise<void> {
+    await this.#client.compact(revision, { signal: this.#closed.signal }).catch((error: unknown) => {
+      if (!hasReason(error, 'compacted')) throw error;
+    });
+    const now = this.#client.time.now();
+    // The size after it, if the compaction took long enough for that to be measured.
+    this.#compacted = { at: now, revision, inUse: Math.min(inUse, this.#previous?.inUse ?? inUse) };
+    this.#options.env.metrics.increment('vault.etcd.compactions');
+  }
+
+  async #defragment({ endpoint, dbSize, dbSizeInUse }: Measured): Promise<void> {
+    const { log, metrics } = this.#options.env;
+    log.write('info', 'defragmenting an etcd member', { member: endpoint, bytes: dbSize, used: dbSizeInUse });
+    await this.#client.defragment(endpoint, { signal: this.#closed.signal });
+    metrics.increment('vault.etcd.defragmentations');
+    // The next one waits for a survey that began after this one.
+    this.#notBefore = this.#client.time.now() + 2 * MEASURE_MS;
+  }
+
+  async #disarm(): Promise<void> {
+    const options = { signal: this.#closed.signal };
+    for (const alarm of await this.#client.alarms(options)) {
+      if (alarm.alarm === ALARMS.noSpace) await this.#client.disarm(alarm, options);
+    }
+    this.#options.env.log.write('info', "cleared etcd's NOSPACE alarm");
+  }
+}
