@@ -88,7 +88,10 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator raft autopilot set-config': () =>
     import('./operator/raft/autopilot/set-config.ts').then((m) => m.setConfig),
   'operator raft autopilot state': () => import('./operator/raft/autopilot/state.ts').then((m) => m.state),
+  'operator raft demote': () => import('./operator/raft/demote.ts').then((m) => m.demote),
+  'operator raft join': () => import('./operator/raft/join.ts').then((m) => m.join),
   'operator raft list-peers': () => import('./operator/raft/list-peers.ts').then((m) => m.listPeers),
+  'operator raft promote': () => import('./operator/raft/promote.ts').then((m) => m.promote),
   'operator raft remove-peer': () => import('./operator/raft/remove-peer.ts').then((m) => m.removePeer),
   'operator raft snapshot': () => import('./operator/raft/snapshot.ts').then((m) => m.snapshot),
   'operator raft snapshot inspect': () =>

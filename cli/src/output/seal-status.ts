@@ -81,6 +81,8 @@ function rows({ seal, leader, dr }: SealStatus): readonly (readonly [string, str
     all.push(['Cluster Name', textOf(seal.get('cluster_name'))]);
     all.push(['Cluster ID', textOf(seal.get('cluster_id'))]);
   }
+  if (seal.has('removed_from_cluster'))
+    all.push(['Removed From Cluster', goValue(seal.get('removed_from_cluster'))]);
   const ha = leader.get('ha_enabled') === true;
   all.push(['HA Enabled', String(ha)]);
   if (ha && !sealed) all.push(...leaderRows(leader));
@@ -178,6 +180,7 @@ function sealStruct({ seal, leader }: SealStatus): Struct {
     recovery_seal: seal.get('recovery_seal') ?? false,
     recovery_seal_type: filled(seal, 'recovery_seal_type'),
     storage_type: filled(seal, 'storage_type'),
+    removed_from_cluster: seal.get('removed_from_cluster'),
     warnings: filled(seal, 'warnings'),
     migration_done_at_epoch: filled(seal, 'migration_done_at_epoch'),
     recovery_strict: filled(seal, 'recovery_strict'),

@@ -6,7 +6,7 @@
  */
 import { isDead, isHealthy, type ServerHealth } from './health.ts';
 import { type Settings, STABILIZATION_MS_DEFAULT } from './settings.ts';
-import { runsTarget, type Upgrade, votesOf } from './upgrade.ts';
+import { runsTarget, type Upgrade, upgradeStatus, votesOf } from './upgrade.ts';
 
 export type Change = { readonly kind: 'promote' | 'demote' | 'remove' | 'step-down'; readonly id: string };
 
@@ -25,7 +25,7 @@ export function planChanges(
   if (promotions.length > 0) return promotions.map(({ id }) => ({ kind: 'promote', id }));
   const dead = servers.find((server) => mayRemove(server, servers, settings));
   if (dead !== undefined) return [{ kind: 'remove', id: dead.id }];
-  const isComplete = chosen.every(({ voter }) => voter);
+  const isComplete = chosen.every(({ voter }) => voter) && upgradeStatus(servers, upgrade) !== 'promoting';
   const [surplus] = servers
     .filter((server) => server.wantsVote && !chosen.includes(server))
     .filter(({ voter, nonVoter }) => isComplete || nonVoter || !voter)

@@ -1,7 +1,7 @@
 /** `operator raft remove-peer ID`: takes a member out of a Raft cluster. */
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
-import { orFail } from '../../../failure.ts';
+import { changePeer } from './change-peer.ts';
 import { drTokenFlag } from './dr-token.ts';
 
 export const removePeer = command({
@@ -10,7 +10,8 @@ export const removePeer = command({
   help: `
 Usage: {program} operator raft remove-peer [options] <server id>
 
-  Removes a node from the Raft cluster.
+  Removes a node from the Raft cluster. To join again, the node needs an empty
+  data directory.
 
       $ {program} operator raft remove-peer node1
 `,
@@ -18,13 +19,13 @@ Usage: {program} operator raft remove-peer [options] <server id>
   output: ['format'],
   async run(call) {
     const id = exactly(1, call.args).trim();
-    const client = await call.connect();
-    const token = call.flags['dr-token'];
-    const body = { server_id: id, ...(token === '' ? {} : { dr_operation_token: token }) };
-    await orFail(
-      'Error removing the peer from raft cluster',
-      client.write('sys/storage/raft/remove-peer', body),
-    );
+    const failed = 'Error removing the peer from raft cluster';
+    await changePeer(await call.connect(), {
+      path: 'remove-peer',
+      id,
+      drToken: call.flags['dr-token'],
+      failed,
+    });
     call.terminal.output('Peer removed successfully!');
     return 0;
   },

@@ -21,7 +21,7 @@ const SETTINGS = flags({
     kind: 'int',
     usage: 'Log entries a node may be behind before it counts as unhealthy.',
   },
-  'min-quorum': { kind: 'int', usage: 'Minimum number of nodes to keep; at least 3.' },
+  'min-quorum': { kind: 'int', usage: 'Minimum number of voters to keep; at least 3.' },
   'server-stabilization-time': {
     kind: 'duration',
     usage: 'Time that a new node must be healthy before it becomes a voter.',

@@ -8,10 +8,13 @@ import {
   isList,
   isMap,
   mapOf,
+  numberOf,
   type Struct,
   sortedEntries,
   type Tree,
   type TreeMap,
+  textOf,
+  textsOf,
 } from '../../../../output/tree.ts';
 import { askWithDrToken, drTokenFlag } from '../dr-token.ts';
 
@@ -48,6 +51,18 @@ const LINES = [
 /** Shown when there is something to show. */
 const OPTIONAL_LINES = ['Upgrade Version', 'Redundancy Zone', 'Node Type'];
 
+/** The lists of an upgrade, named in the same three ways. */
+const VERSION_GROUPS = [
+  ['target_version_voters', 'TargetVersionVoters', 'Target Version Voters'],
+  ['target_version_non_voters', 'TargetVersionNonVoters', 'Target Version Non-Voters'],
+  ['target_version_read_replicas', 'TargetVersionReadReplicas', ''],
+  ['other_version_voters', 'OtherVersionVoters', 'Other Version Voters'],
+  ['other_version_non_voters', 'OtherVersionNonVoters', 'Other Version Non-Voters'],
+  ['other_version_read_replicas', 'OtherVersionReadReplicas', ''],
+] as const;
+/** Read replicas belong to no zone, and the text leaves them out. */
+const VOTER_GROUPS = VERSION_GROUPS.filter(([, , title]) => title !== '');
+
 export const state = command({
   name: 'operator raft autopilot state',
   synopsis: 'Displays the state of the Raft cluster as seen by the autopilot',
@@ -81,6 +96,7 @@ function stateStruct(data: TreeMap): Struct {
     id,
     Object.fromEntries(SERVER.map(([name, field]) => [field, member(server, name)])),
   ]);
+  const upgrade = data.get('upgrade_info');
   return {
     Healthy: data.get('healthy') ?? false,
     FailureTolerance: data.get('failure_tolerance') ?? 0,
@@ -88,10 +104,30 @@ function stateStruct(data: TreeMap): Struct {
     Leader: data.get('leader') ?? '',
     Voters: data.get('voters') ?? null,
     NonVoters: data.get('non_voters') ?? null,
-    RedundancyZones: data.get('redundancy_zones') ?? null,
-    Upgrade: data.get('upgrade_info') ?? null,
+    RedundancyZones: zoneStructs(data, (zone) => ({
+      Servers: zone.get('servers') ?? null,
+      Voters: zone.get('voters') ?? null,
+      FailureTolerance: zone.get('failure_tolerance') ?? 0,
+    })),
+    Upgrade: isMap(upgrade) ? upgradeStruct(upgrade) : null,
     OptimisticFailureTolerance: data.get('optimistic_failure_tolerance') ?? 0,
   };
+}
+
+function upgradeStruct(upgrade: TreeMap): Struct {
+  const lists = (source: TreeMap, groups: typeof VOTER_GROUPS | typeof VERSION_GROUPS): Struct =>
+    Object.fromEntries(groups.map(([name, field]) => [field, source.get(name) ?? null]));
+  return {
+    Status: textOf(upgrade.get('status')),
+    TargetVersion: textOf(upgrade.get('target_version')),
+    ...lists(upgrade, VERSION_GROUPS),
+    RedundancyZones: zoneStructs(upgrade, (zone) => lists(zone, VOTER_GROUPS)),
+  };
+}
+
+function zoneStructs(source: TreeMap, struct: (zone: TreeMap) => Struct): Tree {
+  const zones = sortedEntries(mapOf(source.get('redundancy_zones')));
+  return zones.length === 0 ? null : new Map(zones.map(([name, zone]) => [name, struct(mapOf(zone))]));
 }
 
 function member(server: Tree, name: string): Tree {
@@ -113,10 +149,47 @@ function stateText(data: TreeMap): string {
     'Voters:',
     ...names('voters'),
     ...(nonVoters.length > 0 ? ['Non Voters:', ...nonVoters] : []),
+    ...(numberOf(data.get('optimistic_failure_tolerance')) > 0
+      ? [title('Optimistic Failure Tolerance', 'optimistic_failure_tolerance')]
+      : []),
     'Servers:',
     ...servers.flatMap(([id, server]) => [`   ${id}`, ...serverLines(server)]),
+    ...zoneLines(data, (zone) => [
+      listLine('Servers', zone.get('servers')),
+      listLine('Voters', zone.get('voters')),
+      `Failure Tolerance: ${numberOf(zone.get('failure_tolerance'))}`,
+    ]),
+    ...upgradeLines(data.get('upgrade_info')),
     '',
   ].join('\n');
+}
+
+function upgradeLines(upgrade: Tree | undefined): readonly string[] {
+  if (!isMap(upgrade)) return [];
+  const lists = (source: TreeMap) => VOTER_GROUPS.map(([name, , title]) => listLine(title, source.get(name)));
+  return section('Upgrade Info:', [
+    `Status: ${textOf(upgrade.get('status'))}`,
+    `Target Version: ${textOf(upgrade.get('target_version'))}`,
+    ...lists(upgrade),
+    ...zoneLines(upgrade, lists),
+  ]);
+}
+
+function zoneLines(source: TreeMap, lines: (zone: TreeMap) => readonly string[]): readonly string[] {
+  const zones = sortedEntries(mapOf(source.get('redundancy_zones')));
+  if (zones.length === 0) return [];
+  return section(
+    'Redundancy Zones:',
+    zones.flatMap(([name, zone]) => section(name, lines(mapOf(zone)))),
+  );
+}
+
+function section(heading: string, lines: readonly string[]): readonly string[] {
+  return [heading, ...lines.map((line) => `   ${line}`)];
+}
+
+function listLine(title: string, list: Tree | undefined): string {
+  return `${title}: ${textsOf(list).join(', ')}`;
 }
 
 function serverLines(server: Tree): readonly string[] {
