@@ -1,12 +1,12 @@
 /** Reflected CRCs of 32 bits, eight bytes a step ("slicing by eight"). */
 import type { Bytes } from './bytes.ts';
 
-/** The sum for a reflected `polynomial`, begun and ended with all bits flipped. */
-export function crcOf(polynomial: number): (bytes: Bytes) => number {
+/** The sum for a reflected `polynomial`, begun and ended with all bits flipped. `previous` is the sum of the bytes before. */
+export function crcOf(polynomial: number): (bytes: Bytes, previous?: number) => number {
   let table: Int32Array | undefined;
-  return (bytes) => {
+  return (bytes, previous = 0) => {
     table ??= tableOf(polynomial);
-    return sumOf(table, bytes);
+    return sumOf(table, bytes, previous);
   };
 }
 
@@ -21,9 +21,9 @@ function tableOf(polynomial: number): Int32Array {
   return table;
 }
 
-function sumOf(table: Int32Array, bytes: Bytes): number {
+function sumOf(table: Int32Array, bytes: Bytes, previous: number): number {
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  let sum = -1;
+  let sum = ~previous;
   let at = 0;
   for (; at + 8 <= bytes.length; at += 8) {
     sum =

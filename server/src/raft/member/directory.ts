@@ -15,6 +15,8 @@ export type MemberState = Credentials & {
   readonly format: 1;
   /** The newest registry that this node has seen. */
   readonly registry: Registry;
+  /** After a removal, the last registry with this node: `peers.json` can still make a cluster of its data. */
+  readonly former?: Registry | undefined;
   /** The etcd member to which the data folder belongs, and whether it has ever served. */
   readonly data?: { readonly memberId: string; readonly served: boolean } | undefined;
 };
@@ -26,6 +28,8 @@ export async function hasMember(folder: string): Promise<boolean> {
 /** Makes the folder that of a node without a member. The data is kept in `etcd.old`. */
 export async function discardMember(folder: string): Promise<void> {
   await rm(join(folder, STATE_FILE), { force: true });
+  // It was not written for the member that comes next.
+  await rm(peersFile(folder), { force: true });
   await setDataAside(folder);
 }
 
@@ -67,6 +71,10 @@ export async function writeState(folder: string, state: MemberState): Promise<vo
   }
   await rename(draft, join(folder, STATE_FILE));
   await syncFolder(folder);
+}
+
+export function peersFile(folder: string): string {
+  return join(folder, 'peers.json');
 }
 
 export function dataFolder(folder: string): string {

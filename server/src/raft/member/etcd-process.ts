@@ -10,8 +10,9 @@ import { once } from 'node:events';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Env } from '@holdfast/core/base/env';
+import type { Env, Signal, Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { dataFolder } from './directory.ts';
 import { readLine } from './etcd-log.ts';
 import { etcdEnvironment } from './find-etcd.ts';
@@ -24,6 +25,7 @@ const STOP_MS_MAX = 1000;
 /** How often the same warning of etcd is logged, ms. */
 const WARNING_EVERY_MS = 60_000;
 const WARNINGS_MAX = 100;
+const START_POLL_MS = 25;
 
 export type Exit = {
   readonly how: string;
@@ -109,6 +111,25 @@ export class EtcdRunner {
     if (this.#warned.size >= WARNINGS_MAX) this.#warned.clear();
     this.#warned.set(message, now);
     return false;
+  }
+}
+
+export function leads(status: EtcdStatus | undefined): status is EtcdStatus {
+  return status !== undefined && status.leader === status.header?.memberId;
+}
+
+/** Waits for an etcd that is its cluster's only voter, and returns its member ID. Rejects with Fault if it exits first. */
+export async function untilLeading(
+  run: Run,
+  status: () => Promise<EtcdStatus | undefined>,
+  timers: Timers,
+  signal?: Signal,
+): Promise<string> {
+  for (;;) {
+    const now = await status();
+    if (leads(now)) return now.leader;
+    const exit = await Promise.race([run.exited, timers.sleep(START_POLL_MS, signal)]);
+    if (exit !== undefined) throw new Fault(`etcd did not start: ${exit.fatal ?? exit.how}`);
   }
 }
 

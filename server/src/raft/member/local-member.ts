@@ -1,6 +1,7 @@
 /** Keeps this node's etcd running as the member that the registry gives it. */
 import { rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import type { Socket } from 'node:net';
+import { join, resolve } from 'node:path';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
@@ -8,11 +9,12 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { dataFolder, type MemberState, setDataAside, walFiles } from './directory.ts';
 import { etcdFlags, type Launch } from './etcd-flags.ts';
 import { suggestsDamage } from './etcd-log.ts';
-import type { EtcdRunner, Exit, Run } from './etcd-process.ts';
+import { type EtcdRunner, type Exit, type Run, untilLeading } from './etcd-process.ts';
 import type { MemberOptions } from './options.ts';
 import { type NodeRecord, peerUrl, withNewMember } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
+import { connectTo, SOCKETS } from './sockets.ts';
 
 const RESTART_MS_MIN = 100;
 const RESTART_MS_MAX = 5000;
@@ -21,7 +23,6 @@ const STABLE_MS = 30_000;
 /** Fatal errors in a row after which the data counts as damaged. */
 const DAMAGE_EXITS = 3;
 const STATUS_MS_MAX = 500;
-const START_POLL_MS = 25;
 
 export type Duty =
   /** It has no member: it waits for the learner slot, or was removed. */
@@ -48,6 +49,7 @@ type Parts = {
   readonly options: MemberOptions;
   readonly roster: Roster;
   readonly runner: EtcdRunner;
+  readonly sockets: string;
   readonly client: EtcdClient;
   readonly store: RegistryStore;
 };
@@ -70,6 +72,17 @@ export class LocalMember {
   get isStarting(): boolean {
     const now = this.#parts.options.env.clock.monotonic();
     return this.#running !== undefined && now - this.#running.since < RESTART_MS_MAX;
+  }
+
+  /**
+   * A new member listens at once, but answers only after it has questioned the others and created its log. Two that start
+   * together would wait for each other.
+   */
+  async open(channel: keyof typeof SOCKETS): Promise<Socket> {
+    const { options, sockets } = this.#parts;
+    if ((await walFiles(dataFolder(options.folder))).length === 0)
+      throw new Fault('etcd has not started yet');
+    return connectTo(join(sockets, SOCKETS[channel]));
   }
 
   /** Undefined unless etcd answers. */
@@ -103,14 +116,7 @@ export class LocalMember {
   /** Starts etcd as the only voter, and returns its member ID once it leads. Rejects with Fault if it exits first. */
   async startAlone(mode: 'found' | 'force', signal?: Signal): Promise<string> {
     await this.stop();
-    const { exited } = this.#start(mode);
-    while (this.#running !== undefined) {
-      const status = await this.status();
-      if (status !== undefined && status.leader === status.header?.memberId) return status.leader;
-      await this.#parts.options.env.timers.sleep(START_POLL_MS, signal);
-    }
-    const { fatal, how } = await exited;
-    throw new Fault(`etcd did not start: ${fatal ?? how}`);
+    return untilLeading(this.#start(mode), () => this.status(), this.#parts.options.env.timers, signal);
   }
 
   #start(mode: Launch['mode']): Run {

@@ -7,6 +7,7 @@ import { discardMember, type MemberState, parseState, readState, writeState } fr
 import { endLeftover } from './etcd-process.ts';
 import { newAuthority, newCredentials, ownPin } from './identity.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
+import { type RecoveryRequest, readRecoveryRequest } from './recovery.ts';
 import { firstRegistry, nodeWithPin, withNode } from './registry.ts';
 import { RunningMember } from './running-member.ts';
 import { createSocketFolder, removeSocketFolders } from './sockets.ts';
@@ -53,7 +54,10 @@ export async function joinCluster(options: MemberOptions, grant: Bytes): Promise
 export async function resumeMember(options: MemberOptions): Promise<RaftMember> {
   const { env, folder, self, etcd } = options;
   await claim(folder);
-  const state = await readState(folder);
+  const saved = await readState(folder);
+  const request = await readRecoveryRequest(options, saved.former ?? saved.registry);
+  const state =
+    request === undefined ? saved : { ...saved, registry: saved.former ?? saved.registry, former: undefined };
   const node = nodeWithPin(state.registry, ownPin(env.crypto, state));
   if (node !== undefined && node.id !== self.id) {
     throw new Fault(
@@ -62,7 +66,7 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   }
   const problem = node && versionProblem(self.id, etcd.version, state.registry.etcdMinor);
   if (problem !== undefined) throw new Fault(problem);
-  return started(options, state, async (member) => member.run());
+  return started(options, state, async (member) => member.run(), request);
 }
 
 async function claim(folder: string): Promise<void> {
@@ -74,10 +78,16 @@ async function started(
   options: MemberOptions,
   state: MemberState,
   begin: (member: RunningMember) => Promise<void>,
+  request?: RecoveryRequest,
 ): Promise<RaftMember> {
   const env = { ...options.env, log: options.env.log.named('storage.raft') };
   await removeSocketFolders(options.folder);
-  const member = new RunningMember({ ...options, env }, state, await createSocketFolder(options.folder));
+  const member = new RunningMember(
+    { ...options, env },
+    state,
+    await createSocketFolder(options.folder),
+    request,
+  );
   try {
     await member.listen();
     await begin(member);

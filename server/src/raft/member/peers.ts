@@ -13,6 +13,7 @@ import type { MemberOptions } from './options.ts';
 import { asRegistry, type Edition, isNewer, type Live, type Registry } from './registry.ts';
 import type { Roster } from './roster.ts';
 import type { Tunnels } from './tunnels.ts';
+import type { LogEnd } from './wal.ts';
 
 /** After how long without an answer a node's connections count as half-open, ms. */
 const SILENCE_MS = 3000;
@@ -21,9 +22,6 @@ const FRESH_MS_MAX = 700;
 /** How long a node that answered still counts as live, ms: a restart should not cost it the learner slot. */
 const LIVE_MS = 2000;
 const MESSAGE_BYTES_MAX = 1024 * 1024;
-
-/** The last entry of a Raft log. */
-export type LogEnd = { readonly term: number; readonly index: number };
 
 export type Report = {
   readonly active: boolean;

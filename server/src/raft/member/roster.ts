@@ -53,7 +53,8 @@ export class Roster {
   /** Takes `registry` if it is newer. */
   learn(registry: Registry): void {
     if (!isNewer(registry, this.registry)) return;
-    this.#state = { ...this.#state, registry };
+    const isRemoval = this.self !== undefined && nodeWithPin(registry, this.pin) === undefined;
+    this.#state = { ...this.#state, registry, ...(isRemoval && { former: this.registry }) };
     for (const listener of this.#listeners) listener();
   }
 

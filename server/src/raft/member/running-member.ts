@@ -1,5 +1,4 @@
 /** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
-import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
@@ -8,9 +7,9 @@ import type { Need } from '@holdfast/core/storage/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
-import type { MemberState } from './directory.ts';
+import { type MemberState, peersFile } from './directory.ts';
 import { noRoomAmong, type Room, roomIn } from './disk-room.ts';
-import { EtcdRunner } from './etcd-process.ts';
+import { EtcdRunner, leads } from './etcd-process.ts';
 import { LocalMember } from './local-member.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
@@ -18,10 +17,11 @@ import { Peers, type Report } from './peers.ts';
 import { isSettled, successor, type View } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
+import { Recovery, type RecoveryRequest } from './recovery.ts';
 import { described, keepsVote, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
-import { connectTo, SOCKETS, touchSockets } from './sockets.ts';
+import { touchSockets } from './sockets.ts';
 import { Tunnels } from './tunnels.ts';
 
 /** Pause of each task, ms: while all is as it should be, and while something is about to change. */
@@ -44,6 +44,7 @@ export class RunningMember implements RaftMember {
   readonly #options: MemberOptions;
   readonly #sockets: string;
   readonly #runner: EtcdRunner;
+  readonly #recovery: Recovery | undefined;
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
   /** Resolves when the registry or the active node changes, which ends the pauses. */
@@ -53,11 +54,9 @@ export class RunningMember implements RaftMember {
   #status: EtcdStatus | undefined;
   #room: Room = 'enough';
   #active = false;
-  /** What this node reports while it recovers with `peers.json`. */
-  recovery: Report['recovery'];
 
   /** Owns the folder `sockets` from then on. */
-  constructor(options: MemberOptions, state: MemberState, sockets: string) {
+  constructor(options: MemberOptions, state: MemberState, sockets: string, request?: RecoveryRequest) {
     const { env, folder } = options;
     const { client } = this;
     const report = () => this.#report();
@@ -71,8 +70,10 @@ export class RunningMember implements RaftMember {
     this.removed = this.#removal.promise;
     this.tunnels = new Tunnels(env.crypto, roster, sockets);
     this.peers = new Peers(options, roster, this.tunnels, report);
-    this.local = new LocalMember({ options, roster, runner: this.#runner, client, store });
+    this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });
     this.cluster = new Membership({ options, roster, store, peers: this.peers, report });
+    const { local, peers, tunnels } = this;
+    this.#recovery = request && new Recovery({ options, roster, store, local, peers, tunnels }, request);
     this.#setEndpoints();
     roster.onChange(() => {
       this.#setEndpoints();
@@ -82,20 +83,26 @@ export class RunningMember implements RaftMember {
 
   async listen(): Promise<void> {
     this.#listener = await this.#options.port.serve(
-      this.tunnels.services((socket, pin) => this.peers.accept(socket, pin)),
+      this.tunnels.services(
+        (channel) => this.local.open(channel),
+        (socket, pin) => this.peers.accept(socket, pin),
+      ),
     );
   }
 
-  /** Starts the tasks, once `prepare` has succeeded. */
-  run(prepare: (signal: Signal) => Promise<void> = async () => undefined): void {
+  /** Starts the tasks. */
+  run(): void {
+    const recovery = this.#recovery;
     const { env, folder } = this.#options;
-    const quorum = new QuorumWatch(env, join(folder, 'peers.json'));
+    const quorum = new QuorumWatch(env, peersFile(folder));
     this.#keep('exchange status with Raft peers', async () => {
       await this.peers.refresh();
       return this.#pause();
     });
     this.#keep('start Raft storage', async (signal) => {
-      await prepare(signal);
+      await recovery?.prepare(signal);
+      if (recovery !== undefined)
+        this.#keep('finish the recovery', () => recovery.finish().then(() => 'done'));
       this.#keep('run etcd', () => this.#tend(quorum));
       this.#keep('change the Raft membership', (ending) => this.#lead(ending));
       this.#keep('record this node in the Raft configuration', () => this.#describe());
@@ -227,7 +234,7 @@ export class RunningMember implements RaftMember {
       room: this.#room,
       raft,
       hasLeader: hasLeader(status),
-      recovery: this.recovery,
+      recovery: this.#recovery?.report,
     };
   }
 
@@ -247,7 +254,7 @@ export class RunningMember implements RaftMember {
     const local = {
       name: this.#options.self.id,
       local: true,
-      open: () => connectTo(join(this.#sockets, SOCKETS.client)),
+      open: () => this.local.open('client'),
     };
     const remote = roster.peers
       .filter(({ member }) => member !== undefined)
@@ -296,8 +303,4 @@ export class RunningMember implements RaftMember {
 
 function hasLeader(status: EtcdStatus | undefined): boolean {
   return status !== undefined && status.leader !== '0';
-}
-
-function leads(status: EtcdStatus | undefined): boolean {
-  return status !== undefined && status.leader === status.header?.memberId;
 }

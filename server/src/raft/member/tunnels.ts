@@ -16,7 +16,7 @@ import { splitAddress } from '../../cluster/tls-network.ts';
 import { materialOf, pinOf } from './identity.ts';
 import { memberName } from './registry.ts';
 import type { Roster } from './roster.ts';
-import { connectTo, listenAt, SOCKETS } from './sockets.ts';
+import { listenAt, type SOCKETS } from './sockets.ts';
 
 const ALPN = 'holdfast-raft-1';
 const DIAL_MS_MAX = 3000;
@@ -50,7 +50,10 @@ export class Tunnels {
   }
 
   /** `acceptStatus` decides by itself what it tells whom. */
-  services(acceptStatus: (socket: TLSSocket, pin: string) => void): readonly Service[] {
+  services(
+    openLocal: (channel: keyof typeof SOCKETS) => Promise<Socket>,
+    acceptStatus: (socket: TLSSocket, pin: string) => void,
+  ): readonly Service[] {
     const material = materialOf(this.#roster.state);
     return (['peer', 'client', 'status'] as const).map((channel) => ({
       name: serverName(channel),
@@ -60,7 +63,7 @@ export class Tunnels {
         const pin = pinOf(this.#crypto, certificate);
         socket.on('error', () => socket.destroy());
         if (channel === 'status') acceptStatus(socket, pin);
-        else if (this.#track(socket, pin)) splice(socket, connectTo(join(this.#sockets, SOCKETS[channel])));
+        else if (this.#track(socket, pin)) splice(socket, openLocal(channel));
       },
     }));
   }

@@ -1,0 +1,59 @@
+/** The data of a stopped member, for commands such as `operator migrate`. */
+import { constants, cp, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { Env } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { EtcdClient } from '../../storage/etcd/client.ts';
+import { dataFolder, readState } from './directory.ts';
+import { etcdFlags } from './etcd-flags.ts';
+import { EtcdRunner, endLeftover, type Run, untilLeading } from './etcd-process.ts';
+import { type EtcdProgram, findEtcd } from './find-etcd.ts';
+import { connectTo, createSocketFolder, SOCKETS } from './sockets.ts';
+import { commitLog } from './wal.ts';
+
+const COPY_FOLDER = 'etcd.offline';
+
+export type StoppedMember = { readonly client: EtcdClient; close(): Promise<void> };
+
+/**
+ * etcd serves nothing without a quorum, so it runs as the only member on a copy of the data, which `close` deletes: the
+ * member itself stays as it is, and writes are lost. Rejects with Fault while a server uses the folder.
+ */
+export async function openStoppedMember(
+  folder: string,
+  env: Pick<Env, 'log' | 'clock' | 'timers'>,
+  program?: EtcdProgram,
+): Promise<StoppedMember> {
+  const etcd = program ?? (await findEtcd());
+  await endLeftover(folder);
+  const { data } = await readState(folder);
+  if (data?.served !== true)
+    throw new Fault(`${folder} has no copy of the data: use the directory of a voter`);
+  const copy = resolve(folder, COPY_FOLDER);
+  const sockets = await createSocketFolder(folder);
+  const runner = new EtcdRunner(env, folder, sockets);
+  const client = new EtcdClient([
+    { name: 'local', local: true, open: () => connectTo(join(sockets, SOCKETS.client)) },
+  ]);
+  let run: Run | undefined;
+  const close = async (): Promise<void> => {
+    client.close();
+    await run?.stop();
+    await runner.close();
+    await rm(copy, { recursive: true, force: true });
+  };
+  try {
+    await rm(copy, { recursive: true, force: true });
+    await cp(dataFolder(folder), copy, { recursive: true, mode: constants.COPYFILE_FICLONE });
+    await commitLog(copy, data.memberId);
+    run = runner.start(
+      etcd.path,
+      etcdFlags(etcd.version, { mode: 'force', data: copy, peerUrl: 'unix://offline:1', others: [] }),
+    );
+    await untilLeading(run, () => client.status('local').catch(() => undefined), env.timers);
+    return { client, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}

@@ -1,0 +1,94 @@
+/** Vault's `raft/peers.json`: the nodes that the cluster consists of after a recovery, and what that means for the registry. */
+import { isObject, parseBool } from '@holdfast/api/values';
+import { Fault } from '@holdfast/core/base/refusal';
+import { keepsVote, quorumOf, type Registry, votes, withoutNodes } from './registry.ts';
+import type { LogEnd } from './wal.ts';
+
+export type Listed = { readonly id: string; readonly address: string; readonly nonVoter: boolean };
+
+const EXAMPLE = '[{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]';
+const FIELDS: readonly string[] = ['id', 'address', 'non_voter'];
+
+/** Throws a Fault that names the mistake. */
+export function parsePeers(text: string, registry: Registry, ownId: string): readonly Listed[] {
+  let document: unknown;
+  try {
+    document = JSON.parse(text.trim());
+  } catch {
+    throw new Fault(`it is not valid JSON; expected ${EXAMPLE}`);
+  }
+  if (!Array.isArray(document)) throw new Fault(`expected a list such as ${EXAMPLE}`);
+  const listed = document.map(parseEntry);
+  const known = registry.nodes.map(({ id }) => id);
+  for (const [at, { id, address }] of listed.entries()) {
+    if (!known.includes(id)) {
+      throw new Fault(
+        `"${id}" is not a node of this cluster, whose nodes are ${known.join(', ')}. New nodes join after the recovery`,
+      );
+    }
+    const twin = listed.slice(0, at).find((other) => other.id === id || other.address === address);
+    if (twin !== undefined) throw new Fault(`${twin.id === id ? `"${id}"` : address} is listed twice`);
+  }
+  if (!listed.some(({ id }) => id === ownId)) throw new Fault(`it does not list this node, "${ownId}"`);
+  if (listed.every(({ nonVoter }) => nonVoter)) throw new Fault('it lists no voter');
+  return listed;
+}
+
+/**
+ * Whether the listed nodes are too few to change the membership through Raft. A single node does not rely on its copy of
+ * the registry, which may have missed the last promotion.
+ */
+export function needsForce(registry: Registry, listed: readonly Listed[]): boolean {
+  const voters = registry.nodes.filter(votes);
+  const left = voters.filter((node) => listed.some(({ id }) => id === node.id));
+  return listed.length === 1 || left.length < quorumOf(voters.length);
+}
+
+/** The node with the most recent log, by Raft's rule. It has every committed entry that any of them has. */
+export function mostRecent(ends: ReadonlyMap<string, LogEnd>): string | undefined {
+  const order = [...ends].toSorted(
+    ([a, one], [b, other]) => other.term - one.term || other.index - one.index || (a < b ? -1 : 1),
+  );
+  return order[0]?.[0];
+}
+
+export function withListedOnly(registry: Registry, listed: readonly Listed[]): Registry {
+  const entryOf = (id: string) => listed.find((entry) => entry.id === id);
+  const rest = withoutNodes(
+    registry,
+    registry.nodes.filter(({ id }) => entryOf(id) === undefined),
+  );
+  const nodes = rest.nodes.map((node) => {
+    const nonVoter = entryOf(node.id)?.nonVoter === true;
+    const serial = nonVoter && keepsVote(node) ? node.serial + 1 : node.serial;
+    return { ...node, nonVoter, wantsVote: !nonVoter, leaving: false, serial };
+  });
+  return { ...rest, nodes };
+}
+
+/** After the member of `pin` was forced to be the only one. The other listed nodes get new members. */
+export function withOnlyMember(registry: Registry, pin: string, generation: number): Registry {
+  if (registry.generation >= generation) return registry;
+  const nodes = registry.nodes.map((node) =>
+    node.pin === pin && node.member !== undefined
+      ? { ...node, serial: node.member.serial, member: { ...node.member, voter: true } }
+      : { ...node, serial: node.serial + 1, member: undefined },
+  );
+  return { ...registry, generation, nodes };
+}
+
+function parseEntry(entry: unknown): Listed {
+  const { id, address, non_voter: given = false } = isObject(entry) ? entry : {};
+  if (!isObject(entry) || typeof id !== 'string' || typeof address !== 'string') {
+    throw new Fault(`each entry needs an "id" and an "address", as in ${EXAMPLE}`);
+  }
+  const unknown = Object.keys(entry).find((field) => !FIELDS.includes(field));
+  if (unknown !== undefined) throw new Fault(`"${id}" has the unknown field "${unknown}"`);
+  const hostPort = /^(?:https?:\/\/)?([^\s/]+:(\d{1,5}))\/?$/.exec(address.trim());
+  if (hostPort?.[1] === undefined || Number(hostPort[2]) > 65_535) {
+    throw new Fault(`the address of "${id}" must be the host and port of its cluster_addr`);
+  }
+  const nonVoter = typeof given === 'string' ? parseBool(given) : given;
+  if (typeof nonVoter !== 'boolean') throw new Fault(`"non_voter" of "${id}" must be true or false`);
+  return { id: id.trim(), address: hostPort[1], nonVoter };
+}

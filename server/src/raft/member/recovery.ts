@@ -1,0 +1,149 @@
+/**
+ * Recovery with `peers.json`. Listed nodes that are a quorum remove the others through Raft. Fewer wait for each other; the
+ * one with the most recent log then becomes the only member, and the others replicate from it.
+ *
+ * Invariants
+ *   -    From the start, no node that the file does not list is trusted.
+ *   -    The file is deleted last, and every step before that can be repeated after a crash.
+ */
+import { readFile, rm } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { dataFolder, exists, peersFile, setDataAside, syncFolder } from './directory.ts';
+import type { LocalMember } from './local-member.ts';
+import type { MemberOptions } from './options.ts';
+import type { Peers, Report } from './peers.ts';
+import {
+  type Listed,
+  mostRecent,
+  needsForce,
+  parsePeers,
+  withListedOnly,
+  withOnlyMember,
+} from './peers-file.ts';
+import type { Registry } from './registry.ts';
+import type { RegistryStore } from './registry-store.ts';
+import type { Roster } from './roster.ts';
+import type { Tunnels } from './tunnels.ts';
+import { commitLog, type LogEnd, logEnd } from './wal.ts';
+
+const POLL_MS = 100;
+const REMINDER_MS = 10_000;
+
+/** What the operator asked for, and what this node has. */
+export type RecoveryRequest = { readonly listed: readonly Listed[]; readonly end: LogEnd };
+
+type Parts = {
+  readonly options: MemberOptions;
+  readonly roster: Roster;
+  readonly store: RegistryStore;
+  readonly local: LocalMember;
+  readonly peers: Peers;
+  readonly tunnels: Tunnels;
+};
+
+/** Undefined without a `peers.json`. Rejects with Fault, before anything has changed, if it cannot be obeyed. */
+export async function readRecoveryRequest(
+  { folder, self }: MemberOptions,
+  registry: Registry,
+): Promise<RecoveryRequest | undefined> {
+  const path = peersFile(folder);
+  if (!(await exists(path))) return undefined;
+  try {
+    const listed = parsePeers(await readFile(path, 'utf8'), registry, self.id);
+    const end = await logEnd(dataFolder(folder));
+    if (listed.length === 1 && end.index === 0) throw new Fault('this node has no copy of the data');
+    return { listed, end };
+  } catch (error) {
+    throw new Fault(`cannot recover with ${path}: ${messageOf(error)}`);
+  }
+}
+
+export class Recovery {
+  readonly #parts: Parts;
+  readonly #request: RecoveryRequest;
+  readonly #ids: readonly string[];
+  #isDone = false;
+
+  constructor(parts: Parts, request: RecoveryRequest) {
+    const { options, roster, tunnels } = parts;
+    this.#parts = parts;
+    this.#request = request;
+    this.#ids = request.listed.map(({ id }) => id).sort();
+    roster.trustOnly(new Set(this.#ids));
+    for (const { pin, id } of roster.peers)
+      tunnels.moved(pin, request.listed.find((entry) => entry.id === id)?.address);
+    options.env.log.write('info', 'raft recovery initiated', {
+      recovery_file: 'peers.json',
+      nodes: this.#ids.join(', '),
+    });
+  }
+
+  get report(): Report['recovery'] {
+    return this.#isDone ? undefined : { listed: this.#ids, end: this.#request.end };
+  }
+
+  /** Resolves when the listed nodes can have a quorum. Until then etcd must not be started otherwise. */
+  async prepare(signal: Signal): Promise<void> {
+    const { options, roster } = this.#parts;
+    const { log, timers } = options.env;
+    // The registry stops needing force when that of the chosen node arrives.
+    for (let waited = 0; needsForce(roster.registry, this.#request.listed); waited += POLL_MS) {
+      const ends = this.#ends();
+      const missing = this.#ids.filter((id) => !ends.has(id));
+      if (missing.length === 0 && mostRecent(ends) === options.self.id) return this.#force(signal);
+      if (missing.length > 0 && waited % REMINDER_MS === 10 * POLL_MS) {
+        log.write(
+          'warn',
+          'raft recovery is waiting for nodes: start them with the same peers.json, or take them out of it',
+          {
+            nodes: missing.join(', '),
+          },
+        );
+      }
+      await timers.sleep(POLL_MS, signal);
+    }
+    if (roster.self?.member?.id !== roster.state.data?.memberId) await setDataAside(options.folder);
+  }
+
+  /** Needs the quorum. */
+  async finish(): Promise<void> {
+    const { options, roster, store } = this.#parts;
+    if (!this.#isDone) await store.update((registry) => withListedOnly(registry, this.#request.listed));
+    await roster.save();
+    this.#isDone = true;
+    roster.trustOnly(undefined);
+    await rm(peersFile(options.folder), { force: true });
+    await syncFolder(options.folder);
+    options.env.log.write('info', 'raft recovery deleted peers.json');
+  }
+
+  /** Of the nodes that recover with the same list. */
+  #ends(): ReadonlyMap<string, LogEnd> {
+    const { options, roster, peers } = this.#parts;
+    const ends = new Map([[options.self.id, this.#request.end]]);
+    for (const { id, pin } of roster.peers) {
+      const recovery = peers.reports.get(pin)?.recovery;
+      if (recovery !== undefined && isDeepStrictEqual(recovery.listed, this.#ids)) ends.set(id, recovery.end);
+    }
+    return ends;
+  }
+
+  async #force(signal: Signal): Promise<void> {
+    const { options, roster, store, local } = this.#parts;
+    const memberId = roster.state.data?.memberId;
+    if (memberId === undefined) throw new Fault('none of the nodes in peers.json has a copy of the data');
+    await local.stop();
+    await commitLog(dataFolder(options.folder), memberId);
+    await local.startAlone('force', signal);
+    const generation = roster.registry.generation + 1;
+    await store.update((registry) =>
+      withListedOnly(withOnlyMember(registry, roster.pin, generation), this.#request.listed),
+    );
+    options.env.log.write('info', 'raft recovery continues from the log of this node', {
+      index: this.#request.end.index,
+    });
+  }
+}
