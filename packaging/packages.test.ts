@@ -30,6 +30,8 @@ import { needPrograms } from '../tools/need.ts';
 import { AS_IN_REPOSITORY, FLAT } from './manual.ts';
 import { origin } from './origin.ts';
 import { bareEnvironment, ended, failOver, formCluster, type User } from './testing/failover.ts';
+import { helmStage, runDev, runRaft, runStandalone } from './testing/helm.ts';
+import { describedChart } from './testing/helm-chart.ts';
 import { buildImage } from './testing/image.ts';
 import { checkManual } from './testing/installed-manual.ts';
 
@@ -236,7 +238,7 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
   assert.ok(readdirSync(`${root}/var/lib/holdfast`).length > 0);
 });
 
-test('the container image is built from its recipe and used like that of Vault', async () => {
+test('the container image is built from its recipe and used like that of Vault', async (t) => {
   const image = buildImage(RELEASE, BARE, folderOf('images'));
   const { root, user } = image;
   checkManual(`${root}/opt/holdfast-${version}`, AS_IN_REPOSITORY);
@@ -244,6 +246,10 @@ test('the container image is built from its recipe and used like that of Vault',
   const installed = { command: [...as, ...image.entrypoint, 'vault'], root, folder: '/vault/file', user };
   await failOver(installed);
   await formCluster(installed);
+  await t.test('the Helm chart runs it in dev, standalone and Raft mode', async (helm) => {
+    const stage = await helmStage(helm, image, describedChart, folderOf('pods'));
+    for (const run of [runDev, runStandalone, runRaft]) await run(stage);
+  });
 
   const [port, otherPort] = [await freePort(), await freePort()];
   const settings = {

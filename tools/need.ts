@@ -158,6 +158,16 @@ export function needVault(): string {
   return condaProgram('vault', 'vault', '2.0.1');
 }
 
+/** Path of the API server of Kubernetes. */
+export function needKubeApiserver(): string {
+  return condaProgram('kube-apiserver', 'kubernetes-server', '1.34');
+}
+
+/** Path of HashiCorp's Consul. */
+export function needConsul(): string {
+  return condaProgram('consul', 'consul', '1.7');
+}
+
 function condaProgram(name: string, distribution: string, version: string): string {
   const folder = join(tmpdir(), `holdfast-${name}-${version}`);
   const program = join(folder, 'bin', name);

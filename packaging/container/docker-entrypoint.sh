@@ -7,7 +7,7 @@
 # as an ordinary user changes no owners, and the server locks no memory.
 set -e
 
-# address_on INTERFACE URL: the URL with the IPv4 address of that interface as its host. The image has no `ip`.
+# address_on INTERFACE URL: the URL with the IPv4 address of that interface as its host.
 address_on() {
   "$(dirname "$(readlink -f "$0")")"/../node_modules/node-linux-*/bin/node -e '
     const [name, url] = process.argv.slice(1);
@@ -44,7 +44,7 @@ if [ "${1:-}" = server ]; then
   set -- vault server "-config=$config" \
     "-dev-root-token-id=$VAULT_DEV_ROOT_TOKEN_ID" \
     "-dev-listen-address=${VAULT_DEV_LISTEN_ADDRESS:-0.0.0.0:8200}" "$@"
-elif vault "${1:-}" -help >/dev/null 2>&1; then
+elif [ "${1:-}" != vault ] && vault "${1:-}" -help >/dev/null 2>&1; then
   set -- vault "$@"
 fi
 
@@ -54,6 +54,6 @@ if [ "$(id -u)" = 0 ] && [ "$1" = vault ]; then
     # Settings and certificates are often mounted read-only.
     chown -R vault:vault /vault || echo "Some files below /vault keep their owner; starting anyway." >&2
   fi
-  set -- setpriv --reuid=vault --regid=vault --clear-groups "$@"
+  set -- /usr/bin/setpriv --reuid=vault --regid=vault --clear-groups "$@"
 fi
 exec "$@"

@@ -3,7 +3,7 @@
  * is seen from the machine. Faults are packet filters (nft) and shapers (tc) inside of them.
  */
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
-import type { World } from './world.ts';
+import type { Cleanup } from '../acceptance/site.ts';
 
 /** Only inside of the namespaces made here. */
 const NETWORK = '10.213.77';
@@ -33,7 +33,7 @@ export class Lan {
   }
 
   /** Hosts with these names on one network, removed at the end of `world`. */
-  static make(world: World, names: readonly string[]): Lan {
+  static make(world: Cleanup, names: readonly string[]): Lan {
     needRoot('network namespaces are made');
     needPrograms('ip', 'nft', 'tc');
     const lan = new Lan(`hf${process.pid}-${++Lan.#made}`);
