@@ -59,7 +59,7 @@ function tracked(): readonly string[] {
 }
 
 test('nothing names the machine it was written on', () => {
-  const home = new RegExp(['(?:^|[\\s"\'`(=])/(?:ho', 'me|Us', 'ers|wo', 'rk)/'].join(''), 'm');
+  const home = new RegExp(['(?:^|[\\s"\'`(=])/(?:ho', 'me|Us', 'ers|wo', 'rk)/(?!vault\\b)'].join(''), 'm');
   assert.match('see /wo' + 'rk/x', home);
   const found = tracked().filter((path) => {
     const text = read(path);

@@ -71,6 +71,7 @@ export async function startServer(options: {
     libraries: threadLibraries,
     log,
     metrics: registry,
+    ...(config.entryBytesMax !== undefined && { entryBytesMax: config.entryBytesMax }),
   };
   let handler: Vault | undefined;
   const start = Promise.withResolvers<void>();

@@ -81,9 +81,8 @@ export class BarrierTx implements Tx {
 
   put(key: string, value: Bytes, form?: ParsedForm): void {
     this.#assertWritable(key);
-    if (value.length > ENTRY_BYTES_MAX) {
-      throw new Refusal(413, `the entry is larger than ${ENTRY_BYTES_MAX} bytes`);
-    }
+    const bytesMax = bytesMaxOf(key, this.#parts.env.entryBytesMax);
+    if (value.length > bytesMax) throw new Refusal(413, `the entry is larger than ${bytesMax} bytes`);
     this.writes.set(key, value);
     if (form !== undefined) this.forms = (this.forms ?? new Map()).set(value, form);
     // Its place among the keys, for list and scan; the ciphertext follows at commit.
@@ -153,4 +152,11 @@ export class BarrierTx implements Tx {
     this.#assertOpen(key);
     assert(this.#parts.writable, 'a write in a transaction that only reads');
   }
+}
+
+/** The server cuts its own data, such as mount tables and stranded writes, into entries of the default size. */
+function bytesMaxOf(key: string, configured = ENTRY_BYTES_MAX): number {
+  return configured < ENTRY_BYTES_MAX && /^(?:own\/|\w+\/core\/(?!policy\/))/.test(key)
+    ? ENTRY_BYTES_MAX
+    : configured;
 }

@@ -12,6 +12,8 @@ export const JSON_STRING_BYTES_MAX: number = 1024 * 1024;
 export const PATH_BYTES_MAX = 4096;
 /** Largest single stored entry, bytes (Vault's integrated storage default, 1 MiB). */
 export const ENTRY_BYTES_MAX: number = 1024 * 1024;
+/** Most that `max_entry_size` raises it to: the entry shares its log record with the other writes of its request. */
+export const ENTRY_BYTES_CONFIGURED_MAX: number = 8 * 1024 * 1024;
 /** Most operations in one log record. */
 export const RECORD_OPS_MAX = 4096;
 /** Largest log record, bytes. */

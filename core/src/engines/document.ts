@@ -18,21 +18,21 @@ export type Page = { readonly after: string | undefined; readonly limit: number 
 
 /** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than it may. */
 export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
-  return inTurns(encoded(document), paceOf(env));
+  return inTurns(encoded(document, env.entryBytesMax), paceOf(env));
 }
 
-function* encoded(document: Json | null): Steps<Bytes> {
+function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
   const { members, letters } = yield* measured(document);
   if (members > DOCUMENT_MEMBERS_MAX) throw new Refusal(413, 'JSON body has too many fields');
   // Writing down megabytes, only to see that they are too many, would be wasted.
-  if (letters > ENTRY_BYTES_MAX) throw tooLarge(letters);
+  if (letters > bytesMax) throw tooLarge(letters, bytesMax);
   const bytes = utf8(yield* jsonText(document));
-  if (bytes.length > ENTRY_BYTES_MAX) throw tooLarge(bytes.length);
+  if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
   return bytes;
 }
 
-function tooLarge(bytes: number): Refusal {
-  return new Refusal(413, `put failed due to value being too large; max ${ENTRY_BYTES_MAX}, got ${bytes}`);
+function tooLarge(bytes: number, bytesMax: number): Refusal {
+  return new Refusal(413, `put failed due to value being too large; max ${bytesMax}, got ${bytes}`);
 }
 
 /** How many members `document` has, counted up to the limit, and the letters of their texts and numbers. */

@@ -27,6 +27,7 @@ export type LedgerEnv = {
   readonly metrics: Metrics;
   /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
   readonly timers?: Partial<Timers>;
+  readonly entryBytesMax?: number;
 };
 
 /** Changed entries whose paths in the sync index take a few milliseconds. */

@@ -77,6 +77,7 @@ export function assemble(
   const config: Omit<ServerConfig, 'sanitized'> = {
     sources,
     storage,
+    ...(settings.storage?.entryBytesMax !== undefined && { entryBytesMax: settings.storage.entryBytesMax }),
     listeners: settings.listeners,
     seals,
     ...addresses,

@@ -636,11 +636,21 @@ test('tls_ca_file, which Vault passes over, gets a warning', () => {
   );
 });
 
+test('max_entry_size lowers the limit, or raises it up to 8 MiB', () => {
+  for (const [size, bytes, warnings] of [
+    ['4096', 4096, 0],
+    ['"2097152"', 2_097_152, 0],
+    ['""', undefined, 0],
+    ['"100MiB"', 8_388_608, 1],
+  ] as const) {
+    const config = read(
+      `storage "raft" { path = "d", max_entry_size = ${size} }\nlistener "tcp" { tls_disable = 1 }`,
+    );
+    assert.deepEqual([config.entryBytesMax, config.warnings.length], [bytes, warnings], size);
+  }
+});
+
 test('a restriction that cannot be obeyed is told from a setting that restricts nothing', () => {
-  const raft = (line: string) =>
-    `storage "raft" {\n path = "d"\n ${line}\n}\nlistener "tcp" { tls_disable = true }`;
-  assert.match(read(raft('max_entry_size = 4096')).unobeyed?.join() ?? '', /max_entry_size/);
-  assert.equal(read(raft('max_entry_size = 4194304')).unobeyed, undefined);
   assert.equal(withLine('unsafe_allow_api_audit_creation = false').unobeyed?.length, 1);
   assert.equal(withLine('unsafe_allow_api_audit_creation = true').unobeyed, undefined);
   assert.equal(

@@ -36,7 +36,7 @@ const IGNORED: Readonly<Record<string, string>> = {
   trailing_logs: SELF_TUNING,
   snapshot_threshold: SELF_TUNING,
   snapshot_interval: SELF_TUNING,
-  max_mount_and_namespace_table_entry_size: 'the maximum entry size is fixed',
+  max_mount_and_namespace_table_entry_size: 'the mount table is stored in several entries',
   raft_wal: SELF_TUNING,
   wal_write_verification: SELF_TUNING,
   raft_log_verifier_enabled: SELF_TUNING,

@@ -23,6 +23,8 @@ export type ServerConfig = {
   /** The files and folders it was read from. */
   readonly sources: readonly string[];
   readonly storage: StorageConfig;
+  /** Absent for the default. */
+  readonly entryBytesMax?: number;
   readonly listeners: readonly ListenerConfig[];
   readonly seals: SealsConfig;
   /** `https://host:8200`, '' when none was given or could be found. */

@@ -1,6 +1,6 @@
 /** The `storage` stanza (older name `backend`). */
 import type { Block } from '@holdfast/core/base/hcl/blocks';
-import { ENTRY_BYTES_MAX } from '@holdfast/core/base/limits';
+import { ENTRY_BYTES_CONFIGURED_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
 import { type DatabaseStanza, type PostgresqlConfig, readDatabase } from './database-stanza.ts';
@@ -32,6 +32,7 @@ export type StorageStanza = {
   readonly path: Placed<string> | undefined;
   readonly nodeId: Placed<string> | undefined;
   readonly raft: RaftSettings | undefined;
+  readonly entryBytesMax: number | undefined;
   /** Of PostgreSQL, whose address may come from the environment. */
   readonly database: DatabaseStanza | undefined;
   /** Older places of these settings. */
@@ -105,18 +106,20 @@ export function readStorage(
   const database = type === 'postgresql' ? readDatabase(reader) : undefined;
   const raft = type === 'raft' ? readRaft(reader) : undefined;
   if (type === 'file' || type === 'raft') path = reader.string('path');
-  if (type === 'raft') {
-    nodeId = reader.string('node_id');
-    ignoreEntryLimit(reader, 'max_entry_size');
-  }
+  if (type === 'raft') nodeId = reader.string('node_id');
   if (type === 'file')
     reader.ignored('file_permissions', "files are always accessible only to the server's user");
-  if (type.startsWith('inmem')) ignoreEntryLimit(reader, 'max_value_size');
+  const entryBytesMax = readEntryLimit(reader, type);
   reader.finish();
-  return { ...common, path, nodeId, raft, database };
+  return { ...common, entryBytesMax, path, nodeId, raft, database };
 }
 
-function ignoreEntryLimit(reader: BlockReader, name: string): void {
-  const isLower = (bytes: number) => bytes > 0 && bytes < ENTRY_BYTES_MAX;
-  reader.unobeyed(name, reader.size(name, true), isLower, 'the maximum entry size is fixed');
+function readEntryLimit(reader: BlockReader, type: StorageStanza['type']): number | undefined {
+  const name = type === 'raft' ? 'max_entry_size' : type.startsWith('inmem') ? 'max_value_size' : undefined;
+  const given = name && reader.size(name, true);
+  if (given === undefined || given.value <= 0) return undefined;
+  if (given.value > ENTRY_BYTES_CONFIGURED_MAX) {
+    reader.findings.warning(given.place, `"${name}" is read as ${ENTRY_BYTES_CONFIGURED_MAX}, the maximum`);
+  }
+  return Math.min(given.value, ENTRY_BYTES_CONFIGURED_MAX);
 }
