@@ -59,6 +59,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
     realTime: true,
   },
+  members: { kind: 'proof', places: ['server/src/raft/member/member.test.ts'], realTime: true, alone: 1 },
   browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 2 },
 };
 

@@ -16,11 +16,21 @@ export function roomOf(freeBytes: number, diskBytes: number): Room {
   return freeBytes >= reserve / 4 ? 'reserve' : 'none';
 }
 
+export type Disk = { readonly room: Room; readonly freeBytes: number };
+
 /** A file system that tells nothing counts as having room. */
-export async function roomIn(folder: string): Promise<Room> {
+export const UNKNOWN_DISK: Disk = { room: 'enough', freeBytes: Number.MAX_SAFE_INTEGER };
+
+export async function diskOf(folder: string): Promise<Disk> {
   const facts = await statfs(folder).catch(() => undefined);
-  if (facts === undefined || facts.blocks === 0) return 'enough';
-  return roomOf(facts.bavail * facts.bsize, facts.blocks * facts.bsize);
+  if (facts === undefined || facts.blocks === 0) return UNKNOWN_DISK;
+  const freeBytes = facts.bavail * facts.bsize;
+  return { room: roomOf(freeBytes, facts.blocks * facts.bsize), freeBytes };
+}
+
+/** Whether a file of `bytes` fits beside the next log file. */
+export function fits(bytes: number, disk: Disk | undefined): boolean {
+  return disk !== undefined && disk.freeBytes >= bytes + WAL_FILE_BYTES;
 }
 
 /** `room` is undefined for a voter that does not answer. */

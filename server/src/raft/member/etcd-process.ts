@@ -7,6 +7,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -16,6 +17,7 @@ import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { dataFolder } from './directory.ts';
 import { readLine } from './etcd-log.ts';
 import { etcdEnvironment } from './find-etcd.ts';
+import { SOCKETS } from './sockets.ts';
 
 /** Reads etcd's current process ID, or an empty line, until the end of its input. Then it removes the folder in `$0`. */
 const GUARD = `trap '' HUP INT TERM; while read -r line; do pid=$line; done; [ -z "$pid" ] || kill -9 "$pid"; rm -rf "$0"`;
@@ -59,6 +61,8 @@ export class EtcdRunner {
   }
 
   start(program: string, flags: readonly string[]): Run {
+    // etcd 3.4 does not replace the sockets that a crash has left.
+    for (const name of Object.values(SOCKETS)) rmSync(join(this.#sockets, name), { force: true });
     const child = spawn(program, flags, {
       cwd: this.#sockets,
       detached: true,

@@ -29,6 +29,8 @@ export interface RaftMember {
   setActive(active: boolean): void;
   /** Why the cluster should take no writes now: too few voters have disk space. */
   noRoom(need: Need): string | undefined;
+  /** Whether a node's disk can take `bytes` more, as defragmentation needs. */
+  hasDiskRoom(nodeId: string, bytes: number): boolean;
   /** Resolves when this node has been removed from the cluster, also after every later start. */
   readonly removed: Promise<void>;
   /** Hands etcd's leadership over, then stops etcd and closes the client. */

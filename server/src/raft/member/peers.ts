@@ -8,7 +8,7 @@ import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
-import type { Room } from './disk-room.ts';
+import type { Disk } from './disk-room.ts';
 import type { MemberOptions } from './options.ts';
 import { asRegistry, type Edition, isNewer, type Live, type Registry } from './registry.ts';
 import type { Roster } from './roster.ts';
@@ -25,7 +25,7 @@ const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 export type Report = {
   readonly active: boolean;
-  readonly room: Room;
+  readonly disk: Disk;
   /** Undefined while its etcd does not answer. */
   readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
   readonly hasLeader: boolean;
@@ -73,10 +73,14 @@ export class Peers {
   get reports(): ReadonlyMap<string, Report> {
     return new Map(
       this.#roster.peers.flatMap(({ pin }) => {
-        const report = this.#links.get(pin)?.report;
+        const report = this.reportOf(pin);
         return report === undefined ? [] : [[pin, report] as const];
       }),
     );
+  }
+
+  reportOf(pin: string): Report | undefined {
+    return this.#links.get(pin)?.report;
   }
 
   /** This node, and those that answer. */

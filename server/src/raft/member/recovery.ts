@@ -125,7 +125,7 @@ export class Recovery {
     const { options, roster, peers } = this.#parts;
     const ends = new Map([[options.self.id, this.#request.end]]);
     for (const { id, pin } of roster.peers) {
-      const recovery = peers.reports.get(pin)?.recovery;
+      const recovery = peers.reportOf(pin)?.recovery;
       if (recovery !== undefined && isDeepStrictEqual(recovery.listed, this.#ids)) ends.set(id, recovery.end);
     }
     return ends;

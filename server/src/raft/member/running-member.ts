@@ -8,7 +8,7 @@ import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { type MemberState, peersFile } from './directory.ts';
-import { noRoomAmong, type Room, roomIn } from './disk-room.ts';
+import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
 import { EtcdRunner, leads } from './etcd-process.ts';
 import { LocalMember } from './local-member.ts';
 import { Membership } from './membership.ts';
@@ -52,7 +52,7 @@ export class RunningMember implements RaftMember {
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
   #status: EtcdStatus | undefined;
-  #room: Room = 'enough';
+  #disk = UNKNOWN_DISK;
   #active = false;
 
   /** Owns the folder `sockets` from then on. */
@@ -125,13 +125,15 @@ export class RunningMember implements RaftMember {
   }
 
   noRoom(need: Need): string | undefined {
-    const { roster, peers } = this;
-    const { reports } = peers;
-    const voters = roster.registry.nodes.filter(votes);
+    const voters = this.roster.registry.nodes.filter(votes);
     return noRoomAmong(
-      voters.map(({ id, pin }) => ({ id, room: pin === roster.pin ? this.#room : reports.get(pin)?.room })),
+      voters.map(({ id, pin }) => ({ id, room: this.#diskOf(pin)?.room })),
       need,
     );
+  }
+
+  hasDiskRoom(nodeId: string, bytes: number): boolean {
+    return this.roster.registry.nodes.some(({ id, pin }) => id === nodeId && fits(bytes, this.#diskOf(pin)));
   }
 
   close(): Promise<void> {
@@ -173,10 +175,10 @@ export class RunningMember implements RaftMember {
       this.#removal.resolve();
       return 'done';
     }
-    const room = await roomIn(folder);
-    if (room !== 'enough' && this.#room === 'enough')
+    const disk = await diskOf(folder);
+    if (disk.room !== 'enough' && this.#disk.room === 'enough')
       env.log.write('warn', 'the disk of Raft storage is nearly full', { path: folder });
-    this.#room = room;
+    this.#disk = disk;
     const reports = [await this.#report(), ...peers.reports.values()];
     quorum.observe(
       reports.some(({ hasLeader }) => hasLeader),
@@ -231,11 +233,15 @@ export class RunningMember implements RaftMember {
     const raft = status && { term: status.raftTerm, appliedIndex: status.raftAppliedIndex };
     return {
       active: this.#active,
-      room: this.#room,
+      disk: this.#disk,
       raft,
       hasLeader: hasLeader(status),
       recovery: this.#recovery?.report,
     };
+  }
+
+  #diskOf(pin: string): Disk | undefined {
+    return pin === this.roster.pin ? this.#disk : this.peers.reportOf(pin)?.disk;
   }
 
   #seen(): Omit<View, 'registry' | 'members'> {

@@ -1,0 +1,174 @@
+/** Real members, on Debian's etcd and on the bundled one. */
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
+import { findEtcd } from './find-etcd.ts';
+import { openStoppedMember } from './offline.ts';
+import { eventually, type TestNode, testNodes } from './testing/nodes.ts';
+
+const [debian, bundled] = await Promise.all([
+  findEtcd({ HOLDFAST_ETCD: needEtcd() }),
+  findEtcd({ HOLDFAST_ETCD: needBundledEtcd() }),
+]);
+
+async function form(first: TestNode, ...others: readonly TestNode[]): Promise<void> {
+  await first.found();
+  await Promise.all(others.map((node) => node.join(first)));
+  await first.sees([first, ...others].map(({ id }) => `${id}:voter`).join(' '));
+}
+
+function isRecovered(node: TestNode): boolean {
+  return !existsSync(join(node.folder, 'peers.json'));
+}
+
+describe('Raft members', { concurrency: 2 }, () => {
+  for (const etcd of [debian, bundled]) {
+    test(`etcd ${etcd.version}: nodes join, move, are rebuilt and leave`, async (t) => {
+      const node = testNodes(t, etcd);
+      // The path of c is too long for a socket.
+      const [a, b, c] = [await node('a'), await node('b'), await node('c', 'c'.repeat(120))];
+      await form(a, b, c);
+      await c.put('first');
+      assert.equal(statSync(join(b.folder, 'member.json')).mode & 0o777, 0o600);
+      assert.equal(readFileSync(`/proc/${b.etcdPid}/environ`, 'utf8').includes('PATH='), false);
+      assert.deepEqual(
+        [a, b, c].flatMap(({ env }) => env.log.lines.filter(({ level }) => level === 'error')),
+        [],
+      );
+
+      await t.test('leadership follows the active node', async () => {
+        b.member.setActive(true);
+        await eventually(() => b.leads());
+      });
+
+      await t.test('a killed etcd is restarted', async () => {
+        process.kill(c.etcdPid, 'SIGKILL');
+        await eventually(() => c.logged(/etcd exited/));
+        await a.sees('a:voter b:voter c:voter');
+      });
+
+      await t.test('the node_id of a running node is refused', async () => {
+        await assert.rejects((await node('c', 'twin')).join(a), /node_id "c" is in use/);
+      });
+
+      await t.test('damaged data is rebuilt from the others, and kept', async () => {
+        await c.stop();
+        const wal = join(c.folder, 'etcd/member/wal');
+        for (const name of readdirSync(wal)) writeFileSync(join(wal, name), 'damaged '.repeat(1000));
+        await c.resume();
+        await eventually(() => existsSync(join(c.folder, 'etcd.old/member/wal')));
+        await a.sees('a:voter b:voter c:voter');
+      });
+
+      await t.test('all nodes move to other addresses at once', async () => {
+        await Promise.all([a.stop(), b.stop(), c.stop()]);
+        for (const [at, one] of [a, b, c].entries())
+          [one.host, one.seeds] = [`127.0.0.${at + 2}`, ['127.0.0.2']];
+        await Promise.all([a.resume(), b.resume(), c.resume()]);
+        assert.ok(await c.has('first'));
+        await eventually(async () =>
+          (await a.member.cluster.servers()).every(({ address }) => !address.startsWith('127.0.0.1:')),
+        );
+      });
+
+      const again = await node('c', 'again');
+      await t.test(
+        'a node joins again with an empty directory, and its old credentials stop working',
+        async () => {
+          await c.stop();
+          await again.join(a);
+          await a.sees('a:voter b:voter c:voter');
+          await c.resume();
+          await c.member.removed;
+          await assert.rejects(c.member.client.range({ key: Buffer.from('first') }, { timeoutMs: 200 }));
+          await c.stop();
+        },
+      );
+
+      await t.test('a voter is demoted, and the leader removes itself', async () => {
+        await a.member.cluster.setVoter('c', false);
+        await a.sees('a:voter b:voter c:learner');
+        b.member.setActive(true);
+        await eventually(() => b.leads());
+        await b.member.cluster.remove('b');
+        assert.equal(b.member.isVoter(), false);
+        await b.member.removed;
+        await again.put('last');
+        await a.sees('a:voter c:learner');
+        await assert.rejects(a.member.cluster.remove('a'), /it is the only voter/);
+      });
+    });
+
+    test(`etcd ${etcd.version}: peers.json recovers a lost quorum`, async (t) => {
+      const node = testNodes(t, etcd);
+      const [a, b, c, d] = [await node('a'), await node('b'), await node('c'), await node('d')];
+      await form(a, b, c);
+      await d.join(a, 'non-voter');
+      await a.sees('a:voter b:voter c:voter d:learner');
+
+      await t.test('a quorum of survivors removes the others', async () => {
+        await Promise.all([a.stop(), b.stop(), c.stop(), d.stop()]);
+        await Promise.all([a, b].map((one) => one.recover([a, b, d])));
+        await eventually(() => isRecovered(a) && isRecovered(b));
+        await a.member.cluster.setVoter('d', false);
+        await d.resume();
+        await a.sees('a:voter b:voter d:learner');
+      });
+
+      await t.test('survivors without a quorum continue from the most recent log', async () => {
+        await d.stop();
+        await a.put('acknowledged');
+        // The follower has stored the write, and need not have learned that it was committed.
+        process.kill(b.etcdPid, 'SIGKILL');
+        process.kill(a.etcdPid, 'SIGKILL');
+        await Promise.all([a.stop(), b.stop()]);
+
+        const stopped = await openStoppedMember(b.folder, b.env, etcd);
+        const { count } = await stopped.client
+          .range({ key: Buffer.from('acknowledged') })
+          .finally(stopped.close);
+        assert.equal(count, 1);
+
+        await Promise.all([b, d].map((one) => one.recover([b, d])));
+        await d.sees('b:voter d:voter');
+        await eventually(() => isRecovered(b) && isRecovered(d));
+        assert.ok(await d.has('acknowledged'));
+      });
+
+      await t.test('a node of the old cluster learns that it was removed', async () => {
+        await a.resume();
+        await a.member.removed;
+        await a.stop();
+      });
+
+      await t.test('a non-voter recovers alone, and others join it', async () => {
+        await b.member.cluster.setVoter('d', false);
+        await b.put('later');
+        await b.sees('b:voter d:learner');
+        await b.stop();
+        await d.stop();
+        await d.recover([d]);
+        await eventually(() => isRecovered(d));
+        assert.ok(await d.has('later'));
+        await d.stop();
+        await d.resume();
+        await d.put('alone');
+        await (await node('b', 'again')).join(d);
+        await d.sees('b:voter d:voter');
+      });
+    });
+  }
+
+  test('an etcd that is two minor versions away is refused at the join and at the start', async (t) => {
+    const node = testNodes(t, debian);
+    const [a, b] = [await node('a'), await node('b')];
+    await a.found();
+    b.etcd = bundled;
+    await assert.rejects(b.join(a), /"b" has etcd 3\.6\.\d+, but the cluster runs etcd 3\.4/);
+    await a.stop();
+    a.etcd = bundled;
+    await assert.rejects(a.resume(), /one minor version at a time/);
+  });
+});
