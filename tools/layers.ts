@@ -11,6 +11,7 @@ export const ROOT: string = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Rows of `core/src`, top first; folders of one row are neighbours and do not import each other. */
 export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly what: string }[] = [
+  { folders: ['raft'], what: 'the life cycle of a node with Raft storage: lone, joining, member' },
   { folders: ['cluster'], what: 'leader election among nodes that share a storage' },
   { folders: ['vault'], what: 'createVault: wires the parts of one node' },
   { folders: ['node'], what: 'the state of a node: unseal, role changes, seal' },

@@ -27,6 +27,7 @@ import { NO_LOGGERS, type VaultDeps } from './node/deps.ts';
 import { singleNodeMode } from './node/ha-mode.ts';
 import { Node } from './node/node.ts';
 import { sealHooks } from './node/seal-hooks.ts';
+import { standInState } from './node/state.ts';
 import { createReplication } from './replication/replication.ts';
 import { createCeremonies } from './seal/ceremonies/token-ceremonies.ts';
 import { KeyProofs } from './seal/key-proofs.ts';
@@ -146,6 +147,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     audit,
     ha,
     ...(raft && autopilot && { raft, autopilot }),
+    ...(deps.raftLifecycle && { raftLifecycle: deps.raftLifecycle }),
     identity,
     loggers: deps.loggers ?? NO_LOGGERS,
     metrics: deps.metrics,
@@ -163,9 +165,9 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       return node.mounts();
     },
     epochs: () => node.epochs(),
-    nodeState: () => node.reportedState(),
+    nodeState: () => standInState(deps.standIn?.()) ?? node.reportedState(),
     activeSince: () => node.activeSince(),
-    sealedFor: () => node.sealReason(),
+    sealedFor: () => deps.standIn?.()?.reason() ?? node.sealReason(),
     stepDown: () => node.stepDown(),
   };
 

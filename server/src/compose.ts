@@ -15,6 +15,7 @@ import type { MetricsRegistry } from './process/metrics.ts';
 import { metricsSummary } from './process/metrics-json.ts';
 import { PROMETHEUS_CONTENT_TYPE, prometheusText } from './process/prometheus-text.ts';
 import { standbyFacts } from './process/standby-facts.ts';
+import type { HostOptions } from './raft/host.ts';
 import type { Release } from './release.ts';
 import { openStorage } from './storage/open-storage.ts';
 import { watchEngine } from './watch-engine.ts';
@@ -53,6 +54,8 @@ export async function openVault(options: {
   readonly storageFailed: (reason: string) => void;
   /** Told when the start has to wait for a database. */
   readonly waiting?: () => void;
+  /** A Raft node opens the cluster port itself, when it becomes a member. */
+  readonly clustering?: Pick<HostOptions, 'port' | 'forwarded'>;
 }): Promise<OpenVault> {
   const { env, log, registry, edges } = options;
   const { storage } = options.current();
@@ -68,6 +71,19 @@ export async function openVault(options: {
     hostFacts: () => standbyFacts(options.current()),
     hostInfo: () => hostInfo(env.clock.now(), ['/', ...(storage.kind === 'embedded' ? [storage.path] : [])]),
   };
+  if (storage.type === 'raft') {
+    const { openRaftNode } = await import('./raft/open.ts');
+    return openRaftNode({
+      ...{ env, storage, port: undefined, forwarded: undefined, ...options.clustering },
+      failed: options.storageFailed,
+      vault: (node) => ({
+        ...deps,
+        config: coreConfig(options.current, options.release, node.id),
+        hostFacts: () => standbyFacts(options.current(), node.isMember()),
+        handlers: loadHandlers,
+      }),
+    });
+  }
   let node: OpenNode | undefined;
   const opened = await openStorage(storage, {
     log: env.log.named('storage'),
@@ -110,7 +126,7 @@ async function loadHandlers(): Promise<Handlers> {
 }
 
 /** Getters, because SIGHUP changes some of it. */
-function coreConfig(current: () => ServerConfig, release: Release): CoreConfig {
+function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = () => ''): CoreConfig {
   const start = current();
   const { type } = start.storage;
   return {
@@ -121,8 +137,9 @@ function coreConfig(current: () => ServerConfig, release: Release): CoreConfig {
     maxLeaseTtlMs: start.maxLeaseTtlMs,
     ...release,
     storageType: type,
-    ...(start.storage.kind === 'embedded' &&
-      start.storage.type === 'raft' && { raftNodeId: start.storage.nodeId }),
+    get raftNodeId() {
+      return raftNodeId();
+    },
     haEnabled:
       !start.disableClustering &&
       (type === 'raft' ||

@@ -122,6 +122,7 @@ export async function startServer(options: {
       config,
       predecessorRequests(front, () => handler),
     );
+    const fromStandbys = forwardedRequests(front, () => handler);
     open = await openVault({
       current: () => config,
       env,
@@ -131,12 +132,13 @@ export async function startServer(options: {
       edges: { ...edges, seals: () => seals.current() },
       storageFailed: options.storageFailed,
       waiting: () => gate.open(),
+      clustering: { port: clusterPort, forwarded: fromStandbys },
     });
     if (config.unobeyed !== undefined && open.vault.core.nodeState() === 'uninitialized') {
       throw new Error(`a new node does not start with unsupported settings:\n${config.unobeyed.join('\n')}`);
     }
-    if (open.vault.forwardedBy !== undefined) {
-      forwarded = await clusterPort?.serve([forwardedRequests(front, () => handler)]);
+    if (open.vault.forwardedBy !== undefined && config.storage.type !== 'raft') {
+      forwarded = await clusterPort?.serve([fromStandbys]);
     }
   } catch (error) {
     gate.open();

@@ -23,6 +23,11 @@ index.`,
     performancestandbycode: { ...HEALTH_CODE, description: 'Status of a standby node of a DR primary.' },
     sealedcode: { ...HEALTH_CODE, description: 'Status of a sealed node.' },
     uninitcode: { ...HEALTH_CODE, description: 'Status of a node that is not initialized.' },
+    haunhealthycode: {
+      ...HEALTH_CODE,
+      description: 'Status of a Raft standby node that has lost the active node.',
+    },
+    removedcode: { ...HEALTH_CODE, description: 'Status of a node that was removed from its Raft cluster.' },
     fencedcode: {
       ...HEALTH_CODE,
       description: 'Status of a fenced former primary. The default is drsecondarycode, then sealedcode.',

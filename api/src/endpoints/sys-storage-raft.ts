@@ -1,15 +1,13 @@
 /** sys/storage/raft/*: the nodes of a cluster whose storage type is raft. */
 import { declare } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { ALWAYS, UNSEALED } from './sys-states.ts';
+import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 
 const ON_DR_SECONDARY = { onDrSecondary: 'dr-operation', states: ['active', 'dr-secondary'] } as const;
 /** They ask other nodes, which a transaction must not wait for. */
 const WITH_TOKEN = { access: 'token', outsideTransaction: true, ...ON_DR_SECONDARY } as const;
 /** Clients that carry a DR operation token in the body write where others read. */
 const READ_BY_UPDATE = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
-
-const ONE_NODE = 'Nodes form a cluster by sharing a PostgreSQL database, without Raft.';
 
 export const sysStorageRaftConfiguration = declare({
   backend: 'sys',
@@ -114,37 +112,46 @@ that carries nothing but its DR operation token shows the settings.`,
   },
 });
 
-/** What needs a second node: each refuses, and says what to do instead. */
-const REFUSED = { access: 'unauthenticated', states: UNSEALED, outsideTransaction: true } as const;
+/** A joining node has no token. It proves the seal instead. */
+const JOINING = { access: 'unauthenticated', states: UNSEALED, outsideTransaction: true } as const;
 
 export const sysStorageRaftBootstrapChallenge = declare({
   backend: 'sys',
   path: 'storage/raft/bootstrap/challenge',
-  synopsis: 'Called by a node that wants to join this cluster; refused.',
-  description: ONE_NODE,
+  synopsis: 'Gives a challenge to a node that wants to join this cluster.',
+  description: `Called by the joining node. The response includes the encrypted root key, which only the cluster's seal or
+its unseal keys decrypt.`,
   fields: { server_id: { type: 'string', default: '', description: 'ID of the node that wants to join.' } },
-  operations: { update: { summary: 'Ask to join.', ...REFUSED } },
+  operations: { update: { summary: 'Ask to join.', ...JOINING } },
 });
 
 export const sysStorageRaftBootstrapAnswer = declare({
   backend: 'sys',
   path: 'storage/raft/bootstrap/answer',
-  synopsis: 'Called by a node that wants to join this cluster; refused.',
-  description: ONE_NODE,
+  synopsis: 'Admits a node that has answered its challenge.',
+  description: `Called by the joining node, to prove that it has the root key. The first join converts a lone node to a
+cluster.`,
   fields: {
     server_id: { type: 'string', default: '', description: 'ID of the node that wants to join.' },
     answer: { type: 'string', default: '', sensitive: true, description: 'Its answer to the challenge.' },
-    cluster_addr: { type: 'string', default: '', description: 'Address at which it takes part.' },
+    cluster_addr: { type: 'string', default: '', description: 'Host and port of its cluster address.' },
     non_voter: { type: 'bool', default: false, description: 'Whether it joins without a vote.' },
+    challenge: { type: 'string', default: '', description: 'The challenge that it answers.' },
+    nonce: { type: 'string', default: '', description: 'Its own random value.' },
+    version: { type: 'string', default: '', description: 'Its version.' },
+    upgrade_version: { type: 'string', default: '', description: 'Its autopilot_upgrade_version.' },
+    redundancy_zone: { type: 'string', default: '', description: 'Its autopilot_redundancy_zone.' },
+    etcd_version: { type: 'string', default: '', description: 'The version of its etcd.' },
   },
-  operations: { update: { summary: 'Answer the challenge.', ...REFUSED } },
+  operations: { update: { summary: 'Answer the challenge.', ...JOINING } },
 });
 
 export const sysStorageRaftJoin = declare({
   backend: 'sys',
   path: 'storage/raft/join',
-  synopsis: 'Makes this node join another cluster; refused.',
-  description: `${ONE_NODE} A second site joins by sys/replication/dr/secondary/enable.`,
+  synopsis: 'Makes this uninitialized node join a Raft cluster.',
+  description: `With a Shamir seal the node then needs the cluster's unseal keys. With an auto seal it joins by itself. A
+node that has data is never changed.`,
   fields: {
     leader_api_addr: { type: 'string', default: '', description: 'API address of the leader.' },
     leader_ca_cert: {
@@ -165,13 +172,16 @@ export const sysStorageRaftJoin = declare({
       sensitive: true,
       description: 'Key of the client certificate.',
     },
+    leader_tls_servername: { type: 'string', default: '', description: 'Name to expect in its certificate.' },
     auto_join: { type: 'string', default: '', description: 'Cloud auto-join configuration.' },
     auto_join_scheme: { type: 'string', default: '', description: 'Scheme of the addresses found there.' },
     auto_join_port: { type: 'int', default: 0, description: 'Port of the addresses found there.' },
     retry: { type: 'bool', default: false, description: 'Whether to try again until it works.' },
     non_voter: { type: 'bool', default: false, description: 'Whether to join without a vote.' },
   },
-  operations: { update: { summary: 'Join another cluster.', ...REFUSED, states: ALWAYS, unaudited: true } },
+  operations: {
+    update: { summary: 'Join another cluster.', ...JOINING, states: ON_EACH_NODE, unaudited: true },
+  },
 });
 
 const SNAPSHOT = `A snapshot is one file with all data of this cluster, encrypted as in storage: it requires the

@@ -1,10 +1,12 @@
 /** Wires one node of an HA cluster, whose nodes share a storage. `leader-loop.ts` has its life cycle. */
 import type { Env } from '../base/env.ts';
+import type { Consensus } from '../ha/consensus.ts';
 import { DatabaseMonitor } from '../ha/database-monitor.ts';
 import { ExclusiveUse } from '../ha/exclusive-use.ts';
 import type { Leaser, NodeInfo } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import { followLedger } from '../ledger/open.ts';
+import type { Seen } from '../ledger/reader.ts';
 import { leasedNetwork } from '../replication/link/leased-network.ts';
 import { KeyProofs } from '../seal/key-proofs.ts';
 import { SealMemory } from '../seal/seal-memory.ts';
@@ -28,6 +30,9 @@ export type ClusterNodeDeps = {
   readonly info: NodeInfo;
   /** `ha_enabled` is off: while another node uses the storage, this one refuses requests instead of forwarding them. */
   readonly alone?: boolean;
+  readonly consensus?: Consensus;
+  /** What a ledger that has just been closed knew of the same data. */
+  readonly seen?: Seen | undefined;
   readonly vault: Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
 };
 
@@ -38,23 +43,23 @@ export interface ClusterNode extends Vault {
 
 /** Opens the storage and starts as a sealed standby. The engine stays open when the node is closed. */
 export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
-  const { env, engine, leaser } = deps;
-  const database = new DatabaseMonitor(env, leaser);
+  const { env, engine, leaser, consensus } = deps;
+  const database = new DatabaseMonitor(env, leaser, consensus);
   const parts: ClusterParts = {
     env,
     leaser,
     database,
+    consensus,
     membership: new Membership(env, leaser, deps.info),
     exclusiveUse: deps.alone ? new ExclusiveUse(env.clock, env.log.named('core')) : undefined,
     failures: new FailureLog(env, database),
     timer: new PollTimer(env),
   };
   const election = new Election(parts);
-  const keyProofs = new KeyProofs();
-  const { sealMemory = new SealMemory() } = deps.vault;
+  const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
 
   async function openInstance(previous?: FollowingLedger): Promise<Instance> {
-    const ledger = await followLedger(engine, env, previous?.seen());
+    const ledger = await followLedger(engine, env, previous?.seen() ?? deps.seen);
     const ha = new ClusterMode(parts, election, () => loop.state);
     const network = leasedNetwork(deps.vault.network, ha);
     return {

@@ -2,6 +2,7 @@
 import type { Env, Signal } from '../base/env.ts';
 import { NODE_ECHO_MS } from '../base/limits.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
+import type { Consensus } from '../ha/consensus.ts';
 import type { DatabaseMonitor } from '../ha/database-monitor.ts';
 import type { ExclusiveUse } from '../ha/exclusive-use.ts';
 import type { Lease, Leaser } from '../ha/lease.ts';
@@ -21,6 +22,8 @@ export type ClusterParts = {
   readonly database: DatabaseMonitor;
   /** Present on a node without `ha_enabled`. */
   readonly exclusiveUse: ExclusiveUse | undefined;
+  /** Present on a member of a Raft cluster. */
+  readonly consensus: Consensus | undefined;
   readonly failures: FailureLog;
   readonly timer: PollTimer;
 };
@@ -81,18 +84,21 @@ export class Election {
   }
 
   async #poll(node: Node, precedence: Precedence): Promise<Won | undefined> {
-    const { env, leaser, membership, database, exclusiveUse } = this.#parts;
+    const { env, leaser, membership, database, exclusiveUse, consensus } = this.#parts;
     await membership.readLeader();
-    database.answered();
+    if (consensus === undefined) database.answered();
     const leader = membership.otherLeader();
-    const isFree = precedence.polled(leader !== undefined);
+    const mayTry =
+      consensus === undefined
+        ? precedence.polled(leader !== undefined)
+        : leader === undefined && consensus.isVoter();
     // A sealed node forwards nothing, so it does not name the active node.
     if (exclusiveUse !== undefined) exclusiveUse.noteHolder(leader?.id);
     else if (leader !== undefined && node.reportedState() === 'standby') membership.logLeader(leader);
 
     const init = await this.#pendingInit(node);
     const isCandidate = node.reportedState() === 'standby' && env.clock.monotonic() >= this.#notBefore;
-    if (init === undefined && !(isCandidate && isFree)) return undefined;
+    if (init === undefined && !(isCandidate && mayTry)) return undefined;
     const lease = await leaser.acquire(membership.self);
     if (lease === undefined) return undefined;
     if (init !== undefined) this.#init = undefined;

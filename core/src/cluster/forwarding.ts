@@ -2,11 +2,9 @@
 import { ELSEWHERE_MS_MAX, LEASE_TRY_MS_MIN } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
 import { DatabaseUnreachable } from '../ha/database-monitor.ts';
-import type { Elsewhere, RequestHandler } from '../kernel/answer.ts';
+import type { Elsewhere, RequestHead } from '../kernel/answer.ts';
 import type { ClusterParts } from './election.ts';
 import type { Instance } from './state.ts';
-
-type RequestHead = Parameters<NonNullable<RequestHandler['elsewhere']>>[0];
 
 const NO_ACTIVE_NODE = 'local node not active but active cluster node not found';
 
@@ -35,7 +33,7 @@ export async function findDestination(
       const confirming = instance.ha.confirmLease();
       if (confirming === undefined || (await succeeds(confirming))) return undefined;
     }
-    if (await database.isStillUnreachable()) throw new DatabaseUnreachable();
+    if (await database.isStillUnreachable()) throw new DatabaseUnreachable(database.problem);
     if (env.clock.monotonic() >= deadline) throw new Refusal(503, NO_ACTIVE_NODE);
     await env.timers.sleep(LEASE_TRY_MS_MIN);
   }

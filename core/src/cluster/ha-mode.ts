@@ -33,6 +33,8 @@ export class ClusterMode implements HaMode {
     return this.#parts.leaser.members();
   }
 
+  activeSeenAgoMs = (): number | undefined => this.#parts.membership.activeSeenAgoMs();
+
   otherAddresses = (): readonly string[] => this.#parts.membership.otherAddresses();
 
   /** A standby needs no lease: it answers only about itself. */

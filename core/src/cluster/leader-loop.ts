@@ -87,6 +87,7 @@ export class LeaderLoop {
       'a vault is replaced exactly when its node has stepped down',
     );
     this.#state = next;
+    this.#deps.consensus?.setActive(next.kind === 'taking-over' || next.kind === 'active');
     if (replaced) next.instance.vault.core.seal.start();
   }
 

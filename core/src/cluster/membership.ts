@@ -68,6 +68,12 @@ export class Membership {
     );
   }
 
+  /** Undefined if this node has never known of an active node. */
+  activeSeenAgoMs(): number | undefined {
+    const ago = this.#clock.monotonic() - this.#served.last;
+    return Number.isFinite(ago) ? ago : undefined;
+  }
+
   noteServing(): void {
     const now = this.#clock.monotonic();
     const { since, last } = this.#served;

@@ -6,8 +6,10 @@ import { isRead, type Request } from '../logical/request.ts';
 import { type ClusterParts, isSealed } from './election.ts';
 import type { ClusterState } from './state.ts';
 
+const SEAL_PATHS: ReadonlySet<string> = new Set(['sys/init', 'sys/unseal']);
+
 export async function handleRequest(
-  { database, failures }: ClusterParts,
+  { database, failures, consensus }: ClusterParts,
   state: ClusterState,
   request: Request,
 ): Promise<HttpAnswer> {
@@ -20,7 +22,9 @@ export async function handleRequest(
   }
   // A node reports its status from memory. Nothing else starts without the database, not even an unseal.
   if (isStatusRead(request)) return vault.handle(request);
-  if (await database.isStillUnreachable()) return errorAnswer(new DatabaseUnreachable());
+  // A Raft node has its own copy of the seal, so nodes can be unsealed one after the other.
+  if (consensus !== undefined && SEAL_PATHS.has(request.path)) return vault.handle(request);
+  if (await database.isStillUnreachable()) return errorAnswer(new DatabaseUnreachable(database.problem));
   const answer = vault.handle(request);
   // A write is answered only when its outcome is known.
   if (!isRead(request)) return answer;

@@ -1,26 +1,46 @@
 /**
- * Tracks whether this node can reach the shared database. An outage would block every read for a long time, so the lease
+ * Tracks whether this node can reach the shared database, or a quorum of its Raft cluster. An outage would block every read for a long time, so the lease
  * row is probed continuously and clients get an error at once.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../base/env.ts';
 import { LEASE_MS, LEASE_TRY_MS_MAX, REACH_LOOK_MS } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
+import type { Consensus } from './consensus.ts';
 import type { Leaser } from './lease.ts';
 
 export const DATABASE_UNREACHABLE = 'this cluster cannot reach its database; try again later';
 
+/** It begins with Vault's text for this state, which clients match. */
+export const NO_QUORUM =
+  'local node not active but active cluster node not found: this node cannot reach a quorum of its Raft cluster';
+
+/** What clients and the log are told about an outage, by the kind of the storage. */
+const TEXTS = {
+  database: {
+    refusal: DATABASE_UNREACHABLE,
+    lost: 'this node cannot reach its database; retrying',
+    restored: 'the database connection is restored',
+  },
+  raft: {
+    refusal: NO_QUORUM,
+    lost: 'this node cannot reach a quorum of its Raft cluster; retrying',
+    restored: 'the quorum of the Raft cluster is restored',
+  },
+} as const;
+
 /** The request was a read, or did not start. */
 export class DatabaseUnreachable extends Refusal {
-  constructor() {
-    super(503, DATABASE_UNREACHABLE);
+  constructor(problem: string) {
+    super(503, problem);
   }
 }
 
 export class DatabaseMonitor {
   readonly #env: Env;
   readonly #log: Env['log'];
-  readonly #leaser: Pick<Leaser, 'holder'>;
+  readonly #ask: () => Promise<unknown>;
+  readonly #texts: (typeof TEXTS)[keyof typeof TEXTS];
   #probing: Promise<void> | undefined;
   /** When the database last answered, on the monotonic clock. */
   #answered: number;
@@ -29,11 +49,17 @@ export class DatabaseMonitor {
   #loggedOutage = false;
   readonly #waiting = new Set<() => void>();
 
-  constructor(env: Env, leaser: Pick<Leaser, 'holder'>) {
+  constructor(env: Env, leaser: Pick<Leaser, 'holder'>, consensus?: Consensus) {
+    this.#texts = consensus === undefined ? TEXTS.database : TEXTS.raft;
     this.#env = env;
-    this.#leaser = leaser;
+    this.#ask = () => consensus?.confirmQuorum() ?? leaser.holder();
     this.#log = env.log.named('core');
     this.#answered = env.clock.monotonic();
+  }
+
+  /** What clients are told during an outage. */
+  get problem(): string {
+    return this.#texts.refusal;
   }
 
   /** Whether the outage has outlasted any lease. */
@@ -49,7 +75,7 @@ export class DatabaseMonitor {
   /** The result of `work`, or DatabaseUnreachable if an outage is detected first. The work itself continues. */
   async orUnreachable<T>(work: Promise<T>): Promise<T> {
     const outage = Promise.withResolvers<never>();
-    const fail = () => outage.reject(new DatabaseUnreachable());
+    const fail = () => outage.reject(new DatabaseUnreachable(this.problem));
     if (this.isUnreachable()) fail();
     else this.#waiting.add(fail);
     try {
@@ -81,8 +107,7 @@ export class DatabaseMonitor {
 
   /** Concurrent callers share one probe. */
   #probe(): Promise<void> {
-    this.#probing ??= this.#leaser
-      .holder()
+    this.#probing ??= this.#ask()
       .then(
         () => this.answered(),
         (error: unknown) => {
@@ -103,7 +128,7 @@ export class DatabaseMonitor {
     this.#loggedOutage = outage;
     if (outage) {
       const reason = this.#problem ?? '';
-      this.#log.write('warn', 'this node cannot reach its database; retrying', { reason });
-    } else this.#log.write('info', 'the database connection is restored');
+      this.#log.write('warn', this.#texts.lost, { reason });
+    } else this.#log.write('info', this.#texts.restored);
   }
 }

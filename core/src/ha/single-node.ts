@@ -13,7 +13,11 @@ export type SingleNodeDeps = {
 };
 
 export class SingleNode implements HaState {
-  readonly database: HaState['database'] = { isUnreachable: () => false, orUnreachable: (work) => work };
+  readonly database: HaState['database'] = {
+    isUnreachable: () => false,
+    orUnreachable: (work) => work,
+    problem: '',
+  };
   readonly #deps: SingleNodeDeps;
 
   constructor(deps: SingleNodeDeps) {

@@ -14,7 +14,9 @@ export interface HaState {
   /** The active node, as far as this node knows. */
   leader(): NodeInfo | undefined;
   members(): Promise<readonly Member[]>;
-  readonly database: Pick<DatabaseMonitor, 'isUnreachable' | 'orUnreachable'>;
+  readonly database: Pick<DatabaseMonitor, 'isUnreachable' | 'orUnreachable' | 'problem'>;
+  /** How long ago this node last knew of an active node, ms. Undefined if it never did. */
+  activeSeenAgoMs?(): number | undefined;
   /**
    * Undefined while no other node can be active. Otherwise it resolves once the leader lease is renewed, and rejects with
    * NotActive if the lease is lost.

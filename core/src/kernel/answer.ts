@@ -43,6 +43,14 @@ export type Elsewhere =
   /** The client is sent there (307). */
   | { readonly kind: 'redirect'; readonly apiAddress: string };
 
+export type RequestHead = {
+  readonly method: string;
+  readonly path: string;
+  readonly noForwarding: boolean;
+  /** The place that was named last did not take the request. */
+  readonly refused?: boolean;
+};
+
 export interface RequestHandler {
   /** Never rejects for a client's mistake: refusals are answers too. */
   handle(request: Request): Promise<HttpAnswer>;
@@ -50,13 +58,7 @@ export interface RequestHandler {
    * Where a request is to go that this node does not answer itself; undefined when it does. Waits a bounded time while no
    * node is active, then rejects with a Refusal.
    */
-  elsewhere?(head: {
-    readonly method: string;
-    readonly path: string;
-    readonly noForwarding: boolean;
-    /** The place that was named last did not take the request. */
-    readonly refused?: boolean;
-  }): Promise<Elsewhere | undefined>;
+  readonly elsewhere?: ((head: RequestHead) => Promise<Elsewhere | undefined>) | undefined;
   /**
    * What this node shows on its cluster port to standbys that send it requests; undefined while it is not the active node
    * and takes none. Asked for each of their connections and requests. Absent where a cluster is one node.

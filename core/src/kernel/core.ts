@@ -15,6 +15,7 @@ import type { Store } from '../barrier/store.ts';
 import type { Env, LogLevel } from '../base/env.ts';
 import type { Memory } from '../base/memory.ts';
 import type { RaftCluster } from '../ha/raft.ts';
+import type { RaftLifecycle } from '../ha/raft-lifecycle.ts';
 import type { HaState } from '../ha/state.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Context, EpochStart, Route } from '../logical/context.ts';
@@ -110,6 +111,8 @@ export interface Core {
   readonly raft?: RaftCluster;
   /** Present together with `raft`. */
   readonly autopilot?: Autopilot;
+  /** Present on every server with Raft storage, lone or not. */
+  readonly raftLifecycle?: RaftLifecycle;
   /** Cluster identity (sys/health `cluster_id`, `cluster_name`); undefined while sealed. */
   identity(): { readonly clusterId: string; readonly clusterName: string } | undefined;
   /** ms since 1970 when this node took up its present role; undefined while it is sealed. */

@@ -26,7 +26,7 @@ import {
   GENERATIONS,
   RowKeys,
 } from './rows.ts';
-import { pagesOf, REPLICATED_CLASSES, trieOfData } from './scan.ts';
+import { pagesOf, REPLICATED_CLASSES, type Readable, trieOfData } from './scan.ts';
 
 const PAGE_ROWS_MAX = 4096;
 const PAGE_BYTES_MAX = 4 * 1024 * 1024;
@@ -127,8 +127,13 @@ async function resumeAt(
   return undefined;
 }
 
-async function* pagesFrom(engine: StorageEngine, start: Key, to: Key): AsyncGenerator<readonly Entry[]> {
-  const limit = Math.min(PAGE_ROWS_MAX, engine.limits.rangeEntriesMax);
+export async function* pagesFrom(
+  engine: StorageEngine,
+  start: Key,
+  to: Key,
+  rowsMax: number = PAGE_ROWS_MAX,
+): AsyncGenerator<readonly Entry[]> {
+  const limit = Math.min(rowsMax, engine.limits.rangeEntriesMax);
   for (let from = start; ; ) {
     const page = await engine.range({ from, to, limit, bytesMax: PAGE_BYTES_MAX });
     const last = page.at(-1);
@@ -182,13 +187,24 @@ async function compare(
     }
   }
   if (index !== head.index + 1) differs(`WAL entry ${index}`);
-  const copies = pagesOf(destination, rows.dataRow('own/'));
-  for await (const page of pagesOf(source, rows.dataRow('own/'))) {
-    const copy = (await copies.next()).value as readonly Entry[] | undefined;
-    if (page.length !== copy?.length || page.some((entry, at) => !isSame(entry, copy[at]))) {
-      differs('the cluster-local data');
-    }
+  if (!(await compareOwnRows(source, destination, rows))) differs('the cluster-local data');
+}
+
+/** Whether the data below own/, which no Merkle root covers, is the same in both. */
+export async function compareOwnRows(
+  source: Readable,
+  destination: Readable,
+  rows: RowKeys,
+): Promise<boolean> {
+  const copies = entriesOf(destination, rows.dataRow('own/'));
+  for await (const entry of entriesOf(source, rows.dataRow('own/'))) {
+    if (!isSame(entry, (await copies.next()).value)) return false;
   }
+  return (await copies.next()).done === true;
+}
+
+async function* entriesOf(engine: Readable, prefix: Key): AsyncGenerator<Entry, undefined> {
+  for await (const page of pagesOf(engine, prefix)) yield* page;
 }
 
 function isSame(a: Entry, b: Entry | undefined): boolean {

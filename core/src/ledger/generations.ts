@@ -29,6 +29,8 @@ import {
 import { unreadTrie } from './trie.ts';
 
 const FORMAT = 1;
+/** In place of a format number, once the data is in a Raft cluster. Earlier versions name it when they refuse to start. */
+const MOVED_TO_RAFT = 'raft-cluster';
 
 export type Opened = {
   readonly content: Content;
@@ -168,11 +170,32 @@ export async function readCurrent(
   const row = await engine.get(CURRENT_ROW);
   if (row === undefined) return undefined;
   const { format, generation } = decodeDocument(CURRENT_ROW, row, sha256) as {
-    format: number;
+    format: number | string;
     generation: number;
   };
+  if (format === MOVED_TO_RAFT) {
+    throw new Fault(
+      'this directory belongs to a member of a Raft cluster: only a server with storage "raft" opens it',
+    );
+  }
   if (format !== FORMAT) throw new Fault(`the data has format ${format}, which this version cannot read`);
   return generation;
+}
+
+/** The write after which no ledger opens in an engine. */
+export function movedToRaft(sha256: (message: Bytes) => Bytes): Write {
+  return { key: CURRENT_ROW, value: encodeDocument({ format: MOVED_TO_RAFT }, sha256) };
+}
+
+export async function isMovedToRaft(
+  engine: StorageEngine,
+  sha256: (message: Bytes) => Bytes,
+): Promise<boolean> {
+  const row = await engine.get(CURRENT_ROW);
+  return (
+    row !== undefined &&
+    (decodeDocument(CURRENT_ROW, row, sha256) as { format: unknown }).format === MOVED_TO_RAFT
+  );
 }
 
 export async function readHead(

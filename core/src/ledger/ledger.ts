@@ -224,7 +224,7 @@ export interface Ledger {
   discard(staged: Ledger): Promise<void>;
 
   /** Ends all commits and the work in the background, and waits for what is under way. The engine stays open. */
-  close(): Promise<void>;
+  close(options?: { readonly checkpoint?: boolean }): Promise<void>;
 }
 
 /** A ledger over a store that several nodes open: it reads and follows until this node is to write. */

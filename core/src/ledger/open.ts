@@ -52,7 +52,7 @@ export async function openLedger(
   engine: StorageEngine,
   fence: FencingToken,
   env: LedgerEnv,
-): Promise<Ledger> {
+): Promise<FollowingLedger> {
   const generations = new Generations(engine, fence, env);
   const { content, unread } = await generations.open();
   const ledger = new EngineLedger(new Journal(engine, fence, env, content), generations);
@@ -394,16 +394,18 @@ class EngineLedger implements FollowingLedger {
     return watched;
   }
 
-  async close(): Promise<void> {
+  async close({ checkpoint = true } = {}): Promise<void> {
     this.#closed = true;
     this.#journal.onAwaited?.();
     this.#checkpointer.hurry();
     while (this.#background.size > 0) await Promise.all(this.#background);
     // A shared store may be out of reach, and its next writer must not wait for that.
     if (this.#journal.catchUp === undefined) await this.#journal.settled();
-    await this.#checkpointer.renew().catch((error: unknown) => {
-      this.#journal.env.log.write('warn', NO_CHECKPOINT, { error: String(error) });
-    });
+    if (checkpoint) {
+      await this.#checkpointer.renew().catch((error: unknown) => {
+        this.#journal.env.log.write('warn', NO_CHECKPOINT, { error: String(error) });
+      });
+    }
     this.#journal.fail(new Fault('the ledger is closed'));
   }
 

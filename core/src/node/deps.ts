@@ -5,6 +5,7 @@ import type { BackupEdge } from '../backup/deps.ts';
 import type { Env } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import type { RaftCluster } from '../ha/raft.ts';
+import type { RaftLifecycle } from '../ha/raft-lifecycle.ts';
 import type { Core, CoreConfig, Loggers } from '../kernel/core.ts';
 import type { HandlerSource } from '../kernel/handler-table.ts';
 import type { Ledger } from '../ledger/ledger.ts';
@@ -40,6 +41,8 @@ export type VaultDeps = SealDeps & {
   readonly ha?: HaMode;
   /** Present on a member of a Raft cluster. */
   readonly raft?: RaftCluster;
+  /** Present on every server with Raft storage, lone or not. */
+  readonly raftLifecycle?: RaftLifecycle;
   /** Shared by the successive vaults of one process, so that they know when a quorum of unseal keys was last seen. */
   readonly keyProofs?: KeyProofs;
 };

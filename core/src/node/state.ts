@@ -8,6 +8,7 @@
  */
 import type { NodeState } from '@holdfast/api';
 import { assert } from '../base/assert.ts';
+import type { SealStandIn } from '../seal/control.ts';
 import type { ClusterInfo } from './cluster-info.ts';
 import type { Role } from './role.ts';
 
@@ -60,4 +61,9 @@ const TRANSITIONS: { readonly [from in StateKind]: readonly StateKind[] } = {
 
 export function assertTransition(from: StateKind, to: StateKind): void {
   assert(TRANSITIONS[from].includes(to), `illegal node transition from ${from} to ${to}`);
+}
+
+/** What clients see of a node whose seal has a stand-in. It cannot be active, because it has no storage. */
+export function standInState(standIn: SealStandIn | undefined): NodeState | undefined {
+  return standIn && (standIn.status().sealed ? 'sealed' : 'standby');
 }

@@ -131,6 +131,15 @@ export interface SealControl {
   unwrapFrom(ledger: Ledger, signal: Signal): Promise<Bytes>;
 }
 
+/** Speaks for the seal of a vault without data, on a node whose data is in a cluster that it cannot read. */
+export type SealStandIn = {
+  status(): SealStatus;
+  /** Why the node is sealed. */
+  reason(): string | undefined;
+  unseal(share: Bytes, options: UnsealOptions): Promise<void>;
+  reset(): void;
+};
+
 /** How the seal drives the node. The optional hooks are absent where a seal runs without one. */
 export type SealHooks = {
   /** Writes the initial mounts and policies in the commit of the init. May be retried. */

@@ -25,6 +25,7 @@ import type {
   NewShares,
   SealControl,
   SealHooks,
+  SealStandIn,
   SealStatus,
   UnsealOptions,
 } from './control.ts';
@@ -46,6 +47,8 @@ export type SealDeps = {
   readonly seals?: (() => SealSettings) | undefined;
   /** Shared by the successive vaults of one process. */
   readonly sealMemory?: SealMemory | undefined;
+  /** Returns one while a Raft node is joining, has no quorum at its start, or was removed. */
+  readonly standIn?: (() => SealStandIn | undefined) | undefined;
 };
 
 const INVALID_REKEY = 'invalid rekey seal configuration: ';
@@ -59,6 +62,7 @@ export class Seal implements SealControl {
   readonly #opener: RootKeyOpener;
   readonly #auto: AutoSeal;
   readonly #hasSeals: boolean;
+  readonly #standIn: () => SealStandIn | undefined;
   readonly #mutex = new Mutex();
   /** Serialises the shares. The last one may wait for a key service. */
   readonly #submissions = new Mutex();
@@ -73,6 +77,7 @@ export class Seal implements SealControl {
     this.#env = env;
     this.#log = env.log.named('core');
     this.#hooks = hooks;
+    this.#standIn = deps.standIn ?? (() => undefined);
     this.#hasSeals = deps.seals !== undefined;
     this.#memory = deps.sealMemory ?? new SealMemory();
     this.#opener = new RootKeyOpener(env, deps.seals, this.#memory, (key) => barrier.verifyRootKey(key));
@@ -94,11 +99,14 @@ export class Seal implements SealControl {
   }
 
   async status(): Promise<SealStatus> {
-    return this.#opener.status(await this.#readEntries(), this.#isSealed());
+    return this.#standIn()?.status() ?? this.#opener.status(await this.#readEntries(), this.#isSealed());
   }
 
   remembered(): SealStatus | undefined {
-    return this.#stored && this.#opener.status(this.#stored.entries, this.#isSealed());
+    return (
+      this.#standIn()?.status() ??
+      (this.#stored && this.#opener.status(this.#stored.entries, this.#isSealed()))
+    );
   }
 
   health(): SealHealth {
@@ -132,6 +140,7 @@ export class Seal implements SealControl {
   }
 
   async initialize(options: InitOptions): Promise<InitResult> {
+    if (this.#standIn() !== undefined) throw badRequest('Vault is already initialized');
     const rootKey = this.#env.entropy.bytes(KEY_BYTES);
     try {
       const wrappedRootKey = await this.#wrapAtInit(rootKey);
@@ -155,6 +164,8 @@ export class Seal implements SealControl {
   }
 
   unseal(share: Bytes, options: UnsealOptions = {}): Promise<SealStatus> {
+    const standIn = this.#standIn();
+    if (standIn !== undefined) return standIn.unseal(share, options).then(standIn.status, refuseIfStopped);
     return this.#submissions.run(async () => {
       const entries = await this.#mutex.run(() => this.#readEntries());
       const hasNoSeal = this.#opener.settings().wrappers.length === 0 && !entries?.wrappedRootKey;
@@ -168,7 +179,7 @@ export class Seal implements SealControl {
   resetUnseal(): Promise<SealStatus> {
     return this.#mutex.run(async () => {
       if (!this.#barrier.sealed()) throw badRequest('vault is unsealed');
-      this.#opener.reset();
+      (this.#standIn() ?? this.#opener).reset();
       return this.status();
     });
   }

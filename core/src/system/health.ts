@@ -2,17 +2,20 @@ import type { Fields, NodeState } from '@holdfast/api';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import { parseBool } from '@holdfast/api/values';
 import { Refusal } from '../base/refusal.ts';
-import { DATABASE_UNREACHABLE } from '../ha/database-monitor.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
 import { autoSealFields } from './seal-status.ts';
 import { type Standing, standingOf } from './standing.ts';
 
 type HealthFields = Fields<typeof sysHealth>;
+type HealthState = NodeState | 'ha-unhealthy' | 'removed';
+
+/** A Raft standby without an active node for so long is unhealthy, ms. A takeover is shorter. */
+const HA_SILENCE_MS_MAX = 5000;
 
 /** Each state's status and the parameters that replace it; the first one given counts. */
 const CODES: {
-  readonly [state in NodeState]: {
+  readonly [state in HealthState]: {
     readonly status: number;
     readonly fields: readonly (keyof HealthFields)[];
   };
@@ -25,6 +28,8 @@ const CODES: {
   // sealed nodes are there for operators, who have to reach this one to demote it.
   fenced: { status: 503, fields: ['fencedcode', 'drsecondarycode', 'sealedcode'] },
   active: { status: 200, fields: ['activecode'] },
+  'ha-unhealthy': { status: 474, fields: ['haunhealthycode'] },
+  removed: { status: 530, fields: ['removedcode'] },
 };
 
 const CODE_FIELDS = [
@@ -35,6 +40,8 @@ const CODE_FIELDS = [
   'sealedcode',
   'uninitcode',
   'fencedcode',
+  'haunhealthycode',
+  'removedcode',
 ] as const;
 
 /** Empty is false: load balancers ask for `/v1/sys/health?standbyok`. Undefined when the text is no boolean. */
@@ -56,8 +63,15 @@ function check(fields: HealthFields): void {
  * A standby passes for what its cluster is when that is no place for clients, or when the caller takes one for as good. A
  * node without its database passes for a sealed one: probes that ask whether it lives take both.
  */
-function passesFor(core: Core, { state, performanceStandby }: Standing, fields: HealthFields): NodeState {
-  if (state !== 'uninitialized' && core.ha.database.isUnreachable()) return 'sealed';
+function passesFor(core: Core, { state, performanceStandby }: Standing, fields: HealthFields): HealthState {
+  if (core.raftLifecycle === undefined) {
+    if (state !== 'uninitialized' && core.ha.database.isUnreachable()) return 'sealed';
+  } else {
+    if (core.raftLifecycle.isRemoved()) return 'removed';
+    // As in Vault, a standby that has not met an active node since its start is an ordinary one.
+    if (state === 'standby' && core.ha.activeSeenAgoMs?.() !== undefined && !isConnected(core))
+      return 'ha-unhealthy';
+  }
   const cluster = clusterPassesFor(core, state);
   if (state !== 'standby' || cluster !== 'active') return cluster;
   return flagValue(fields.standbyok) || (performanceStandby && flagValue(fields.perfstandbyok))
@@ -75,6 +89,20 @@ function clusterPassesFor(core: Core, state: NodeState): NodeState {
 function isOutOfService(core: Core, state: NodeState): boolean {
   if (clusterState(core) !== 'active') return false;
   return core.replication.isOutOfService(state === 'standby' ? 'of a standby node' : undefined);
+}
+
+function isConnected({ ha }: Core): boolean {
+  return !ha.database.isUnreachable() && (ha.activeSeenAgoMs?.() ?? HA_SILENCE_MS_MAX) < HA_SILENCE_MS_MAX;
+}
+
+function raftFields(core: Core, { standby }: Standing): Json {
+  if (core.raftLifecycle === undefined) return {};
+  const ago = standby ? core.ha.activeSeenAgoMs?.() : undefined;
+  return {
+    removed_from_cluster: core.raftLifecycle.isRemoved(),
+    ...(standby && { ha_connection_healthy: isConnected(core) }),
+    ...(ago !== undefined && { last_request_forwarding_heartbeat_ms: Math.round(ago) }),
+  };
 }
 
 function healthJson(core: Core, standing: Standing): Json {
@@ -100,7 +128,8 @@ function healthJson(core: Core, standing: Standing): Json {
     ...(open && !standby && core.replication.health()),
     ...(open && core.replication.forwarding.overlaps() && { forwarding_to_primary: true }),
     ...(isOutOfService(core, state) && { write_lease_lapsed: true }),
-    ...(core.ha.database.isUnreachable() && { storage_problem: DATABASE_UNREACHABLE }),
+    ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
+    ...raftFields(core, standing),
   };
 }
 

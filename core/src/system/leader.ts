@@ -27,7 +27,7 @@ const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   };
 };
 
-/** A record is committed and applied at once: there is no other node to wait for. */
+/** The WAL index that this node has reached. It reads only what is committed, so the two are equal. */
 function raftIndexes(core: Core): Readonly<Record<string, number>> {
   const { index } = core.barrier.ledger.head();
   return { raft_committed_index: index, raft_applied_index: index };

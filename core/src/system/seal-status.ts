@@ -1,5 +1,5 @@
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
-import { DATABASE_UNREACHABLE, DatabaseUnreachable } from '../ha/database-monitor.ts';
+import { DatabaseUnreachable } from '../ha/database-monitor.ts';
 import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
 import type { SealStatus } from '../seal/control.ts';
@@ -10,11 +10,12 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
   const { config } = core;
   const { initialized, sealed } = standingOf(core);
   const identity = sealed ? undefined : core.identity();
-  const reason = status.auto ? undefined : core.sealedFor?.();
+  const reason = status.auto?.why ? undefined : core.sealedFor?.();
   return {
     ...sealStatusFields({ ...status, initialized, sealed }, config, identity),
+    ...(core.raftLifecycle && { removed_from_cluster: core.raftLifecycle.isRemoved() }),
     ...(reason !== undefined && { seal_reason: reason }),
-    ...(core.ha.database.isUnreachable() && { storage_problem: DATABASE_UNREACHABLE }),
+    ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
   };
 }
 

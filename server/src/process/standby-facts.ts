@@ -12,9 +12,9 @@ type PortFacts = HostFacts['clusterPorts'][number];
 /** A port of this machine answers at once, or nobody is there. */
 const ANSWER_MS_MAX = 1000;
 
-export async function standbyFacts(config: ServerConfig): Promise<HostFacts> {
+export async function standbyFacts(config: ServerConfig, isRaftMember = false): Promise<HostFacts> {
   const [clusterPorts, certificates, disk] = await Promise.all([
-    Promise.all(portsOf(config)),
+    Promise.all(portsOf(config, isRaftMember)),
     Promise.all(
       config.listeners.flatMap(({ address, tls }) => (tls ? [certificateFacts(address, tls.certFile)] : [])),
     ),
@@ -33,11 +33,11 @@ function withoutClustering(): PortFacts {
   return { address: '', problem: 'clustering is disabled on this node (disable_clustering)' };
 }
 
-function portsOf(config: ServerConfig): readonly (PortFacts | Promise<PortFacts>)[] {
+function portsOf(config: ServerConfig, isRaftMember: boolean): readonly (PortFacts | Promise<PortFacts>)[] {
   if (config.disableClustering) return [withoutClustering()];
   const binds = bindsOf(config);
   // A node that shares its store holds its ports from the start, and does not start without them.
-  if (config.storage.kind === 'postgresql') {
+  if (isRaftMember || config.storage.kind === 'postgresql') {
     return binds.map((bind) => ({ address: hostPortText(bind), problem: undefined }));
   }
   return binds.map(portFacts);

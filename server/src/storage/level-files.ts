@@ -93,7 +93,7 @@ async function createDatabase(path: string): Promise<void> {
   await syncPath(dirname(path));
 }
 
-async function syncPath(path: string): Promise<void> {
+export async function syncPath(path: string): Promise<void> {
   const handle = await open(path, 'r');
   try {
     await handle.sync();

@@ -59,6 +59,11 @@ const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 /** Behind every key. */
 const LAST_KEY = '\u{10ffff}';
 
+export interface EmbeddedEngine extends StorageEngine {
+  /** Gives the disk space of deleted rows back. */
+  compact(): Promise<void>;
+}
+
 type LevelOptions = {
   /** The name that the engine reports. */
   readonly type: string;
@@ -69,7 +74,7 @@ type LevelOptions = {
  * Opens the engine in the folder `path`, made when it is missing, for this process alone. Throws Fault when another
  * process has it open or it cannot be read.
  */
-export async function openLevelEngine(path: string, options: LevelOptions): Promise<StorageEngine> {
+export async function openLevelEngine(path: string, options: LevelOptions): Promise<EmbeddedEngine> {
   await prepareFolder(path);
   const folder = { path, sizes: sizesFor(await diskBytes(path)) };
   const room = new Room(path, folder.sizes);
@@ -77,7 +82,7 @@ export async function openLevelEngine(path: string, options: LevelOptions): Prom
   return new LevelEngine(folder, room, database, options);
 }
 
-class LevelEngine implements StorageEngine {
+class LevelEngine implements EmbeddedEngine {
   readonly type: string;
   readonly limits: EngineLimits = LIMITS;
   readonly #folder: DatabaseFolder;
@@ -152,6 +157,10 @@ class LevelEngine implements StorageEngine {
     // The caller does not wait for the flush, but the next commit does.
     this.#commits.run(() => done.then(() => this.#flushWhenShort())).catch(() => undefined);
     return done;
+  }
+
+  compact(): Promise<void> {
+    return this.#read((database) => database.compactRange('', LAST_KEY));
   }
 
   async close(): Promise<void> {

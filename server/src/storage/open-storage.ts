@@ -8,6 +8,8 @@ import { openLevelEngine } from './level.ts';
 
 /** The engine has a folder of its own within the storage folder, which has room for other files of this node. */
 export const DATABASE_FOLDER = 'db';
+/** The files of a Raft member, beside it. */
+export const MEMBER_FOLDER = 'raft';
 
 export type StorageOptions = {
   readonly log: Log;

@@ -149,13 +149,6 @@ test('settings that would remove nodes too soon are refused, and nothing changes
   assert.deepEqual(data(await node.ask('read', AUTOPILOT, { token })), DEFAULTS);
 });
 
-test('what needs a second node is refused, and the text says what to do instead', async () => {
-  const { node } = await raftNode();
-  for (const path of ['bootstrap/challenge', 'bootstrap/answer', 'join']) {
-    assert.match(String(errors(await node.ask('update', `sys/storage/raft/${path}`))), /DR secondary/, path);
-  }
-});
-
 test('a snapshot is a file, with any storage, and a restore wants one', async () => {
   for (const storageType of ['raft', 'file']) {
     const node = await systemNode({ storageType });

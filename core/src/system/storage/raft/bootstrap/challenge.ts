@@ -1,9 +1,23 @@
 import { sysStorageRaftBootstrapChallenge } from '@holdfast/api/endpoints/sys-storage-raft';
+import { badRequest, Fault } from '../../../../base/refusal.ts';
 import { systemRoute } from '../../../../kernel/core.ts';
-import { oneNode } from '../one-node.ts';
+import { readSealEntries, sealEntriesJson } from '../../../../seal/seal-entries.ts';
+import { lifecycleOf } from '../lifecycle.ts';
 
 export const storageRaftBootstrapChallengeRoute = systemRoute(sysStorageRaftBootstrapChallenge, {
-  async update({ core }) {
-    throw oneNode(core);
+  async update({ core, fields }) {
+    const lifecycle = lifecycleOf(core);
+    if (fields.server_id === '') throw badRequest('no server id provided');
+    const entries = await readSealEntries(core.barrier.ledger);
+    if (entries === undefined) throw new Fault('the seal configuration is missing');
+    const { shares, threshold } = entries.config;
+    const type = core.seal.remembered()?.auto?.type ?? 'shamir';
+    return {
+      data: {
+        challenge: await lifecycle.challenge(fields.server_id),
+        seal_config: { type, secret_shares: shares, secret_threshold: threshold, stored_shares: 1 },
+        seal_entries: sealEntriesJson(entries),
+      },
+    };
   },
 });

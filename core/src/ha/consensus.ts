@@ -1,0 +1,9 @@
+/** What the leader election knows of a storage that the nodes replicate among themselves. Such a storage loses no commit. */
+export interface Consensus {
+  /** Rejects unless a quorum answers. Reads of the storage succeed without one. */
+  confirmQuorum(): Promise<void>;
+  /** Only a voter may become the active node. */
+  isVoter(): boolean;
+  /** Tells the consensus where its leader should be. */
+  setActive(active: boolean): void;
+}

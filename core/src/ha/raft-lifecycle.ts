@@ -1,0 +1,29 @@
+/** What sys/storage/raft/join and bootstrap/* ask of a node with Raft storage. `raft/raft-node.ts` implements it. */
+import type { JoinTarget } from './join-target.ts';
+import type { RaftCandidate } from './raft.ts';
+
+export type JoinRequest = {
+  readonly targets: readonly JoinTarget[];
+  /** Keeps trying in the background after a failure. */
+  readonly retry: boolean;
+  readonly nonVoter: boolean;
+};
+
+/** A joining node's proof that it has the root key. The texts are base64. */
+export type JoinAnswer = {
+  readonly candidate: RaftCandidate;
+  readonly challenge: string;
+  readonly nonce: string;
+  readonly mac: string;
+};
+
+/** Every method rejects with a Refusal that an operator can read. */
+export interface RaftLifecycle {
+  /** On the joining node. True when it is a member, or needs only unseal keys to become one. */
+  join(request: JoinRequest): Promise<boolean>;
+  /** On the active node: a challenge for the node with this ID. */
+  challenge(serverId: string): Promise<string>;
+  /** On the active node: admits the candidate, and returns its encrypted grant. A lone node becomes a cluster first. */
+  answer(answer: JoinAnswer): Promise<string>;
+  isRemoved(): boolean;
+}

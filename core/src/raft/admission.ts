@@ -1,0 +1,97 @@
+/** The active node's side of a join. Nothing is changed or stored for a caller that has not proved the root key. */
+import { messageOf } from '@holdfast/api/values';
+import { type Bytes, wipe } from '../base/bytes.ts';
+import type { Env } from '../base/env.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
+import type { RaftCandidate } from '../ha/raft.ts';
+import type { JoinAnswer } from '../ha/raft-lifecycle.ts';
+import type { CoreConfig } from '../kernel/core.ts';
+import { Challenges } from './challenges.ts';
+import type { RaftHost } from './host.ts';
+import { encryptGrant, grantKey } from './join-protocol.ts';
+import type { Lifecycle } from './lifecycle.ts';
+import { describeSelf, type RaftSettings } from './self.ts';
+
+export type AdmissionDeps = {
+  readonly env: Env;
+  readonly host: RaftHost;
+  readonly config: CoreConfig;
+  readonly settings: RaftSettings;
+  readonly life: Lifecycle;
+};
+
+/** How long an answer waits for the conversion before its sender is told to come again, ms. */
+const CONVERSION_WAIT_MS_MAX = 8000;
+/** Each conversion reads all data and may pause requests, so one that failed is not repeated for so long, ms. */
+const CONVERSION_RETRY_MS = 15_000;
+
+export class Admission {
+  readonly #deps: AdmissionDeps;
+  readonly #challenges: Challenges;
+  #failure: { readonly refusal: Refusal; readonly until: number } | undefined;
+
+  constructor(deps: AdmissionDeps) {
+    this.#deps = deps;
+    this.#challenges = new Challenges(deps.env);
+  }
+
+  /** A lone node that could not become a member says so now, before key holders are called. */
+  async challenge(serverId: string): Promise<string> {
+    if (this.#deps.life.state.kind === 'lone') await this.#self();
+    return this.#challenges.issue(serverId);
+  }
+
+  async answer(answer: JoinAnswer): Promise<string> {
+    const { env, life } = this.#deps;
+    const rootKey = life.vault.core.barrier.rootKey();
+    const key = grantKey(env, rootKey, answer);
+    try {
+      this.#challenges.redeem(answer, rootKey);
+      return encryptGrant(env, key, await this.#admit(answer.candidate));
+    } finally {
+      wipe(rootKey);
+      wipe(key);
+    }
+  }
+
+  async #admit(candidate: RaftCandidate): Promise<Bytes> {
+    const { env, life } = this.#deps;
+    if (life.state.kind === 'lone') await this.#beginConversion(candidate);
+    await life.until(() => life.state.kind !== 'converting', CONVERSION_WAIT_MS_MAX);
+    await life.pause.ended;
+    const { state } = life;
+    if (state.kind === 'lone' && this.#failure !== undefined) throw this.#failure.refusal;
+    if (state.kind !== 'member') {
+      const progress = state.kind === 'converting' ? ` (${state.progress})` : '';
+      throw new Refusal(503, `the active node is converting its storage to a Raft cluster${progress}`);
+    }
+    const grant = await state.member.cluster.admit(candidate);
+    env.log.named('raft').write('info', 'a node has proved the seal and joins the cluster', {
+      node_id: candidate.id,
+      address: candidate.address,
+      non_voter: candidate.nonVoter,
+    });
+    return grant;
+  }
+
+  async #beginConversion(candidate: RaftCandidate): Promise<void> {
+    const { env, life } = this.#deps;
+    const self = await this.#self();
+    if (candidate.id === self.id || candidate.address === self.address) {
+      throw badRequest('the joining node has the "node_id" or the "cluster_addr" of the active node');
+    }
+    if (life.state.kind !== 'lone' || env.clock.monotonic() < (this.#failure?.until ?? 0)) return;
+    this.#failure = undefined;
+    life.convert(self).catch((error: unknown) => {
+      const status = error instanceof Refusal && error.status === 400 ? 400 : 503;
+      const refusal = new Refusal(status, `the active node could not become a cluster: ${messageOf(error)}`);
+      this.#failure = { refusal, until: env.clock.monotonic() + CONVERSION_RETRY_MS };
+    });
+  }
+
+  #self(): Promise<RaftCandidate> {
+    const { host, config, settings, life } = this.#deps;
+    const clusterId = life.vault.core.identity()?.clusterId;
+    return describeSelf(host, config, { ...settings, nonVoter: false }, clusterId);
+  }
+}

@@ -1,0 +1,113 @@
+/** The requests of a joining node to the cluster. Any node of it will do, because standby nodes forward them. */
+import { isObject, messageOf } from '@holdfast/api/values';
+import { type Bytes, wipe } from '../base/bytes.ts';
+import type { Env, Signal } from '../base/env.ts';
+import { Fault } from '../base/refusal.ts';
+import { createScope } from '../base/scope.ts';
+import type { JoinTarget, JoinTls } from '../ha/join-target.ts';
+import type { RaftCandidate } from '../ha/raft.ts';
+import type { Json } from '../logical/request.ts';
+import { parseSealEntries, type SealEntries } from '../seal/seal-entries.ts';
+import { UNKNOWN_CHALLENGE } from './challenges.ts';
+import type { RaftHost } from './host.ts';
+import { answerChallenge, decryptGrant, grantKey } from './join-protocol.ts';
+
+export type Peer = { readonly address: string; readonly tls: JoinTls };
+
+export type Challenge = { readonly peer: Peer; readonly challenge: string; readonly entries: SealEntries };
+
+/** The cluster will refuse the same request again until an operator acts. */
+export class JoinRefused extends Fault {}
+
+export class LeaderClient {
+  readonly #env: Env;
+  readonly #host: Pick<RaftHost, 'addressesOf' | 'call'>;
+
+  constructor(env: Env, host: Pick<RaftHost, 'addressesOf' | 'call'>) {
+    this.#env = env;
+    this.#host = host;
+  }
+
+  async peersOf(target: JoinTarget, signal: Signal): Promise<readonly Peer[]> {
+    const addresses = await this.#host.addressesOf(target, signal);
+    if (addresses.length === 0) throw new Fault('auto_join found no nodes');
+    return addresses.map((address) => ({ address, tls: target.tls }));
+  }
+
+  /** Asks all targets at once, and takes the first challenge. The Fault names each one's failure. */
+  async firstChallenge(targets: readonly JoinTarget[], serverId: string, parent: Signal): Promise<Challenge> {
+    const scope = createScope(parent);
+    const ask = async (target: JoinTarget) => {
+      const peers = await this.peersOf(target, scope.signal);
+      return Promise.any(peers.map((peer) => this.challenge(peer, serverId, scope.signal)));
+    };
+    try {
+      return await Promise.any(targets.map(ask));
+    } catch (error) {
+      throw new Fault(reasonsOf(error).join('; '));
+    } finally {
+      await scope.end();
+    }
+  }
+
+  async challenge(peer: Peer, serverId: string, signal: Signal): Promise<Challenge> {
+    const data = await this.#put(peer, 'challenge', { server_id: serverId }, signal);
+    const { challenge, seal_entries: entries } = data;
+    if (typeof challenge !== 'string' || entries === undefined) {
+      throw new JoinRefused(`${peer.address} is not a Holdfast server: its Raft cluster cannot be joined`);
+    }
+    return { peer, challenge, entries: parseSealEntries(entries) };
+  }
+
+  /** Proves the root key, and returns the grant. */
+  async answer(
+    { peer, challenge }: Challenge,
+    rootKey: Bytes,
+    self: RaftCandidate,
+    signal: Signal,
+  ): Promise<Bytes> {
+    const answer = answerChallenge(this.#env, rootKey, challenge, self);
+    const key = grantKey(this.#env, rootKey, answer);
+    const body = {
+      server_id: self.id,
+      answer: answer.mac,
+      cluster_addr: self.address,
+      non_voter: self.nonVoter,
+      challenge,
+      nonce: answer.nonce,
+      version: self.version,
+      upgrade_version: self.upgradeVersion,
+      redundancy_zone: self.zone,
+      etcd_version: self.etcdVersion,
+    };
+    try {
+      const { grant } = await this.#put(peer, 'answer', body, signal);
+      const opened = typeof grant === 'string' ? decryptGrant(this.#env, key, grant) : undefined;
+      if (opened === undefined) throw new JoinRefused(`${peer.address} did not prove the cluster's seal`);
+      return opened;
+    } finally {
+      wipe(key);
+    }
+  }
+
+  /** Undefined while the peer is sealed or uninitialized. Rejects when it does not respond. */
+  async clusterIdOf({ address, tls }: Peer, signal: Signal): Promise<string | undefined> {
+    const { json } = await this.#host.call(address, tls, 'sys/seal-status', undefined, signal);
+    const id = isObject(json) ? json['cluster_id'] : undefined;
+    return typeof id === 'string' && id !== '' ? id : undefined;
+  }
+
+  async #put({ address, tls }: Peer, step: string, body: Json, signal: Signal): Promise<Json> {
+    const path = `sys/storage/raft/bootstrap/${step}`;
+    const { status, json } = await this.#host.call(address, tls, path, body, signal);
+    const { data, errors } = isObject(json) ? json : {};
+    if (status === 200 && isObject(data)) return data;
+    const reason = Array.isArray(errors) && errors.length > 0 ? errors.join('; ') : `status ${status}`;
+    const isFinal = status === 400 && reason !== UNKNOWN_CHALLENGE;
+    throw new (isFinal ? JoinRefused : Fault)(`${address}: ${reason}`);
+  }
+}
+
+function reasonsOf(error: unknown): readonly string[] {
+  return error instanceof AggregateError ? error.errors.flatMap(reasonsOf) : [messageOf(error)];
+}

@@ -1,0 +1,121 @@
+/** The machine of a Raft node, as its life cycle sees it. A lone node without `retry_join` loads nothing of etcd or of the join. */
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { Env } from '@holdfast/core/base/env';
+import { badRequest } from '@holdfast/core/base/refusal';
+import type { ClusterNode, ClusterNodeDeps } from '@holdfast/core/cluster/cluster-node';
+import type { RaftCandidate } from '@holdfast/core/ha/raft';
+import type { Member, RaftHost } from '@holdfast/core/raft/host';
+import type { ClusterPort, Service } from '../cluster/port.ts';
+import type { RaftConfig } from '../config/storage-stanza.ts';
+import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
+import { MEMBER_FOLDER } from '../storage/open-storage.ts';
+import { discardMember, hasMember } from './member/directory.ts';
+import type { EtcdProgram } from './member/find-etcd.ts';
+import type { MemberOptions, RaftMember } from './member/options.ts';
+import type { NodeId } from './node-id.ts';
+
+export type HostOptions = {
+  readonly env: Env;
+  readonly storage: RaftConfig;
+  readonly nodeId: NodeId;
+  /** Undefined with `disable_clustering`. */
+  readonly port: ClusterPort | undefined;
+  /** Takes the requests that standby nodes forward. */
+  readonly forwarded: Service | undefined;
+  readonly compactEmbedded: () => Promise<void>;
+};
+
+/** Anybody can make a node look for etcd, which starts a process. So the result is kept for this long, ms. */
+const ETCD_FOUND_MS = 2000;
+/** A new cluster must have room for its WAL, and for the history that etcd keeps between two compactions. */
+const QUOTA_SHARE = 0.7;
+
+const calls = () => import('./join-calls.ts');
+
+export class MachineHost implements RaftHost {
+  readonly hostname: string = hostname();
+  readonly clusterBytesMax: number = OWN_QUOTA_BYTES * QUOTA_SHARE;
+  readonly compactEmbedded: RaftHost['compactEmbedded'];
+  readonly #options: HostOptions;
+  readonly #folder: string;
+  #etcd: { readonly program: Promise<EtcdProgram>; until: number } | undefined;
+  #node: ClusterNode | undefined;
+
+  constructor(options: HostOptions) {
+    this.compactEmbedded = options.compactEmbedded;
+    this.#options = options;
+    this.#folder = join(options.storage.path, MEMBER_FOLDER);
+  }
+
+  nodeId: RaftHost['nodeId'] = () => this.#options.nodeId.value;
+  saveNodeId: RaftHost['saveNodeId'] = (id) => this.#options.nodeId.save(id);
+  etcdVersion: RaftHost['etcdVersion'] = async () => (await this.#findEtcd()).version;
+  hasMember: RaftHost['hasMember'] = () => hasMember(this.#folder);
+  discardMember: RaftHost['discardMember'] = () => discardMember(this.#folder);
+  checkTarget: RaftHost['checkTarget'] = async (target) => (await calls()).checkTarget(target);
+  addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
+  call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);
+
+  async foundCluster(self: RaftCandidate): Promise<Member> {
+    return this.#start(self, (await import('./member/member.ts')).foundCluster);
+  }
+
+  async joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member> {
+    const { joinCluster } = await import('./member/member.ts');
+    return this.#start(self, (options) => joinCluster(options, grant));
+  }
+
+  async resumeMember(self: RaftCandidate): Promise<Member> {
+    return this.#start(self, (await import('./member/member.ts')).resumeMember);
+  }
+
+  async createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
+    const { createClusterNode } = await import('@holdfast/core/cluster/cluster-node');
+    this.#node = await createClusterNode(deps);
+    return this.#node;
+  }
+
+  async #start(self: RaftCandidate, start: (options: MemberOptions) => Promise<RaftMember>): Promise<Member> {
+    const { env, storage, port, forwarded } = this.#options;
+    if (port === undefined) throw badRequest('a member of a Raft cluster cannot have "disable_clustering"');
+    const { withStorage } = await import('./member-storage.ts');
+    const { performanceMultiplier } = storage.raft;
+    const seeds = (signal: AbortSignal) => this.#seeds(signal);
+    const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds };
+    const listener = await port.serve(forwarded === undefined ? [] : [forwarded]);
+    try {
+      const started = await start({ ...options, performanceMultiplier });
+      const member = withStorage(env, started, (reason) => this.#node?.storeWentBack(reason));
+      // The listener last: until another node is active, standbys are told that their requests did nothing here.
+      return { ...member, close: () => member.close().finally(() => listener.close()) };
+    } catch (error) {
+      await listener.close();
+      throw error;
+    }
+  }
+
+  async #seeds(signal: AbortSignal): Promise<readonly string[]> {
+    const { retryJoin } = this.#options.storage.raft;
+    const found = await Promise.all(
+      retryJoin.map((target) => this.addressesOf(target, signal).catch(() => [])),
+    );
+    return found.flat().map((address) => new URL(address).hostname.replace(/^\[|\]$/g, ''));
+  }
+
+  #findEtcd(): Promise<EtcdProgram> {
+    const { clock } = this.#options.env;
+    if (this.#etcd !== undefined && clock.monotonic() < this.#etcd.until) return this.#etcd.program;
+    const program = import('./member/find-etcd.ts')
+      .then(({ findEtcd }) => findEtcd())
+      .catch((error: unknown) => Promise.reject(badRequest(messageOf(error))))
+      .finally(() => {
+        search.until = clock.monotonic() + ETCD_FOUND_MS;
+      });
+    const search = { program, until: Number.POSITIVE_INFINITY };
+    this.#etcd = search;
+    return program;
+  }
+}

@@ -1,0 +1,121 @@
+/** The API requests of a node that looks for its Raft cluster. They carry no token. */
+import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { type ConnectionOptions, checkServerIdentity, createSecureContext } from 'node:tls';
+import { certificatesPem, pemText } from '@holdfast/api/pem';
+import { messageOf } from '@holdfast/api/values';
+import { text } from '@holdfast/core/base/bytes';
+import type { Signal } from '@holdfast/core/base/env';
+import { badRequest, Fault } from '@holdfast/core/base/refusal';
+import type { JoinTarget, JoinTls } from '@holdfast/core/ha/join-target';
+import type { ApiReply, RaftHost } from '@holdfast/core/raft/host';
+import { leaderOrigin } from '../config/raft-stanza.ts';
+import { trusting, trustingMachine } from '../outside/authorities.ts';
+import { exchange } from '../outside/exchange.ts';
+import { parseAutoJoin } from './discovery/auto-join.ts';
+import { discover, discoveredOrigin } from './discovery/discover.ts';
+
+/** Longer than the active node lets an answer wait for its conversion, ms. */
+const CALL_MS_MAX = 20_000;
+const REPLY_BYTES_MAX = 1024 * 1024;
+const REDIRECTS_MAX = 2;
+
+export async function checkTarget(target: JoinTarget): Promise<void> {
+  try {
+    if (target.kind === 'discovery') parseAutoJoin(target.query);
+    else originOf(target.address);
+    await tlsOptions(target.tls);
+  } catch (error) {
+    throw badRequest(messageOf(error));
+  }
+}
+
+export async function addressesOf(target: JoinTarget, signal: Signal): Promise<readonly string[]> {
+  if (target.kind === 'address') return [originOf(target.address)];
+  const found = await discover(target.query, signal);
+  return found.map((address) => discoveredOrigin(address, target.scheme, target.port));
+}
+
+export const call: RaftHost['call'] = async (address, tls, path, body, signal) => {
+  const timeout = AbortSignal.timeout(CALL_MS_MAX);
+  const stop = new AbortController();
+  const abort = () => stop.abort();
+  signal.addEventListener('abort', abort, { once: true });
+  if (signal.aborted) abort();
+  try {
+    let url = new URL(`/v1/${path}`, address);
+    for (let redirects = 0; ; redirects++) {
+      const question = {
+        method: body === undefined ? 'GET' : 'PUT',
+        url,
+        headers: { 'x-vault-request': 'true', 'content-type': 'application/json' },
+        body: body && JSON.stringify(body),
+        tls: url.protocol === 'https:' ? await tlsOptions(tls) : undefined,
+        replyBytesMax: REPLY_BYTES_MAX,
+        isDirect: true,
+      };
+      const reply = await exchange(question, AbortSignal.any([timeout, stop.signal]));
+      // A standby node that cannot forward names the active one.
+      const next = reply.status === 307 ? URL.parse(String(reply.headers['location'])) : null;
+      if (next?.protocol !== url.protocol || next.pathname !== url.pathname || redirects === REDIRECTS_MAX) {
+        return replyOf(reply.status, reply.body);
+      }
+      url = next;
+    }
+  } catch (error) {
+    throw timeout.aborted ? new Fault(`${address} did not respond within ${CALL_MS_MAX / 1000} s`) : error;
+  } finally {
+    signal.removeEventListener('abort', abort);
+  }
+};
+
+function originOf(address: string): string {
+  const origin = leaderOrigin(address);
+  if (origin === undefined) throw new Fault('"leader_api_addr" must be a URL such as "https://vault-1:8200"');
+  return origin;
+}
+
+function replyOf(status: number, body: Uint8Array): ApiReply {
+  try {
+    return { status, json: JSON.parse(text(body)) };
+  } catch {
+    return { status, json: undefined };
+  }
+}
+
+async function tlsOptions(tls: JoinTls): Promise<ConnectionOptions> {
+  const ca = await pemOf(tls.caCert, tls.caCertFile);
+  const cert = await pemOf(tls.clientCert, tls.clientCertFile);
+  const key = await pemOf(tls.clientKey, tls.clientKeyFile);
+  if (tls.caCert + tls.caCertFile !== '' && certificatesPem(ca) === '') {
+    throw new Fault(`${tls.caCertFile || '"leader_ca_cert"'} contains no PEM certificate`);
+  }
+  const client = cert + key === '' ? {} : { cert: certificatesPem(cert) || 'none', key: key || 'none' };
+  try {
+    const secureContext =
+      ca === '' ? await trustingMachine(client) : createSecureContext({ ...client, ...trusting(ca) });
+    return { secureContext, ...expecting(tls.serverName) };
+  } catch (error) {
+    if (error instanceof Fault) throw error;
+    throw new Fault('the leader client certificate and key must be a matching pair in PEM');
+  }
+}
+
+/** TLS sends no IP address as a server name, but a certificate can be checked against one. */
+function expecting(name: string): ConnectionOptions {
+  if (name === '') return {};
+  return {
+    ...(isIP(name) === 0 && { servername: name }),
+    checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate),
+  };
+}
+
+/** As in Vault, a file takes precedence. */
+async function pemOf(inline: string, file: string): Promise<string> {
+  if (file === '') return inline;
+  try {
+    return pemText(await readFile(file));
+  } catch (error) {
+    throw new Fault(`cannot read ${file}: ${messageOf(error)}`, error);
+  }
+}

@@ -1,0 +1,29 @@
+/** The storage of a Raft member: the etcd engine and the leader lease over the member's client. */
+import type { Env } from '@holdfast/core/base/env';
+import type { Member } from '@holdfast/core/raft/host';
+import { etcdLeaser } from '../storage/etcd/leaser.ts';
+import { openEtcdEngine } from '../storage/etcd/open.ts';
+import type { RaftMember } from './member/options.ts';
+
+/** An election takes a second. A read that waits much longer has no quorum behind it. */
+const QUORUM_READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
+const ANY_KEY = Buffer.from('quorum');
+
+/** Owns `member` from then on. `lost` is told when the storage shows an older state than this node wrote. */
+export function withStorage(env: Env, member: RaftMember, lost: (reason: string) => void): Member {
+  const { client, cluster, removed } = member;
+  const log = env.log.named('storage');
+  const engine = openEtcdEngine(client, { type: 'raft', log, lost, noRoom: (need) => member.noRoom(need) });
+  return {
+    cluster,
+    removed,
+    engine,
+    leaser: etcdLeaser(client, { clock: env.clock }),
+    isVoter: () => member.isVoter(),
+    setActive: (active) => member.setActive(active),
+    async confirmQuorum() {
+      await client.range({ key: ANY_KEY }, QUORUM_READ);
+    },
+    close: () => engine.close().finally(() => member.close()),
+  };
+}

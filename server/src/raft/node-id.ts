@@ -1,0 +1,50 @@
+/** The ID of a Raft node: `node_id`, or else the one in the file `node-id` of its storage directory, as in Vault. */
+import { open, readFile, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isObject, messageOf } from '@holdfast/api/values';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { RaftConfig } from '../config/storage-stanza.ts';
+import { syncPath } from '../storage/level-files.ts';
+
+const FILE = 'node-id';
+
+export class NodeId {
+  readonly #folder: string;
+  #value: string | undefined;
+
+  static async read({ path, nodeId }: RaftConfig): Promise<NodeId> {
+    return new NodeId(path, nodeId || (await readSaved(join(path, FILE))));
+  }
+
+  private constructor(folder: string, value: string | undefined) {
+    this.#folder = folder;
+    this.#value = value;
+  }
+
+  get value(): string | undefined {
+    return this.#value;
+  }
+
+  /** Does nothing when the node has an ID. */
+  async save(id: string): Promise<void> {
+    if (this.#value !== undefined) return;
+    const draft = join(this.#folder, `${FILE}.new`);
+    {
+      await using file = await open(draft, 'w', 0o600);
+      await file.writeFile(id);
+      await file.sync();
+    }
+    await rename(draft, join(this.#folder, FILE));
+    await syncPath(this.#folder);
+    this.#value = id;
+  }
+}
+
+async function readSaved(path: string): Promise<string | undefined> {
+  try {
+    return (await readFile(path, 'utf8')).trim() || undefined;
+  } catch (error) {
+    if (isObject(error) && error['code'] === 'ENOENT') return undefined;
+    throw new Fault(`cannot read ${path}: ${messageOf(error)}`, error);
+  }
+}

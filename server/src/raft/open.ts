@@ -1,0 +1,42 @@
+/** Opens a node with `storage "raft"`. Its embedded engine stays open in every state, and so locks the directory. */
+import { join } from 'node:path';
+import type { Env } from '@holdfast/core/base/env';
+import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
+import { createRaftNode, type RaftNode } from '@holdfast/core/raft/raft-node';
+import type { RaftConfig } from '../config/storage-stanza.ts';
+import { openLevelEngine } from '../storage/level.ts';
+import { DATABASE_FOLDER } from '../storage/open-storage.ts';
+import { watchEngine } from '../watch-engine.ts';
+import { type HostOptions, MachineHost } from './host.ts';
+import { NodeId } from './node-id.ts';
+
+export type OpenRaftNode = { readonly vault: RaftNode; close(): Promise<void> };
+
+export async function openRaftNode(
+  options: Pick<HostOptions, 'port' | 'forwarded'> & {
+    readonly env: Env;
+    readonly storage: RaftConfig;
+    /** `id` is '' while the node has none. */
+    readonly vault: (node: { id(): string; isMember(): boolean }) => LocalVaultDeps;
+    readonly failed: (reason: string) => void;
+  },
+): Promise<OpenRaftNode> {
+  const { env, storage, failed } = options;
+  const log = env.log.named('storage');
+  const embedded = await openLevelEngine(join(storage.path, DATABASE_FOLDER), { type: 'raft', log });
+  try {
+    const nodeId = await NodeId.read(storage);
+    const node: RaftNode = await createRaftNode({
+      env,
+      host: new MachineHost({ ...options, nodeId, compactEmbedded: () => embedded.compact() }),
+      engine: watchEngine(embedded, failed),
+      settings: storage.raft,
+      vault: options.vault({ id: () => nodeId.value ?? '', isMember: () => node.isMember() }),
+      failed,
+    });
+    return { vault: node, close: () => node.close().finally(() => embedded.close()) };
+  } catch (error) {
+    await embedded.close();
+    throw error;
+  }
+}
