@@ -1,0 +1,122 @@
+/** The life of a Raft cluster of real nodes under a Shamir seal. The steps share one cluster, and build on each other. */
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { test } from 'node:test';
+import { until } from '../../../tools/cluster/node.ts';
+import type { Site } from '../site.ts';
+import {
+  activeOf,
+  becomesStandby,
+  goOn,
+  health,
+  initialize,
+  insist,
+  startWriters,
+  unseal,
+} from './cluster.ts';
+import { becomesUnsealed, hasVoters, sealStatus, startRaftNodes } from './raft-cluster.ts';
+
+const SECRET = 'secret/data/first';
+
+test('a Raft cluster from its first join to the removal of a node', async (t) => {
+  const raft = await startRaftNodes(t, 'life', 3, { retryJoin: false });
+  const [first, second, third] = raft.sites as [Site, Site, Site];
+  await initialize([first]);
+  await insist(first, SECRET, { data: { value: 'from the lone node' } });
+  const { keys, rootToken, threshold } = first;
+  for (const site of [second, third]) Object.assign(site, { keys, rootToken, threshold });
+
+  const join = (site: Site, { node }: Site) =>
+    site.call('PUT', 'sys/storage/raft/join', {
+      leader_api_addr: node.address,
+      leader_ca_cert: readFileSync(node.tls.caFile, 'utf8'),
+    });
+  const readSecret = async (site: Site) => {
+    const { json } = await until(`${site.node.name} serves`, async () => {
+      const answer = await site.call('GET', SECRET);
+      return answer.status !== 503 && answer;
+    });
+    assert.deepEqual(json.data?.data, { value: 'from the lone node' });
+  };
+
+  await t.test('the first join converts the lone node while its clients write', async (step) => {
+    const writers = startWriters(step, { sites: [first] }, 4, 'converting');
+    await goOn(writers, 10);
+    assert.deepEqual((await join(second, first)).json, { joined: true });
+    assert.partialDeepStrictEqual(await sealStatus(second), { initialized: true, sealed: true, t: 2, n: 3 });
+    await second.must('PUT', 'sys/unseal', { key: keys[0] });
+    assert.equal((await second.must('PUT', 'sys/unseal', { key: keys[1] })).sealed, false);
+    await goOn(writers, 10);
+    assert.equal((await writers.verify(second)).unknown, 0);
+  });
+
+  await t.test('a node joins through a standby, and all three vote', async () => {
+    assert.deepEqual((await join(third, second)).json, { joined: true });
+    await unseal(third);
+    await hasVoters(raft, 3);
+    await readSecret(third);
+    const { json } = await third.call('GET', 'sys/health');
+    assert.partialDeepStrictEqual(json, { removed_from_cluster: false, ha_connection_healthy: true });
+    assert.equal((await third.must('GET', 'sys/leader')).leader_address, (await raft.active()).node.address);
+  });
+
+  await t.test(
+    'another node takes over from a killed one, and no acknowledged write is lost',
+    async (step) => {
+      const writers = startWriters(step, raft, 4, 'killed');
+      await goOn(writers, 10);
+      const killed = await raft.active();
+      await killed.node.stop('SIGKILL');
+      const next = await raft.active();
+      await goOn(writers, 10);
+      step.diagnostic(`longest pause: ${Math.round((await writers.verify(next)).longestMs)} ms`);
+    },
+  );
+
+  await t.test('a node without a quorum says so', async () => {
+    const [leaving, last] = raft.sites.filter(({ node }) => node.running) as [Site, Site];
+    assert.equal(await leaving.node.stop(), 0);
+    await until('it reports the lost quorum', async () => (await sealStatus(last)).storage_problem);
+    await until('its health is 474', async () => (await health(last)) === 474);
+    const { status, json } = await last.call('GET', SECRET);
+    assert.deepEqual([status, /quorum/.test(json.errors[0])], [503, true]);
+    assert.equal(await last.node.stop(), 0);
+  });
+
+  await t.test('nodes are started and unsealed one after the other', async () => {
+    for (const site of raft.sites) {
+      await site.node.start();
+      assert.partialDeepStrictEqual(await sealStatus(site), { initialized: true, sealed: true, t: 2 });
+      await unseal(site);
+      await becomesUnsealed(site);
+    }
+    for (const site of raft.sites) await readSecret(site);
+  });
+
+  await t.test('a snapshot is restored through a standby, and step-down moves the active node', async () => {
+    const active = await raft.active();
+    const standby = raft.sites.find((site) => site !== active) as Site;
+    const file = `${standby.node.folder}/cluster.snap`;
+    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'save', file])).code, 0);
+    await insist(standby, SECRET, { data: { value: 'after the snapshot' } });
+    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'restore', file])).code, 0);
+    await insist(await raft.active(), 'sys/step-down', {});
+    await readSecret(await activeOf(raft.sites.filter((site) => site !== active)));
+  });
+
+  await t.test('a removed node seals, and joins again once its directory is empty', async () => {
+    const active = await raft.active();
+    const removed = raft.sites.find((site) => site !== active) as Site;
+    await insist(active, 'sys/storage/raft/remove-peer', { server_id: removed.node.name });
+    await until('it knows', async () => (await health(removed)) === 530);
+    assert.partialDeepStrictEqual(await sealStatus(removed), { sealed: true, removed_from_cluster: true });
+    assert.match((await join(removed, active)).text, /must be cleaned up/);
+    assert.equal(await removed.node.stop(), 0);
+    rmSync(removed.node.dataFolder, { recursive: true });
+    await removed.node.start();
+    assert.deepEqual((await join(removed, active)).json, { joined: true });
+    await unseal(removed);
+    await becomesStandby(removed);
+    await hasVoters(raft, 3);
+  });
+});
