@@ -1,7 +1,9 @@
-/** The storage of a Raft member: the etcd engine and the leader lease over the member's client. */
+/** The storage of a Raft member: the etcd engine, its maintenance and the leader lease, over the member's client. */
 import type { Env } from '@holdfast/core/base/env';
 import type { Member } from '@holdfast/core/raft/host';
+import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { etcdLeaser } from '../storage/etcd/leaser.ts';
+import { startMaintenance } from '../storage/etcd/maintenance.ts';
 import { openEtcdEngine } from '../storage/etcd/open.ts';
 import type { RaftMember } from './member/options.ts';
 
@@ -14,6 +16,7 @@ export function withStorage(env: Env, member: RaftMember, lost: (reason: string)
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
   const engine = openEtcdEngine(client, { type: 'raft', log, lost, noRoom: (need) => member.noRoom(need) });
+  const maintenance = startMaintenance(client, { engine, env, quotaBytes: OWN_QUOTA_BYTES });
   return {
     cluster,
     removed,
@@ -24,6 +27,13 @@ export function withStorage(env: Env, member: RaftMember, lost: (reason: string)
     async confirmQuorum() {
       await client.range({ key: ANY_KEY }, QUORUM_READ);
     },
-    close: () => engine.close().finally(() => member.close()),
+    async close() {
+      try {
+        await maintenance.close();
+        await engine.close();
+      } finally {
+        await member.close();
+      }
+    },
   };
 }

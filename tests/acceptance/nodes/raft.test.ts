@@ -97,9 +97,9 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
     const active = await raft.active();
     const standby = raft.sites.find((site) => site !== active) as Site;
     const file = `${standby.node.folder}/cluster.snap`;
-    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'save', file])).code, 0);
+    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'save', file])).status, 0);
     await insist(standby, SECRET, { data: { value: 'after the snapshot' } });
-    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'restore', file])).code, 0);
+    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'restore', file])).status, 0);
     await insist(await raft.active(), 'sys/step-down', {});
     await readSecret(await activeOf(raft.sites.filter((site) => site !== active)));
   });
