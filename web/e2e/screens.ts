@@ -47,6 +47,7 @@ let lisbonKeys: readonly string[] = [];
 let lisbonToken = '';
 
 const LISBON: readonly Screen[] = [
+  { name: 'init-join', route: '/init/join', at: 'lisbon' },
   { name: 'init', route: '/init', at: 'lisbon' },
   {
     name: 'init-pgp',
@@ -691,6 +692,7 @@ const FRANKFURT: readonly Screen[] = [
     ...opened('Renew lease'),
   },
   { name: 'audit', route: '/audit', at: 'frankfurt' },
+  { name: 'raft', route: '/storage/raft', at: 'frankfurt' },
   { name: 'audit-enable', route: '/audit/enable', at: 'frankfurt' },
 ];
 

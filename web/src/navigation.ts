@@ -8,6 +8,8 @@ export type NavigationEntry = {
   readonly also?: readonly string[];
   /** Only for tokens that reach one of these; for all when absent. */
   readonly needs?: readonly Area[];
+  /** Only on a server with this storage type. */
+  readonly storage?: string;
 };
 
 export type NavigationGroup = { readonly label: string; readonly entries: readonly NavigationEntry[] };
@@ -19,6 +21,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       { to: '/', label: 'Overview' },
       { to: '/replication', label: 'Replication' },
       { to: '/dr', label: 'Readiness', needs: [{ path: 'sys/replication/' }] },
+      { to: '/storage/raft', label: 'Raft storage', needs: [{ path: 'sys/storage/raft/' }], storage: 'raft' },
       { to: '/backups', label: 'Backups', needs: [{ path: 'sys/replication/dr/backup/' }] },
     ],
   },

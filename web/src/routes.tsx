@@ -47,6 +47,7 @@ const leases = fetched(() => import('./pages/leases/leases.tsx'));
 export const ROUTES: readonly RouteEntry[] = [
   // Before anybody is logged in.
   { path: '/init', screen: 'uninitialized', page: fetched(() => import('./pages/start/init.tsx')) },
+  { path: '/init/join', screen: 'uninitialized', page: fetched(() => import('./pages/start/join.tsx')) },
   { path: '/unseal', screen: 'sealed', page: fetched(() => import('./pages/start/unseal.tsx')) },
   { path: '/login', screen: 'login', page: fetched(() => import('./pages/start/login.tsx')) },
   // The same address as in Vault's interface: issuers know it.
@@ -103,6 +104,7 @@ export const ROUTES: readonly RouteEntry[] = [
     screen: 'app',
     page: fetched(() => import('./pages/replication/recovery.tsx')),
   },
+  { path: '/storage/raft', screen: 'app', page: fetched(() => import('./pages/raft/raft.tsx')) },
   { path: '/backups', screen: 'app', page: fetched(() => import('./pages/backups/backups.tsx')) },
   { path: '/backups/create', screen: 'app', page: fetched(() => import('./pages/backups/create.tsx')) },
   { path: '/backups/restore', screen: 'app', page: fetched(() => import('./pages/backups/restore.tsx')) },

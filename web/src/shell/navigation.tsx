@@ -5,6 +5,7 @@ import { Link } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
 import { reaches } from '../api/reach.ts';
 import { useRead } from '../api/use-read.ts';
+import { useCluster } from '../cluster/use-cluster.ts';
 import { isHere, NAVIGATION, type NavigationEntry } from '../navigation.ts';
 
 export function Navigation({
@@ -23,8 +24,10 @@ export function Navigation({
     aclStore.set(answer?.data);
     return () => aclStore.set(undefined);
   }, [answer]);
-  const isFor = ({ needs }: NavigationEntry): boolean =>
-    needs === undefined || answer === undefined || needs.some((area) => reaches(answer.data, area));
+  const { seal } = useCluster();
+  const isFor = ({ needs, storage }: NavigationEntry): boolean =>
+    (storage === undefined || storage === seal?.storage) &&
+    (needs === undefined || answer === undefined || needs.some((area) => reaches(answer.data, area)));
   const groups = NAVIGATION.map((group) => ({ ...group, entries: group.entries.filter(isFor) }));
   return (
     <nav id="navigation" aria-label="Areas" className={isOpen ? 'side open' : 'side'}>

@@ -25,6 +25,9 @@ const Stranded = fetched(() => import('./stranded.tsx').then((module) => ({ defa
 const UpdatePrimary = fetched(() =>
   import('./update-primary.tsx').then((module) => ({ default: module.UpdatePrimary })),
 );
+const SecondaryRaft = fetched(() =>
+  import('./raft.tsx').then((module) => ({ default: module.SecondaryRaft })),
+);
 
 const LostRekeyCard = fetched(() =>
   import('../dr/lost-rekey.tsx').then((module) => ({ default: module.LostRekeyCard })),
@@ -38,11 +41,13 @@ const TABS: readonly Tab[] = [
   { to: '/dr-secondary/manage', label: 'Manage' },
   { to: '/dr-secondary/stranded', label: 'Stranded writes' },
 ];
+const RAFT_TAB: Tab = { to: '/dr-secondary/raft', label: 'Raft storage' };
 
 export default function Secondary() {
-  const { dr } = useCluster();
+  const { dr, seal } = useCluster();
+  const tabs = seal?.storage === 'raft' ? [...TABS, RAFT_TAB] : TABS;
   const { tab } = useParams<{ readonly tab?: string }>();
-  const part = useOpenTab(TABS);
+  const part = useOpenTab(tabs);
   const outage = useOutageTitle();
   // Going from tab to tab keeps them, closing the browser does not.
   useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
@@ -68,7 +73,7 @@ export default function Secondary() {
       </PageHeader>
       {tab !== 'promote' && <PrimaryOutage />}
       {tab === undefined && <FirstWord />}
-      <Tabs label="DR secondary" tabs={TABS} />
+      <Tabs label="DR secondary" tabs={tabs} />
       {tab === undefined && <SecondaryStatus dr={dr} />}
       {tab === 'operation-token' && <OperationToken />}
       {tab === 'promote' && <Promote />}
@@ -76,7 +81,8 @@ export default function Secondary() {
       {tab === 'update-primary' && <UpdatePrimary />}
       {tab === 'manage' && <ManageSecondary />}
       {tab === 'stranded' && <Stranded />}
-      {tab !== undefined && !TABS.some((entry) => entry.to === `/dr-secondary/${tab}`) && (
+      {tab === 'raft' && tabs.includes(RAFT_TAB) && <SecondaryRaft />}
+      {tab !== undefined && !tabs.some((entry) => entry.to === `/dr-secondary/${tab}`) && (
         <Card title="There is no such page">Choose one of the tabs above.</Card>
       )}
     </>

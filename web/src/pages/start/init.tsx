@@ -9,6 +9,7 @@ import { Card, PageHeader } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { initialisingStore, initialKeysStore } from '../../session/initial-keys.ts';
+import { JoinOffer } from './join-offer.tsx';
 import { checkShares } from './shares.ts';
 
 /** Of several keys it is said which one is wrong. */
@@ -70,6 +71,7 @@ export default function Init() {
         A new cluster has no keys. Initialization generates the root key that protects all stored data, and
         splits it into key shares. A threshold of shares unseals the cluster.
       </PageHeader>
+      <JoinOffer />
       <Card title="Keys of this cluster">
         <Form
           submit="Initialize"

@@ -1,0 +1,130 @@
+/** The nodes of a Raft cluster, as autopilot sees them. */
+import {
+  sysStorageRaftAutopilotState,
+  sysStorageRaftRemovePeer,
+} from '@holdfast/api/endpoints/sys-storage-raft';
+import type { RaftServerState, RaftState } from '@holdfast/api/raft-state';
+import { call } from '../../api/call.ts';
+import { useAnswer } from '../../api/use-answer.ts';
+import { confirmWord } from '../../components/confirm-word.ts';
+import { ActionButton } from '../../components/dialog.tsx';
+import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
+import { quorumOf, toleranceWithout } from './quorum.ts';
+import { QuorumPicture, ROLES } from './quorum-picture.tsx';
+
+/** Each reading leaves an audit entry. */
+const REFRESH_MS = 5000;
+const COLUMNS = ['Node', 'Address', 'Role', 'Health', 'Last contact', 'Last index', 'Version', 'Action'];
+
+export function RaftNodes({
+  drToken,
+  whyNotRemove,
+}: {
+  /** On a DR secondary it replaces the session's token. */
+  readonly drToken?: string;
+  readonly whyNotRemove?: string | undefined;
+}) {
+  const auth = drToken === undefined ? {} : { token: drToken };
+  const { data, error, loading, again } = useAnswer<RaftState>(
+    sysStorageRaftAutopilotState,
+    {},
+    { ...auth, everyMs: REFRESH_MS },
+  );
+  if (loading) return <Loading what="Loading the Raft nodes" />;
+  // An earlier answer would show nodes as healthy that may not be.
+  if (data === undefined || error !== undefined) {
+    return <ErrorNotice error={error} title="The state of the nodes is unknown" />;
+  }
+  const quorum = quorumOf(data);
+  const remove = async (id: string): Promise<void> => {
+    await call(sysStorageRaftRemovePeer, 'update', { server_id: id }, auth);
+    again();
+  };
+  return (
+    <>
+      <Card title="Failure tolerance" actions={<Tag tone={quorum.tone}>{quorum.headline}</Tag>}>
+        <QuorumPicture quorum={quorum} />
+        <p className="help">{toleranceText(data)}</p>
+      </Card>
+      <UpgradeNotice upgrade={data.upgrade_info} />
+      <Table label="Raft nodes" columns={COLUMNS}>
+        {Object.values(data.servers).map((server) => (
+          <tr key={server.id}>
+            <td>
+              <strong>{server.id}</strong>
+            </td>
+            <td>
+              <code>{server.address}</code>
+            </td>
+            <td>{ROLES[server.status]}</td>
+            <td>
+              <Tag tone={server.healthy ? 'success' : 'danger'}>
+                {server.healthy ? 'healthy' : 'unhealthy'}
+              </Tag>
+            </td>
+            <td>{server.last_contact}</td>
+            <td>{server.last_index || <span className="muted">unknown</span>}</td>
+            <td>{server.upgrade_version ?? server.version}</td>
+            <td>
+              <RemoveButton state={data} server={server} why={whyNotRemove} act={() => remove(server.id)} />
+            </td>
+          </tr>
+        ))}
+      </Table>
+    </>
+  );
+}
+
+function toleranceText(state: RaftState): string {
+  const { failure_tolerance: tolerance, optimistic_failure_tolerance: optimistic = 0 } = state;
+  if (optimistic > tolerance) {
+    return `If nodes fail one at a time, autopilot promotes spares and the cluster survives ${optimistic} failures.`;
+  }
+  if (tolerance > 0) return 'The cluster serves while a majority of its voters is running.';
+  return state.voters.length < 3
+    ? 'A cluster needs three voters to survive the loss of one. Join more nodes.'
+    : 'Repair the unhealthy voter, or join a new node and then remove it.';
+}
+
+function UpgradeNotice({ upgrade }: { readonly upgrade: RaftState['upgrade_info'] }) {
+  if (upgrade === undefined || upgrade.status === 'idle' || upgrade.status === 'disabled') return null;
+  const old = [...(upgrade.other_version_voters ?? []), ...(upgrade.other_version_non_voters ?? [])];
+  return (
+    <Notice title={`Upgrade to ${upgrade.target_version}: ${upgrade.status}`}>
+      On an older version: {old.join(', ')}.
+    </Notice>
+  );
+}
+
+function RemoveButton({
+  state,
+  server,
+  why,
+  act,
+}: {
+  readonly state: RaftState;
+  readonly server: RaftServerState;
+  readonly why: string | undefined;
+  readonly act: () => Promise<void>;
+}) {
+  const { id, status } = server;
+  const tolerance = toleranceWithout(state, id);
+  return (
+    <ActionButton
+      label="Remove"
+      kind="danger"
+      danger
+      why={why ?? (tolerance < 0 ? 'The quorum needs it.' : undefined)}
+      title={`Remove ${id} from the cluster?`}
+      confirm="Remove"
+      typed={confirmWord(id)}
+      act={act}
+    >
+      <p>
+        <strong>{id}</strong> loses its access to the cluster, and can join again only with an empty data
+        directory. {status === 'leader' && 'Another node becomes active. '}
+        The failure tolerance will be {tolerance}.
+      </p>
+    </ActionButton>
+  );
+}

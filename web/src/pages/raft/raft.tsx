@@ -1,0 +1,22 @@
+/** Raft storage, for a token. */
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Empty, PageHeader } from '../../components/page.tsx';
+import { RaftNodes } from './nodes.tsx';
+
+const REMOVE_PEER = 'sys/storage/raft/remove-peer';
+
+export default function Raft() {
+  const whyNot = useWhyNotMay([REMOVE_PEER]);
+  const isRaft = useCluster().seal?.storage === 'raft';
+  return (
+    <>
+      <PageHeader title="Raft storage">The nodes of this cluster, and how many of them can fail.</PageHeader>
+      {isRaft ? (
+        <RaftNodes whyNotRemove={whyNot(REMOVE_PEER, 'update')} />
+      ) : (
+        <Empty title="This cluster does not use Raft storage" />
+      )}
+    </>
+  );
+}

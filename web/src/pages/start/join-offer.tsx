@@ -1,0 +1,15 @@
+import { Link } from 'wouter';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Notice } from '../../components/page.tsx';
+
+/** Only the first node of a Raft cluster is initialized. Nothing with other storage. */
+export function JoinOffer() {
+  if (useCluster().seal?.storage !== 'raft') return null;
+  return (
+    <Notice title="Initialize only the first node of a Raft cluster">
+      <p>
+        On every other node, <Link href="/init/join">join the existing cluster</Link>.
+      </p>
+    </Notice>
+  );
+}
