@@ -80,6 +80,18 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "A DR secondary in the replication set of {{ $labels.instance }} runs a version too old to serve all data: see 'holdfast operator dr verdict'"
+      - alert: HoldfastRaftNoFailureTolerance
+        expr: vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "The Raft cluster of {{ $labels.instance }} cannot lose another voter: see 'holdfast operator raft autopilot state'"
+      - alert: HoldfastRaftNodeUnhealthy
+        expr: vault_autopilot_healthy == 0 and on (instance) vault_core_active == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "A node in the Raft cluster of {{ $labels.instance }} is unhealthy: see 'holdfast operator raft autopilot state'"
       - alert: HoldfastAuditFailing
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: { severity: page }

@@ -13,7 +13,6 @@ const update: SystemHandler<typeof sysStorageRaftRemovePeer> = async ({ core, fi
     );
   }
   await core.raft?.remove(server.id);
-  core.env.log.named('autopilot').write('info', 'removed server', { id: server.id });
   return NO_CONTENT;
 };
 
