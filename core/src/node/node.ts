@@ -233,6 +233,13 @@ export class Node {
   }
 
   #noteOtherKeys(): void {
+    if (this.#core.seal.health().kind === 'auto') {
+      this.#log.write(
+        'info',
+        'the root key of this cluster was replaced; this node will unseal itself with the new one',
+      );
+      return;
+    }
     this.#log.write('warn', UNDER_OTHER_KEYS);
     if (this.#state.kind === 'sealed') this.#become({ kind: 'sealed', reason: UNDER_OTHER_KEYS });
   }

@@ -3,32 +3,19 @@
  * active node. It never holds the seal's mutex while it waits for a key service.
  */
 import { messageOf } from '@holdfast/api/values';
-import type { BarrierControl } from '../barrier/barrier.ts';
 import { type Bytes, wipe } from '../base/bytes.ts';
-import type { Env, Log, Signal } from '../base/env.ts';
-import { Mutex } from '../base/mutex.ts';
+import type { Log, Signal } from '../base/env.ts';
 import { Refusal } from '../base/refusal.ts';
 import { createScope, type Scope } from '../base/scope.ts';
-import type { WriteAccess } from './control.ts';
-import { migrateToShamir, rewrap } from './rewrap.ts';
-import type { RootKeyOpener } from './root-key-opener.ts';
+import { Rewrapper, type RewrapperDeps } from './rewrapper.ts';
 import { checkSeal } from './seal-calls.ts';
 import { SEAL_RETRY_MS } from './seal-checks.ts';
 import type { SealEntries } from './seal-entries.ts';
-import { needsWrap } from './seal-health.ts';
-import type { Approval, SealMemory } from './seal-memory.ts';
-import { type SealPlan, type SealSlot, targetOf, typeOf } from './seal-plan.ts';
+import type { SealPlan, SealSlot } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
 
-export type AutoSealDeps = {
-  readonly env: Env;
-  readonly barrier: BarrierControl;
-  readonly opener: RootKeyOpener;
-  readonly memory: SealMemory;
-  readonly signal: Signal;
-  readEntries(): Promise<SealEntries | undefined>;
+export type AutoSealDeps = RewrapperDeps & {
   isSealed(): boolean;
-  writeAccess(): WriteAccess;
   /** Unseals, unless an operator has sealed the node meanwhile. */
   open(rootKey: Bytes): Promise<void>;
 };
@@ -39,8 +26,7 @@ const FIRST_CHECK_WAIT_MS = 1000;
 export class AutoSeal {
   readonly #deps: AutoSealDeps;
   readonly #log: Log;
-  /** Serialises the changes of the stored copies. */
-  readonly #writes = new Mutex();
+  readonly #rewrapper: Rewrapper;
   /** Ends to cut the pause between two rounds short. */
   #pause: Scope = createScope();
   /** When the node may next unseal by itself, on the monotonic clock. */
@@ -52,6 +38,7 @@ export class AutoSeal {
 
   constructor(deps: AutoSealDeps) {
     this.#deps = deps;
+    this.#rewrapper = new Rewrapper(deps);
     this.#log = deps.env.log.named('core');
   }
 
@@ -90,8 +77,11 @@ export class AutoSeal {
       }
       const tried = entries !== undefined && (await this.#unseal(entries, now));
       if (!tried || !this.#deps.isSealed()) await this.#check(opener.plan(entries).slots, now);
-      await this.#reconcile();
-      this.#logProblem(this.#problem(await this.#deps.readEntries()));
+      const failure = await this.#rewrapper.reconcile().catch(messageOf);
+      if (signal.aborted) return undefined;
+      const stored = await this.#deps.readEntries();
+      this.#report(stored);
+      this.#logProblem(failure || this.#problem(stored));
       return opener.plan(entries).kind;
     } catch (error) {
       if (!signal.aborted) this.#logProblem(messageOf(error));
@@ -114,41 +104,9 @@ export class AutoSeal {
     await wait.end();
   }
 
-  /** Commits an approved migration, or replaces the copies that the last checks found stale. */
-  #reconcile(): Promise<void> {
-    const { opener, memory } = this.#deps;
-    return this.#writes.run(async () => {
-      const entries = await this.#deps.readEntries();
-      const plan = opener.plan(entries);
-      if (entries !== undefined && this.#deps.writeAccess() !== 'none') {
-        const { approval } = memory;
-        if (plan.kind === 'auto') await this.#rewrapStale(entries, plan);
-        else if (plan.kind !== 'shamir' && approval?.target === targetOf(plan))
-          await this.#migrate(entries, plan, approval);
-      }
-      this.#report(await this.#deps.readEntries());
-    });
-  }
-
-  /** Replaces the copy of every enabled seal. */
+  /** The next round brings the metrics up to date. */
   rewrapAll(): Promise<void> {
-    const { env, barrier, opener, memory, signal } = this.#deps;
-    return this.#writes.run(async () => {
-      const entries = await this.#deps.readEntries();
-      const plan = opener.plan(entries);
-      if (entries === undefined || plan.kind === 'shamir') return;
-      if (plan.kind === 'refused') throw new Refusal(400, plan.reason);
-      if (plan.kind === 'migration') throw new Refusal(400, SEAL_TEXT.rewrapDuringMigration);
-      const { problems } = await rewrap(
-        { env, barrier, checks: memory.checks },
-        entries,
-        plan,
-        plan.slots,
-        signal,
-      );
-      this.#report(await this.#deps.readEntries());
-      if (problems.length > 0) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
-    });
+    return this.#rewrapper.rewrapAll().finally(() => this.wake());
   }
 
   /** Whether it asked the seals for the root key. */
@@ -175,39 +133,6 @@ export class AutoSeal {
         .filter(isDue)
         .map(async (slot) => memory.checks.note(env, slot, await checkSeal(env, slot, verify, signal))),
     );
-  }
-
-  async #rewrapStale(entries: SealEntries, plan: SealPlan): Promise<void> {
-    const { env, barrier, memory, signal } = this.#deps;
-    const { checks } = memory;
-    const stale = plan.slots.filter(
-      (slot) => checks.of(slot)?.keyId !== undefined && needsWrap(slot, checks.of(slot)),
-    );
-    const { stored, problems } = await rewrap({ env, barrier, checks }, entries, plan, stale, signal);
-    if (stored) this.#log.write('info', 'rewrapped the root key', { seals: targetOf(plan) });
-    if (problems.length > 0) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
-  }
-
-  async #migrate(entries: SealEntries, plan: SealPlan, approval: Approval): Promise<void> {
-    const { env, barrier, memory, signal } = this.#deps;
-    if (plan.slots.length > 0) {
-      const { stored, problems } = await rewrap(
-        { env, barrier, checks: memory.checks },
-        entries,
-        plan,
-        plan.slots,
-        signal,
-      );
-      if (!stored) throw new Refusal(503, SEAL_TEXT.cannotMigrate(problems.join('; ')));
-    } else {
-      if (entries.config.strict && this.#deps.writeAccess() !== 'all')
-        throw new Refusal(400, SEAL_TEXT.strictOnSecondary);
-      await migrateToShamir(barrier, entries, approval);
-    }
-    memory.approval = undefined;
-    memory.migratedAt = env.clock.now();
-    const from = plan.copies.map(({ type }) => type).join(', ') || 'shamir';
-    this.#log.write('info', 'seal migration complete', { from, to: typeOf(plan) });
   }
 
   /** A recovery and an approval end when the configured seal opens the storage, whichever node brought that about. */

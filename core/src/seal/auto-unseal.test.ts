@@ -324,6 +324,7 @@ describe('the regular check', () => {
     site.seals = sealsOf(other.wrapper());
     await site.pass(SEAL_CHECK_MS);
     assert.deepEqual(await site.read(BACKEND_STATUS, 'healthy', 'fully_wrapped'), [false, false]);
+    assert.equal(site.env.metrics.value('vault.seal.can_unseal'), 0);
     await site.start(kms.wrapper());
     assert.ok(await site.serves());
   });

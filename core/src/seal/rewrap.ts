@@ -19,15 +19,19 @@ import { type Bytes, EMPTY, equalConstantTime, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Refusal } from '../base/refusal.ts';
 import { asSealError, problemOf, wrapVerified } from './seal-calls.ts';
-import type { SealChecks } from './seal-checks.ts';
 import type { SealConfig } from './seal-config.ts';
 import type { SealEntries } from './seal-entries.ts';
-import type { Approval } from './seal-memory.ts';
+import type { Approval, SealMemory } from './seal-memory.ts';
 import type { SealPlan, SealSlot } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
 import { encodeCopies, type WrappedCopy } from './wrapped-root-key.ts';
 
-export type RewrapDeps = { readonly env: Env; readonly barrier: BarrierControl; readonly checks: SealChecks };
+export type RewrapDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  readonly memory: SealMemory;
+  readonly signal: Signal;
+};
 
 export type Wrapped = {
   readonly copies: readonly WrappedCopy[];
@@ -57,11 +61,10 @@ export async function wrapWith(
 
 /** Gives the `stale` seals of `plan` new copies, and drops the copies of seals that are not enabled. */
 export async function rewrap(
-  { env, barrier, checks }: RewrapDeps,
+  { env, barrier, memory: { checks }, signal }: RewrapDeps,
   entries: SealEntries,
   plan: SealPlan,
   stale: readonly SealSlot[],
-  signal: Signal,
 ): Promise<Wrapped & { readonly stored: boolean }> {
   const rootKey = barrier.rootKey();
   try {

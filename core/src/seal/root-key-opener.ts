@@ -8,14 +8,15 @@
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
-import type { AutoSealStatus, SealStatus, UnsealOptions } from './control.ts';
+import { autoSealStatus, unwrapProblem } from './auto-seal-status.ts';
+import type { SealStatus, UnsealOptions } from './control.ts';
 import { firstUnwrap } from './first-unwrap.ts';
 import { type KeyWrapper, SealError, type SealSettings } from './key-wrapper.ts';
 import { asSealError, checkSeal, problemOf, unwrapRootKey, type VerifyRootKey } from './seal-calls.ts';
 import type { SealEntries } from './seal-entries.ts';
 import { healthOf, type SealHealth } from './seal-health.ts';
 import { type Approval, SealMemory } from './seal-memory.ts';
-import { planOf, type SealPlan, type SealSlot, targetOf, typeOf } from './seal-plan.ts';
+import { planOf, type SealPlan, type SealSlot, targetOf } from './seal-plan.ts';
 import { type Quorum, quorumOf, sealRootKey, wipeQuorum } from './sealed-root-key.ts';
 import { checkShareLength } from './share-text.ts';
 import { SEAL_TEXT } from './texts.ts';
@@ -59,7 +60,7 @@ export class RootKeyOpener {
   }
 
   status(entries: SealEntries | undefined, sealed = true): SealStatus {
-    const auto = this.#autoStatus(entries, sealed);
+    const auto = autoSealStatus(entries, this.plan(entries), this.#memory, sealed);
     return {
       initialized: entries !== undefined,
       sealed,
@@ -83,7 +84,8 @@ export class RootKeyOpener {
       slot.copy === undefined ? [] : [(until: Signal) => this.#unwrapSlot(slot, until)],
     );
     const rootKey = await firstUnwrap(this.#env.timers, attempts, signal);
-    if (rootKey === undefined) throw unavailable(entries, this.#problem(plan) ?? SEAL_TEXT.noCopy);
+    if (rootKey === undefined)
+      throw unavailable(entries, unwrapProblem(plan, this.#memory) ?? SEAL_TEXT.noCopy);
     return rootKey;
   }
 
@@ -142,7 +144,7 @@ export class RootKeyOpener {
     } else if (plan.kind === 'migration') {
       throw new Refusal(500, SEAL_TEXT.migrateMissing);
     } else {
-      const problem = this.#problem(plan);
+      const problem = unwrapProblem(plan, this.#memory);
       if (problem !== undefined) throw unavailable(entries, problem);
     }
   }
@@ -193,46 +195,6 @@ export class RootKeyOpener {
     const error = result instanceof SealError ? result : undefined;
     this.#memory.checks.note(this.#env, slot, { error, opens: error === undefined, keyId: undefined });
     return result instanceof SealError ? undefined : result;
-  }
-
-  /** Why no seal unwraps the root key. Undefined while one does, or has not been tried. */
-  #problem({ kind, slots }: SealPlan): string | undefined {
-    if (kind === 'shamir') return undefined;
-    const problems: string[] = [];
-    for (const slot of slots.filter(({ copy }) => copy !== undefined)) {
-      const check = this.#memory.checks.of(slot);
-      if (check?.error === undefined || check.opens) return undefined;
-      problems.push(problemOf(slot.wrapper, check.error));
-    }
-    return problems.join('; ') || SEAL_TEXT.noCopy;
-  }
-
-  #autoStatus(entries: SealEntries | undefined, sealed: boolean): AutoSealStatus | undefined {
-    const plan = this.plan(entries);
-    if (plan.kind === 'shamir') return undefined;
-    return {
-      type: typeOf(plan),
-      migration: plan.kind === 'migration',
-      strict: entries?.config.strict === true,
-      recovered: this.#memory.recovered && !sealed,
-      ...(sealed && entries && { why: this.#whySealed(entries, plan) }),
-    };
-  }
-
-  #whySealed({ config }: SealEntries, plan: SealPlan): NonNullable<AutoSealStatus['why']> {
-    const ifLost = SEAL_TEXT.ifLost(config.strict === true);
-    if (plan.kind === 'refused') return { state: 'misconfigured', reason: `${plan.reason}; ${ifLost}` };
-    if (plan.kind === 'migration') {
-      const keys = plan.copies.length > 0 ? 'recovery' : 'unseal';
-      return { state: 'migration', reason: SEAL_TEXT.migrationPending(keys) };
-    }
-    if (this.#memory.sealedByOperator)
-      return { state: 'sealed-by-operator', reason: SEAL_TEXT.sealedByOperator };
-    const problem = this.#problem(plan);
-    return {
-      state: 'waiting',
-      reason: problem ? `${SEAL_TEXT.waiting(problem)}; ${ifLost}` : SEAL_TEXT.unsealing,
-    };
   }
 }
 
