@@ -151,7 +151,7 @@ describe('a lost key service', () => {
     await site.start(kms.wrapper());
     const { status, errors } = await site.unseal();
     assert.equal(status, 503);
-    assert.match(errors, /the key is disabled\n.*operator unseal -recover.*sys\/unseal with recover=true/);
+    assert.match(errors, /the key is disabled; .*operator unseal -recover.*sys\/unseal with recover=true/);
     assert.deepEqual(await site.status('sealed', 'progress'), [true, 0]);
   });
 

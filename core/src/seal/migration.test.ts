@@ -112,13 +112,28 @@ test('a stanza that is removed or replaced keeps the node sealed, and the refusa
   ] as const) {
     await site.start(...wrappers);
     const expected = new RegExp(
-      `cannot seal migrate from "transit" to ${name}, no disabled seal.*-migrate[^]*-recover`,
+      `cannot seal migrate from "transit" to ${name}, no disabled seal.*-migrate.*-recover`,
     );
     assert.match((await site.unseal({ migrate: true })).errors, expected);
     assert.match((await site.unseal()).errors, expected);
     assert.match(String(await site.status('seal_reason')), expected);
   }
   assert.equal(site.logged('this node stays sealed'), 2);
+});
+
+test('a migration between two keys of one service waits for a quorum, although the new seal could decrypt', async () => {
+  const { site, old, next, opensWith } = await setUp('transit', 'transit');
+  assert.ok(old && next);
+  const [earlier, configured] = [old.wrapper(), next.wrapper()];
+  const unwrap: KeyWrapper['unwrap'] = (wrapped, signal, scope) =>
+    configured.unwrap(wrapped, signal).catch((error: unknown) => {
+      if (scope === 'configured-key') throw error;
+      return earlier.unwrap(wrapped, signal);
+    });
+  await site.start(old.wrapper({ disabled: true }), { ...configured, unwrap });
+  assert.deepEqual(await site.status('sealed', 'migration'), [true, true]);
+  await site.unseal({ migrate: true });
+  assert.ok(await opensWith(next));
 });
 
 test('a reload never migrates', async () => {

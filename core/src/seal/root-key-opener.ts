@@ -93,7 +93,7 @@ export class RootKeyOpener {
   async unwrapAny(copies: readonly WrappedCopy[], verify: VerifyRootKey, signal: Signal): Promise<Bytes> {
     const problems: string[] = [];
     const attempt = (wrapper: KeyWrapper, copy: WrappedCopy) => (until: Signal) =>
-      unwrapRootKey(this.#env, wrapper, copy, verify, until).catch(
+      unwrapRootKey(this.#env, { wrapper }, copy, verify, until).catch(
         (error: unknown) => void problems.push(problemOf(wrapper, asSealError(error))),
       );
     const attempts = this.settings().wrappers.flatMap((wrapper) =>
@@ -136,7 +136,7 @@ export class RootKeyOpener {
       if (strict) throw badRequest(SEAL_TEXT.ifLost(strict));
       if (this.settings().strictRecovery) throw badRequest(SEAL_TEXT.strictStanza);
     } else if (plan.kind === 'refused') {
-      throw new Refusal(400, [plan.reason, SEAL_TEXT.ifLost(strict)]);
+      throw badRequest(`${plan.reason}; ${SEAL_TEXT.ifLost(strict)}`);
     } else if (migrate) {
       // Another node may have finished the migration that this one is still configured for.
       const isConfigured = this.settings().wrappers.some(({ disabled }) => disabled);
@@ -189,9 +189,9 @@ export class RootKeyOpener {
   }
 
   async #unwrapSlot(slot: SealSlot, signal: Signal): Promise<Bytes | undefined> {
-    const { wrapper, copy } = slot;
+    const { copy } = slot;
     const result =
-      copy && (await unwrapRootKey(this.#env, wrapper, copy, this.#verify, signal).catch(asSealError));
+      copy && (await unwrapRootKey(this.#env, slot, copy, this.#verify, signal).catch(asSealError));
     const error = result instanceof SealError ? result : undefined;
     this.#memory.checks.note(this.#env, slot, { error, opens: error === undefined, keyId: undefined });
     return result instanceof SealError ? undefined : result;
@@ -199,5 +199,5 @@ export class RootKeyOpener {
 }
 
 function unavailable({ config }: SealEntries, problem: string): Refusal {
-  return new Refusal(503, [SEAL_TEXT.waiting(problem), SEAL_TEXT.ifLost(config.strict === true)]);
+  return new Refusal(503, `${SEAL_TEXT.waiting(problem)}; ${SEAL_TEXT.ifLost(config.strict === true)}`);
 }

@@ -4,7 +4,7 @@ import { KEY_BYTES } from '../barrier/keyring.ts';
 import { type Bytes, equalConstantTime, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { createScope, orAborted } from '../base/scope.ts';
-import { type KeyWrapper, SealError, type WrappedKey } from './key-wrapper.ts';
+import { type KeyScope, type KeyWrapper, SealError, type WrappedKey } from './key-wrapper.ts';
 import type { SealOutcome } from './seal-checks.ts';
 import type { SealSlot } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
@@ -19,12 +19,12 @@ export const SEAL_CALL_MS_MAX = 20_000;
 /** Rejects with SealError also when the seal returns another key than the root key. Wipe the result after use. */
 export async function unwrapRootKey(
   env: Env,
-  wrapper: KeyWrapper,
+  { wrapper, isContested }: Omit<SealSlot, 'copy'>,
   copy: WrappedCopy,
   verify: VerifyRootKey,
   signal: Signal,
 ): Promise<Bytes> {
-  const key = await unwrap(env, wrapper, copy, signal);
+  const key = await unwrap(env, wrapper, copy, signal, isContested ? 'configured-key' : 'any-key');
   if (key.length === KEY_BYTES && (await verify(key))) return key;
   wipe(key);
   throw new SealError('wrong-key', SEAL_TEXT.otherRootKey);
@@ -33,14 +33,15 @@ export async function unwrapRootKey(
 /** Does what the next start and the next rewrap will do. A seal without a copy unwraps what it has just wrapped. */
 export async function checkSeal(
   env: Env,
-  { wrapper, copy }: SealSlot,
+  slot: SealSlot,
   verify: VerifyRootKey,
   signal: Signal,
 ): Promise<SealOutcome> {
+  const { wrapper, copy } = slot;
   const probe = env.entropy.bytes(KEY_BYTES);
   const [wrapped, failure] = await Promise.all([
     (copy ? wrap : wrapVerified)(env, wrapper, probe, signal).catch(asSealError),
-    copy && unwrapRootKey(env, wrapper, copy, verify, signal).then(wipe, asSealError),
+    copy && unwrapRootKey(env, slot, copy, verify, signal).then(wipe, asSealError),
   ]);
   const opens = copy !== undefined && !failure;
   if (wrapped instanceof SealError) return { error: failure || wrapped, opens, keyId: undefined };
@@ -55,7 +56,7 @@ export async function wrapVerified(
   signal: Signal,
 ): Promise<WrappedCopy> {
   const { keyId, ciphertext } = await wrap(env, wrapper, key, signal);
-  const unwrapped = await unwrap(env, wrapper, { keyId, ciphertext }, signal);
+  const unwrapped = await unwrap(env, wrapper, { keyId, ciphertext }, signal, 'any-key');
   const isSame = equalConstantTime(unwrapped, key);
   wipe(unwrapped);
   if (!isSame) throw new SealError('wrong-key', 'the key service does not decrypt what it has encrypted');
@@ -79,8 +80,14 @@ function wrap(env: Env, wrapper: KeyWrapper, plaintext: Bytes, signal: Signal): 
   return call(env, wrapper, 'encrypt', signal, (until) => wrapper.wrap(plaintext, until));
 }
 
-function unwrap(env: Env, wrapper: KeyWrapper, wrapped: WrappedKey, signal: Signal): Promise<Bytes> {
-  return call(env, wrapper, 'decrypt', signal, (until) => wrapper.unwrap(wrapped, until));
+function unwrap(
+  env: Env,
+  wrapper: KeyWrapper,
+  wrapped: WrappedKey,
+  signal: Signal,
+  scope: KeyScope,
+): Promise<Bytes> {
+  return call(env, wrapper, 'decrypt', signal, (until) => wrapper.unwrap(wrapped, until, scope));
 }
 
 async function call<T>(

@@ -5,7 +5,12 @@ import { SEAL_TEXT } from './texts.ts';
 import { decodeCopies, type WrappedCopy } from './wrapped-root-key.ts';
 
 /** An enabled seal, with its stored copy of the root key if it has one. */
-export type SealSlot = { readonly wrapper: KeyWrapper; readonly copy: WrappedCopy | undefined };
+export type SealSlot = {
+  readonly wrapper: KeyWrapper;
+  readonly copy: WrappedCopy | undefined;
+  /** A disabled seal of the same type may have wrapped the copy. Only a trial with the configured key tells. */
+  readonly isContested?: boolean;
+};
 
 export type SealPlan = {
   /** By priority. Without any, the configured seal is Shamir. */
@@ -42,18 +47,14 @@ export function planOf(
   if (copies.length === 0) return refused(SEAL_TEXT.damaged);
 
   const kept = slots.filter(({ copy }) => copy !== undefined);
-  const disabled = settings.wrappers.filter((wrapper) => wrapper.disabled);
   if (kept.length === 0) {
+    const disabled = settings.wrappers.filter((wrapper) => wrapper.disabled);
     if (disabled.some(({ type }) => copies.some((copy) => copy.type === type))) return migration();
     if (slots.length > 0 && !settings.rewrapSafety) return plan('auto');
     const configured = slots[0] === undefined ? 'Shamir' : `"${slots[0].wrapper.type}"`;
     return refused(SEAL_TEXT.sealMissing(copies.map(({ type }) => type).join(', '), configured));
   }
-  // Between two unnamed seals of one type, only a trial tells whose copy is stored.
-  const isContested = (slot: SealSlot) =>
-    !mayOpen(slot) &&
-    disabled.some((old) => old.type === slot.wrapper.type && !copies.some((copy) => isOf(copy, old)));
-  if (kept.every(isContested)) return migration();
+  if (kept.every((slot) => slot.isContested && !mayOpen(slot))) return migration();
 
   const changes = slots.length - kept.length + (copies.length - kept.length);
   return changes > 1 && settings.rewrapSafety ? refused(SEAL_TEXT.severalChanges) : plan('auto');
@@ -72,6 +73,9 @@ export function targetOf({ slots }: SealPlan): string {
 /** A seal that was renamed takes a copy of its type that no other seal has. */
 function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]): readonly SealSlot[] {
   const unclaimed = new Set(copies.filter((copy) => !wrappers.some((wrapper) => isOf(copy, wrapper))));
+  const rivals = wrappers.filter(
+    (wrapper) => wrapper.disabled && !copies.some((copy) => isOf(copy, wrapper)),
+  );
   return wrappers
     .filter(({ disabled }) => !disabled)
     .toSorted((a, b) => a.priority - b.priority)
@@ -80,7 +84,7 @@ function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]
         copies.find((each) => isOf(each, wrapper)) ??
         [...unclaimed].find(({ type }) => type === wrapper.type);
       if (copy !== undefined) unclaimed.delete(copy);
-      return { wrapper, copy };
+      return { wrapper, copy, isContested: rivals.some(({ type }) => type === wrapper.type) };
     });
 }
 
