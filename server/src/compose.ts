@@ -17,7 +17,7 @@ import { PROMETHEUS_CONTENT_TYPE, prometheusText } from './process/prometheus-te
 import { standbyFacts } from './process/standby-facts.ts';
 import type { HostOptions } from './raft/host.ts';
 import type { Release } from './release.ts';
-import { openStorage } from './storage/open-storage.ts';
+import { openSharedStorage, openStorage } from './storage/open-storage.ts';
 import { watchEngine } from './watch-engine.ts';
 
 export { DATABASE_FOLDER } from './storage/open-storage.ts';
@@ -84,21 +84,20 @@ export async function openVault(options: {
       }),
     });
   }
-  let node: OpenNode | undefined;
-  const opened = await openStorage(storage, {
-    log: env.log.named('storage'),
-    ...(options.waiting !== undefined && { waiting: options.waiting }),
-    lost: (reason) => node?.vault.storeWentBack(reason),
-  });
+  const storageLog = env.log.named('storage');
   // It outlives what happens to its database.
-  if (storage.kind === 'postgresql') {
+  if (storage.kind === 'postgresql' || storage.kind === 'etcd') {
     const { openNode } = await import('./open-node.ts');
-    const { sharePostgresql } = await import('./storage/postgresql/open.ts');
-    const shared = sharePostgresql(storage, opened, env);
+    let node: OpenNode | undefined;
+    const shared = await openSharedStorage(storage, env, {
+      log: storageLog,
+      ...(options.waiting !== undefined && { waiting: options.waiting }),
+      lost: (reason) => node?.vault.storeWentBack(reason),
+    });
     node = await openNode(shared, env, { ...deps, handlers: await loadHandlers() });
     return node;
   }
-  const engine = watchEngine(opened, options.storageFailed);
+  const engine = watchEngine(await openStorage(storage, { log: storageLog }), options.storageFailed);
   try {
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const vault = await createVault({ ...deps, env, ledger, handlers: loadHandlers });
@@ -144,6 +143,7 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
       !start.disableClustering &&
       (type === 'raft' ||
         type.endsWith('_ha') ||
+        (start.storage.kind === 'etcd' && start.storage.haEnabled) ||
         (start.storage.kind === 'postgresql' && start.storage.haTable !== undefined)),
     get logLevel() {
       return current().log.level;

@@ -85,6 +85,8 @@ export class Draft {
   #position: Position & { readonly time: number };
   #state: Pick<Content, 'oldest' | 'repairing' | 'damaged' | 'epochs'>;
   #bytes = 0;
+  /** Entries written, less entries deleted. */
+  #growth = 0;
 
   constructor(base: Content, sha256: Sha256) {
     this.#base = base;
@@ -103,6 +105,11 @@ export class Draft {
 
   get epochs(): readonly Epoch[] {
     return this.#state.epochs;
+  }
+
+  /** Whether it deletes at least as many existing entries as it writes. */
+  get isDeletion(): boolean {
+    return this.#growth <= 0;
   }
 
   /** Rows and bytes of the commit so far, the head row not counted. */
@@ -126,9 +133,11 @@ export class Draft {
     const was = trie.get(keyHash);
     const indexRow = this.#base.rows.indexRow(keyClass, toHex(keyHash));
     if (value === undefined) {
+      if (was !== undefined) this.#growth -= 1;
       trie.delete(keyHash);
       this.row(indexRow, undefined);
     } else {
+      this.#growth += 1;
       const valueHash = this.#sha256(value);
       trie.set(keyHash, valueHash);
       this.row(indexRow, encodeIndexRow(keyBytes, valueHash));

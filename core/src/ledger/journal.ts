@@ -213,7 +213,8 @@ export class Journal {
   /** What only this cluster keeps (its role above all), and a promotion, must get through on a disk that is nearly full. */
   #needOf(draft: Draft): Need {
     const bulk = draft.records.length > 0 || this.#content.repairing;
-    return bulk && draft.epochs.length === this.#content.epochs.length ? 'ordinary' : 'urgent';
+    if (!bulk || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
+    return draft.isDeletion ? 'deletion' : 'ordinary';
   }
 
   /** Commits rows that belong to no draft. A failure ends all writing. */

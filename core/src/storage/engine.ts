@@ -50,9 +50,10 @@ export class FencedError extends Error {
 
 /**
  * Which room a commit may take when the disk is nearly full. 'urgent' is for what must be written even then: the role of
- * this cluster, and what makes room.
+ * this cluster, and what makes room. 'deletion' removes at least as many entries as it writes: a storage with a size limit
+ * takes it at that limit, and a full disk does not.
  */
-export type Need = 'ordinary' | 'urgent';
+export type Need = 'ordinary' | 'deletion' | 'urgent';
 
 /** The storage has no room or takes no writes now: nothing was written, reads go on, and a later commit may succeed. */
 export class NoRoom extends Refusal {

@@ -7,6 +7,7 @@ import { parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
+import { etcdOf } from './etcd-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
 import { type Findings, type Placed, placeText } from './place.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
@@ -165,8 +166,9 @@ export function storageOf(
   if (stanza === undefined) return undefined;
   const { type, database } = stanza;
   if (database !== undefined) return databaseOf({ ...stanza, database }, environment, findings);
+  if (stanza.etcd !== undefined) return etcdOf(stanza.etcd, stanza.place, environment, findings);
   if (type !== 'file' && type !== 'raft') {
-    assert(type !== 'postgresql', 'the stanza of a database without its settings');
+    assert(type !== 'postgresql' && type !== 'etcd', 'the stanza of a database without its settings');
     return { kind: 'memory', type };
   }
   const path = folderVariable(stanza, environment) ?? stanza.path?.value ?? '';

@@ -4,6 +4,7 @@ import { ENTRY_BYTES_CONFIGURED_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
 import { type DatabaseStanza, type PostgresqlConfig, readDatabase } from './database-stanza.ts';
+import { type EtcdConfig, type EtcdStanza, readEtcd } from './etcd-stanza.ts';
 import type { Findings, Place, Placed } from './place.ts';
 import { type RaftSettings, readRaft } from './raft-stanza.ts';
 
@@ -23,18 +24,20 @@ export type StorageConfig =
   | { readonly kind: 'memory'; readonly type: MemoryType }
   | { readonly kind: 'embedded'; readonly type: 'file'; readonly path: string }
   | RaftConfig
-  | PostgresqlConfig;
+  | PostgresqlConfig
+  | EtcdConfig;
 
 /** What the stanza says; `path` may still come from the environment. */
 export type StorageStanza = {
   readonly place: Place;
-  readonly type: MemoryType | 'file' | 'raft' | 'postgresql';
+  readonly type: MemoryType | 'file' | 'raft' | 'postgresql' | 'etcd';
   readonly path: Placed<string> | undefined;
   readonly nodeId: Placed<string> | undefined;
   readonly raft: RaftSettings | undefined;
   readonly entryBytesMax: number | undefined;
   /** Of PostgreSQL, whose address may come from the environment. */
   readonly database: DatabaseStanza | undefined;
+  readonly etcd: EtcdStanza | undefined;
   /** Older places of these settings. */
   readonly apiAddr: Placed<string> | undefined;
   readonly clusterAddr: Placed<string> | undefined;
@@ -43,7 +46,7 @@ export type StorageStanza = {
 
 const OURS = [
   ...['inmem', 'inmem_ha', 'inmem_transactional', 'inmem_transactional_ha'],
-  ...['file', 'raft', 'postgresql'],
+  ...['file', 'raft', 'postgresql', 'etcd'],
 ] as const satisfies readonly string[];
 
 /** Vault's other storage types, to tell a slip from a type that we do not have. */
@@ -57,7 +60,6 @@ const VAULTS: ReadonlySet<string> = new Set([
   'couchdb',
   'couchdb_transactional',
   'dynamodb',
-  'etcd',
   'foundationdb',
   'gcs',
   'manta',
@@ -104,6 +106,7 @@ export function readStorage(
   let path: Placed<string> | undefined;
   let nodeId: Placed<string> | undefined;
   const database = type === 'postgresql' ? readDatabase(reader) : undefined;
+  const etcd = type === 'etcd' ? readEtcd(reader) : undefined;
   const raft = type === 'raft' ? readRaft(reader) : undefined;
   if (type === 'file' || type === 'raft') path = reader.string('path');
   if (type === 'raft') nodeId = reader.string('node_id');
@@ -111,7 +114,7 @@ export function readStorage(
     reader.ignored('file_permissions', "files are always accessible only to the server's user");
   const entryBytesMax = readEntryLimit(reader, type);
   reader.finish();
-  return { ...common, entryBytesMax, path, nodeId, raft, database };
+  return { ...common, entryBytesMax, path, nodeId, raft, database, etcd };
 }
 
 function readEntryLimit(reader: BlockReader, type: StorageStanza['type']): number | undefined {

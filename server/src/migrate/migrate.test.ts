@@ -24,7 +24,9 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const embedded = (name: string): StorageConfig => ({
+type Opened = Exclude<StorageConfig, { kind: 'etcd' }>;
+
+const embedded = (name: string): Opened => ({
   kind: 'embedded',
   type: 'raft',
   path: join(folder, name),
@@ -33,7 +35,7 @@ const embedded = (name: string): StorageConfig => ({
 });
 
 /** What a server finds in a storage, after it has written `entries`. */
-async function serve(storage: StorageConfig, entries: number): Promise<Head> {
+async function serve(storage: Opened, entries: number): Promise<Head> {
   const env = testEnv();
   const engine = await openStorage(storage, { log: env.log });
   const ledger = await openLedger(engine, await engine.acquire(), env);

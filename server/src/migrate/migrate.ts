@@ -2,13 +2,12 @@
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type Copied, type CopyStep, copyStorage } from '@holdfast/core/ledger/copy';
-import type { StorageConfig } from '../config/storage-stanza.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { createLog, streamSink } from '../process/log.ts';
 import { parseLogLevel } from '../process/log-line.ts';
-import { systemClock } from '../process/world.ts';
-import { openStorage } from '../storage/open-storage.ts';
+import { systemClock, systemTimers } from '../process/world.ts';
 import { loadMigration } from './config.ts';
+import { openSide } from './open-side.ts';
 
 export { ConfigError } from '../config/place.ts';
 
@@ -31,14 +30,14 @@ export async function migrate(options: MigrationOptions): Promise<Copied> {
   if (level === undefined) throw new Fault(`unknown log level "${options.logLevel}"`);
   const log = createLog({ level, format: 'standard', clock: systemClock(), sinks: [streamSink()] });
   for (const warning of warnings) log.write('warn', warning);
-  for (const storage of [source, destination]) await refuseRunning(storage);
-  const from = await openStorage(named(source), { log });
+  const env = { log, clock: systemClock(), timers: systemTimers() };
+  const from = await openSide('source', source, env);
   try {
-    const to = await openStorage(named(destination), { log });
+    const to = await openSide('destination', destination, env);
     try {
       // A server that is started meanwhile is noticed: it needs this turn to write.
-      await from.acquire();
-      return await copyStorage(from, to, {
+      await from.engine.acquire();
+      return await copyStorage(from.engine, to.engine, {
         crypto: nodeCrypto(),
         ...(options.start !== '' && { start: options.start }),
         reset: options.reset,
@@ -63,21 +62,4 @@ function tell(log: Log): (step: CopyStep) => void {
     said = performance.now();
     log.write('info', 'copied', { rows: step.rows, bytes: step.bytes, to: step.next.replace(/\0$/, '') });
   };
-}
-
-/** A folder is locked by its server; a database is shared, and only its sessions tell. */
-async function refuseRunning(storage: StorageConfig): Promise<void> {
-  if (storage.kind !== 'postgresql') return;
-  const { serverSessions } = await import('../storage/postgresql/sessions.ts');
-  const sessions = await serverSessions(storage);
-  if (sessions === 0) return;
-  throw new Fault(
-    `a server is connected to the table "${storage.table}" (${sessions} sessions): stop every node of the cluster first`,
-  );
-}
-
-/** Its own sessions are not to be taken for those of a server. */
-function named(storage: StorageConfig): StorageConfig {
-  if (storage.kind !== 'postgresql') return storage;
-  return { ...storage, address: { ...storage.address, applicationName: 'holdfast operator migrate' } };
 }

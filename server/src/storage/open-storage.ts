@@ -1,9 +1,12 @@
 /** Opens the storage that a configuration names. */
 import { join } from 'node:path';
-import type { Log } from '@holdfast/core/base/env';
+import type { Env, Log } from '@holdfast/core/base/env';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import { memoryEngine } from '@holdfast/core/storage/memory';
+import type { PostgresqlConfig } from '../config/database-stanza.ts';
+import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
+import type { SharedStorage } from '../open-node.ts';
 import { openLevelEngine } from './level.ts';
 
 /** The engine has a folder of its own within the storage folder, which has room for other files of this node. */
@@ -19,7 +22,10 @@ export type StorageOptions = {
   readonly lost?: (reason: string) => void;
 };
 
-export async function openStorage(storage: StorageConfig, options: StorageOptions): Promise<StorageEngine> {
+export async function openStorage(
+  storage: Exclude<StorageConfig, EtcdConfig>,
+  options: StorageOptions,
+): Promise<StorageEngine> {
   switch (storage.kind) {
     case 'memory':
       return memoryEngine(storage.type);
@@ -31,4 +37,16 @@ export async function openStorage(storage: StorageConfig, options: StorageOption
       return openPostgresqlEngine(storage, options);
     }
   }
+}
+
+/** Opens a database that several nodes may share, with its leaser. */
+export async function openSharedStorage(
+  storage: PostgresqlConfig | EtcdConfig,
+  env: Env,
+  options: StorageOptions,
+): Promise<SharedStorage> {
+  if (storage.kind === 'etcd')
+    return (await import('./etcd/external.ts')).shareExternal(storage, env, options);
+  const { sharePostgresql } = await import('./postgresql/open.ts');
+  return sharePostgresql(storage, await openStorage(storage, options), env);
 }

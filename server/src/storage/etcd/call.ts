@@ -115,6 +115,7 @@ export class Call<M extends Method> {
     const waitMs = this.#repeatAfterMs;
     this.#stopTimer = this.#time.after(waitMs, () => {
       this.#repeatAfterMs = 2 * waitMs;
+      link.noteLate();
       this.#stalled(running, 'new-term');
     });
   }

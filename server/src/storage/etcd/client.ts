@@ -20,8 +20,9 @@ import { type EtcdTime, REAL_TIME } from './time.ts';
 const MAINTENANCE_MS_MAX = 10 * 60_000;
 
 /** Lower is better. A remote member ranks one below a local one of the same health. */
-const RANKS: Readonly<Record<Health, number>> = { healthy: 0, leaderless: 2, unreachable: 4 };
-const LEARNER_RANK = 6;
+const RANKS: Readonly<Record<Health, number>> = { healthy: 0, leaderless: 4, unreachable: 8 };
+const LATE_RANK = 2;
+const LEARNER_RANK = 12;
 
 export type ClientOptions = {
   readonly login?: Login;
@@ -184,6 +185,7 @@ export class EtcdClient {
   #ranked(learnerServes: boolean): readonly Link[] {
     const rank = (link: Link) =>
       RANKS[link.health] +
+      (link.isLate ? LATE_RANK : 0) +
       (!learnerServes && link.isLearner ? LEARNER_RANK : 0) +
       (link.endpoint.local === true ? 0 : 1);
     for (const link of this.#links) link.recheck();

@@ -93,6 +93,10 @@ export class EtcdEngine implements StorageEngine {
     });
   }
 
+  get isWriter(): boolean {
+    return this.#writing !== undefined;
+  }
+
   async get(key: Key): Promise<Bytes | undefined> {
     assert(!this.#closed, 'get from a closed engine');
     return this.#reads.get(key);

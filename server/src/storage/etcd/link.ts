@@ -20,6 +20,8 @@ const RECONNECT_MS = 5000;
 const RECHECK_MS = 250;
 /** How long a member is taken for a learner after it refused a call as one, ms. */
 const LEARNER_MS = 2000;
+/** How long other members are preferred to one that was late, ms. */
+const LATE_MS = 2000;
 
 export type Endpoint = {
   /** Identifies the endpoint in the list, in `callAt` and in messages. */
@@ -83,6 +85,7 @@ export class Link {
   /** The newest Raft term in a response; 0 before the first. */
   #term = 0;
   #learnerUntil = Number.NEGATIVE_INFINITY;
+  #lateUntil = Number.NEGATIVE_INFINITY;
   #probing = false;
   #probedAt = Number.NEGATIVE_INFINITY;
   #stopWatch: (() => void) | undefined;
@@ -98,6 +101,15 @@ export class Link {
 
   get isLearner(): boolean {
     return this.#options.time.now() < this.#learnerUntil;
+  }
+
+  /** Answers probes, but recently left a request unanswered: it may be behind with its log. */
+  get isLate(): boolean {
+    return this.#options.time.now() < this.#lateUntil;
+  }
+
+  noteLate(): void {
+    this.#lateUntil = this.#options.time.now() + LATE_MS;
   }
 
   /** Looks in the background whether a member in trouble has recovered. */

@@ -1,0 +1,133 @@
+/** The settings and variables of `storage "etcd"`, which are Vault's. */
+import type { BlockReader } from './block-reader.ts';
+import type { Findings, Place } from './place.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+export type EtcdAddress =
+  | { readonly kind: 'tcp'; readonly host: string; readonly port: number; readonly tls: boolean }
+  | { readonly kind: 'unix'; readonly path: string };
+
+export type EtcdConfig = {
+  readonly kind: 'etcd';
+  readonly type: 'etcd';
+  readonly members:
+    | { readonly kind: 'addresses'; readonly addresses: readonly EtcdAddress[] }
+    | { readonly kind: 'srv'; readonly domain: string; readonly name: string };
+  /** Begins and ends with a slash. */
+  readonly path: string;
+  readonly haEnabled: boolean;
+  /** Whether the client URLs that the members advertise are used too. */
+  readonly sync: boolean;
+  readonly login: { readonly username: string; readonly password: string } | undefined;
+  readonly tls: { readonly caFile: string; readonly certFile: string; readonly keyFile: string };
+  readonly requestTimeoutMs: number;
+  /** Whether Holdfast compacts and defragments the cluster. */
+  readonly maintenance: boolean;
+  /** The members' `--quota-backend-bytes`, which etcd reports only since 3.6. */
+  readonly quotaBytes: number | undefined;
+};
+
+/** What the stanza says. The environment comes before it, as in Vault. */
+export type EtcdStanza = Pick<
+  EtcdConfig,
+  'path' | 'sync' | 'tls' | 'requestTimeoutMs' | 'maintenance' | 'quotaBytes'
+> & {
+  readonly texts: Readonly<Record<keyof typeof VARIABLES, string>>;
+};
+
+const VARIABLES = {
+  address: 'ETCD_ADDR',
+  discovery_srv: 'ETCD_DISCOVERY_SRV',
+  discovery_srv_name: 'ETCD_DISCOVERY_SRV_NAME',
+  etcd_api: 'ETCD_API',
+  ha_enabled: 'ETCD_HA_ENABLED',
+  username: 'ETCD_USERNAME',
+  password: 'ETCD_PASSWORD',
+} as const;
+
+const DEFAULT_ADDRESS = 'http://127.0.0.1:2379';
+const DEFAULT_PORT = 2379;
+const REQUEST_TIMEOUT_MS = 5000;
+
+export function readEtcd(reader: BlockReader): EtcdStanza {
+  const text = (name: string) => reader.string(name)?.value ?? '';
+  reader.ignored('lock_timeout', 'the leader lease has a fixed duration');
+  for (const name of ['max_receive_size', 'max_send_size']) {
+    reader.ignored(name, "requests are split to fit etcd's default limits");
+  }
+  reader.ignored('max_parallel', 'requests share one connection to each member');
+  const segments = (reader.given('path')?.value ?? 'vault').split('/').filter((segment) => segment !== '');
+  return {
+    texts: {
+      ...{ address: text('address'), etcd_api: text('etcd_api') },
+      ...{ discovery_srv: text('discovery_srv'), discovery_srv_name: text('discovery_srv_name') },
+      ...{ username: text('username'), password: text('password') },
+      ha_enabled: String(reader.bool('ha_enabled')?.value ?? false),
+    },
+    path: `/${segments.map((segment) => `${segment}/`).join('')}`,
+    sync: reader.bool('sync')?.value ?? true,
+    tls: { caFile: text('tls_ca_file'), certFile: text('tls_cert_file'), keyFile: text('tls_key_file') },
+    requestTimeoutMs: reader.duration('request_timeout')?.value || REQUEST_TIMEOUT_MS,
+    maintenance: reader.bool('maintenance')?.value === true,
+    quotaBytes: reader.size('quota_backend_bytes')?.value || undefined,
+  };
+}
+
+export function etcdOf(
+  { texts, ...settings }: EtcdStanza,
+  place: Place,
+  environment: Environment,
+  findings: Findings,
+): EtcdConfig {
+  const given = (name: keyof typeof VARIABLES) => (environment[VARIABLES[name]] || texts[name]).trim();
+  const named = (name: keyof typeof VARIABLES) =>
+    environment[VARIABLES[name]] ? VARIABLES[name] : `"${name}"`;
+  const problem = (text: string) => findings.problem(place, `storage "etcd": ${text}`);
+
+  if (!/^((v|etcd)?3)?$/.test(given('etcd_api'))) problem(`${named('etcd_api')} must be "v3"`);
+  const haEnabled = /^(1|t|true)$/i.test(given('ha_enabled'));
+  if (!haEnabled && !/^(0|f|false)$/i.test(given('ha_enabled')))
+    problem(`${named('ha_enabled')} must be true or false`);
+  const [username, password] = [given('username'), given('password')];
+  if ((username === '') !== (password === '')) problem('"username" and "password" must be given together');
+  const { caFile, certFile, keyFile } = settings.tls;
+  if ((certFile === '') !== (keyFile === ''))
+    problem('"tls_cert_file" and "tls_key_file" must be given together');
+
+  const domain = given('discovery_srv');
+  if (domain !== '' && given('address') !== '')
+    problem(`give either ${named('address')} or ${named('discovery_srv')}`);
+  const urls = (given('address') || DEFAULT_ADDRESS).split(',').filter((url) => url.trim() !== '');
+  const addresses = urls.flatMap((url) => parseEtcdUrl(url.trim()) ?? []);
+  if (addresses.length < Math.max(1, urls.length)) {
+    problem(
+      `${named('address')} must be URLs with commas between them, such as "https://etcd.example.com:2379"`,
+    );
+  } else if (domain === '' && caFile + certFile !== '' && !addresses.every(usesTls)) {
+    problem(`TLS files are given, so every URL in ${named('address')} must begin with "https://"`);
+  }
+  return {
+    ...{ kind: 'etcd', type: 'etcd', ...settings, haEnabled },
+    members:
+      domain === ''
+        ? { kind: 'addresses', addresses }
+        : { kind: 'srv', domain, name: given('discovery_srv_name') },
+    login: username === '' ? undefined : { username, password },
+  };
+}
+
+/** Undefined if it is not the URL of a member. */
+export function parseEtcdUrl(text: string): EtcdAddress | undefined {
+  const path = /^unix:\/\/(.+)$/.exec(text)?.[1];
+  if (path !== undefined) return { kind: 'unix', path };
+  const url = URL.parse(text);
+  if (url === null || !/^https?:\/\/[^/@]+\/?$/i.test(text)) return undefined;
+  // URL drops a port that is the default of its scheme.
+  const port = Number(/:(\d+)\/?$/.exec(text)?.[1] ?? DEFAULT_PORT);
+  return { kind: 'tcp', host: url.hostname.replace(/^\[|\]$/g, ''), port, tls: url.protocol === 'https:' };
+}
+
+export function usesTls(address: EtcdAddress): boolean {
+  return address.kind === 'tcp' && address.tls;
+}

@@ -1,0 +1,64 @@
+/** Opens the source or the destination of a migration, and refuses one that a server is using. */
+import { join } from 'node:path';
+import type { Env } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { PostgresqlConfig } from '../config/database-stanza.ts';
+import type { EtcdConfig } from '../config/etcd-stanza.ts';
+import type { StorageConfig } from '../config/storage-stanza.ts';
+import { hasMember } from '../raft/member/directory.ts';
+import { openStoppedMember } from '../raft/member/offline.ts';
+import { isInUse, openExternal } from '../storage/etcd/external.ts';
+import { openEtcdEngine } from '../storage/etcd/open.ts';
+import { MEMBER_FOLDER, openStorage } from '../storage/open-storage.ts';
+
+export type Side = { readonly engine: StorageEngine; close(): Promise<void> };
+
+type SideEnv = Pick<Env, 'log' | 'clock' | 'timers'>;
+
+const STOP_ALL = 'stop every node of the cluster first';
+
+export async function openSide(
+  role: 'source' | 'destination',
+  storage: StorageConfig,
+  env: SideEnv,
+): Promise<Side> {
+  if (storage.kind === 'etcd') return openEtcd(storage, env);
+  if (storage.type === 'raft' && (await hasMember(join(storage.path, MEMBER_FOLDER)))) {
+    if (role === 'source') return openMember(join(storage.path, MEMBER_FOLDER), env);
+    throw new Fault(`${storage.path} belongs to a node of a Raft cluster: migrate into an empty directory`);
+  }
+  // A folder is locked by its server.
+  const engine = await openStorage(storage.kind === 'postgresql' ? await unused(storage) : storage, env);
+  return { engine, close: () => engine.close() };
+}
+
+async function openEtcd(storage: EtcdConfig, { log }: SideEnv): Promise<Side> {
+  const external = await openExternal(storage, { log });
+  try {
+    if (await isInUse(external))
+      throw new Fault(`a server is using the etcd path "${storage.path}": ${STOP_ALL}`);
+    return external;
+  } catch (error) {
+    await external.close();
+    throw error;
+  }
+}
+
+async function openMember(folder: string, env: SideEnv): Promise<Side> {
+  const member = await openStoppedMember(folder, env);
+  const engine = openEtcdEngine(member.client, { type: 'raft', log: env.log });
+  return { engine, close: () => engine.close().finally(() => member.close()) };
+}
+
+/** Only its sessions tell whether a database is in use, so those of the migration get a name of their own. */
+async function unused(storage: PostgresqlConfig): Promise<PostgresqlConfig> {
+  const { serverSessions } = await import('../storage/postgresql/sessions.ts');
+  const sessions = await serverSessions(storage);
+  if (sessions > 0) {
+    throw new Fault(
+      `a server is connected to the table "${storage.table}" (${sessions} sessions): ${STOP_ALL}`,
+    );
+  }
+  return { ...storage, address: { ...storage.address, applicationName: 'holdfast operator migrate' } };
+}

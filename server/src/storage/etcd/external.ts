@@ -1,0 +1,158 @@
+/** `storage "etcd"`: the engine on a cluster that someone else runs. Waits for a cluster that is not there yet. */
+import type { Env, Log } from '@holdfast/core/base/env';
+import { LEASE_MS } from '@holdfast/core/base/limits';
+import { Fault } from '@holdfast/core/base/refusal';
+import { type EtcdConfig, parseEtcdUrl, usesTls } from '../../config/etcd-stanza.ts';
+import type { SharedStorage } from '../../open-node.ts';
+import type { StorageOptions } from '../open-storage.ts';
+import { revisionOf } from './api.ts';
+import { EtcdClient } from './client.ts';
+import { addressesOf, endpointOf, loadTls } from './endpoints.ts';
+import type { EtcdEngine } from './engine.ts';
+import { Layout } from './layout.ts';
+import { etcdLeaser } from './leaser.ts';
+import { startMaintenance } from './maintenance.ts';
+import { openEtcdEngine } from './open.ts';
+import { EtcdProblem, hasReason } from './problem.ts';
+import { pause } from './time.ts';
+
+/** Vault writes this key at its initialization. */
+const VAULTS_KEY = 'core/keyring';
+const RETRY_MS = 1000;
+/** How often the log says that the start is waiting, ms. */
+const SAY_MS = 30_000;
+/** More history than this is taken for a cluster that nobody compacts: about two days of an idle node. */
+const REVISIONS_KEPT_MAX = 500_000;
+
+export type External = {
+  readonly client: EtcdClient;
+  readonly engine: EtcdEngine;
+  readonly prefix: string;
+  close(): Promise<void>;
+};
+
+/** Rejects with a Fault for the operator when waiting would not help, or after the first failure without `waiting`. */
+export async function openExternal(storage: EtcdConfig, options: StorageOptions): Promise<External> {
+  await loadTls(storage.tls);
+  const prefix = `${storage.path}holdfast/`;
+  const client = new EtcdClient([], {
+    probeKey: `${prefix}writer`,
+    ...(storage.login && { login: storage.login }),
+  });
+  try {
+    await whenThere(client, options, () => prepare(client, storage, prefix, options.log));
+  } catch (error) {
+    client.close();
+    throw error;
+  }
+  const engine = openEtcdEngine(client, {
+    ...options,
+    type: 'etcd',
+    prefix,
+    timeoutMs: storage.requestTimeoutMs,
+  });
+  return { client, engine, prefix, close: () => engine.close().finally(() => client.close()) };
+}
+
+/** The same with a leaser and maintenance, for a server. */
+export async function shareExternal(
+  storage: EtcdConfig,
+  env: Env,
+  options: StorageOptions,
+): Promise<SharedStorage> {
+  const { client, engine, prefix, close } = await openExternal(storage, options);
+  const maintenance = startMaintenance(client, {
+    engine,
+    env: { log: options.log, metrics: env.metrics },
+    quotaBytes: storage.quotaBytes,
+    readOnly: !storage.maintenance,
+    isActive: () => engine.isWriter,
+  });
+  return {
+    engine,
+    leaser: etcdLeaser(client, { clock: env.clock, prefix }),
+    alone: !storage.haEnabled,
+    close() {
+      maintenance.close();
+      return close();
+    },
+  };
+}
+
+/** Whether a server uses this path: each writes a heartbeat more often than once in a lease. */
+export async function isInUse({ client, prefix }: External): Promise<boolean> {
+  const newest = async () => {
+    const { kvs } = await client.range({ ...new Layout(prefix).nodes, keysOnly: true });
+    return Math.max(0, ...kvs.map(({ modRevision }) => modRevision));
+  };
+  const before = await newest();
+  if (before === 0) return false;
+  await pause(client.time, LEASE_MS);
+  return (await newest()) > before;
+}
+
+async function prepare(client: EtcdClient, storage: EtcdConfig, prefix: string, log: Log): Promise<void> {
+  const addresses = await addressesOf(storage);
+  if (addresses.length === 0) throw new EtcdProblem('unavailable', 'no SRV record names an etcd member');
+  const configured = addresses.map((address) => endpointOf(address, storage.tls));
+  client.setEndpoints(configured);
+  const options = { timeoutMs: storage.requestTimeoutMs };
+  const key = new Layout(prefix).writer;
+  const ours = await client.range({ key }, options);
+  const vaults = await client.range(
+    { key: Buffer.from(storage.path + VAULTS_KEY), countOnly: true },
+    options,
+  );
+  if (ours.count === 0 && vaults.count > 0) {
+    throw new Fault(
+      `the etcd path "${storage.path}" contains data of Vault, which is left as it is: give another "path", and see docs/moving-in.md for how to migrate`,
+    );
+  }
+  if (storage.sync) {
+    // A member that advertises plain HTTP must not undo the choice of TLS.
+    const advertised = (await client.members(options))
+      .flatMap(({ clientUrls }) => clientUrls.flatMap((url) => parseEtcdUrl(url) ?? []))
+      .filter((address) => address.kind === 'tcp' && (address.tls || !addresses.some(usesTls)))
+      .map((address) => endpointOf(address, storage.tls));
+    client.setEndpoints([
+      ...new Map([...configured, ...advertised].map((each) => [each.name, each])).values(),
+    ]);
+  }
+  const revision = revisionOf(ours) - REVISIONS_KEPT_MAX;
+  if (storage.maintenance || (ours.count > 0 && revision <= 0)) return;
+  if (revision > 0 && (await isCompacted(client, key, revision))) return;
+  log.write(
+    'warn',
+    'etcd fills up unless its history is compacted: run it with --auto-compaction-retention, or set "maintenance = true" in storage "etcd"',
+  );
+}
+
+async function isCompacted(client: EtcdClient, key: Buffer, revision: number): Promise<boolean> {
+  try {
+    await client.range({ key, revision, countOnly: true });
+    return false;
+  } catch (error) {
+    if (hasReason(error, 'compacted')) return true;
+    throw error;
+  }
+}
+
+async function whenThere(
+  client: EtcdClient,
+  { log, waiting }: StorageOptions,
+  work: () => Promise<void>,
+): Promise<void> {
+  for (let said = Number.NEGATIVE_INFINITY; ; await pause(client.time, RETRY_MS)) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof EtcdProblem)) throw error;
+      if (error.kind === 'refused' || waiting === undefined)
+        throw new Fault(`cannot open the storage: ${error.message}`, error);
+      if (client.time.now() - said < SAY_MS) continue;
+      said = client.time.now();
+      waiting();
+      log.write('warn', 'waiting for etcd', { reason: error.message });
+    }
+  }
+}
