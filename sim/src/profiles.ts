@@ -936,6 +936,23 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       await troubleNodes(world, random, troubles, random.between(15_000, 30_000));
     },
   },
+  etcd: {
+    about:
+      'three nodes over etcd: answers are lost, leaders change, members lag, and quorum or space run out',
+    scenario: { ...NODES, store: 'etcd' },
+    async story(world, random) {
+      for (let i = 0; i < 3; i++) void runRegister(world, i);
+      const troubles = {
+        election: 6,
+        'no-quorum': 2,
+        'lagging-member': 6,
+        'read-only': 3,
+        compaction: 3,
+        restart: 2,
+      };
+      await troubleNodes(world, random, { ...NODE_TROUBLES, ...troubles }, random.between(15_000, 30_000));
+    },
+  },
   'nodes-dr': {
     about: 'two clusters of two nodes: their active nodes change, and sites change places meanwhile',
     scenario: { ...NODES, clusters: 2, nodes: 2 },

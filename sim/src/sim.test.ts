@@ -55,7 +55,7 @@ test('the invariants hold with the real SHA-256 and AES-256-GCM too', async () =
 });
 
 test('of the nodes that share a database one answers, whatever happens to them and to it', async () => {
-  for (const profile of ['nodes', 'database-failover', 'nodes-dr']) {
+  for (const profile of ['nodes', 'database-failover', 'etcd', 'nodes-dr']) {
     const scenario = scenarioOf(1, profile);
     const hash = await mustHold(scenario);
     if (profile === 'database-failover') assert.equal(await mustHold(scenario), hash);

@@ -68,11 +68,11 @@ const TROUBLES = {
   },
   /** A replica with all commits takes over. */
   async 'fail-over'({ database }, random) {
-    if (database.up) await database.failOver(0, random.between(500, 5000));
+    if (database.kind === 'postgresql' && database.up) await database.failOver(0, random.between(500, 5000));
   },
   /** The replica that takes over lacks some, sooner or later than the lease ends. */
   async 'lossy-fail-over'(cluster, random, world) {
-    if (!cluster.database.up) return;
+    if (cluster.database.kind !== 'postgresql' || !cluster.database.up) return;
     const order = world.order('lossy-fail-over', cluster);
     order.reply = { kind: 'lost' };
     order.ended = world.now;
@@ -82,6 +82,19 @@ const TROUBLES = {
       random.pick([300, 3000]) * random.between(0.5, 1.5),
     );
     world.note(cluster.name, `the database lacks ${lost} commits`);
+  },
+  async election({ database }, random) {
+    if (database.kind === 'etcd') await database.elect(random.between(400, 900));
+  },
+  async 'no-quorum'({ database }, random) {
+    if (database.kind === 'etcd') await database.elect(random.between(2000, 8000));
+  },
+  async 'lagging-member'({ database }, random) {
+    if (database.kind === 'etcd')
+      await database.lag(random.pick([300, 1600, 6000]) * random.between(0.5, 1.5));
+  },
+  async compaction({ database }) {
+    if (database.kind === 'etcd') database.compact();
   },
 } satisfies Readonly<Record<string, Trouble>>;
 

@@ -11,15 +11,16 @@ import type { Lease, Leaser, NodeInfo } from '@holdfast/core/ha/lease';
 import type { Write } from '@holdfast/core/storage/engine';
 import { entriesIn } from '@holdfast/core/storage/memory';
 import type { Ask, Parameter, Row } from '@holdfast/server/storage/postgresql/connection';
-import type { EngineConnection } from '@holdfast/server/storage/postgresql/engine';
+import { type EngineConnection, PostgresqlEngine } from '@holdfast/server/storage/postgresql/engine';
 import { DatabaseProblem } from '@holdfast/server/storage/postgresql/problem';
 import { statementsFor } from '@holdfast/server/storage/postgresql/statements';
 import type { SimDisk } from './disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
+import { type Opened, type Opening, SharedStore } from './shared-store.ts';
 
-export const TABLE = 'vault_kv_store';
+const TABLE = 'vault_kv_store';
 /** Commits that a replica may lack when it takes over. */
 const UNDO_MAX = 64;
 const CONNECT_MS_MAX = 5000;
@@ -30,23 +31,9 @@ const PAUSE_MS = 25;
 type Held = { readonly identity: string; readonly info: NodeInfo; until: number };
 type Undone = { readonly writer: Buffer | undefined; readonly writes: readonly Write[] };
 
-export class SimDatabase {
-  readonly disk: SimDisk;
-  readonly #scheduler: Scheduler;
-  readonly #random: Random;
+export class SimDatabase extends SharedStore {
+  readonly kind = 'postgresql';
   readonly #statements: ReadonlyMap<string, (values: readonly Parameter[]) => Promise<readonly Row[]>>;
-  /** Nodes that do not reach it. */
-  readonly cut: Set<string> = new Set();
-  readonly #stuck: { readonly node: string; readonly go: () => void }[] = [];
-  /** What its clock shows beyond the true time, ms. */
-  clockMs = 0;
-  up = true;
-  readOnly = false;
-  /** Mean time of one way between a node and the database, ms. */
-  latencyMs = 0.3;
-  /** Sessions of an earlier start are dead, and those of a node whose connections broke. */
-  start = 1;
-  readonly #breaks = new Map<string, number>();
   #writer: Buffer | undefined;
   /** The writer's row is held by one transaction after the other. */
   readonly #row = new Mutex();
@@ -55,27 +42,12 @@ export class SimDatabase {
   readonly #echoes = new Map<string, { readonly info: NodeInfo; readonly at: number }>();
 
   constructor(disk: SimDisk, scheduler: Scheduler, random: Random) {
-    this.disk = disk;
-    this.#scheduler = scheduler;
-    this.#random = random;
+    super(disk, scheduler, random);
     this.#statements = this.#answers();
   }
 
-  /** Whether it takes writes. */
-  get serves(): boolean {
-    return this.up && !this.readOnly;
-  }
-
   get now(): number {
-    return this.#scheduler.now + this.clockMs;
-  }
-
-  /** It ends every session, and is back after `ms`. A commit under way is there or not. */
-  async restart(ms: number): Promise<void> {
-    this.up = false;
-    this.start += 1;
-    await this.#scheduler.sleep(ms);
-    this.up = true;
+    return this.scheduler.now + this.clockMs;
   }
 
   /** A replica that lacks the last `commits` takes its place after `ms`. How many it lacks. */
@@ -92,50 +64,18 @@ export class SimDatabase {
       }
     }
     if (lost.length > 0) this.disk.restore({ rows, fence: 0 });
-    await this.#scheduler.sleep(ms);
+    await this.scheduler.sleep(ms);
     this.up = true;
     return lost.length;
   }
 
-  /** Every connection of `node` breaks, perhaps in the middle of a statement. */
-  reset(node: string): void {
-    this.#breaks.set(node, (this.#breaks.get(node) ?? 0) + 1);
-  }
-
-  session(node: string): string {
-    return `${this.start}/${this.#breaks.get(node) ?? 0}`;
-  }
-
-  /** `node` reaches it again, and what was on its way comes late. */
-  join(node: string): void {
-    this.cut.delete(node);
-    for (const stuck of this.#stuck.splice(0)) {
-      if (stuck.node === node) stuck.go();
-      else this.#stuck.push(stuck);
-    }
-  }
-
-  /** Whether a statement whose sender has given up comes all the same. */
-  comesAllTheSame(): boolean {
-    return this.#random.chance(0.5);
-  }
-
-  calm(): void {
-    for (const node of [...this.cut]) this.join(node);
-    this.readOnly = false;
-    this.latencyMs = 0.3;
-  }
-
-  connection(node: string, process: Process): SimConnection {
-    return new SimConnection(this, node, process, this.#scheduler);
-  }
-
-  /** Runs `go` one way later, or when `node` and the database reach each other again. */
-  travel(node: string, go: () => void): void {
-    this.#scheduler.after(this.latencyMs * this.#random.between(0.5, 1.5), () => {
-      if (this.cut.has(node)) this.#stuck.push({ node, go });
-      else go();
-    });
+  open({ node, id, process, clock, timers, lost }: Opening): Opened {
+    const connect = () => new SimConnection(this, node, process, this.scheduler);
+    const engine = new PostgresqlEngine(
+      { writing: connect(), reading: [connect()] },
+      { table: TABLE, time: { now: clock.monotonic, sleep: timers.sleep }, lost },
+    );
+    return { engine, leaser: leaserOf(connect(), id, { clock, timers }) };
   }
 
   async answer(asked: string, values: readonly Parameter[]): Promise<readonly Row[]> {
@@ -261,7 +201,7 @@ export class SimDatabase {
   ): Promise<boolean> {
     if (this.#writer === undefined || !this.#writer.equals(before as Buffer)) return false;
     const { start } = this;
-    await this.#scheduler.sleep(this.disk.commitTime());
+    await this.scheduler.sleep(this.disk.commitTime());
     if (start !== this.start) throw new DatabaseProblem('lost', 'the server closed the connection');
     const were = writes.map(({ key }) => ({ key, value: this.disk.rows.get(key) }));
     this.#undo.push({ writer: this.#writer, writes: were });
@@ -273,7 +213,7 @@ export class SimDatabase {
 }
 
 /** A connection of one node with the database, made anew when it was lost. */
-export class SimConnection implements EngineConnection {
+class SimConnection implements EngineConnection {
   readonly database: SimDatabase;
   readonly #node: string;
   readonly #process: Process;
@@ -363,7 +303,7 @@ export class SimConnection implements EngineConnection {
 }
 
 /** The lease in the database as `process` on `node` has it. */
-export function leaserOf(
+function leaserOf(
   connection: SimConnection,
   id: string,
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },

@@ -11,9 +11,9 @@ import {
 } from '@holdfast/core/cluster/cluster-node';
 import type { Request } from '@holdfast/core/logical/request';
 import type { Vault } from '@holdfast/core/vault';
-import { PostgresqlEngine } from '@holdfast/server/storage/postgresql/engine';
 import { apiRequest, type Reply, replyOf } from './api.ts';
-import { leaserOf, SimDatabase, TABLE } from './database.ts';
+import { SimDatabase } from './database.ts';
+import { SimEtcd } from './etcd.ts';
 import { Machine, type MachineOptions } from './machine.ts';
 import { Process, timeOf } from './process.ts';
 import type { Random } from './random.ts';
@@ -62,7 +62,7 @@ export class Node {
 }
 
 export class SeveralNodes extends Machine {
-  readonly database: SimDatabase;
+  readonly database: SimDatabase | SimEtcd;
   readonly names: readonly string[];
   readonly nodes: Map<string, Node> = new Map();
   /** Pairs of nodes that do not reach each other, as `a1 a2`. */
@@ -70,9 +70,9 @@ export class SeveralNodes extends Machine {
   readonly #random: Random;
   #runs = 0;
 
-  constructor(options: MachineOptions, count: number, random: Random) {
+  constructor(options: MachineOptions, count: number, random: Random, store?: 'etcd') {
     super(options);
-    this.database = new SimDatabase(options.disk, options.scheduler, random);
+    this.database = new (store === 'etcd' ? SimEtcd : SimDatabase)(options.disk, options.scheduler, random);
     this.names = Array.from({ length: count }, (_, i) => `${options.name}${i + 1}`);
     this.#random = random;
   }
@@ -179,24 +179,17 @@ export class SeveralNodes extends Machine {
   async #open(node: Node): Promise<void> {
     const { name, process } = node;
     const { options, database } = this;
-    const time = timeOf(process, this.clock);
-    const connect = () => database.connection(name, process);
-    const engine = new PostgresqlEngine(
-      { writing: connect(), reading: [connect()] },
-      {
-        table: TABLE,
-        time: { now: time.clock.monotonic, sleep: time.timers.sleep },
-        lost: (reason) => {
-          if (node.vault === undefined) engine.retreat();
-          else node.vault.storeWentBack(reason);
-        },
+    const { engine, leaser } = database.open({
+      ...{ node: name, id: node.id, process, ...timeOf(process, this.clock) },
+      lost: (reason) => {
+        if (node.vault === undefined) engine.retreat?.();
+        else node.vault.storeWentBack(reason);
       },
-    );
+    });
     const env = this.envOf(process, name);
     const vault: ClusterNodeDeps['vault'] = this.partsOf(process, name);
     const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
     const info = { id: name, hostname: name, apiAddress, clusterAddress, version };
-    const leaser = leaserOf(connect(), node.id, time);
     node.vault = await createClusterNode({
       env: { ...env, log: env.log.named(name) },
       engine,

@@ -242,7 +242,7 @@ export class World {
     const { nodes = 1 } = this.scenario;
     if (nodes === 1) return new Machine(options);
     const { SeveralNodes } = await import('./several-nodes.ts');
-    return new SeveralNodes(options, nodes, this.random(`nodes/${options.name}`));
+    return new SeveralNodes(options, nodes, this.random(`nodes/${options.name}`), this.scenario.store);
   }
 
   /** Orders `kind` of `machine` and remembers it. */

@@ -1,0 +1,99 @@
+/** What the nodes of a cluster share, PostgreSQL or etcd, and what happens to their connections with it. */
+import type { Clock, Timers } from '@holdfast/core/base/env';
+import type { Leaser, NodeInfo } from '@holdfast/core/ha/lease';
+import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { SimDisk } from './disk.ts';
+import type { Process } from './process.ts';
+import type { Random } from './random.ts';
+import type { Scheduler } from './scheduler.ts';
+
+export type Opening = {
+  readonly node: string;
+  /** Of this start of the node. */
+  readonly id: string;
+  readonly process: Process;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly lost: (reason: string) => void;
+};
+
+export type Opened = { readonly engine: StorageEngine; readonly leaser: Leaser };
+
+export abstract class SharedStore {
+  readonly disk: SimDisk;
+  protected readonly scheduler: Scheduler;
+  protected readonly random: Random;
+  /** Nodes that do not reach it. */
+  readonly cut: Set<string> = new Set();
+  readonly #stuck: { readonly node: string; readonly go: () => void }[] = [];
+  /** What its clock shows beyond the true time, ms. */
+  clockMs = 0;
+  up = true;
+  readOnly = false;
+  /** Mean time of one way between a node and the database, ms. */
+  latencyMs = 0.3;
+  /** Sessions of an earlier start are dead, and those of a node whose connections broke. */
+  start = 1;
+  readonly #breaks = new Map<string, number>();
+
+  constructor(disk: SimDisk, scheduler: Scheduler, random: Random) {
+    this.disk = disk;
+    this.scheduler = scheduler;
+    this.random = random;
+  }
+
+  /** The real engine, and a leaser, for one start of a node. */
+  abstract open(opening: Opening): Opened;
+
+  abstract holder(): NodeInfo | undefined;
+
+  /** Whether it takes writes. */
+  get serves(): boolean {
+    return this.up && !this.readOnly;
+  }
+
+  /** It ends every session, and is back after `ms`. A commit under way is there or not. */
+  async restart(ms: number): Promise<void> {
+    this.up = false;
+    this.start += 1;
+    await this.scheduler.sleep(ms);
+    this.up = true;
+  }
+
+  /** Every connection of `node` breaks, perhaps in the middle of a statement. */
+  reset(node: string): void {
+    this.#breaks.set(node, (this.#breaks.get(node) ?? 0) + 1);
+  }
+
+  session(node: string): string {
+    return `${this.start}/${this.#breaks.get(node) ?? 0}`;
+  }
+
+  /** `node` reaches it again, and what was on its way comes late. */
+  join(node: string): void {
+    this.cut.delete(node);
+    for (const stuck of this.#stuck.splice(0)) {
+      if (stuck.node === node) stuck.go();
+      else this.#stuck.push(stuck);
+    }
+  }
+
+  /** Whether a statement whose sender has given up comes all the same. */
+  comesAllTheSame(): boolean {
+    return this.random.chance(0.5);
+  }
+
+  calm(): void {
+    for (const node of [...this.cut]) this.join(node);
+    this.readOnly = false;
+    this.latencyMs = 0.3;
+  }
+
+  /** Runs `go` one way later, or when `node` and the database reach each other again. */
+  travel(node: string, go: () => void): void {
+    this.scheduler.after(this.latencyMs * this.random.between(0.5, 1.5), () => {
+      if (this.cut.has(node)) this.#stuck.push({ node, go });
+      else go();
+    });
+  }
+}
