@@ -20,6 +20,7 @@ export type SealSources = {
   readonly sharesVariables: boolean;
 };
 
+const PATH_CHARACTERS_MAX = 512;
 const FILE_BYTES_MAX = 1024 * 1024;
 
 export class SealValues<Name extends string> {
@@ -80,6 +81,9 @@ export class SealValues<Name extends string> {
   }
 
   file(name: Name, path: string): Buffer | undefined {
+    // Probably the content of the file, which the system's error would repeat.
+    if (path.length > PATH_CHARACTERS_MAX || path.includes('\n'))
+      return this.problem(name, 'is not a file path');
     try {
       const stats = statSync(path);
       if (!stats.isFile() || stats.size > FILE_BYTES_MAX)

@@ -10,20 +10,16 @@ export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {
   readonly json: Readonly<Record<string, unknown>>;
 };
 
-/** Throws SealError when there is no response. */
-export async function postJson(
-  question: Omit<Question, 'method' | 'body'>,
-  body: object,
-  signal: AbortSignal,
-): Promise<JsonReply> {
-  const headers = { ...question.headers, 'content-type': 'application/json' };
-  const reply = await askConfigured(
-    { ...question, method: 'POST', headers, body: JSON.stringify(body) },
-    signal,
-  ).catch((error: unknown) => {
-    throw new SealError('unreachable', messageOf(error));
-  });
-  return { status: reply.status, headers: reply.headers, json: jsonObjectOf(reply.body) };
+type Address = Omit<Question, 'method' | 'body'>;
+
+/** Both throw SealError when there is no response. */
+export function getJson(address: Address, signal: AbortSignal): Promise<JsonReply> {
+  return ask({ ...address, method: 'GET' }, signal);
+}
+
+export function postJson(address: Address, body: object, signal: AbortSignal): Promise<JsonReply> {
+  const headers = { ...address.headers, 'content-type': 'application/json' };
+  return ask({ ...address, method: 'POST', headers, body: JSON.stringify(body) }, signal);
 }
 
 /** Throws SealError when a successful response lacks the field: something else than the key service has answered. */
@@ -50,4 +46,13 @@ export function toBase64(bytes: Bytes, alphabet: 'base64' | 'base64url' = 'base6
 export function kindOfStatus(status: number): SealErrorKind {
   if (status === 401 || status === 403) return 'denied';
   return status === 400 || status === 404 || status === 409 ? 'key-unusable' : 'unreachable';
+}
+
+async function ask(question: Question, signal: AbortSignal): Promise<JsonReply> {
+  try {
+    const { status, headers, body } = await askConfigured(question, signal);
+    return { status, headers, json: jsonObjectOf(body) };
+  } catch (error) {
+    throw new SealError('unreachable', messageOf(error));
+  }
 }

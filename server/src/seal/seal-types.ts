@@ -1,7 +1,11 @@
 /** Every type of auto seal. Its `settings.ts` is loaded at each start, and its `client.ts` only when it is configured. */
 import type { Log } from '@holdfast/core/base/env';
 import type { SealSetting, SealValues } from '../config/seal-values.ts';
+import { AWSKMS } from './awskms/settings.ts';
+import { AZUREKEYVAULT } from './azurekeyvault/settings.ts';
+import { GCPCKMS } from './gcpckms/settings.ts';
 import type { KeyService } from './key-service.ts';
+import { PKCS11 } from './pkcs11/settings.ts';
 import { STATIC } from './static/settings.ts';
 import { TRANSIT } from './transit/settings.ts';
 
@@ -21,6 +25,10 @@ export type SealType<Name extends string = string> = {
 };
 
 export const SEAL_TYPES: ReadonlyMap<string, SealType> = new Map<string, SealType>([
+  ['awskms', AWSKMS],
+  ['azurekeyvault', AZUREKEYVAULT],
+  ['gcpckms', GCPCKMS],
+  ['pkcs11', PKCS11],
   ['static', STATIC],
   ['transit', TRANSIT],
 ]);

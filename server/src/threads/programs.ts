@@ -1,9 +1,11 @@
-/** The programs of threads: `NAME-main.ts` in the sources, and one file `NAME.thread` in the built program. */
+/** The programs of threads and child processes: `NAME-main.ts` in the sources, and one file `NAME.thread` in the built program. */
+import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { HARDENING_FLAGS } from '../process/hardening.ts';
 
-export const THREAD_NAMES = ['libraries', 'databases'] as const;
+export const THREAD_NAMES = ['libraries', 'databases', 'pkcs11'] as const;
 
 export type ThreadName = (typeof THREAD_NAMES)[number];
 
@@ -13,7 +15,7 @@ declare const HOLDFAST_BUILD: unknown;
 /** Reads from the beginning, since an earlier thread had the same descriptor. */
 const LOADER = `
 const { fstatSync, readSync } = require('node:fs');
-const { descriptor, filename } = require('node:worker_threads').workerData;
+const { descriptor, filename } = require('node:worker_threads').workerData ?? JSON.parse(process.argv[1]);
 const text = Buffer.allocUnsafe(fstatSync(descriptor).size);
 readSync(descriptor, text, 0, text.length, 0);
 const program = require('node:vm').runInThisContext(text.toString('latin1'), { filename });
@@ -37,4 +39,19 @@ export function startWorker(name: ThreadName): Worker {
   return workerData === undefined
     ? new Worker(new URL(`${name}-main.ts`, import.meta.url), { name })
     : new Worker(LOADER, { eval: true, name, workerData });
+}
+
+/** For code that may crash or hang. It talks over the IPC channel, and what it prints goes to the server's standard error. */
+export function startProcess(name: ThreadName): ChildProcess {
+  openThreadPrograms();
+  const file = files.get(name);
+  const stdio = ['ignore', 'ignore', 'inherit', 'ipc'] as const;
+  const program =
+    file === undefined
+      ? [fileURLToPath(new URL(`${name}-main.ts`, import.meta.url))]
+      : ['--eval', LOADER, JSON.stringify({ ...file, descriptor: stdio.length })];
+  return spawn(process.execPath, [...HARDENING_FLAGS, '--disable-warning=ExperimentalWarning', ...program], {
+    stdio: file === undefined ? [...stdio] : [...stdio, file.descriptor],
+    serialization: 'advanced',
+  });
 }

@@ -1,0 +1,135 @@
+/** Encrypts with a symmetric key of AWS KMS. The ciphertext is KMS's own, which names its key. */
+import { DecryptCommand, DescribeKeyCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
+import { messageOf } from '@holdfast/api/values';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
+import {
+  type KeyScope,
+  SealError,
+  type SealErrorKind,
+  type WrappedKey,
+} from '@holdfast/core/seal/key-wrapper';
+import { sdkTransport } from '../../backup/s3/transport.ts';
+import { fieldOf, quoted } from '../../outside/configured.ts';
+import { regionOfMachine } from '../../raft/discovery/aws-region.ts';
+import { kindOfStatus } from '../http.ts';
+import { decryptWithEither, type KeyService } from '../key-service.ts';
+import { awsCredentials } from './credentials.ts';
+import { type AwsConfig, regionOfArn } from './settings.ts';
+
+/** Vault's default. */
+const DEFAULT_REGION = 'us-east-1';
+/** Core retries a failed call; this covers only a lost packet or a moment of throttling. */
+const ATTEMPTS_MAX = 2;
+
+/** KMS returns most errors with status 400. */
+const KINDS: readonly (readonly [RegExp, SealErrorKind])[] = [
+  [/^(?:InvalidCiphertext|IncorrectKey)/, 'wrong-key'],
+  [/AccessDenied|Unrecognized|Expired|Signature|Token|NotAuthorized/, 'denied'],
+  [/Throttling|LimitExceeded|Timeout|Internal|Unavailable/, 'unreachable'],
+];
+
+type Key = { readonly id: string; readonly region: string | undefined };
+
+export class AwsKmsClient implements KeyService {
+  readonly #config: AwsConfig;
+  readonly #clients = new Map<string | undefined, KMSClient>();
+
+  constructor(config: AwsConfig) {
+    this.#config = config;
+  }
+
+  async wrap(Plaintext: Bytes, abortSignal: AbortSignal): Promise<WrappedKey> {
+    const { key: KeyId, region } = this.#config;
+    const key = { id: KeyId, region };
+    // Encrypt does not tell which key material it used. This permission is optional, since KMS keeps rotated material.
+    const material = await this.#call('DescribeKey', key, (client) =>
+      client.send(new DescribeKeyCommand({ KeyId }), { abortSignal }).then(
+        ({ KeyMetadata }) => KeyMetadata?.CurrentKeyMaterialId,
+        (error: unknown) => (/^AccessDenied/.test(nameOf(error)) ? undefined : Promise.reject(error)),
+      ),
+    );
+    const { KeyId: arn, CiphertextBlob } = await this.#call('Encrypt', key, (client) =>
+      client.send(new EncryptCommand({ KeyId, Plaintext }), { abortSignal }),
+    );
+    if (arn === undefined || CiphertextBlob === undefined) throw notKms();
+    return {
+      keyId: material === undefined ? arn : `${arn}#${material}`,
+      ciphertext: new Uint8Array(CiphertextBlob),
+    };
+  }
+
+  /** The configured key may be an alias that has moved, or a replica of a multi-Region key. */
+  unwrap({ keyId, ciphertext }: WrappedKey, abortSignal: AbortSignal, scope: KeyScope): Promise<Bytes> {
+    const { key: id, region } = this.#config;
+    const [arn = ''] = keyId.split('#');
+    const isConfigured = arn === id || arn.endsWith(`:key/${id}`);
+    const earlier = isConfigured ? undefined : { id: arn, region: regionOfArn(arn) ?? region };
+    return decryptWithEither<Key>({ configured: { id, region }, earlier }, scope, async (key) => {
+      const { Plaintext } = await this.#call('Decrypt', key, (client) =>
+        client.send(new DecryptCommand({ KeyId: key.id, CiphertextBlob: ciphertext }), { abortSignal }),
+      );
+      if (Plaintext === undefined) throw notKms();
+      return Plaintext;
+    });
+  }
+
+  async #call<T>(
+    operation: string,
+    { id, region }: Key,
+    send: (client: KMSClient) => Promise<T>,
+  ): Promise<T> {
+    const client = this.#clients.get(region) ?? (await this.#clientFor(region));
+    this.#clients.set(region, client);
+    try {
+      return await send(client);
+    } catch (error) {
+      // The next call looks for credentials and region again: their files may have been replaced.
+      this.#clients.delete(region);
+      if (error instanceof SealError) throw error;
+      const what = `kms:${operation} of ${id} in ${await client.config.region()} failed`;
+      const status = fieldOf(error, '$metadata', 'httpStatusCode');
+      if (typeof status !== 'number')
+        throw new SealError('unreachable', `${what}: ${quoted(messageOf(error))}`);
+      if (fieldOf(error, '$fault') === undefined) throw notKms();
+      const kind = KINDS.find(([pattern]) => pattern.test(nameOf(error)))?.[1] ?? kindOfStatus(status);
+      throw new SealError(kind, `${what}: ${nameOf(error)}: ${quoted(messageOf(error))}`);
+    }
+  }
+
+  async #clientFor(given: string | undefined): Promise<KMSClient> {
+    const { endpoint, profile } = this.#config;
+    const common = {
+      requestHandler: sdkTransport(''),
+      // The mode "auto" would ask the instance metadata service.
+      defaultsMode: 'standard',
+      maxAttempts: ATTEMPTS_MAX,
+      ...(profile !== undefined && { profile }),
+    } as const;
+    const region =
+      given ??
+      (await new KMSClient(common).config
+        .region()
+        .catch(() => regionOfMachine(process.env, new AbortController().signal))
+        .catch(() => DEFAULT_REGION));
+    const credentials = awsCredentials(this.#config, region);
+    return new KMSClient({
+      ...common,
+      region,
+      credentials: () =>
+        credentials().catch((error: unknown) => {
+          const kind = error instanceof Fault ? 'unreachable' : 'denied';
+          throw new SealError(kind, `could not get AWS credentials: ${quoted(messageOf(error))}`);
+        }),
+      ...(endpoint !== undefined && { endpoint, useFipsEndpoint: false, useDualstackEndpoint: false }),
+    });
+  }
+}
+
+function nameOf(error: unknown): string {
+  return error instanceof Error ? error.name : '';
+}
+
+function notKms(): SealError {
+  return new SealError('unreachable', 'the response is not from AWS KMS: check "endpoint"');
+}

@@ -1,0 +1,33 @@
+/** The AWS credentials of a seal, from the SDK's providers. */
+import { defaultProvider } from '@aws-sdk/credential-provider-node';
+import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
+import { getDefaultRoleAssumer } from '@aws-sdk/nested-clients/sts';
+import { sdkTransport } from '../../backup/s3/transport.ts';
+import type { AwsConfig, AwsKeys } from './settings.ts';
+
+/** The client that gets the provider caches its credentials until shortly before they expire. */
+export function awsCredentials(
+  { keys, sharedFile, profile, role }: AwsConfig,
+  region: string,
+): () => Promise<AwsKeys> {
+  const clientConfig = { region, requestHandler: sdkTransport('') };
+  if (role?.webIdentityTokenFile !== undefined) {
+    const { arn: roleArn, sessionName: roleSessionName, webIdentityTokenFile } = role;
+    const provider = fromTokenFile({ roleArn, roleSessionName, webIdentityTokenFile, clientConfig });
+    return () => provider();
+  }
+  const chain = defaultProvider({
+    ignoreCache: true,
+    clientConfig,
+    ...(sharedFile !== undefined && { filepath: sharedFile }),
+    ...(profile !== undefined && { profile }),
+  });
+  // The chain gets no argument, or it would take the endpoint of KMS for that of STS. The SDK writes into the keys.
+  const source = async () => (keys === undefined ? chain() : { ...keys });
+  if (role === undefined) return source;
+  return async () =>
+    getDefaultRoleAssumer(clientConfig)(await source(), {
+      RoleArn: role.arn,
+      RoleSessionName: role.sessionName,
+    });
+}

@@ -1,0 +1,91 @@
+/** Access tokens from Azure's library. Its requests go through our HTTP client, for the server's proxy rules and CAs. */
+import { createHttpHeaders } from '@azure/core-rest-pipeline';
+import {
+  ClientCertificateCredential,
+  ClientSecretCredential,
+  ManagedIdentityCredential,
+  type TokenCredential,
+  type TokenCredentialOptions,
+  WorkloadIdentityCredential,
+} from '@azure/identity';
+import { messageOf } from '@holdfast/api/values';
+import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { askConfigured, quoted } from '../../outside/configured.ts';
+import { kindOfStatus } from '../http.ts';
+import type { AzureConfig } from './settings.ts';
+
+type HttpClient = NonNullable<TokenCredentialOptions['httpClient']>;
+
+/** Why the last request got no usable response. The library's own errors leave that out. */
+let outage: string | undefined;
+
+/** One for all seals, because the library keeps the first client of a managed identity for the whole process. */
+const httpClient: HttpClient = {
+  async sendRequest(request) {
+    const url = new URL(request.url);
+    const body = typeof request.body === 'string' ? request.body : undefined;
+    const question = { method: request.method, url, headers: request.headers.toJSON(), body };
+    const reply = await askConfigured(question).catch((error: unknown) => {
+      outage = messageOf(error);
+      throw error;
+    });
+    const isOutage = reply.status !== 200 && kindOfStatus(reply.status) === 'unreachable';
+    outage = isOutage ? `${url.host} returned status ${reply.status}` : undefined;
+    const headers = createHttpHeaders(reply.headers);
+    return { request, status: reply.status, headers, bodyAsText: new TextDecoder().decode(reply.body) };
+  },
+};
+
+/** The function caches its token until shortly before that expires, and throws SealError. */
+export function azureTokens(config: AzureConfig): (signal: AbortSignal) => Promise<string> {
+  let credential: TokenCredential | undefined;
+  return async (abortSignal) => {
+    try {
+      credential ??= credentialOf(config);
+      const token = await credential.getToken(config.scope, { abortSignal });
+      if (token === null) throw new Error('no token was issued');
+      return token.token;
+    } catch (error) {
+      const what = `could not get an Azure access token with the ${IDENTITIES[config.identity.kind]}`;
+      throw new SealError(
+        outage === undefined ? 'denied' : 'unreachable',
+        `${what}: ${quoted(outage ?? messageOf(error))}`,
+      );
+    }
+  };
+}
+
+const IDENTITIES = {
+  secret: 'client secret',
+  certificate: 'client certificate',
+  workload: 'workload identity',
+  managed: 'managed identity ("client_secret" is not set)',
+} as const;
+
+function credentialOf({ identity, authorityHost }: AzureConfig): TokenCredential {
+  // Instance discovery would ask the public cloud, which a private network may not reach. Core does the retrying.
+  const options = {
+    httpClient,
+    authorityHost,
+    disableInstanceDiscovery: true,
+    retryOptions: { maxRetries: 0 },
+  };
+  switch (identity.kind) {
+    case 'secret':
+      return new ClientSecretCredential(identity.tenantId, identity.clientId, identity.secret, options);
+    case 'certificate': {
+      const { tenantId, clientId, path, password } = identity;
+      const certificate = { certificatePath: path, ...(password && { certificatePassword: password }) };
+      return new ClientCertificateCredential(tenantId, clientId, certificate, options);
+    }
+    case 'workload': {
+      const { tenantId, clientId, tokenFile } = identity;
+      return new WorkloadIdentityCredential({ ...options, tenantId, clientId, tokenFilePath: tokenFile });
+    }
+    case 'managed':
+      return new ManagedIdentityCredential({
+        ...options,
+        ...(identity.clientId && { clientId: identity.clientId }),
+      });
+  }
+}
