@@ -854,6 +854,7 @@ const READY_PRIMARY: readonly Screen[] = [
   { name: 'backup-create', route: '/backups/create', at: 'frankfurt' },
   { name: 'backup-restore', route: '/backups/restore', at: 'frankfurt' },
   { name: 'backups', route: '/backups', at: 'frankfurt' },
+  { name: 'seal', route: '/seal', at: 'frankfurt' },
 ];
 
 const READY_STANDBY: readonly Screen[] = [

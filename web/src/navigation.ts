@@ -23,6 +23,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       { to: '/dr', label: 'Readiness', needs: [{ path: 'sys/replication/' }] },
       { to: '/storage/raft', label: 'Raft storage', needs: [{ path: 'sys/storage/raft/' }], storage: 'raft' },
       { to: '/backups', label: 'Backups', needs: [{ path: 'sys/replication/dr/backup/' }] },
+      { to: '/seal', label: 'Seal', needs: [{ path: 'sys/rekey' }, { path: 'sys/seal' }] },
     ],
   },
   {

@@ -4,6 +4,6 @@ import { errorLines, ServerError } from './server-error.ts';
 export function isWrongKey(error: unknown): boolean {
   return (
     error instanceof ServerError &&
-    errorLines(error).some((line) => /not one of the current unseal keys/.test(line))
+    errorLines(error).some((line) => /not one of the current (unseal|recovery) keys/.test(line))
   );
 }

@@ -150,6 +150,20 @@ export type Seal = {
   readonly clusterId: string;
   readonly version: string;
   readonly storage: string;
+  /** Absent under a Shamir seal. */
+  readonly auto?: AutoSeal;
+};
+
+export type AutoSeal = {
+  /** The configured type: "shamir" while a migration to it is pending. */
+  readonly type: string;
+  /** The recovery keys cannot decrypt the data. */
+  readonly strict: boolean;
+  /** Recovery keys unsealed this node, without the key service. */
+  readonly recovered: boolean;
+  /** Why the node is sealed, as a keyword and as text. Both are empty while it is unsealed. */
+  readonly state: string;
+  readonly reason: string;
 };
 
 export type Health = {
@@ -172,6 +186,19 @@ export function parseSeal(json: Json): Seal {
     clusterId: text(json['cluster_id']),
     version: text(json['version']),
     storage: text(json['storage_type']),
+    ...((json['recovery_seal'] === true || json['seal_state'] !== undefined) && {
+      auto: parseAutoSeal(json),
+    }),
+  };
+}
+
+function parseAutoSeal(json: Json): AutoSeal {
+  return {
+    type: text(json['type']),
+    strict: json['recovery_strict'] === true,
+    recovered: json['unsealed_with_recovery_keys'] === true,
+    state: text(json['seal_state']),
+    reason: text(json['seal_reason']),
   };
 }
 

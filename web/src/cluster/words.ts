@@ -97,3 +97,15 @@ export const SIGHTING: Readonly<Record<Sighting['state'], Words>> = {
   'out-of-service': { text: 'Primary, out of service', tone: 'danger' },
   left: { text: 'Not in the set', tone: 'neutral' },
 };
+
+/** What key holders call their shares on this cluster. */
+export function keyName(seal: Pick<Seal, 'auto'> | undefined): string {
+  return seal?.auto === undefined ? 'unseal key' : 'recovery key';
+}
+
+/** What a quorum of recovery keys can do. */
+export function keysPower(strict: boolean): string {
+  return strict
+    ? 'The recovery keys cannot decrypt the data: if the service key is lost, so are the data and all backups.'
+    : 'A quorum of recovery keys can decrypt the data and its backups without the key service, so guard them like unseal keys.';
+}

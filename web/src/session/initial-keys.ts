@@ -1,4 +1,5 @@
 /** What initialisation answered: shown until the user says that it is saved, whatever the cluster does meanwhile. */
+import { keysPower } from '../cluster/words.ts';
 import { createStore, type Store } from './store.ts';
 
 export type InitialKeys = {
@@ -8,6 +9,8 @@ export type InitialKeys = {
   readonly threshold: number;
   readonly encrypted: boolean;
   readonly rootTokenEncrypted: boolean;
+  /** Present when they are the recovery keys of an auto seal. */
+  readonly recovery?: { readonly strict: boolean };
 };
 
 export const initialKeysStore: Store<InitialKeys | undefined> = createStore<InitialKeys | undefined>(
@@ -35,9 +38,21 @@ export function neededText({ keys, threshold }: Pick<InitialKeys, 'keys' | 'thre
     : `${threshold} of the ${keys.length} keys are needed`;
 }
 
+export function keyTitle({ recovery }: InitialKeys): string {
+  return recovery === undefined ? 'Unseal Key' : 'Recovery Key';
+}
+
+/** What recovery keys are for, and what they can do. */
+export function recoveryText(keys: InitialKeys, strict: boolean): string {
+  return `${neededText(keys)} to generate a root token or a DR operation token, to rekey and to migrate the seal. ${keysPower(strict)}`;
+}
+
 /** The text of the file that "Download" gives. */
 export function keysText(keys: InitialKeys, cluster: string): string {
-  const shares = keys.keys.map((key, at) => `Unseal Key ${at + 1}: ${key}`);
+  const shares = keys.keys.map((key, at) => `${keyTitle(keys)} ${at + 1}: ${key}`);
+  const purpose = keys.recovery
+    ? recoveryText(keys, keys.recovery.strict)
+    : `${neededText(keys)} to unseal the cluster.`;
   return [
     `Cluster: ${cluster}`,
     '',
@@ -48,12 +63,12 @@ export function keysText(keys: InitialKeys, cluster: string): string {
     ...(keys.encrypted
       ? [
           'Each key is encrypted for its holder, who decrypts it before use:',
-          'echo "<unseal key>" | base64 --decode | gpg --decrypt --quiet',
+          `echo "<${keyTitle(keys).toLowerCase()}>" | base64 --decode | gpg --decrypt --quiet`,
           '',
         ]
       : []),
     ...(keys.rootTokenEncrypted ? ['The root token is encrypted in the same way.', ''] : []),
-    `${neededText(keys)} to unseal the cluster.${keys.keys.length === 1 ? '' : ' Give each to a different person.'}`,
+    `${purpose}${keys.keys.length === 1 ? '' : ' Give each to a different person.'}`,
     '',
   ].join('\n');
 }

@@ -92,7 +92,7 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
             label="The backup has different unseal keys"
             checked={force}
             onChange={setForce}
-            help="Use this on a new server. The cluster seals itself after the restore, and must be unsealed with the keys of the backup."
+            help="Use this on a new server. The cluster seals itself after the restore, and opens with the key service or the keys of the backup."
           />
         </Form>
       </Card>

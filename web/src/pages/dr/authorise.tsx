@@ -6,6 +6,8 @@ import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-ge
 import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { decodeToken, newOtp } from '../../api/operation-token.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { keyName } from '../../cluster/words.ts';
 import { Button } from '../../components/button.tsx';
 import { CommandBox, CopyButton } from '../../components/copy.tsx';
 import { TokenField } from '../../components/field.tsx';
@@ -106,6 +108,7 @@ function KeyHolders() {
 
 function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
   const { started, nonce, progress, required } = attempt;
+  const { seal } = useCluster();
   const ask = async (): Promise<void> => {
     if (started) await call(sysGenerateOperationTokenAttempt, 'delete', { nonce }, { token: null });
     const otp = newOtp(attempt.otpLength, (bytes) => crypto.getRandomValues(bytes));
@@ -127,8 +130,8 @@ function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: ()
         </Notice>
       ) : (
         <p>
-          This requires {countedText(required, 'unseal key')}. You get a link, and each holder enters a key in
-          their own browser.
+          This requires {countedText(required, keyName(seal))}. You get a link, and each holder enters a key
+          in their own browser.
         </p>
       )}
     </Form>

@@ -1,5 +1,5 @@
 import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
-import type { CheckState } from '@holdfast/api/failover';
+import type { Check, CheckState } from '@holdfast/api/failover';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { dataOf } from '../../api/use-answer.ts';
@@ -7,7 +7,7 @@ import { Button } from '../../components/button.tsx';
 import { ErrorNotice, Notice } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { fieldLabel } from '../../forms/labels.ts';
-import { CHECK_STATE, Findings } from './findings.tsx';
+import { CHECK_STATE, CheckList, Findings } from './findings.tsx';
 
 export type Diagnosis = {
   readonly verdict: CheckState;
@@ -20,9 +20,15 @@ export type Diagnosis = {
     readonly reason: string;
     readonly remedy: string;
   }[];
+  /** Of the clusters that have an auto seal. */
+  readonly seals?: readonly Check[];
 };
 
-export function DiagnosisView({ diagnosis: { verdict, summary, hops } }: { readonly diagnosis: Diagnosis }) {
+export function DiagnosisView({
+  diagnosis: { verdict, summary, hops, seals },
+}: {
+  readonly diagnosis: Diagnosis;
+}) {
   return (
     <>
       <Notice tone={CHECK_STATE[verdict].tone} live title={summary} />
@@ -45,6 +51,12 @@ export function DiagnosisView({ diagnosis: { verdict, summary, hops } }: { reado
           />
         </div>
       ))}
+      {seals !== undefined && (
+        <div className="stack tight">
+          <h3>Seals</h3>
+          <CheckList checks={seals} />
+        </div>
+      )}
     </>
   );
 }

@@ -1,5 +1,6 @@
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
 import { useRead } from '../../api/use-read.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
 import { TokenField } from '../../components/field.tsx';
 import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
@@ -16,16 +17,17 @@ export function useAttempt() {
 export function KeyForm({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
   const { key, setKey, field, busy, error, taken, submit } = useShare(attempt, again, true);
   const { progress, required, failedRounds } = attempt;
+  const hasAutoSeal = useCluster().seal?.auto !== undefined;
   return (
     <form className="stack" noValidate onSubmit={(event) => void submit(event)}>
       <Progress label="Key shares" done={progress} total={required} text={`${progress} of ${required}`} />
       <FailedRounds failedRounds={failedRounds} missing={required - progress} />
       <TokenField
         ref={field}
-        label="Unseal key"
+        label={hasAutoSeal ? 'Recovery key' : 'Unseal key'}
         value={key}
         onChange={setKey}
-        help="All clusters of the set have the same unseal keys."
+        help="All clusters of the set have the same key shares, whether they are unseal keys or recovery keys there."
       />
       <KeyRefusal error={error} />
       <div className="form-actions">

@@ -2,6 +2,7 @@
 import { useSearchParams } from 'wouter';
 import { contactOf } from '../../cluster/contact.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
+import { keyName } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { WhichCluster } from '../replication/role-button.tsx';
@@ -31,7 +32,7 @@ function Request() {
   // A chat or a mail may add a full stop or a bracket to the link.
   const nonce = search.get('nonce')?.toLowerCase().slice(0, 36);
   const { attempt, error, again } = useAttempt();
-  const { dr } = useCluster();
+  const { dr, seal } = useCluster();
   const here = useThisCluster();
   const now = useNow();
   if (attempt === undefined)
@@ -51,7 +52,7 @@ function Request() {
     );
   }
   return (
-    <Card title="Enter your unseal key">
+    <Card title={`Enter your ${keyName(seal)}`}>
       <WhichCluster here={here} />
       {dr?.mode === 'secondary' && <p>{contactTitle(dr, contactOf(dr, now), here.label)}</p>}
       <KeyForm attempt={attempt} again={again} />

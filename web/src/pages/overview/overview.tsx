@@ -1,4 +1,5 @@
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
+import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
 import { reaches } from '../../api/reach.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -21,6 +22,9 @@ const SafetyCard = fetched(() =>
 const TopologyCard = fetched(() =>
   import('../dr/topology.tsx').then((module) => ({ default: module.TopologyCard })),
 );
+const SealNotice = fetched(() =>
+  import('../seal/notice.tsx').then((module) => ({ default: module.SealNotice })),
+);
 const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
@@ -40,6 +44,7 @@ export default function Overview() {
   return (
     <>
       <PageHeader title={since === undefined ? 'Overview' : (outage ?? '')}>{seal.clusterName}</PageHeader>
+      {seal.auto !== undefined && <SealNotice />}
       {dr !== undefined && <Gaps dr={dr} />}
       {dr?.mode === 'primary' && <SafetyCard />}
       <div className="grid even">
@@ -75,7 +80,12 @@ export default function Overview() {
                 help: 'The Vault version whose API this server implements.',
               },
               { term: 'Storage', value: seal.storage },
-              { term: 'Key shares', value: `${seal.threshold} of ${seal.shares} needed to unseal it` },
+              ...(seal.auto === undefined
+                ? [{ term: 'Key shares', value: `${seal.threshold} of ${seal.shares} needed to unseal it` }]
+                : [
+                    { term: 'Seal', value: <Link href="/seal">{seal.auto.type}</Link> },
+                    { term: 'Recovery keys', value: `${seal.threshold} of ${seal.shares} make a quorum` },
+                  ]),
             ]}
           />
         </Card>

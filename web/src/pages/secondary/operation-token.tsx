@@ -261,8 +261,8 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
           onChange={setKey}
           help={
             screen === 'fenced'
-              ? 'An unseal key of this cluster.'
-              : 'An unseal key of the primary. Both clusters have the same keys.'
+              ? 'An unseal key or recovery key of this cluster.'
+              : 'An unseal key or recovery key of the primary. Both clusters have the same keys.'
           }
         />
         <KeyRefusal error={error} />

@@ -3,9 +3,11 @@ import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { pgpKeyFromText } from '@holdfast/api/pgp-key';
 import { messageOf } from '@holdfast/api/values';
 import { call } from '../../api/call.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { keysPower } from '../../cluster/words.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
-import { Card, PageHeader } from '../../components/page.tsx';
+import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { initialisingStore, initialKeysStore } from '../../session/initial-keys.ts';
@@ -22,15 +24,19 @@ function readKey(label: string, text: string): string {
 }
 
 export default function Init() {
+  const auto = useCluster().seal?.auto;
   const typed = useTyped('keys', {
     shares: '5',
     threshold: '3',
+    strict: false,
     encrypt: false,
     pgpKeys: [] as readonly string[],
     encryptRoot: false,
     rootKey: '',
   });
   const { shares, threshold, encrypt, pgpKeys, encryptRoot, rootKey } = typed.value;
+  // The server's configuration may demand the strict mode.
+  const strict = typed.value.strict || auto?.strict === true;
   const errors = checkShares(shares, threshold);
   const wrong = errors.shares !== undefined || errors.threshold !== undefined;
   const count = errors.shares === undefined ? Number(shares) : 0;
@@ -45,21 +51,30 @@ export default function Init() {
   };
   const make = async (): Promise<void> => {
     const keys = Array.from({ length: count }, (_, at) => pgpKeys[at] ?? '');
+    const holders = encrypt ? keys.map((key, at) => readKey(`PGP key ${at + 1}`, key)) : undefined;
+    const [n, t] = [Number(shares), Number(threshold)];
     const { data } = await call(
       sysInit,
       'update',
       {
-        secret_shares: Number(shares),
-        secret_threshold: Number(threshold),
-        ...(encrypt && { pgp_keys: keys.map((key, at) => readKey(`PGP key ${at + 1}`, key)) }),
+        ...(auto === undefined
+          ? { secret_shares: n, secret_threshold: t, pgp_keys: holders }
+          : {
+              recovery_shares: n,
+              recovery_threshold: t,
+              recovery_pgp_keys: holders,
+              recovery_strict: strict,
+            }),
         ...(encryptRoot && { root_token_pgp_key: readKey('PGP key for the root token', rootKey) }),
       },
       { token: null },
     );
+    const made = data[auto === undefined ? 'keys_base64' : 'recovery_keys_base64'];
     initialKeysStore.set({
-      keys: Array.isArray(data['keys_base64']) ? data['keys_base64'].map(String) : [],
+      keys: Array.isArray(made) ? made.map(String) : [],
       rootToken: String(data['root_token']),
-      threshold: Number(threshold),
+      threshold: t,
+      ...(auto && { recovery: { strict } }),
       encrypted: encrypt,
       rootTokenEncrypted: encryptRoot,
     });
@@ -68,8 +83,10 @@ export default function Init() {
   return (
     <div className="narrow">
       <PageHeader title="Initialize this cluster">
-        A new cluster has no keys. Initialization generates the root key that protects all stored data, and
-        splits it into key shares. A threshold of shares unseals the cluster.
+        A new cluster has no keys. Initialization generates the root key that protects all stored data, and{' '}
+        {auto === undefined
+          ? 'splits it into key shares. A threshold of shares unseals the cluster.'
+          : `wraps it with the ${auto.type} seal, so the cluster unseals itself. Key holders get recovery keys.`}
       </PageHeader>
       <JoinOffer />
       <Card title="Keys of this cluster">
@@ -80,19 +97,32 @@ export default function Init() {
           failed="The cluster was not initialized"
         >
           <TextField
-            label="Key shares"
+            label={auto ? 'Recovery key shares' : 'Key shares'}
             inputMode="numeric"
             {...member(typed, 'shares')}
             error={errors.shares}
             help="Number of shares to generate. Give each to a different person."
           />
           <TextField
-            label="Key threshold"
+            label={auto ? 'Recovery key threshold' : 'Key threshold'}
             inputMode="numeric"
             {...member(typed, 'threshold')}
             error={errors.threshold}
-            help="Number of shares required to unseal."
+            help={`Number of shares required ${auto ? 'for a quorum' : 'to unseal'}.`}
           />
+          {auto?.strict === false && (
+            <CheckboxField
+              label="Strict recovery keys"
+              checked={strict}
+              onChange={member(typed, 'strict').onChange}
+              help="As in Vault, only the key service can then decrypt the data. This cannot be turned on later."
+            />
+          )}
+          {auto !== undefined && (
+            <Notice tone={strict ? 'warning' : 'info'} live title="What the recovery keys can do">
+              <p>{keysPower(strict)}</p>
+            </Notice>
+          )}
           <CheckboxField
             label="Encrypt the shares with PGP"
             checked={encrypt}

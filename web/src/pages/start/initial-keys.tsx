@@ -11,7 +11,9 @@ import {
   initialKeysStore,
   keysFileName,
   keysText,
+  keyTitle,
   neededText,
+  recoveryText,
 } from '../../session/initial-keys.ts';
 import { clearSecrets } from '../../session/secrets.ts';
 
@@ -30,23 +32,27 @@ export function InitialKeysPage({ keys }: { readonly keys: InitialKeys }) {
   return (
     <div className="narrow wide">
       <PageHeader title="Save these keys now">
-        This is the only time they are shown. {neededText(keys)} each time this cluster starts; anybody with{' '}
-        {keys.keys.length === 1 ? 'it' : 'that many'} can open it.
+        This is the only time they are shown.{' '}
+        {keys.recovery
+          ? recoveryText(keys, keys.recovery.strict)
+          : `${neededText(keys)} each time this cluster starts; anybody with ${keys.keys.length === 1 ? 'it' : 'that many'} can open it.`}
       </PageHeader>
       {keys.encrypted && (
         <Notice tone="info" title="Each key is encrypted for its holder.">
           <p>
             The holder decrypts it before use, where the private PGP key is:{' '}
-            <code>echo "&lt;unseal key&gt;" | base64 --decode | gpg --decrypt --quiet</code>
+            <code>
+              echo "&lt;{keyTitle(keys).toLowerCase()}&gt;" | base64 --decode | gpg --decrypt --quiet
+            </code>
           </p>
         </Notice>
       )}
-      <Card title="Unseal keys">
+      <Card title={keys.recovery ? 'Recovery keys' : 'Unseal keys'}>
         <div className="stack">
           {keys.keys.map((key, at) => (
             <SecretValue
               key={key}
-              label={`Unseal Key ${at + 1}`}
+              label={`${keyTitle(keys)} ${at + 1}`}
               value={key}
               copied={`Key ${at + 1} copied!`}
             />
@@ -79,7 +85,7 @@ export function InitialKeysPage({ keys }: { readonly keys: InitialKeys }) {
               why={saved ? undefined : 'Tick the box first. The keys are not shown again.'}
               onClick={leave}
             >
-              Continue to unseal
+              {keys.recovery ? 'Continue to log in' : 'Continue to unseal'}
             </Button>
           </div>
         </div>

@@ -5,11 +5,50 @@ import { call } from '../../api/call.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { clusterStore, refresh } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
-import { TokenField } from '../../components/field.tsx';
+import { CheckboxField, TokenField } from '../../components/field.tsx';
 import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
 import { Card, Notice, PageHeader, Progress } from '../../components/page.tsx';
+import { type SealedWords, sealedWords } from './sealed-words.ts';
+
+/** How the keys are used: `migrate` approves a pending migration, and `recover` does without the key service. */
+type Purpose = { readonly migrate?: true; readonly recover?: true };
 
 export default function Unseal() {
+  const auto = useCluster().seal?.auto;
+  const [recovers, setRecovers] = useState(false);
+  const words = sealedWords(auto);
+  const migrates = auto?.state === 'migration';
+  const mayRecover = auto !== undefined && !auto.strict && !migrates;
+  const recover = mayRecover && recovers;
+  return (
+    <div className="narrow">
+      <PageHeader title={words.title}>{words.lead}</PageHeader>
+      {words.waits && (
+        <Notice tone="warning" title="Why this node is sealed">
+          <p>{auto?.reason}</p>
+        </Notice>
+      )}
+      {mayRecover && (
+        <Card title="If the key service is lost">
+          <CheckboxField
+            label="Unseal with the recovery keys, without the key service"
+            checked={recovers}
+            onChange={setRecovers}
+            help="A quorum of recovery keys decrypts the root key. Each restart needs them again until a working seal is configured."
+          />
+        </Card>
+      )}
+      {(!words.waits || recover) && (
+        <KeyEntry
+          words={words}
+          purpose={{ ...(migrates && { migrate: true }), ...(recover && { recover }) }}
+        />
+      )}
+    </div>
+  );
+}
+
+function KeyEntry({ words, purpose }: { readonly words: SealedWords; readonly purpose: Purpose }) {
   const { seal } = useCluster();
   const [key, setKey] = useState('');
   const [busy, setBusy] = useState(false);
@@ -25,7 +64,12 @@ export default function Unseal() {
     const clear = (): void => setKey((now) => (now === body.key ? '' : now));
     const before = clusterStore.get().seal?.progress ?? 0;
     try {
-      const { data } = await call(sysUnseal, 'update', { ...body, reject_wrong_key: true }, { token: null });
+      const { data } = await call(
+        sysUnseal,
+        'update',
+        { ...body, ...purpose, reject_wrong_key: true },
+        { token: null },
+      );
       // The server counts a key once, and says no more than that.
       setRepeated(
         body.key !== undefined && data['sealed'] === true && data['progress'] === before && before > 0,
@@ -45,44 +89,38 @@ export default function Unseal() {
   };
 
   return (
-    <div className="narrow">
-      <PageHeader title="Unseal">
-        This cluster is sealed and cannot decrypt its data. Key holders enter their unseal keys here or in
-        their own browsers.
-      </PageHeader>
-      <Card title="Enter a key">
-        <form className="stack" noValidate onSubmit={submit}>
-          {seal !== undefined && (
-            <Progress
-              label="Unseal progress"
-              done={seal.progress}
-              total={seal.threshold}
-              text={`${seal.progress} / ${seal.threshold} keys provided`}
-            />
-          )}
-          {seal !== undefined && (
-            <FailedRounds failedRounds={seal.failedRounds} missing={seal.threshold - seal.progress} />
-          )}
-          <TokenField
-            ref={field}
-            label="Unseal key"
-            value={key}
-            onChange={setKey}
-            autoFocus
-            help="One of the keys shown at initialization. A PGP-encrypted key must first be decrypted by its holder."
+    <Card title="Enter a key">
+      <form className="stack" noValidate onSubmit={submit}>
+        {seal !== undefined && (
+          <Progress
+            label="Unseal progress"
+            done={seal.progress}
+            total={seal.threshold}
+            text={`${seal.progress} / ${seal.threshold} keys provided`}
           />
-          <KeyRefusal error={error} />
-          {repeated && <Notice tone="info" live title="That key was already provided: it counts once." />}
-          <div className="form-actions">
-            <Button type="submit" kind="primary" busy={busy} why={key === '' ? 'Enter a key.' : undefined}>
-              Unseal
-            </Button>
-            {(seal?.progress ?? 0) > 0 && (
-              <Button onClick={() => busy || void send({ reset: true })}>Start again</Button>
-            )}
-          </div>
-        </form>
-      </Card>
-    </div>
+        )}
+        {seal !== undefined && (
+          <FailedRounds failedRounds={seal.failedRounds} missing={seal.threshold - seal.progress} />
+        )}
+        <TokenField
+          ref={field}
+          label={words.keyLabel}
+          value={key}
+          onChange={setKey}
+          autoFocus
+          help={words.keyHelp}
+        />
+        <KeyRefusal error={error} />
+        {repeated && <Notice tone="info" live title="That key was already provided: it counts once." />}
+        <div className="form-actions">
+          <Button type="submit" kind="primary" busy={busy} why={key === '' ? 'Enter a key.' : undefined}>
+            {purpose.migrate ? 'Migrate' : 'Unseal'}
+          </Button>
+          {(seal?.progress ?? 0) > 0 && (
+            <Button onClick={() => busy || void send({ reset: true })}>Start again</Button>
+          )}
+        </div>
+      </form>
+    </Card>
   );
 }

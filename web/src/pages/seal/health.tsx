@@ -1,0 +1,56 @@
+/** Each configured seal at its last check. */
+import { sysSealBackendStatus } from '@holdfast/api/endpoints/sys-seal';
+import { sysSealwrapRewrap } from '@holdfast/api/endpoints/sys-sealwrap';
+import { call, type Json } from '../../api/call.ts';
+import { useRead } from '../../api/use-read.ts';
+import { list, object, text } from '../../cluster/members.ts';
+import type { Words } from '../../cluster/words.ts';
+import { Form } from '../../components/form.tsx';
+import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
+import { type Finding, Findings } from '../dr/findings.tsx';
+
+const HEALTHY: Words = { text: 'Healthy', tone: 'success' };
+
+export function SealHealth() {
+  const { answer, error, again } = useRead(sysSealBackendStatus, {}, { everyMs: 5_000 });
+  const rewrap = () => call(sysSealwrapRewrap, 'update').then(again);
+  return (
+    <Card title="Key services">
+      <ErrorNotice error={error} title="The health of the seals is unknown" />
+      {error === undefined && answer === undefined && <Loading what="Loading the seals" />}
+      {error === undefined && answer !== undefined && (
+        <Form submit="Rewrap the root key" act={rewrap} failed="The root key was not rewrapped">
+          {answer.data['error'] !== undefined && (
+            <Notice tone="danger" title="The seal is misconfigured">
+              <p>{text(answer.data['error'])}</p>
+            </Notice>
+          )}
+          <Findings
+            findings={list(answer.data['backends']).map((backend) => findingOf(object(backend) ?? {}))}
+          />
+          <p>
+            {answer.data['fully_wrapped'] === true
+              ? 'The root key is wrapped under the current key of every enabled seal.'
+              : 'The root key is not yet wrapped under the current key of every enabled seal. Keep the previous keys.'}
+          </p>
+        </Form>
+      )}
+    </Card>
+  );
+}
+
+function findingOf(backend: Json): Finding {
+  const title = text(backend['name']);
+  if (backend['disabled'] === true)
+    return { title, state: { text: 'Disabled', tone: 'neutral' }, reason: 'It is kept for a migration.' };
+  if (backend['healthy'] === true) return { title, state: HEALTHY, reason: 'It passed its last check.' };
+  const reason = text(backend['error']);
+  return reason === ''
+    ? { title, state: { text: 'Unknown', tone: 'neutral' }, reason: 'It has not been checked yet.' }
+    : {
+        title,
+        state: { text: 'Failing', tone: 'danger' },
+        reason,
+        remedy: 'Repair it before the next restart.',
+      };
+}
