@@ -61,13 +61,14 @@ export class RootKeyOpener {
 
   status(entries: SealEntries | undefined, sealed = true): SealStatus {
     const auto = autoSealStatus(entries, this.plan(entries), this.#memory, sealed);
+    const willBeStrict = entries === undefined && this.settings().strictRecovery === true;
     return {
       initialized: entries !== undefined,
       sealed,
       shares: entries?.config.shares ?? 0,
       threshold: entries?.config.threshold ?? 0,
       ...this.#attempt.status(),
-      ...(auto && { auto }),
+      ...(auto && { auto: { ...auto, strict: auto.strict || willBeStrict } }),
       ...(this.#memory.migratedAt !== undefined && { migratedAt: this.#memory.migratedAt }),
     };
   }

@@ -44,7 +44,7 @@ export function sealStatusFields(
     recovery_seal: type !== 'shamir',
     ...(type !== 'shamir' && initialized && { recovery_seal_type: 'shamir' }),
     storage_type: config.storageType,
-    ...(auto && initialized && { recovery_strict: auto.strict }),
+    ...(auto && (initialized || auto.strict) && { recovery_strict: auto.strict }),
     ...autoSealFields(status),
   };
 }
