@@ -175,6 +175,8 @@ export type Health = {
 };
 
 export function parseSeal(json: Json): Seal {
+  // Without a seal stanza only the last two tell that the data has an auto seal.
+  const isAuto = ['recovery_seal', 'seal_state', 'unsealed_with_recovery_keys'].some((name) => json[name]);
   return {
     initialized: json['initialized'] === true,
     sealed: json['sealed'] === true,
@@ -186,9 +188,7 @@ export function parseSeal(json: Json): Seal {
     clusterId: text(json['cluster_id']),
     version: text(json['version']),
     storage: text(json['storage_type']),
-    ...((json['recovery_seal'] === true || json['seal_state'] !== undefined) && {
-      auto: parseAutoSeal(json),
-    }),
+    ...(isAuto && { auto: parseAutoSeal(json) }),
   };
 }
 

@@ -119,7 +119,9 @@ function Order({ plan, fields, onDone }: Done & { readonly plan: BackupRestored;
     saidStore.set(
       restored.sealed
         ? [`This cluster was restored to ${moment}. Unseal it with the keys of the backup.`]
-        : answer.warnings,
+        : restored.replaced
+          ? [`This cluster was restored to ${moment}. Log in with a token of the backup.`]
+          : answer.warnings,
     );
     onDone(restored);
   };

@@ -1,6 +1,7 @@
 /** Each configured seal at its last check. */
 import { sysSealBackendStatus } from '@holdfast/api/endpoints/sys-seal';
 import { sysSealwrapRewrap } from '@holdfast/api/endpoints/sys-sealwrap';
+import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import { list, object, text } from '../../cluster/members.ts';
@@ -13,7 +14,12 @@ const HEALTHY: Words = { text: 'Healthy', tone: 'success' };
 
 export function SealHealth() {
   const { answer, error, again } = useRead(sysSealBackendStatus, {}, { everyMs: 5_000 });
-  const rewrap = () => call(sysSealwrapRewrap, 'update').then(again);
+  const [isRewrapped, setRewrapped] = useState(false);
+  const rewrap = async (): Promise<void> => {
+    setRewrapped(false);
+    await call(sysSealwrapRewrap, 'update').finally(again);
+    setRewrapped(true);
+  };
   return (
     <Card title="Key services">
       <ErrorNotice error={error} title="The health of the seals is unknown" />
@@ -33,6 +39,7 @@ export function SealHealth() {
               ? 'The root key is wrapped under the current key of every enabled seal.'
               : 'The root key is not yet wrapped under the current key of every enabled seal. Keep the previous keys.'}
           </p>
+          {isRewrapped && <Notice tone="success" live title="The root key was rewrapped." />}
         </Form>
       )}
     </Card>

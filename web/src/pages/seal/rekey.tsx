@@ -15,7 +15,7 @@ import { TextField, TokenField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice, Progress, Warnings } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
-import { useUnloadWarning } from '../../leaving/use-guard.ts';
+import { useGuard } from '../../leaving/use-guard.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { checkShares } from '../start/shares.ts';
 
@@ -30,13 +30,16 @@ const OF_RECOVERY_KEYS = {
   verify: endpoints.sysRekeyRecoveryKeyVerify,
 };
 const EVERY_MS = 2_000;
+const KEYS_LOST = { title: 'Leave without the new keys?', text: 'They are shown only on this page.' };
 
 type Outcome = {
   readonly keys: readonly string[];
   readonly isActive: boolean;
+  /** A rekey that was started elsewhere may activate its keys without that. */
+  readonly isVerified: boolean;
   readonly warnings: readonly string[];
 };
-const NO_OUTCOME: Outcome = { keys: [], isActive: false, warnings: [] };
+const NO_OUTCOME: Outcome = { keys: [], isActive: false, isVerified: false, warnings: [] };
 
 export function Rekey({ seal }: { readonly seal: Seal }) {
   const paths = seal.auto === undefined ? OF_UNSEAL_KEYS : OF_RECOVERY_KEYS;
@@ -47,7 +50,7 @@ export function Rekey({ seal }: { readonly seal: Seal }) {
   const verifies = text(status?.['verification_nonce']) !== '';
   const verification = useRead(paths.verify, {}, { everyMs: EVERY_MS, when: verifies });
   const cancelling = useSending();
-  useUnloadWarning(outcome.keys.length > 0 && !outcome.isActive);
+  useGuard(outcome.keys.length > 0 && !outcome.isVerified ? KEYS_LOST : undefined);
 
   const submitTo = (path: 'update' | 'verify', nonce: unknown) => async (key: string) => {
     const answer = await call(paths[path], 'update', { key, nonce }).finally(() => {
@@ -105,6 +108,7 @@ function outcomeOf({ data, warnings }: Answer, before: Outcome): Outcome {
   const keys = list(data['keys_base64']).map(String);
   return {
     keys: keys.length > 0 ? keys : before.keys,
+    isVerified: keys.length === 0,
     isActive: data['verification_required'] !== true,
     warnings,
   };

@@ -15,7 +15,7 @@ export default function SealPage() {
       <PageHeader title="Seal">
         {auto === undefined
           ? `This cluster has a Shamir seal: each start needs ${needed} unseal keys.`
-          : `This cluster unseals itself with its ${auto.type} seal. A quorum is ${needed} recovery keys. ${keysPower(auto.strict)}`}
+          : `${auto.recovered ? 'This node was unsealed with recovery keys' : `This cluster unseals itself with its ${auto.type} seal`}. The threshold is ${needed} recovery keys. ${keysPower(auto.strict)}`}
       </PageHeader>
       {auto !== undefined && <SealHealth />}
       <Rekey seal={seal} />

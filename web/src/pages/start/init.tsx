@@ -74,7 +74,7 @@ export default function Init() {
       keys: Array.isArray(made) ? made.map(String) : [],
       rootToken: String(data['root_token']),
       threshold: t,
-      ...(auto && { recovery: { strict } }),
+      ...(auto && { recovery: { strict: data['recovery_strict'] === true } }),
       encrypted: encrypt,
       rootTokenEncrypted: encryptRoot,
     });
