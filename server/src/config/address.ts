@@ -48,6 +48,12 @@ export function distinctSockets(addresses: readonly HostPort[]): readonly HostPo
   );
 }
 
+/** Whether `text` is the `host:port` of one interface, and not a URL or every interface. */
+export function isOneInterface(text: string): boolean {
+  const address = parseHostPort(text, 0);
+  return address !== undefined && address.host !== '::' && address.host !== '0.0.0.0';
+}
+
 /** Whether only this machine can reach `host`. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);

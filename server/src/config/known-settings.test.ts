@@ -442,6 +442,17 @@ test('the harmless settings of Vault Enterprise give one note in all, which hold
   );
 });
 
+test('settings that public configurations often misplace are warned about, as in Vault', () => {
+  const config = read(`cluster_address = "https://vault-1:8201"
+    storage "raft" { path = "d", setNodeId = true, autopilot { min_quorum = 3 } }
+    listener "tcp" { tls_disable = true, cluster_addr = "0.0.0.0:8201" }
+    telemetry { prometheus = true, unauthenticated_metrics_access = true }`);
+  assert.equal(config.warnings.filter((warning) => / has no effect: /.test(warning)).length, 6);
+  assert.equal(config.unobeyed, undefined);
+  // Meant to keep the cluster port off the other interfaces.
+  assert.equal(withLine('cluster_address = "10.0.0.1:8201"').unobeyed?.length, 1);
+});
+
 test('storage that is refused names the way to raft and to the import', () => {
   const way = /is not supported: .*use storage "raft", and copy the data .* "holdfast operator import"/;
   for (const type of ['consul', 'dynamodb', 'gcs']) {

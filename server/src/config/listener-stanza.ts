@@ -5,7 +5,14 @@ import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
 import { REQUEST_BODY_BYTES_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { accountId } from './accounts.ts';
-import { API_PORT, hostPortText, isLoopback, parseAddressSet, parseHostPort } from './address.ts';
+import {
+  API_PORT,
+  hostPortText,
+  isLoopback,
+  isOneInterface,
+  parseAddressSet,
+  parseHostPort,
+} from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Findings, Place, Placed } from './place.ts';
@@ -337,6 +344,8 @@ function rejectOthers(reader: BlockReader): void {
     reader.refused('chroot_namespace', 'there are no namespaces below root');
   }
   reader.ignored('disable_request_limiter', 'limits of connections and requests are always on');
+  const misplaced = 'it belongs at the top of the file; a listener has "cluster_address"';
+  reader.unobeyed('cluster_addr', reader.string('cluster_addr'), isOneInterface, misplaced);
   reader.ignored('purpose', 'every listener serves the whole API');
   reader.ignored('agent_api', 'it is for agents, not for servers');
   reader.ignored('proxy_api', 'it is for proxies, not for servers');

@@ -33,6 +33,8 @@ const MULTIPLIER_MAX = 10;
 const SELF_TUNING = 'the storage engine tunes itself';
 
 const IGNORED: Readonly<Record<string, string>> = {
+  autopilot: 'use "operator raft autopilot set-config", as in Vault',
+  setNodeId: 'it is a value of the Helm chart',
   trailing_logs: SELF_TUNING,
   snapshot_threshold: SELF_TUNING,
   snapshot_interval: SELF_TUNING,

@@ -7,6 +7,7 @@ import type { HclObject } from '@holdfast/core/base/hcl/ast';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import type { WriteLeaseSettings } from '@holdfast/core/replication/dr/safety/settings';
 import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
+import { isOneInterface } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
@@ -161,6 +162,8 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
   };
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
   for (const name of NEEDLESS) reader.needless(name);
+  const misplaced = 'it belongs in a listener; other nodes are told "cluster_addr"';
+  reader.unobeyed('cluster_address', reader.string('cluster_address'), isOneInterface, misplaced);
   const apiAudit = 'unsafe_allow_api_audit_creation';
   reader.unobeyed(
     apiAudit,

@@ -58,6 +58,8 @@ const IGNORED: Readonly<Record<string, string>> = {
   stackdriver_location: NOT_SENT,
   stackdriver_namespace: NOT_SENT,
   stackdriver_debug_logs: NOT_SENT,
+  prometheus: 'the Prometheus format is on unless "prometheus_retention_time" is 0',
+  unauthenticated_metrics_access: 'it belongs in the "telemetry" block of a listener',
   usage_gauge_period: ALWAYS,
   maximum_gauge_cardinality: 'the number of series has a fixed limit',
   lease_metrics_epsilon: ALWAYS,
