@@ -103,18 +103,16 @@ export function withNode(registry: Registry, pin: string, change: Partial<NodeRe
 }
 
 export function withoutNodes(registry: Registry, gone: readonly NodeRecord[]): Registry {
-  return {
+  return withEtcdMinor({
     ...registry,
     nodes: registry.nodes.filter((node) => !gone.includes(node)),
     removed: [...registry.removed, ...gone.map(({ pin }) => pin)].slice(-REMOVED_MAX),
-  };
+  });
 }
 
 /** A silent node with the same ID is replaced: it lost its directory, or never got the answer to its join. */
 export function admitted(registry: Registry, candidate: RaftCandidate, pin: string, live: Live): Registry {
   if (nodeWithPin(registry, pin) !== undefined) return registry;
-  const problem = versionProblem(candidate.id, candidate.etcdVersion, registry.etcdMinor);
-  if (problem !== undefined) throw badRequest(problem);
   for (const { id, address } of registry.nodes.filter((node) => live.has(node.pin))) {
     if (id === candidate.id) {
       throw badRequest(
@@ -131,6 +129,8 @@ export function admitted(registry: Registry, candidate: RaftCandidate, pin: stri
     registry,
     registry.nodes.filter(({ id }) => id === candidate.id),
   );
+  const problem = versionProblem(candidate.id, candidate.etcdVersion, rest.etcdMinor);
+  if (problem !== undefined) throw badRequest(problem);
   return {
     ...rest,
     nodes: [...rest.nodes, { ...candidate, pin, wantsVote: false, leaving: false, serial: 1 }],
@@ -154,9 +154,7 @@ export function withLeaving(registry: Registry, id: string, live: Live): Registr
 /** What a node says about itself after a start. Whether it is a non-voter is the operator's decision by then. */
 export function described(registry: Registry, pin: string, self: RaftCandidate): Registry {
   const { address, version, upgradeVersion, zone, etcdVersion } = self;
-  const changed = withNode(registry, pin, { address, version, upgradeVersion, zone, etcdVersion });
-  const oldest = Math.min(...changed.nodes.map((node) => minorOf(node.etcdVersion)));
-  return { ...changed, etcdMinor: Math.max(registry.etcdMinor, oldest) };
+  return withEtcdMinor(withNode(registry, pin, { address, version, upgradeVersion, zone, etcdVersion }));
 }
 
 /** Asks for a new member in place of `memberId`, whose data is lost. */
@@ -170,6 +168,11 @@ export function nodeWithId(registry: Registry, id: string): NodeRecord {
   const node = registry.nodes.find((one) => one.id === id);
   if (node === undefined) throw badRequest(`node "${id}" is not in the Raft configuration`);
   return node;
+}
+
+function withEtcdMinor(registry: Registry): Registry {
+  const oldest = Math.min(...registry.nodes.map((node) => minorOf(node.etcdVersion)));
+  return { ...registry, etcdMinor: Math.max(registry.etcdMinor, oldest) };
 }
 
 function assertQuorumWithout(registry: Registry, node: NodeRecord, live: Live, operation: string): void {

@@ -38,6 +38,8 @@ export class Tunnels {
   readonly #entrances = new Map<string, Server>();
   /** Addresses that are newer than the registry's, which cannot change without a quorum. */
   readonly #moved = new Map<string, string>();
+  /** Nodes that only the status exchange dials, so that etcd's retries do not pile up behind a slow name lookup. */
+  readonly #unreachable = new Set<string>();
 
   constructor(crypto: Crypto, roster: Roster, sockets: string) {
     this.#crypto = crypto;
@@ -80,7 +82,12 @@ export class Tunnels {
   /** A connection to the node with this pin. Rejects with Fault. */
   async open(pin: string, channel: Channel, address = this.addressOf(pin)): Promise<TLSSocket> {
     if (address === undefined) throw new Fault('the node is not in the Raft configuration');
-    const dialled = await this.dial(address, channel);
+    if (channel !== 'status' && this.#unreachable.has(pin)) throw new Fault(`${address} cannot be reached`);
+    const dialled = await this.dial(address, channel).catch((error: unknown) => {
+      if (channel === 'status') this.#unreachable.add(pin);
+      throw error;
+    });
+    this.#unreachable.delete(pin);
     if (dialled.pin === pin && this.#track(dialled.socket, pin)) return dialled.socket;
     dialled.socket.destroy();
     throw new Fault(`dial ${address}: another node answers there`);

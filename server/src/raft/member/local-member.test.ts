@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { noRoomAmong, roomOf } from './disk-room.ts';
+import { readLine, suggestsDamage } from './etcd-log.ts';
+import { dutyOf } from './local-member.ts';
+import { nodeWithId } from './registry.ts';
+import { votersOf } from './testing/registries.ts';
+
+const voter = nodeWithId(votersOf('a'), 'a');
+const learner = { ...voter, member: { id: 'a', serial: 1, voter: false } };
+
+test('a member that may have voted or acknowledged entries never starts without its data', () => {
+  for (const [node, data, files, duty] of [
+    [voter, { memberId: 'a', served: true }, 'usable', 'run'],
+    [voter, { memberId: 'a', served: true }, 'damaged', 'ask-for-member'],
+    [voter, { memberId: 'a', served: false }, 'absent', 'ask-for-member'],
+    [voter, { memberId: 'old', served: true }, 'usable', 'ask-for-member'],
+    [learner, { memberId: 'a', served: true }, 'absent', 'ask-for-member'],
+    [learner, { memberId: 'a', served: false }, 'absent', 'run'],
+    [learner, { memberId: 'old', served: true }, 'usable', 'start-empty'],
+    [learner, undefined, 'absent', 'start-empty'],
+    [{ ...voter, member: undefined }, undefined, 'absent', 'idle'],
+    [undefined, { memberId: 'a', served: true }, 'usable', 'idle'],
+  ] as const) {
+    assert.equal(dutyOf(node, data, files), duty);
+  }
+});
+
+test('a full disk is not taken for damage', () => {
+  const last = (error: string) =>
+    readLine(JSON.stringify({ level: 'fatal', msg: 'failed to read WAL', error }));
+  assert.ok(last('').fatal);
+  assert.ok(suggestsDamage(last('walpb: crc mismatch').message));
+  assert.ok(!suggestsDamage(last('no space left on device').message));
+});
+
+test("of etcd's warnings only those that need an operator are warnings, without the request", () => {
+  const line = (msg: string) => readLine(JSON.stringify({ level: 'warn', msg, request: 'key' }));
+  assert.deepEqual(line('slow fdatasync'), { level: 'warn', message: 'slow fdatasync', fatal: false });
+  assert.equal(line('lost TCP streaming connection with remote peer').level, 'debug');
+});
+
+test('writes are refused when the voters with disk space are not a quorum', () => {
+  const rooms = (...freeMb: readonly (number | undefined)[]) =>
+    freeMb.map((free, at) => ({
+      id: `n${at}`,
+      room: free === undefined ? undefined : roomOf(free * 1e6, 1e10),
+    }));
+  assert.equal(noRoomAmong(rooms(0, 500, 500), 'ordinary'), undefined);
+  assert.match(
+    noRoomAmong(rooms(0, 100, 500), 'ordinary') ?? '',
+    /no space left on device \(Raft node "n0", "n1"\)/,
+  );
+  assert.equal(noRoomAmong(rooms(0, 100, 500), 'urgent'), undefined);
+  assert.match(noRoomAmong(rooms(100, undefined, 500), 'ordinary') ?? '', /"n0"/);
+  assert.equal(noRoomAmong(rooms(500, undefined, undefined), 'ordinary'), undefined);
+});

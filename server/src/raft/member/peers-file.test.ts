@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { mostRecent, needsForce, parsePeers, withListedOnly, withOnlyMember } from './peers-file.ts';
+import { votersOf } from './testing/registries.ts';
+
+const five = votersOf('abcde');
+const listed = (ids: string) => [...ids].map((id) => ({ id, address: `${id}:8201`, nonVoter: false }));
+
+test('a file means the same however it was saved', () => {
+  for (const text of [
+    '[{"id":"a","address":"a:8201"}]',
+    '\ufeff[\r\n{"id": "a", "address": "https://a:8201", "non_voter": "false"}\r\n]\r\n',
+  ]) {
+    assert.deepEqual(parsePeers(text, five, 'a'), listed('a'));
+  }
+});
+
+test('each mistake in the file is named', () => {
+  const a = '{"id":"a","address":"a:1"}';
+  for (const [text, message] of [
+    [`[${a},]`, /not valid JSON/],
+    [a, /expected a list/],
+    ['["a:1"]', /needs an "id" and an "address"/],
+    ['[{"id":"a","address":"a"}]', /host and port/],
+    ['[{"id":"a","address":"a:1","nonvoter":true}]', /unknown field "nonvoter"/],
+    ['[{"id":"a","address":"a:1","non_voter":2}]', /true or false/],
+    ['[{"id":"a","address":"a:1","non_voter":true}]', /lists no voter/],
+    [`[${a},${a}]`, /"a" is listed twice/],
+    [`[${a},{"id":"b","address":"a:1"}]`, /a:1 is listed twice/],
+    [`[${a},{"id":"z","address":"z:1"}]`, /"z" is not a node of this cluster, whose nodes are a, b/],
+    ['[{"id":"b","address":"b:1"}]', /does not list this node/],
+    ['[]', /does not list this node/],
+  ] as const) {
+    assert.throws(() => parsePeers(text, five, 'a'), message);
+  }
+});
+
+test('only survivors without a quorum force a new membership', () => {
+  assert.deepEqual(
+    ['a', 'ab', 'abc'].map((ids) => needsForce(five, listed(ids))),
+    [true, true, false],
+  );
+});
+
+test('a later term beats a longer log, and all survivors choose the same node', () => {
+  const ends = [
+    ['a', { term: 2, index: 90 }],
+    ['c', { term: 3, index: 50 }],
+    ['b', { term: 3, index: 50 }],
+    ['d', { term: 3, index: 49 }],
+  ] as const;
+  assert.deepEqual([mostRecent(new Map(ends)), mostRecent(new Map(ends.toReversed()))], ['b', 'b']);
+});
+
+test('a forced recovery removes the unlisted nodes, and ends the need for force', () => {
+  const recover = (registry: typeof five) => withListedOnly(withOnlyMember(registry, 'b', 1), listed('ab'));
+  const after = recover(five);
+  assert.deepEqual(
+    after.nodes.map(({ id, serial, member }) => [id, serial, member?.voter]),
+    [
+      ['a', 2, undefined],
+      ['b', 1, true],
+    ],
+  );
+  assert.deepEqual(after.removed, ['c', 'd', 'e']);
+  assert.equal(needsForce(after, listed('ab')), false);
+  assert.deepEqual(recover(after), after);
+});

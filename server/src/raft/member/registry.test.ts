@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  admitted,
+  asRegistry,
+  described,
+  withLeaving,
+  withNode,
+  withoutNodes,
+  withVote,
+} from './registry.ts';
+import { candidate, votersOf } from './testing/registries.ts';
+
+const three = votersOf('abc');
+const all = new Set('abc');
+
+test('the ID and the address of a running node are refused', () => {
+  assert.throws(
+    () => admitted(three, candidate('c'), 'pin', all),
+    /node_id "c" is in use by the running node at c:8201/,
+  );
+  assert.throws(
+    () => admitted(three, { ...candidate('d'), address: 'b:8201' }, 'pin', all),
+    /in use by the running node "b"/,
+  );
+});
+
+test('a join whose write is repeated changes nothing more', () => {
+  const once = admitted(three, candidate('d'), 'pin', all);
+  assert.equal(admitted(once, candidate('d'), 'pin', all), once);
+});
+
+test('a removal or demotion that would cost the quorum is refused, and that of a dead voter is not', () => {
+  const live = new Set('ab');
+  assert.throws(() => withLeaving(three, 'b', live), /cannot remove node "b": only 1 of the other 2 voters/);
+  assert.throws(() => withVote(three, 'b', false, live), /cannot demote node "b"/);
+  assert.equal(withLeaving(three, 'c', live).nodes[2]?.leaving, true);
+  assert.equal(withVote(three, 'c', false, live).nodes[2]?.serial, 2);
+});
+
+test('removals under way count against the quorum', () => {
+  const two = withLeaving(withLeaving(three, 'c', all), 'b', all);
+  assert.throws(() => withLeaving(two, 'a', all), /it is the only voter/);
+});
+
+test('a restart does not undo a demotion by the operator', () => {
+  const demoted = withNode(three, 'c', { nonVoter: true });
+  assert.equal(described(demoted, 'c', candidate('c')).nodes[2]?.nonVoter, true);
+});
+
+test('the cluster moves to the next etcd when its last old node is upgraded or removed', () => {
+  const upgraded = (ids: string) =>
+    [...ids].reduce((registry, id) => described(registry, id, candidate(id, '3.5.26')), three);
+  const mixed = upgraded('ab');
+  assert.throws(
+    () => admitted(mixed, candidate('d', '3.6.1'), 'pin', all),
+    /has etcd 3.6.1, but the cluster runs etcd 3.4/,
+  );
+  for (const registry of [upgraded('abc'), withoutNodes(mixed, mixed.nodes.slice(2))]) {
+    assert.equal(admitted(registry, candidate('d', '3.6.1'), 'pin', all).nodes.at(-1)?.id, 'd');
+    assert.throws(() => admitted(registry, candidate('d'), 'pin', all), /cannot be downgraded/);
+  }
+});
+
+test('a registry of a newer format is refused', () => {
+  assert.throws(() => asRegistry({ ...three, format: 2 }), /newer version of Holdfast/);
+});
