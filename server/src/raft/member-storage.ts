@@ -16,7 +16,12 @@ export function withStorage(env: Env, member: RaftMember, lost: (reason: string)
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
   const engine = openEtcdEngine(client, { type: 'raft', log, lost, noRoom: (need) => member.noRoom(need) });
-  const maintenance = startMaintenance(client, { engine, env, quotaBytes: OWN_QUOTA_BYTES });
+  const maintenance = startMaintenance(client, {
+    engine,
+    env,
+    quotaBytes: OWN_QUOTA_BYTES,
+    hasDiskRoom: (nodeId, bytes) => member.hasDiskRoom(nodeId, bytes),
+  });
   return {
     cluster,
     removed,

@@ -169,7 +169,7 @@ export class Peers {
   }
 
   async #exchange(pin: string, link: Link): Promise<Report> {
-    link.connection ??= new FrameSocket(await this.#connect(pin), '', EMPTY, MESSAGE_BYTES_MAX);
+    link.connection ??= new FrameSocket(await this.#connect(pin), 'the node', EMPTY, MESSAGE_BYTES_MAX);
     const { connection } = link;
     const registry = link.edition && this.#newerThan(link.edition);
     const question = {

@@ -51,7 +51,10 @@ export async function removeSocketFolders(folder: string): Promise<void> {
 
 /** Cleaners of temporary folders delete what looks unused for days. */
 export async function touchSockets(sockets: string, now: Date): Promise<void> {
-  for (const name of ['.', ...(await readdir(sockets))]) await utimes(join(sockets, name), now, now);
+  // A socket may be closed meanwhile.
+  await Promise.allSettled(
+    ['.', ...(await readdir(sockets))].map((name) => utimes(join(sockets, name), now, now)),
+  );
 }
 
 export async function listenAt(path: string, accept: (socket: Socket) => void): Promise<Server> {
