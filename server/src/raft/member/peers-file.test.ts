@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mostRecent, needsForce, parsePeers, withListedOnly, withOnlyMember } from './peers-file.ts';
 import { votersOf } from './testing/registries.ts';
+import type { LogEnd } from './wal.ts';
 
 const five = votersOf('abcde');
 const listed = (ids: string) => [...ids].map((id) => ({ id, address: `${id}:8201`, nonVoter: false }));
@@ -43,12 +44,12 @@ test('only survivors without a quorum force a new membership', () => {
 });
 
 test('a later term beats a longer log, and all survivors choose the same node', () => {
-  const ends = [
+  const ends: [string, LogEnd][] = [
     ['a', { term: 2, index: 90 }],
     ['c', { term: 3, index: 50 }],
     ['b', { term: 3, index: 50 }],
     ['d', { term: 3, index: 49 }],
-  ] as const;
+  ];
   assert.deepEqual([mostRecent(new Map(ends)), mostRecent(new Map(ends.toReversed()))], ['b', 'b']);
 });
 

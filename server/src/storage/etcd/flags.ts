@@ -15,8 +15,9 @@ export function memberFlags(quotaBytes: number = OWN_QUOTA_BYTES): readonly stri
     `--max-request-bytes=${OWN_REQUEST_BYTES}`,
     `--max-txn-ops=${OWN_OPERATIONS_MAX}`,
     // A follower calls an election after one to two timeouts, which has to fit into the leader lease with a renewal.
-    '--heartbeat-interval=50',
-    '--election-timeout=400',
+    // Heartbeats pass through the event loops of both nodes, so a shorter timeout causes elections on a busy machine.
+    '--heartbeat-interval=100',
+    '--election-timeout=600',
     '--pre-vote=true',
     // etcd keeps this many entries in memory; 100,000 by default before 3.6.
     '--snapshot-count=5000',
