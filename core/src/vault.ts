@@ -86,7 +86,15 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
 
   const { raft } = deps;
   const autopilot: Autopilot | undefined =
-    raft && new Autopilot({ env, store: barrier, raft, ha, stepDown: () => node.stepDown() });
+    raft &&
+    new Autopilot({
+      env,
+      store: barrier,
+      raft,
+      ha,
+      intervals: config.autopilot,
+      stepDown: () => node.stepDown(),
+    });
 
   const replication = createReplication({
     env,

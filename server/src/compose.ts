@@ -139,6 +139,7 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
     get raftNodeId() {
       return raftNodeId();
     },
+    ...('raft' in start.storage && start.storage.raft && { autopilot: start.storage.raft }),
     haEnabled:
       !start.disableClustering &&
       (type === 'raft' ||

@@ -5,7 +5,7 @@ import type { Member } from '../ha/lease.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
 import { candidate, MemoryRaft } from '../ha/testing/memory-raft.ts';
 import { systemNode } from '../system/testing/system-node.ts';
-import { Autopilot } from './autopilot.ts';
+import { Autopilot, type AutopilotIntervals } from './autopilot.ts';
 import { describeState } from './describe.ts';
 import { changeSettings, type Settings } from './settings.ts';
 import { compareVersions } from './upgrade.ts';
@@ -16,7 +16,12 @@ const newer = (id: string, zone = '') => candidate(id, { upgradeVersion: '0.10.0
 const zoned = (id: string) => candidate(id, { zone: id.slice(0, 1) });
 
 /** Autopilot on the first of `voters`. After a step-down it runs on the last voter. */
-async function cluster(t: TestContext, voters: readonly RaftCandidate[], settings: Partial<Settings> = {}) {
+async function cluster(
+  t: TestContext,
+  voters: readonly RaftCandidate[],
+  settings: Partial<Settings> = {},
+  intervals: AutopilotIntervals = {},
+) {
   const node = await systemNode();
   await node.open();
   const { barrier: store } = node;
@@ -40,7 +45,14 @@ async function cluster(t: TestContext, voters: readonly RaftCandidate[], setting
     }));
   const lead = (id: string): Autopilot => {
     const ha = { members, confirmLease: () => undefined };
-    const started = new Autopilot({ env, store, raft: raft.of(id), ha, stepDown: () => failOver() });
+    const started = new Autopilot({
+      env,
+      store,
+      raft: raft.of(id),
+      ha,
+      intervals,
+      stepDown: () => failOver(),
+    });
     started.start();
     return started;
   };
@@ -101,6 +113,16 @@ test('a stabilization time that was set applies to every node, and starts again 
   await seconds(8);
   assert.deepEqual(raft.voters(), ['a']);
   await seconds(5);
+  assert.deepEqual(raft.voters(), ['a', 'b']);
+});
+
+test('changes wait for autopilot_reconcile_interval', async (t) => {
+  const { raft, seconds } = await cluster(t, [candidate('a')], {}, { reconcileIntervalMs: 20_000 });
+  await seconds(1);
+  raft.add(candidate('b'));
+  await seconds(17);
+  assert.deepEqual(raft.voters(), ['a']);
+  await seconds(4);
   assert.deepEqual(raft.voters(), ['a', 'b']);
 });
 

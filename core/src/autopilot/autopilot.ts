@@ -15,7 +15,14 @@ import { logHealthChanges, raftCheck, reportMetrics } from './reports.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { type Migration, type Upgrade, upgradeOf } from './upgrade.ts';
 
+/** `autopilot_update_interval` and `autopilot_reconcile_interval`; undefined when they are not set. */
+export type AutopilotIntervals = {
+  readonly updateIntervalMs?: number | undefined;
+  readonly reconcileIntervalMs?: number | undefined;
+};
+
 export type AutopilotDeps = {
+  readonly intervals?: AutopilotIntervals | undefined;
   readonly env: Env;
   readonly store: Store;
   readonly raft: RaftCluster;
@@ -55,6 +62,8 @@ export class Autopilot {
   readonly #log: Log;
   #scope: Scope | undefined;
   #latest: Survey | undefined;
+  /** On the monotonic clock. */
+  #lastReconcile = Number.NEGATIVE_INFINITY;
   /** A failure that repeats is logged once. */
   #loggedFailure = '';
 
@@ -102,15 +111,21 @@ export class Autopilot {
       const isJoining = this.#latest?.servers.some(
         ({ voter, nonVoter, stableMs }) => !voter && !nonVoter && stableMs < JOINING_MS_MAX,
       );
-      await this.#deps.env.timers.sleep(isJoining ? ROUND_MS_JOINING : ROUND_MS, signal);
+      const roundMs = Math.min(
+        isJoining ? ROUND_MS_JOINING : ROUND_MS,
+        this.#deps.intervals?.updateIntervalMs ?? ROUND_MS,
+      );
+      await this.#deps.env.timers.sleep(roundMs, signal);
     }
   }
 
   async #round(signal: Signal): Promise<void> {
-    const { env, store, ha } = this.#deps;
-    const { servers, settings, upgrade, stored } = await this.#survey();
+    const { env, store, ha, intervals } = this.#deps;
+    const { servers, settings, upgrade, stored, time } = await this.#survey();
     if (signal.aborted) return;
     reportMetrics(env.metrics, servers);
+    if (time - this.#lastReconcile < (intervals?.reconcileIntervalMs ?? 0)) return;
+    this.#lastReconcile = time;
     const migration = upgrade.kind === 'migrating' ? upgrade.migration : undefined;
     if (migration?.version !== stored?.version) {
       await store.transact(async (tx) =>

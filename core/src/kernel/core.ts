@@ -7,7 +7,7 @@ import type { Endpoint, NodeState } from '@holdfast/api';
 import type { AuditBroker } from '../audit/broker.ts';
 import type { Lockout } from '../auth/lockout/lockout.ts';
 import type { LockoutConfig } from '../auth/lockout/settings.ts';
-import type { Autopilot } from '../autopilot/autopilot.ts';
+import type { Autopilot, AutopilotIntervals } from '../autopilot/autopilot.ts';
 import type { Backups } from '../backup/backups.ts';
 import type { Drills } from '../backup/drill/drills.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
@@ -44,6 +44,7 @@ export type CoreConfig = {
   readonly storageType: string;
   /** `node_id` of storage "raft"; absent or '' when none is configured. */
   readonly raftNodeId?: string;
+  readonly autopilot?: AutopilotIntervals;
   readonly haEnabled: boolean;
   readonly logLevel: string;
   /** Names of endpoint groups that need no token: generate-operation-token, generate-root, rekey. */
