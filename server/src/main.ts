@@ -121,8 +121,8 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
     if (config.note !== undefined) log.write('info', config.note);
     for (const flag of args.ignored) log.write('warn', `flag -${flag} has no effect`);
     ending.onReload(() => reload(server, supervisor, args.configPaths.length > 0 ? read : undefined, out));
-    const { core } = server.vault;
-    supervisor.ready(() => nodeStatus(core.nodeState(), core.replication.drMode()));
+    const { vault } = server;
+    supervisor.ready(() => nodeStatus(vault.core.nodeState(), vault.core.replication.drMode()));
     const reason = await ending.ended;
     if (reason.kind === 'signal') {
       out.write('==> Holdfast shutdown triggered\n');

@@ -60,7 +60,7 @@ export class Election {
         if (won !== undefined) return won;
         failures.succeeded();
       } catch (error) {
-        if (signal.aborted) throw error;
+        if (signal.aborted) throw signal.reason;
         precedence.pollFailed();
         failures.failed(error);
       }

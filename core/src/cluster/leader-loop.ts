@@ -69,7 +69,8 @@ export class LeaderLoop {
       if (rootKey !== undefined) wipe(rootKey);
     } finally {
       await ledger.close();
-      await leadershipOf(this.#state)?.release();
+      const leadership = leadershipOf(this.#state);
+      if (leadership !== undefined) await this.#release(leadership);
     }
   }
 
@@ -181,7 +182,7 @@ export class LeaderLoop {
         failures.succeeded();
         return instance;
       } catch (error) {
-        if (signal.aborted) throw error;
+        if (signal.aborted) throw signal.reason;
         failures.failed(error);
       }
     }

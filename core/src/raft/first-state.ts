@@ -33,7 +33,7 @@ export async function firstState(deps: LifecycleDeps, settings: RaftSettings): P
 async function resume(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
   const { env, host, store, vault } = deps;
   const keys = new HeldKeys(env, vault, await store.sealEntries());
-  const local = await openEmptyVault(env, vault);
+  const local = await openEmptyVault(env, vault, 'connecting');
   const member = await host.resumeMember(await describeSelf(host, vault.config, settings));
   return { kind: 'connecting', local, member, keys };
 }

@@ -21,6 +21,15 @@ export interface Member extends Consensus {
   close(): Promise<void>;
 }
 
+export type ApiRequest = {
+  readonly address: string;
+  readonly tls: JoinTls;
+  readonly path: string;
+  /** With a body it is a PUT, otherwise a GET. */
+  readonly body?: Json;
+  readonly timeoutMs: number;
+};
+
 export type ApiReply = { readonly status: number; readonly json: unknown };
 
 export interface RaftHost {
@@ -51,12 +60,6 @@ export interface RaftHost {
   checkTarget(target: JoinTarget): Promise<void>;
   /** The API addresses that a target stands for now. */
   addressesOf(target: JoinTarget, signal: Signal): Promise<readonly string[]>;
-  /** One request without a token: a PUT with `body`, or a GET. Rejects when no response comes. */
-  call(
-    address: string,
-    tls: JoinTls,
-    path: string,
-    body: Json | undefined,
-    signal: Signal,
-  ): Promise<ApiReply>;
+  /** One request without a token. Rejects when no response comes. */
+  call(request: ApiRequest, signal: Signal): Promise<ApiReply>;
 }

@@ -1,15 +1,19 @@
 /** Starts the join that sys/storage/raft/join or `retry_join` asks for. A node that has data is never changed by either. */
 import type { Env, Signal } from '../base/env.ts';
-import { badRequest, Fault, Refusal } from '../base/refusal.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope, type Scope } from '../base/scope.ts';
+import type { JoinTarget } from '../ha/join-target.ts';
 import type { JoinRequest } from '../ha/raft-lifecycle.ts';
+import type { CoreConfig } from '../kernel/core.ts';
+import type { KeyWrapper } from '../seal/key-wrapper.ts';
+import type { SealDeps } from '../seal/seal.ts';
 import { HeldKeys } from './held-keys.ts';
 import type { RaftHost } from './host.ts';
 import { JOIN_RETRY_MS, Joiner, joinFailure } from './joiner.ts';
-import { LeaderClient } from './leader-client.ts';
+import { JoinRefused, LeaderClient } from './leader-client.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { LocalVaultDeps } from './local-vault.ts';
-import { clusterIdsOf, watchOtherClusters } from './other-clusters.ts';
+import { watchOtherClusters } from './other-clusters.ts';
 import { RepeatedProblem } from './repeated-problem.ts';
 import { describeSelf, type RaftSettings } from './self.ts';
 import { awaitJoin } from './stand-in.ts';
@@ -31,12 +35,16 @@ const WAS_REMOVED =
 export class JoinRequests {
   readonly #deps: JoinRequestsDeps;
   readonly #client: LeaderClient;
+  readonly #problem: RepeatedProblem;
+  /** The attempt that an unseal has started. */
+  #hurried: Promise<void> | undefined;
   /** The search of the last request that had `retry`. */
   #requested: Scope | undefined;
 
   constructor(deps: JoinRequestsDeps) {
     this.#deps = deps;
-    this.#client = new LeaderClient(deps.env, deps.host);
+    this.#client = new LeaderClient(deps.env, deps.host, deps.vault.config.apiAddress);
+    this.#problem = new RepeatedProblem(deps.env, 'info', 'no Raft cluster to join yet; retrying');
   }
 
   /** Acts on `retry_join`. */
@@ -56,13 +64,13 @@ export class JoinRequests {
 
   async join(request: JoinRequest): Promise<boolean> {
     const { host, life } = this.#deps;
-    for (const target of request.targets) await host.checkTarget(target);
     if (life.state.kind === 'removed') throw new Refusal(500, WAS_REMOVED);
     if (!life.mayJoin()) return this.#isJoined(request);
+    for (const target of request.targets) await host.checkTarget(target);
     void this.#requested?.end();
     let joiner: Joiner | undefined;
     try {
-      joiner = await this.#begin(request, life.signal);
+      joiner = await this.#begin(request, life.signal, () => true);
     } catch (error) {
       // A Refusal names what this node lacks, which no retry repairs.
       if (!request.retry || error instanceof Refusal) throw joinFailure(error);
@@ -83,30 +91,49 @@ export class JoinRequests {
     return life.state.kind !== 'joining';
   }
 
+  /** Before an unseal: a script unseals the next node at once after the first, when this one has not looked again yet. */
+  async searchNow(): Promise<void> {
+    const { life, settings } = this.#deps;
+    const { retryJoin: targets, nonVoter } = settings;
+    if (targets.length === 0 || !life.mayJoin()) return;
+    this.#hurried ??= this.#attempt({ targets, nonVoter, retry: true }, life.signal).finally(() => {
+      this.#hurried = undefined;
+    });
+    await this.#hurried;
+  }
+
   /** Looks for a cluster whenever the node is uninitialized, until it has data. */
   async #search(request: JoinRequest, signal: Signal): Promise<void> {
     const { env, life } = this.#deps;
-    const problem = new RepeatedProblem(env, 'warn', 'failed to join the raft cluster; retrying');
     for (; life.mayJoin() || life.state.kind === 'joining'; await env.timers.sleep(JOIN_RETRY_MS, signal)) {
-      if (life.state.kind === 'joining') continue;
-      await this.#begin(request, signal).catch((error: unknown) => {
-        if (life.mayJoin() && !signal.aborted) problem.note(error);
-      });
+      if (life.state.kind === 'lone') await this.#attempt(request, signal);
     }
   }
 
+  /** It never replaces a join that began meanwhile. */
+  async #attempt(request: JoinRequest, signal: Signal): Promise<void> {
+    const { life } = this.#deps;
+    await this.#begin(request, signal, () => life.state.kind === 'lone').catch((error: unknown) => {
+      const needsOperator = error instanceof Refusal || error instanceof JoinRefused;
+      if (life.mayJoin() && !signal.aborted) this.#problem.note(error, needsOperator ? 'error' : undefined);
+    });
+  }
+
   /** Undefined if the node was initialized meanwhile. */
-  async #begin(request: JoinRequest, signal: Signal): Promise<Joiner | undefined> {
+  async #begin(request: JoinRequest, signal: Signal, isWanted: () => boolean): Promise<Joiner | undefined> {
     const { env, host, vault, settings, life } = this.#deps;
     const nonVoter = request.nonVoter || settings.nonVoter;
     const self = await describeSelf(host, vault.config, { ...settings, nonVoter });
     const { peer, entries } = await this.#client.firstChallenge(request.targets, self.id, signal);
+    if (!isWanted()) return undefined;
     // Shares that key holders have submitted for the same cluster still count.
     const held = life.state.kind === 'joining' ? life.state.joiner.keys : undefined;
     const keys =
-      held?.entries.config.nonce === entries.config.nonce ? held : new HeldKeys(env, vault, entries);
+      held?.entries.config.nonce === entries.config.nonce
+        ? held
+        : new HeldKeys(env, forJoining(vault), entries);
     if (!keys.hasSameSeal()) {
-      throw new Fault(
+      throw new JoinRefused(
         `mismatching seal types between raft leader and follower: configure this node with the seal of ${peer.address}`,
       );
     }
@@ -114,16 +141,38 @@ export class JoinRequests {
     return (await life.beginJoin(joiner)) ? joiner : undefined;
   }
 
-  /** Provisioning scripts repeat the join on every node, the first one too. That succeeds unless it names another cluster. */
-  async #isJoined({ targets }: JoinRequest): Promise<boolean> {
+  /**
+   * Provisioning scripts repeat the join on every node, the first one too, and that succeeds as in Vault. The request needs no
+   * token, so a node with data calls nobody for it.
+   */
+  #isJoined({ targets }: JoinRequest): boolean {
     const { life, vault } = this.#deps;
-    if (life.state.kind === 'joining') return true;
-    const ours = life.vault.core.identity()?.clusterId;
-    const found = await clusterIdsOf(this.#client, targets, life.signal);
-    const ids = [...found.values()].filter((id) => id !== undefined);
-    const isKnown = ours !== undefined && ids.length > 0;
-    if (isKnown ? ids.includes(ours) : life.state.kind !== 'lone' || found.has(vault.config.apiAddress))
-      return true;
+    if (life.state.kind !== 'lone' || targets.every((target) => isOwn(target, vault.config))) return true;
     throw badRequest(HAS_DATA);
   }
+}
+
+/** In Kubernetes `api_addr` has the pod's IP address, and only `cluster_addr` its name. */
+function isOwn(target: JoinTarget, { apiAddress, clusterAddress }: CoreConfig): boolean {
+  if (target.kind !== 'address') return false;
+  const [named, api, cluster] = [target.address, apiAddress, clusterAddress].map(hostAndPort);
+  return named?.port === api?.port && named !== undefined && [api?.host, cluster?.host].includes(named.host);
+}
+
+function hostAndPort(address: string): { readonly host: string; readonly port: string } | undefined {
+  const [, host, port = ''] = /^https?:\/\/(.+?)(?::(\d+))?\/?$/.exec(address.toLowerCase()) ?? [];
+  return host === undefined ? undefined : { host, port };
+}
+
+/** A joining node must have the cluster's key configured. Credentials that also reach that key are not enough. */
+function forJoining({ seals, sealMemory }: SealDeps): SealDeps {
+  const strict = (wrapper: KeyWrapper): KeyWrapper => {
+    const { type, name, priority, disabled } = wrapper;
+    return {
+      ...{ type, name, priority, disabled },
+      wrap: (plaintext, signal) => wrapper.wrap(plaintext, signal),
+      unwrap: (wrapped, signal) => wrapper.unwrap(wrapped, signal, 'configured-key'),
+    };
+  };
+  return { sealMemory, seals: seals && (() => ({ ...seals(), wrappers: seals().wrappers.map(strict) })) };
 }

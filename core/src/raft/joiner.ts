@@ -73,7 +73,10 @@ export class Joiner {
       let pauseMs = JOIN_RETRY_MS;
       try {
         const grant = await this.#attempt(signal);
-        if (grant !== undefined) return await enter(grant).finally(() => wipe(grant));
+        if (grant !== undefined)
+          return await enter(grant)
+            .catch(cannotStart)
+            .finally(() => wipe(grant));
         this.#problem.solved();
       } catch (error) {
         if (signal.aborted) throw signal.reason;
@@ -123,4 +126,8 @@ export class Joiner {
 /** With Vault's status and first words. */
 export function joinFailure(error: unknown): Refusal {
   return new Refusal(500, `failed to join raft cluster: ${messageOf(error)}`);
+}
+
+function cannotStart(error: unknown): never {
+  throw new JoinRefused(`cannot start the Raft member of this node: ${messageOf(error)}`, error);
 }

@@ -19,19 +19,28 @@ export type Challenge = { readonly peer: Peer; readonly challenge: string; reado
 /** The cluster will refuse the same request again until an operator acts. */
 export class JoinRefused extends Fault {}
 
+/** Longer than a standby waits for an active node, and than that lets an answer wait for its conversion, ms. */
+const TIMEOUT_MS = { status: 5000, challenge: 7000, answer: 30_000 } as const;
+/** Of another server's error text, which is logged and reported. */
+const REASON_LENGTH_MAX = 1000;
+
 export class LeaderClient {
   readonly #env: Env;
   readonly #host: Pick<RaftHost, 'addressesOf' | 'call'>;
+  readonly #ownAddress: string;
 
-  constructor(env: Env, host: Pick<RaftHost, 'addressesOf' | 'call'>) {
+  constructor(env: Env, host: Pick<RaftHost, 'addressesOf' | 'call'>, ownAddress: string) {
+    this.#ownAddress = ownAddress;
     this.#env = env;
     this.#host = host;
   }
 
+  /** Without this node, because all nodes of a cluster usually have the same targets. */
   async peersOf(target: JoinTarget, signal: Signal): Promise<readonly Peer[]> {
     const addresses = await this.#host.addressesOf(target, signal);
-    if (addresses.length === 0) throw new Fault('auto_join found no nodes');
-    return addresses.map((address) => ({ address, tls: target.tls }));
+    return addresses
+      .filter((address) => address !== this.#ownAddress)
+      .map((address) => ({ address, tls: target.tls }));
   }
 
   /** Asks all targets at once, and takes the first challenge. The Fault names each one's failure. */
@@ -44,7 +53,9 @@ export class LeaderClient {
     try {
       return await Promise.any(targets.map(ask));
     } catch (error) {
-      throw new Fault(reasonsOf(error).join('; '));
+      const causes = causesOf(error);
+      const Failure = causes.some((cause) => cause instanceof JoinRefused) ? JoinRefused : Fault;
+      throw new Failure(causes.map(messageOf).join('; ') || 'no other node was found');
     } finally {
       await scope.end();
     }
@@ -91,23 +102,34 @@ export class LeaderClient {
   }
 
   /** Undefined while the peer is sealed or uninitialized. Rejects when it does not respond. */
-  async clusterIdOf({ address, tls }: Peer, signal: Signal): Promise<string | undefined> {
-    const { json } = await this.#host.call(address, tls, 'sys/seal-status', undefined, signal);
+  async clusterIdOf(peer: Peer, signal: Signal): Promise<string | undefined> {
+    const { json } = await this.#host.call(
+      { ...peer, path: 'sys/seal-status', timeoutMs: TIMEOUT_MS.status },
+      signal,
+    );
     const id = isObject(json) ? json['cluster_id'] : undefined;
     return typeof id === 'string' && id !== '' ? id : undefined;
   }
 
-  async #put({ address, tls }: Peer, step: string, body: Json, signal: Signal): Promise<Json> {
+  async #put(
+    { address, tls }: Peer,
+    step: 'challenge' | 'answer',
+    body: Json,
+    signal: Signal,
+  ): Promise<Json> {
     const path = `sys/storage/raft/bootstrap/${step}`;
-    const { status, json } = await this.#host.call(address, tls, path, body, signal);
+    const { status, json } = await this.#host.call(
+      { address, tls, path, body, timeoutMs: TIMEOUT_MS[step] },
+      signal,
+    );
     const { data, errors } = isObject(json) ? json : {};
     if (status === 200 && isObject(data)) return data;
     const reason = Array.isArray(errors) && errors.length > 0 ? errors.join('; ') : `status ${status}`;
     const isFinal = status === 400 && reason !== UNKNOWN_CHALLENGE;
-    throw new (isFinal ? JoinRefused : Fault)(`${address}: ${reason}`);
+    throw new (isFinal ? JoinRefused : Fault)(`${address}: ${reason.slice(0, REASON_LENGTH_MAX)}`);
   }
 }
 
-function reasonsOf(error: unknown): readonly string[] {
-  return error instanceof AggregateError ? error.errors.flatMap(reasonsOf) : [messageOf(error)];
+function causesOf(error: unknown): readonly unknown[] {
+  return error instanceof AggregateError ? error.errors.flatMap(causesOf) : [error];
 }

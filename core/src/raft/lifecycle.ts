@@ -36,6 +36,9 @@ export type LifecycleDeps = {
   failed(reason: string): void;
 };
 
+type Converting = Extract<RaftState, { kind: 'converting' }>;
+type Connecting = Extract<RaftState, { kind: 'connecting' }>;
+
 /** How long requests wait for a converted node to become active, ms. After that they are routed as on any standby. */
 const TAKEOVER_MS_MAX = 10_000;
 const POLL_MS = 10;
@@ -92,8 +95,10 @@ export class Lifecycle {
   }
 
   async close(): Promise<void> {
-    await this.#scope.end();
+    void this.#scope.end();
+    // A join that is just completing still adds tasks.
     if (this.#state.kind === 'joining') await this.#state.scope.end();
+    await this.#scope.end();
     await this.#release(this.#state);
   }
 
@@ -151,9 +156,12 @@ export class Lifecycle {
       await member.close();
       throw error;
     }
-    this.#connect({ kind: 'connecting', local: await openEmptyVault(env, vault), member, keys }, undefined);
+    this.#connect(
+      { kind: 'connecting', local: await openEmptyVault(env, vault, 'connecting'), member, keys },
+      undefined,
+    );
     this.#log.write('info', 'successfully joined the raft cluster', { node_id: self.id });
-    await closeLocalVault(lone);
+    this.run(() => closeLocalVault(lone));
   }
 
   // Converting.
@@ -169,7 +177,7 @@ export class Lifecycle {
     return done;
   }
 
-  async #convert(state: Extract<RaftState, { kind: 'converting' }>, self: RaftCandidate): Promise<void> {
+  async #convert(state: Converting, self: RaftCandidate): Promise<void> {
     const { env, host, store, vault } = this.#deps;
     const { vault: lone, ledger } = state.local;
     const stop: { resume?: () => void; rootKey?: Bytes | undefined } = {};
@@ -190,7 +198,7 @@ export class Lifecycle {
       const keys = new HeldKeys(env, vault, await store.sealEntries());
       if (stop.rootKey !== undefined) keys.hold(stop.rootKey.slice());
       this.#connect(
-        { kind: 'connecting', local: await openEmptyVault(env, vault), member, keys },
+        { kind: 'connecting', local: await openEmptyVault(env, vault, 'connecting'), member, keys },
         ledger.seen(),
       );
       const isStarting = () => this.#state.kind === 'connecting' || this.vault.core.nodeState() === 'standby';
@@ -226,16 +234,12 @@ export class Lifecycle {
 
   // As a member.
 
-  #connect(state: Extract<RaftState, { kind: 'connecting' }>, seen: Seen | undefined): void {
+  #connect(state: Connecting, seen: Seen | undefined): void {
     this.#become(state);
     this.run((signal) => this.#runMember(state, seen, signal));
   }
 
-  async #runMember(
-    state: Extract<RaftState, { kind: 'connecting' }>,
-    seen: Seen | undefined,
-    signal: Signal,
-  ): Promise<void> {
+  async #runMember(state: Connecting, seen: Seen | undefined, signal: Signal): Promise<void> {
     const { env, host, store, vault } = this.#deps;
     const { member } = state;
     const scope = createScope(signal);
@@ -250,14 +254,16 @@ export class Lifecycle {
     await orAborted(member.removed, signal).finally(() => scope.end());
     const before = this.#state;
     const keys = new HeldKeys(env, vault, await store.sealEntries());
-    this.#become({ kind: 'removed', local: await openEmptyVault(env, vault), keys });
+    this.#become({ kind: 'removed', local: await openEmptyVault(env, vault, 'removed'), keys });
     env.metrics.gauge('vault.core.unsealed', 0);
     this.#log.write('error', REMOVED);
     // It can no longer release its lease, or write anything else.
     await this.#release(before).catch(() => undefined);
   }
 
-  async #adopt(state: Extract<RaftState, { kind: 'connecting' }>, node: ClusterNode): Promise<void> {
+  async #adopt(state: Connecting, node: ClusterNode): Promise<void> {
+    // The seal remembers this status for a time without a quorum.
+    await node.core.seal.status().catch(() => undefined);
     const resume = this.pause.begin();
     await state.keys.handOver(node.core.seal).catch((error: unknown) => {
       this.#log.write('warn', 'the keys do not open the stored data; unseal this node again', {

@@ -1,7 +1,9 @@
 /** The vault of a Raft node while it is not a member: over the embedded engine, or over nothing. */
 import type { Env } from '../base/env.ts';
+import { NO_QUORUM } from '../ha/database-monitor.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
+import { type HaMode, singleNodeMode } from '../node/ha-mode.ts';
 import type { FencingToken, StorageEngine } from '../storage/engine.ts';
 import { memoryEngine } from '../storage/memory.ts';
 import { createVault, type NodeVault, type VaultDeps } from '../vault.ts';
@@ -9,6 +11,9 @@ import { createVault, type NodeVault, type VaultDeps } from '../vault.ts';
 export type LocalVault = { readonly vault: NodeVault; readonly ledger: FollowingLedger };
 
 export type LocalVaultDeps = Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
+
+/** A member that has just been started may need so long to answer. Until then its silence is no news, ms. */
+export const CONNECTING_MS = 5000;
 
 export async function openLocalVault(
   env: Env,
@@ -19,10 +24,24 @@ export async function openLocalVault(
   return { ledger, vault: await createVault({ ...deps, env, ledger }) };
 }
 
-/** A vault without data. It answers the status endpoints, and `deps.standIn` speaks for its seal. */
-export async function openEmptyVault(env: Env, deps: LocalVaultDeps): Promise<LocalVault> {
+/**
+ * A vault without data. It answers the status endpoints, and `deps.standIn` speaks for its seal. That of a connecting node
+ * reports the missing quorum once a start has had its time.
+ */
+export async function openEmptyVault(
+  env: Env,
+  deps: LocalVaultDeps,
+  state: 'connecting' | 'removed',
+): Promise<LocalVault> {
   const engine = memoryEngine();
-  return openLocalVault(env, { ...deps, seals: undefined }, { engine, fence: await engine.acquire() });
+  const ledger = await openLedger(engine, await engine.acquire(), env);
+  const since = env.clock.monotonic();
+  const isUnreachable = () => state === 'connecting' && env.clock.monotonic() - since >= CONNECTING_MS;
+  const ha: HaMode = Object.assign(singleNodeMode(deps), {
+    leader: () => undefined,
+    database: { isUnreachable, problem: NO_QUORUM, orUnreachable: <T>(work: Promise<T>) => work },
+  });
+  return { ledger, vault: await createVault({ ...deps, env, ledger, ha, seals: undefined }) };
 }
 
 export async function closeLocalVault({ vault, ledger }: LocalVault): Promise<void> {

@@ -10,12 +10,10 @@ import { readSealEntries } from '../seal/seal-entries.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Member, RaftHost } from './host.ts';
-import type { LocalVaultDeps } from './local-vault.ts';
+import { CONNECTING_MS, type LocalVaultDeps } from './local-vault.ts';
 import { RepeatedProblem } from './repeated-problem.ts';
 
 const OPEN_RETRY_MS = 200;
-/** A member that has just been started needs so long to answer. Until then a failure is no news, ms. */
-const QUIET_MS = 5000;
 const SEAL_ENTRIES_MS = 2000;
 
 /** Opens the cluster's storage as a sealed standby. `seen` spares a converted node reading its Merkle index again. */
@@ -42,7 +40,7 @@ export async function openMemberNode(
       return await host.createClusterNode({ env, engine, leaser, info, vault, consensus: member, seen });
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      if (env.clock.monotonic() - since >= QUIET_MS) problem.note(error);
+      if (env.clock.monotonic() - since >= CONNECTING_MS) problem.note(error);
     }
   }
 }

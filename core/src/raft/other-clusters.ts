@@ -10,20 +10,6 @@ const PAUSE_MS_MAX = 600_000;
 const SEPARATE_CLUSTERS =
   'a retry_join target belongs to a different cluster: the two were initialized separately and share no data. To form one cluster, stop the nodes of one, delete their storage directories and start them again';
 
-/** The cluster ID of each node that `targets` name. Undefined for one that is sealed or does not respond. */
-export async function clusterIdsOf(
-  client: LeaderClient,
-  targets: readonly JoinTarget[],
-  signal: Signal,
-): Promise<ReadonlyMap<string, string | undefined>> {
-  const found = await Promise.all(targets.map((target) => client.peersOf(target, signal).catch(() => [])));
-  const ids = found.flat().map(async (peer) => {
-    const id = await client.clusterIdOf(peer, signal).catch(() => undefined);
-    return [peer.address, id] as const;
-  });
-  return new Map(await Promise.all(ids));
-}
-
 /** Warns once about each such node. Ends when every target has said which cluster it belongs to. */
 export async function watchOtherClusters(
   deps: { readonly env: Env; readonly client: LeaderClient; readonly targets: readonly JoinTarget[] },
@@ -42,7 +28,21 @@ export async function watchOtherClusters(
       known.add(address);
       if (id !== ours) env.log.named('raft').write('warn', SEPARATE_CLUSTERS, { address, cluster_id: id });
     }
-    if (ids.size > 1 && [...ids.keys()].every((address) => known.has(address))) return;
+    if (ids.size > 0 && [...ids.keys()].every((address) => known.has(address))) return;
     pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
   }
+}
+
+/** The cluster ID of each node that `targets` name. Undefined for one that is sealed or does not respond. */
+async function clusterIdsOf(
+  client: LeaderClient,
+  targets: readonly JoinTarget[],
+  signal: Signal,
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const found = await Promise.all(targets.map((target) => client.peersOf(target, signal).catch(() => [])));
+  const ids = found.flat().map(async (peer) => {
+    const id = await client.clusterIdOf(peer, signal).catch(() => undefined);
+    return [peer.address, id] as const;
+  });
+  return new Map(await Promise.all(ids));
 }

@@ -58,10 +58,10 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
   const admission = new Admission({ env, host, config: vault.config, settings, life });
   life.start();
   joins.start();
-  return facadeOf(life);
+  return facadeOf(life, joins);
 }
 
-function facadeOf(life: Lifecycle): RaftNode {
+function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
   const elsewhere = (head: RequestHead) => findDestination(life, head);
   return {
     isMember: () => life.state.kind !== 'lone',
@@ -72,7 +72,10 @@ function facadeOf(life: Lifecycle): RaftNode {
     get elsewhere() {
       return life.state.kind === 'lone' ? undefined : elsewhere;
     },
-    handle: (request) => handle(life, request),
+    handle: (request) =>
+      request.path === 'sys/unseal' && life.state.kind === 'lone'
+        ? joins.searchNow().then(() => handle(life, request))
+        : handle(life, request),
     forwardedBy: () => life.vault.forwardedBy?.(),
     isPredecessor: async (certificate) => (await life.vault.isPredecessor?.(certificate)) === true,
     cors: () => life.vault.cors?.(),

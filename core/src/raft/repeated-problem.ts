@@ -20,11 +20,11 @@ export class RepeatedProblem {
     return this.#logged?.reason;
   }
 
-  note(error: unknown): void {
+  note(error: unknown, level: LogLevel = this.#level): void {
     const [reason, at] = [messageOf(error), this.#env.clock.monotonic()];
     if (reason === this.#logged?.reason && at - this.#logged.at < REPEAT_MS) return;
     this.#logged = { reason, at };
-    this.#env.log.named('raft').write(this.#level, this.#message, { reason });
+    this.#env.log.named('raft').write(level, this.#message, { reason });
   }
 
   solved(): void {

@@ -15,8 +15,6 @@ import { exchange } from '../outside/exchange.ts';
 import { parseAutoJoin } from './discovery/auto-join.ts';
 import { discover, discoveredOrigin } from './discovery/discover.ts';
 
-/** Longer than the active node lets an answer wait for its conversion, ms. */
-const CALL_MS_MAX = 20_000;
 const REPLY_BYTES_MAX = 1024 * 1024;
 const REDIRECTS_MAX = 2;
 
@@ -36,8 +34,8 @@ export async function addressesOf(target: JoinTarget, signal: Signal): Promise<r
   return found.map((address) => discoveredOrigin(address, target.scheme, target.port));
 }
 
-export const call: RaftHost['call'] = async (address, tls, path, body, signal) => {
-  const timeout = AbortSignal.timeout(CALL_MS_MAX);
+export const call: RaftHost['call'] = async ({ address, tls, path, body, timeoutMs }, signal) => {
+  const timeout = AbortSignal.timeout(timeoutMs);
   const stop = new AbortController();
   const abort = () => stop.abort();
   signal.addEventListener('abort', abort, { once: true });
@@ -63,7 +61,7 @@ export const call: RaftHost['call'] = async (address, tls, path, body, signal) =
       url = next;
     }
   } catch (error) {
-    throw timeout.aborted ? new Fault(`${address} did not respond within ${CALL_MS_MAX / 1000} s`) : error;
+    throw timeout.aborted ? new Fault(`${address} did not respond within ${timeoutMs / 1000} s`) : error;
   } finally {
     signal.removeEventListener('abort', abort);
   }

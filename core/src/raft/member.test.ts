@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LEASE_MS, LEASE_TRY_MS_MAX } from '../base/limits.ts';
+import { NO_QUORUM } from '../ha/database-monitor.ts';
+import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
+import type { Node } from '../testing/several-nodes.ts';
+import { CONNECTING_MS } from './local-vault.ts';
+import { errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
+
+async function pair(raft = new RaftNodes()) {
+  const a = await raft.startLone('a');
+  const b = await raft.startJoined('b', a);
+  await raft.until('both vote', () => raft.machine('a').member?.raft.voters().length === 2);
+  return { raft, a, b };
+}
+
+async function restartWithoutQuorum(raft: RaftNodes, node: Node): Promise<Node> {
+  raft.kill(node);
+  raft.machine(node.name).hasQuorum = false;
+  return raft.start(node.name);
+}
+
+test('a node that starts without a quorum is unsealed, says what it lacks, and serves when it has one', async () => {
+  const { raft, b: before } = await pair();
+  const b = await restartWithoutQuorum(raft, before);
+  assert.partialDeepStrictEqual((await raft.read(b, 'sys/seal-status')).json, { sealed: true, t: 2 });
+  assert.equal((await raft.submitKeys(b)).json['sealed'], false);
+  await raft.pass(CONNECTING_MS);
+  assert.partialDeepStrictEqual(await raft.read(b, 'sys/health'), {
+    status: 429,
+    json: { ha_connection_healthy: false, storage_problem: NO_QUORUM },
+  });
+  assert.partialDeepStrictEqual((await raft.read(b, 'sys/leader')).json, {
+    is_self: false,
+    leader_address: '',
+  });
+  await assert.rejects(raft.read(b, 'sys/mounts'), { status: 503, message: NO_QUORUM });
+  raft.machine('b').hasQuorum = true;
+  assert.equal((await raft.read(b, 'sys/mounts')).status, 200);
+  await raft.close();
+});
+
+test('a key that was submitted before the quorum came still counts', async () => {
+  const { raft, b: before } = await pair();
+  const b = await restartWithoutQuorum(raft, before);
+  await raft.write(b, 'sys/unseal', { key: raft.keys[0] });
+  raft.machine('b').hasQuorum = true;
+  await raft.until('it reads the storage', () => b.vault.core.raft !== undefined);
+  assert.equal((await raft.write(b, 'sys/unseal', { key: raft.keys[1] })).json['sealed'], false);
+  await raft.close();
+});
+
+test('an auto seal unseals a node without a quorum', async () => {
+  const raft = new RaftNodes();
+  const seals = sealsOf(new TestKeyService(raft.env).wrapper());
+  for (const name of ['a', 'b']) raft.machine(name).seals = seals;
+  const b = await restartWithoutQuorum(raft, (await pair(raft)).b);
+  await raft.until('it is unsealed', () => b.state === 'standby');
+  assert.equal(b.vault.core.raft, undefined);
+  await raft.close();
+});
+
+test('after a rekey, the new keys unseal a node without a quorum', async () => {
+  const { raft, a, b: before } = await pair();
+  const { nonce } = (await raft.write(a, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 })).json;
+  await raft.write(a, 'sys/rekey/update', { nonce, key: raft.keys[0] });
+  const { json } = await raft.write(a, 'sys/rekey/update', { nonce, key: raft.keys[1] });
+  raft.keys = json['keys'] as readonly string[];
+  await raft.pass(3000);
+  const b = await restartWithoutQuorum(raft, before);
+  assert.equal((await raft.submitKeys(b)).json['sealed'], false);
+  await raft.close();
+});
+
+test('a standby that missed some polls takes over without holding back', async () => {
+  const { raft, a, b } = await pair();
+  raft.kill(a);
+  raft.machine('b').hasQuorum = false;
+  await raft.pass(2 * LEASE_MS);
+  assert.equal(logOf(b, /^warn: this node cannot reach a quorum/).length, 1);
+  raft.machine('b').hasQuorum = true;
+  assert.ok((await raft.until('it is active', () => b.state === 'active')) <= 2 * LEASE_TRY_MS_MAX);
+  await raft.close();
+});
+
+test("a removed node seals and says so, with Vault's statuses", async () => {
+  const { raft, a, b } = await pair();
+  raft.machine('b').remove();
+  await raft.until('it is sealed', () => b.state === 'sealed');
+  assert.partialDeepStrictEqual(await raft.read(b, 'sys/health'), {
+    status: 530,
+    json: { initialized: true, sealed: true, removed_from_cluster: true },
+  });
+  assert.match(String((await raft.read(b, 'sys/seal-status')).json['seal_reason']), /was removed/);
+  assert.equal(errorsOf(await raft.submitKeys(b)), '500 node was removed from a HA cluster');
+  assert.match(errorsOf(await raft.join(b, a)), /^500 node has been removed from the HA cluster/);
+  assert.match(errorsOf(await raft.write(b, 'sys/init', { secret_shares: 1, secret_threshold: 1 })), /^400/);
+  await raft.close();
+});
+
+test("a member's files beside an embedded engine that does not know them are never discarded", async () => {
+  const { raft, b } = await pair();
+  raft.machine('c').member = raft.machine('b').member;
+  await assert.rejects(raft.start('c'), /has the files of a Raft member/);
+  assert.notEqual(raft.machine('c').member, undefined);
+  raft.kill(b);
+  raft.machine('b').member = undefined;
+  assert.equal((await raft.start('b')).state, 'uninitialized');
+  await raft.close();
+});

@@ -1,0 +1,288 @@
+/** Nodes with Raft storage in one process: the real life cycle, over machines and a consensus in memory. */
+import assert from 'node:assert/strict';
+import { text, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { nobodyOutside } from '../../base/testing/outside.ts';
+import { createClusterNode } from '../../cluster/cluster-node.ts';
+import type { JoinTarget } from '../../ha/join-target.ts';
+import type { RaftCandidate } from '../../ha/raft.ts';
+import { MemoryLeases } from '../../ha/testing/memory-leases.ts';
+import { MemoryRaft } from '../../ha/testing/memory-raft.ts';
+import { HANDLERS } from '../../handlers.ts';
+import type { Json } from '../../logical/request.ts';
+import type { UnwrapAtPrimary } from '../../replication/dr/deps.ts';
+import type { ReplicationNetwork } from '../../replication/link/network.ts';
+import type { SealSettings } from '../../seal/key-wrapper.ts';
+import type { StorageEngine, Write } from '../../storage/engine.ts';
+import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
+import { type Answered, Node, SeveralNodes } from '../../testing/several-nodes.ts';
+import { configOf } from '../../testing/stage.ts';
+import type { ApiReply, ApiRequest, Member, RaftHost } from '../host.ts';
+import { createRaftNode } from '../raft-node.ts';
+
+const NO_TLS = {
+  ...{ serverName: '', caCert: '', clientCert: '', clientKey: '' },
+  ...{ caCertFile: '', clientCertFile: '', clientKeyFile: '' },
+};
+
+type Consensus = { readonly disk: MemoryDisk; readonly leases: MemoryLeases; readonly raft: MemoryRaft };
+
+/** What a node keeps across restarts, and what a test may change about it. */
+export class Machine {
+  readonly disk: MemoryDisk = new MemoryDisk();
+  nodeId: string | undefined;
+  member: Consensus | undefined;
+  retryJoin: readonly string[] = [];
+  seals: SealSettings | undefined;
+  hasEtcd = true;
+  clusterBytesMax: number = Number.POSITIVE_INFINITY;
+  /** Whether its member reaches the others. */
+  hasQuorum = true;
+  /** Runs before and after each durable change. */
+  onStep: (step: string) => void | Promise<void> = () => undefined;
+  /** What its member stores of a commit. */
+  stored: (writes: readonly Write[]) => readonly Write[] = (writes) => writes;
+  /** Tells its running member that it was removed. */
+  remove: () => void = () => undefined;
+}
+
+export type RaftNodesOptions = {
+  readonly network?: (address: string) => ReplicationNetwork;
+  readonly unwrapAtPrimary?: UnwrapAtPrimary;
+};
+
+export const addressOf = (name: string): string => `https://${name}.test:8200`;
+
+export class RaftNodes extends SeveralNodes {
+  /** Stands between a joining node and the cluster. */
+  intercept: (request: ApiRequest, send: (request: ApiRequest) => Promise<ApiReply>) => Promise<ApiReply> = (
+    request,
+    send,
+  ) => send(request);
+  readonly #options: RaftNodesOptions;
+  readonly #machines = new Map<string, Machine>();
+  readonly #clusters: Consensus[] = [];
+
+  constructor(env = testEnv(), options: RaftNodesOptions = {}) {
+    super({ env });
+    this.#options = options;
+  }
+
+  machine(name: string): Machine {
+    const machine = this.#machines.get(name) ?? Object.assign(new Machine(), { nodeId: name });
+    this.#machines.set(name, machine);
+    return machine;
+  }
+
+  override async start(name: string): Promise<Node> {
+    const own = testEnv(`${name} at ${this.env.clock.monotonic()}`);
+    const node = new Node(name, own);
+    const env: Env = {
+      ...own,
+      clock: this.env.clock,
+      timers: { sleep: node.through(this.env.timers.sleep) },
+    };
+    const machine = this.machine(name);
+    const nobody = () => Promise.reject(new Fault('nobody is there'));
+    const { network, unwrapAtPrimary = nobody } = this.#options;
+    const retryJoin = machine.retryJoin.map(
+      (peer): JoinTarget => ({ kind: 'address', address: addressOf(peer), tls: NO_TLS }),
+    );
+    const { seals } = machine;
+    node.vault = await createRaftNode({
+      env,
+      host: this.#hostOf(node),
+      engine: this.#engineOf(node, machine.disk, 'embedded'),
+      settings: { retryJoin, nonVoter: false, upgradeVersion: '', zone: '' },
+      failed: (reason) => assert.fail(reason),
+      vault: {
+        handlers: HANDLERS,
+        seals: seals && (() => seals),
+        config: { ...configOf(name), haEnabled: true, storageType: 'raft' },
+        network: network?.(`${name}.test:8201`) ?? {
+          connect: nobody,
+          listen: async () => ({ close: async () => undefined }),
+        },
+        unwrapAtPrimary,
+        outside: nobodyOutside,
+        openAuditDevice: nobody,
+        openLocalRecord: undefined,
+        metrics: () => ({ contentType: 'text/plain', text: '' }),
+        hostInfo: async () => ({}),
+      },
+    });
+    this.nodes.push(node);
+    return node;
+  }
+
+  /** Starts a lone node with two unseal keys or recovery keys, and unseals it. */
+  async startLone(name: string): Promise<Node> {
+    const node = await this.start(name);
+    const kind = this.machine(name).seals === undefined ? 'secret' : 'recovery';
+    const { json } = await this.write(node, 'sys/init', { [`${kind}_shares`]: 2, [`${kind}_threshold`]: 2 });
+    this.keys = json[kind === 'secret' ? 'keys' : 'recovery_keys'] as readonly string[];
+    this.token = String(json['root_token']);
+    await this.submitKeys(node);
+    return node;
+  }
+
+  /** Starts a node, joins it through `peer` and unseals it. */
+  async startJoined(name: string, peer: Node, more: Json = {}): Promise<Node> {
+    const node = await this.start(name);
+    assert.deepEqual((await this.join(node, peer, more)).json, { joined: true });
+    assert.equal((await this.submitKeys(node)).json['sealed'], false);
+    return node;
+  }
+
+  /** Ends a node as kill -9 does. */
+  kill(node: Node): void {
+    node.pause();
+    if (this.nodes.includes(node)) this.nodes.splice(this.nodes.indexOf(node), 1);
+  }
+
+  join(node: Node, peer: Pick<Node, 'name'>, more: Json = {}): Promise<Answered> {
+    return this.write(node, 'sys/storage/raft/join', { leader_api_addr: addressOf(peer.name), ...more });
+  }
+
+  /** Returns the response to the last key. */
+  async submitKeys(node: Node): Promise<Answered> {
+    await this.write(node, 'sys/unseal', { key: this.keys[0] });
+    return this.write(node, 'sys/unseal', { key: this.keys[1] });
+  }
+
+  write(node: Node, path: string, body: Json = {}): Promise<Answered> {
+    return this.settle(this.call(node, 'update', path, body));
+  }
+
+  read(node: Node, path: string): Promise<Answered> {
+    return this.settle(this.call(node, 'read', path));
+  }
+
+  async pass(ms: number): Promise<void> {
+    const end = this.env.clock.monotonic() + ms;
+    await this.until('the time has passed', () => this.env.clock.monotonic() >= end);
+  }
+
+  #step<T>(node: Node, step: string, change: () => T | Promise<T>): Promise<T> {
+    const note = node.through(async (when: string) => this.machine(node.name).onStep(`${when} ${step}`));
+    return note('before')
+      .then(change)
+      .then((result) => note('after').then(() => result));
+  }
+
+  #engineOf(node: Node, disk: MemoryDisk, kind: 'embedded' | 'member'): StorageEngine {
+    const machine = this.machine(node.name);
+    const inner = memoryEngine('raft', disk);
+    const reach = () => (kind === 'member' ? withQuorum(machine, inner) : inner);
+    return {
+      type: inner.type,
+      limits: inner.limits,
+      get: node.through(async (key) => reach().get(key)),
+      range: node.through(async (range) => reach().range(range)),
+      acquire: node.through(async () => reach().acquire()),
+      commit: (writes, fence) =>
+        this.#step(node, `a commit to the ${kind} engine`, () =>
+          reach().commit(kind === 'member' ? machine.stored(writes) : writes, fence),
+        ),
+      close: async () => undefined,
+    };
+  }
+
+  #hostOf(node: Node): RaftHost {
+    const machine = this.machine(node.name);
+    const become = (step: string, self: RaftCandidate, consensus: Consensus | undefined) =>
+      this.#step(node, step, () => {
+        assert.ok(consensus !== undefined);
+        machine.member = consensus;
+        return this.#memberOf(node, self, consensus);
+      });
+    return {
+      hostname: node.name,
+      clusterBytesMax: machine.clusterBytesMax,
+      nodeId: () => machine.nodeId,
+      saveNodeId: (id) =>
+        this.#step(node, 'saving the node ID', () => {
+          machine.nodeId ??= id;
+        }),
+      etcdVersion: () =>
+        machine.hasEtcd ? Promise.resolve('3.6.0') : Promise.reject(badRequest(`${node.name} has no etcd`)),
+      hasMember: async () => machine.member !== undefined,
+      discardMember: () =>
+        this.#step(node, 'discarding the member', () => {
+          machine.member = undefined;
+        }),
+      foundCluster: (self) => {
+        const leases = new MemoryLeases(this.env.clock);
+        this.#clusters.push({ disk: new MemoryDisk(), leases, raft: new MemoryRaft(self) });
+        return become('founding the cluster', self, this.#clusters.at(-1));
+      },
+      joinCluster: (self, grant) => become('starting the member', self, this.#clusters[Number(text(grant))]),
+      resumeMember: (self) => become('resuming the member', self, machine.member),
+      createClusterNode,
+      compactEmbedded: async () => undefined,
+      checkTarget: async () => undefined,
+      addressesOf: async (target) => (target.kind === 'address' ? [target.address] : []),
+      call: node.through((request) => this.intercept(request, (sent) => this.#send(sent))),
+    };
+  }
+
+  #memberOf(node: Node, { id }: RaftCandidate, consensus: Consensus): Member {
+    const machine = this.machine(node.name);
+    const { disk, leases, raft } = consensus;
+    const removal = Promise.withResolvers<void>();
+    machine.remove = removal.resolve;
+    const leaser = () => withQuorum(machine, leases.of(id));
+    return {
+      cluster: {
+        ...raft.of(id),
+        admit: async (candidate) => {
+          await this.#step(node, 'the admission', () => raft.of(id).admit(candidate));
+          return utf8(String(this.#clusters.indexOf(consensus)));
+        },
+      },
+      removed: removal.promise,
+      engine: this.#engineOf(node, disk, 'member'),
+      leaser: {
+        acquire: node.through(async (info) => leaser().acquire(info)),
+        holder: node.through(async () => leaser().holder()),
+        echo: node.through(async (info) => leaser().echo(info)),
+        members: node.through(async () => leaser().members()),
+      },
+      confirmQuorum: async () => withQuorum(machine, undefined),
+      isVoter: () => raft.voters().includes(id),
+      setActive: () => undefined,
+      close: async () => undefined,
+    };
+  }
+
+  async #send({ address, path, body, timeoutMs }: ApiRequest): Promise<ApiReply> {
+    const node = this.nodes.find(({ name }) => address === addressOf(name));
+    if (node === undefined) throw new Fault(`${address}: connection refused`);
+    const answer = this.call(node, body === undefined ? 'read' : 'update', path, body, '').catch(
+      (error: unknown) =>
+        error instanceof Refusal
+          ? { status: error.status, json: { errors: error.errors } }
+          : Promise.reject(error),
+    );
+    const timeout = this.env.timers.sleep(timeoutMs).then(() => Promise.reject(new Fault('no response')));
+    return Promise.race([answer, timeout]);
+  }
+}
+
+function withQuorum<T>(machine: Machine, result: T): T {
+  if (!machine.hasQuorum) throw new Fault('no leader');
+  return result;
+}
+
+export function logOf({ log }: Node, pattern: RegExp): readonly string[] {
+  const lines = log.lines.map(
+    ({ level, message, fields }) => `${level}: ${message} ${JSON.stringify(fields)}`,
+  );
+  return lines.filter((line) => pattern.test(line));
+}
+
+export function errorsOf({ status, json }: Answered): string {
+  return `${status} ${String(json['errors'])}`;
+}
