@@ -5,8 +5,7 @@ import { createScope, type Scope } from '../base/scope.ts';
 import type { JoinTarget } from '../ha/join-target.ts';
 import type { JoinRequest } from '../ha/raft-lifecycle.ts';
 import type { CoreConfig } from '../kernel/core.ts';
-import type { KeyWrapper } from '../seal/key-wrapper.ts';
-import type { SealDeps } from '../seal/seal.ts';
+import { withConfiguredKeysOnly } from './configured-keys.ts';
 import { HeldKeys } from './held-keys.ts';
 import type { RaftHost } from './host.ts';
 import { JOIN_RETRY_MS, Joiner, joinFailure } from './joiner.ts';
@@ -131,7 +130,7 @@ export class JoinRequests {
     const keys =
       held?.entries.config.nonce === entries.config.nonce
         ? held
-        : new HeldKeys(env, forJoining(vault), entries);
+        : new HeldKeys(env, withConfiguredKeysOnly(vault), entries);
     if (!keys.hasSameSeal()) {
       throw new JoinRefused(
         `mismatching seal types between raft leader and follower: configure this node with the seal of ${peer.address}`,
@@ -162,17 +161,4 @@ function isOwn(target: JoinTarget, { apiAddress, clusterAddress }: CoreConfig): 
 function hostAndPort(address: string): { readonly host: string; readonly port: string } | undefined {
   const [, host, port = ''] = /^https?:\/\/(.+?)(?::(\d+))?\/?$/.exec(address.toLowerCase()) ?? [];
   return host === undefined ? undefined : { host, port };
-}
-
-/** A joining node must have the cluster's key configured. Credentials that also reach that key are not enough. */
-function forJoining({ seals, sealMemory }: SealDeps): SealDeps {
-  const strict = (wrapper: KeyWrapper): KeyWrapper => {
-    const { type, name, priority, disabled } = wrapper;
-    return {
-      ...{ type, name, priority, disabled },
-      wrap: (plaintext, signal) => wrapper.wrap(plaintext, signal),
-      unwrap: (wrapped, signal) => wrapper.unwrap(wrapped, signal, 'configured-key'),
-    };
-  };
-  return { sealMemory, seals: seals && (() => ({ ...seals(), wrappers: seals().wrappers.map(strict) })) };
 }

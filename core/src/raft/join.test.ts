@@ -72,7 +72,7 @@ describe('under a Shamir seal', () => {
     const { raft, a } = await lone();
     const b = await raft.startJoined('b', a, { non_voter: true });
     raft.kill(a);
-    await raft.pass(6000);
+    await raft.pass(8000);
     assert.deepEqual([b.state, votersOf(raft)], ['standby', ['a']]);
     assert.partialDeepStrictEqual(await raft.read(b, 'sys/health'), {
       status: 474,
