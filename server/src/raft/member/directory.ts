@@ -91,15 +91,17 @@ export async function walFiles(data: string): Promise<readonly string[]> {
     .map((name) => join(wal, name));
 }
 
-/** Returns where the data is now. Only the latest copy is kept. */
-export async function setDataAside(folder: string): Promise<string> {
+/** Only the latest copy is kept. */
+export async function setDataAside(folder: string): Promise<void> {
+  if (!(await exists(dataFolder(folder)))) return;
   const old = join(folder, OLD_DATA_FOLDER);
-  if (await exists(dataFolder(folder))) {
-    await rm(old, { recursive: true, force: true });
-    await rename(dataFolder(folder), old);
-    await syncFolder(folder);
-  }
-  return old;
+  await rm(old, { recursive: true, force: true });
+  await rename(dataFolder(folder), old);
+  await syncFolder(folder);
+}
+
+export function hasDataAside(folder: string): Promise<boolean> {
+  return exists(join(folder, OLD_DATA_FOLDER));
 }
 
 export async function syncFolder(folder: string): Promise<void> {

@@ -6,7 +6,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
-import { dataFolder, type MemberState, setDataAside, walFiles } from './directory.ts';
+import { dataFolder, hasDataAside, type MemberState, setDataAside, walFiles } from './directory.ts';
 import { etcdFlags, type Launch } from './etcd-flags.ts';
 import { suggestsDamage } from './etcd-log.ts';
 import { type EtcdRunner, type Exit, type Run, untilLeading } from './etcd-process.ts';
@@ -101,9 +101,12 @@ export class LocalMember {
     const memberId = self.member.id;
     if (duty === 'ask-for-member') return this.#askForMember(memberId);
     if (duty === 'start-empty') {
-      if (this.#lost === undefined) await rm(dataFolder(options.folder), { recursive: true, force: true });
-      else await setDataAside(options.folder);
-      [this.#exits, this.#fatalExits, this.#startAt, this.#lost] = [0, 0, 0, undefined];
+      // A rebuild that fails must not replace the files of the member that was lost first.
+      const isKept =
+        this.#lost !== undefined && (state.data?.served || !(await hasDataAside(options.folder)));
+      if (isKept) await setDataAside(options.folder);
+      else await rm(dataFolder(options.folder), { recursive: true, force: true });
+      [this.#fatalExits, this.#lost] = [0, undefined];
     }
     // Durable before etcd starts, also after a write that failed.
     await roster.setData({
@@ -148,11 +151,9 @@ export class LocalMember {
   }
 
   async #files(): Promise<'usable' | 'absent' | 'damaged'> {
-    const { options, roster } = this.#parts;
     if (this.#running !== undefined) return 'usable';
-    // A member that never served has nothing that a rebuild would change.
-    if (this.#fatalExits >= DAMAGE_EXITS && roster.state.data?.served) return 'damaged';
-    return (await walFiles(dataFolder(options.folder))).length > 0 ? 'usable' : 'absent';
+    if ((await walFiles(dataFolder(this.#parts.options.folder))).length === 0) return 'absent';
+    return this.#fatalExits >= DAMAGE_EXITS ? 'damaged' : 'usable';
   }
 
   /** The registry changes only if the other nodes have a quorum, and the files stay where they are until then. */

@@ -27,8 +27,7 @@ export async function openStoppedMember(
   const etcd = program ?? (await findEtcd());
   await endLeftover(folder);
   const { data } = await readState(folder);
-  if (data?.served !== true)
-    throw new Fault(`${folder} has no copy of the data: use the directory of a voter`);
+  if (data === undefined) throw new Fault(`${folder} has no copy of the data: use the directory of a voter`);
   const copy = resolve(folder, COPY_FOLDER);
   const sockets = await createSocketFolder(folder);
   const runner = new EtcdRunner(env, folder, sockets);
