@@ -24,6 +24,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   ssh: 'openssh-client',
   ZXingReader: 'zxing-cpp-tools',
   haproxy: 'haproxy',
+  'softhsm2-util': 'softhsm2',
   pip3: 'python3-pip',
   taskset: 'util-linux',
   '/usr/sbin/mariadbd': 'mariadb-server-core',
@@ -128,14 +129,30 @@ export function needPkilint(): string {
   return pythonPackage('pkilint', 'pkilint', '0.13.3');
 }
 
-function pythonPackage(name: string, distribution: string, version: string): string {
+/** The folder for PYTHONPATH that has moto, a stand-in for AWS. The extra "server" would bring the tools of every service. */
+export function needMoto(): string {
+  return pythonPackage('moto', 'moto', '5.2.7', ['flask', 'flask-cors']);
+}
+
+/** Path of the PKCS#11 library of SoftHSM. */
+export function needSoftHsm(): string {
+  needPrograms('softhsm2-util');
+  return '/usr/lib/softhsm/libsofthsm2.so';
+}
+
+function pythonPackage(
+  name: string,
+  distribution: string,
+  version: string,
+  others: readonly string[] = [],
+): string {
   const folder = join(tmpdir(), `holdfast-${name}-${version}`);
   if (existsSync(folder)) return folder;
   needPrograms('pip3');
   // Beside, then moved: another test may look for it at the same time.
   const beside = mkdtempSync(`${folder}-`);
   const what = `${distribution}==${version}`;
-  must('pip3', ['install', '--quiet', '--no-compile', '--target', beside, what]);
+  must('pip3', ['install', '--quiet', '--no-compile', '--target', beside, what, ...others]);
   try {
     renameSync(beside, folder);
   } catch {

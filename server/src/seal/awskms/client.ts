@@ -43,12 +43,15 @@ export class AwsKmsClient implements KeyService {
     const { key: KeyId, region } = this.#config;
     const key = { id: KeyId, region };
     // Encrypt does not tell which key material it used. This permission is optional, since KMS keeps rotated material.
-    const material = await this.#call('DescribeKey', key, (client) =>
+    const metadata = await this.#call('DescribeKey', key, (client) =>
       client.send(new DescribeKeyCommand({ KeyId }), { abortSignal }).then(
-        ({ KeyMetadata }) => KeyMetadata?.CurrentKeyMaterialId,
+        ({ KeyMetadata }) => KeyMetadata,
         (error: unknown) => (/^AccessDenied/.test(nameOf(error)) ? undefined : Promise.reject(error)),
       ),
     );
+    const { KeyState: state = 'Enabled', CurrentKeyMaterialId: material } = metadata ?? {};
+    if (state !== 'Enabled' && state !== 'Updating')
+      throw new SealError('key-unusable', `the KMS key ${KeyId} is not enabled: its state is ${state}`);
     const { KeyId: arn, CiphertextBlob } = await this.#call('Encrypt', key, (client) =>
       client.send(new EncryptCommand({ KeyId, Plaintext }), { abortSignal }),
     );

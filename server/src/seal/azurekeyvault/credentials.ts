@@ -41,6 +41,7 @@ export function azureTokens(config: AzureConfig): (signal: AbortSignal) => Promi
   let credential: TokenCredential | undefined;
   return async (abortSignal) => {
     try {
+      outage = undefined;
       credential ??= credentialOf(config);
       const token = await credential.getToken(config.scope, { abortSignal });
       if (token === null) throw new Error('no token was issued');

@@ -62,7 +62,7 @@ export class GcpKmsClient implements KeyService {
   async #authorization(): Promise<Readonly<Record<string, string>>> {
     const { credentials } = this.#config;
     try {
-      this.#auth ??= googleAuthClient(credentials);
+      this.#auth ??= await googleAuthClient(credentials);
       const { token } = await this.#auth.getAccessToken();
       const project = this.#auth.quotaProjectId;
       return { authorization: `Bearer ${token}`, ...(project && { 'x-goog-user-project': project }) };

@@ -8,13 +8,16 @@ const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
 const LIBRARY_TOKEN_URL = 'https://oauth2.googleapis.com/token';
 
 /** It caches its token until shortly before that expires. */
-export function googleAuthClient(credentials: GcpConfig['credentials']): AuthClient {
+export async function googleAuthClient(credentials: GcpConfig['credentials']): Promise<AuthClient> {
   // The library asks the metadata service through this shared instance.
   gaxios.instance.defaults.fetchImplementation = fetchWith(LIBRARY_TOKEN_URL);
   if (credentials === undefined) return new Compute();
   const tokenUrl = textAt(credentials, 'token_uri') || LIBRARY_TOKEN_URL;
   const transporterOptions = { fetchImplementation: fetchWith(tokenUrl) };
-  const client = new GoogleAuth({ scopes: SCOPES }).fromJSON(credentials, { transporterOptions });
+  const auth = new GoogleAuth({ scopes: SCOPES, clientOptions: { transporterOptions } });
+  // The option `credentials` would print a warning about files from untrusted sources. This one is the operator's.
+  auth.jsonContent = credentials;
+  const client = await auth.getClient();
   if (client instanceof JWT) {
     client.scopes = SCOPES;
     client.additionalClaims = { aud: tokenUrl };

@@ -1,0 +1,85 @@
+/** A real server with an auto seal, and other programs that a test of a seal runs. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { ClusterNode, until } from '../../../tools/cluster/node.ts';
+
+export type SealedServer = {
+  readonly node: ClusterNode;
+  log(): string;
+  /** Kills the server and starts it again. */
+  restart(): Promise<void>;
+  /** Waits until it has unsealed itself, and checks its data. */
+  opens(): Promise<void>;
+  /** Restarts it, and waits until it has logged why it stays sealed. */
+  staysSealed(reason: RegExp): Promise<void>;
+};
+
+export function scratchFolder(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-seal-'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+export function runDuring(
+  t: TestContext,
+  program: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): void {
+  const child = spawn(program, args, { stdio: 'ignore', env: { PATH: process.env['PATH'], ...env } });
+  t.after(() => child.kill('SIGKILL'));
+}
+
+/** Initialized, with a secret in it. */
+export async function sealedServer(
+  t: TestContext,
+  extraConfig: string,
+  env: Readonly<Record<string, string>> = {},
+): Promise<SealedServer> {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-seal-'));
+  const node = await ClusterNode.create({
+    name: 'sealed',
+    folder,
+    storage: 'file',
+    ui: false,
+    extraConfig,
+    launch: { env },
+  });
+  t.after(async () => {
+    await node.retire();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  const log = () => readFileSync(node.logFile, 'utf8');
+  const active = () => until(log, async () => (await node.call('GET', 'sys/health')).status === 200);
+  const restart = async () => {
+    await node.stop('SIGKILL');
+    await node.start();
+  };
+  await node.start();
+  const init = await node.call('PUT', 'sys/init', { recovery_shares: 1, recovery_threshold: 1 });
+  assert.equal(init.status, 200, init.text);
+  const token: string = init.json.root_token;
+  await active();
+  assert.equal((await node.call('PUT', 'cubbyhole/kept', { a: 'b' }, { token })).status, 204);
+  return {
+    node,
+    log,
+    restart,
+    async opens() {
+      await active();
+      assert.deepEqual((await node.call('GET', 'cubbyhole/kept', undefined, { token })).json.data, {
+        a: 'b',
+      });
+    },
+    async staysSealed(reason) {
+      const before = log().length;
+      await restart();
+      await until(log, async () => reason.test(log().slice(before)));
+      assert.equal((await node.call('GET', 'sys/seal-status')).json.sealed, true);
+    },
+  };
+}
