@@ -13,6 +13,7 @@ import {
   type Entry,
   type FencingToken,
   type Key,
+  keyAfter,
   prefixEnd,
   type StorageEngine,
   type Write,
@@ -89,7 +90,7 @@ export class LiveCopy {
   async measure(): Promise<StoreSize> {
     await this.#verifiableHead();
     const size = { rows: 0, bytes: 0 };
-    for await (const page of this.#pages(this.#source)) {
+    for await (const page of this.#pages()) {
       size.rows += page.length;
       for (const { key, value } of page) size.bytes += key.length + value.length;
     }
@@ -100,7 +101,7 @@ export class LiveCopy {
   async copyBulk(to: StorageEngine, fence: FencingToken, progress: (rows: number) => void): Promise<void> {
     this.#source.changed = this.#changed;
     let copied = 0;
-    for await (const page of this.#pages(this.#source)) {
+    for await (const page of this.#pages()) {
       await to.commit(page, fence);
       copied += page.length;
       progress(copied);
@@ -157,9 +158,17 @@ export class LiveCopy {
     return document.head;
   }
 
-  async *#pages(engine: StorageEngine): AsyncGenerator<readonly Entry[]> {
+  /** Up to the row that is the last one now. A busy writer appends to the WAL faster than any scan could end. */
+  async *#pages(): AsyncGenerator<readonly Entry[]> {
     const { prefix } = this.#rows;
-    for await (const page of pagesFrom(engine, prefix, prefixEnd(prefix), BATCH_ROWS_MAX)) {
+    const [last] = await this.#source.range({
+      from: prefix,
+      to: prefixEnd(prefix),
+      limit: 1,
+      reverse: true,
+      keysOnly: true,
+    });
+    for await (const page of pagesFrom(this.#source, prefix, keyAfter(last?.key ?? prefix), BATCH_ROWS_MAX)) {
       if (this.#signal.aborted) throw this.#signal.reason;
       yield page;
     }

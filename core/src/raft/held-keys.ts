@@ -5,22 +5,28 @@
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { badRequest, Refusal } from '../base/refusal.ts';
+import { badRequest } from '../base/refusal.ts';
+import { NotActive } from '../ha/state.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../seal/control.ts';
 import { RootKeyOpener } from '../seal/root-key-opener.ts';
 import type { SealDeps } from '../seal/seal.ts';
+import { fingerprint, knows } from '../seal/seal-config.ts';
 import type { SealEntries } from '../seal/seal-entries.ts';
 
+type Submitted = { readonly share: Bytes; readonly options: UnsealOptions };
+
 export class HeldKeys {
+  readonly #env: Env;
   readonly #opener: RootKeyOpener;
   readonly #submissions = new Mutex();
   #entries: SealEntries;
   #state:
-    | { readonly kind: 'collecting'; readonly shares: { share: Bytes; options: UnsealOptions }[] }
-    | { readonly kind: 'open'; readonly rootKey: Bytes }
+    | { readonly kind: 'collecting'; readonly shares: Submitted[] }
+    | { readonly kind: 'open'; readonly rootKey: Bytes; readonly shares: readonly Submitted[] }
     | { readonly kind: 'handed-over' } = { kind: 'collecting', shares: [] };
 
   constructor(env: Env, { seals, sealMemory }: SealDeps, entries: SealEntries) {
+    this.#env = env;
     this.#opener = new RootKeyOpener(env, seals, sealMemory);
     this.#entries = entries;
   }
@@ -51,6 +57,11 @@ export class HeldKeys {
     return this.#opener.plan(this.#entries).kind === 'shamir' || this.opensByItself();
   }
 
+  /** Whether a share belongs to the seal entries that this node has. */
+  knows(share: Bytes): boolean {
+    return knows(this.#entries.config, fingerprint(this.#env.crypto, share));
+  }
+
   /** After a rekey, the shares submitted so far no longer count. */
   update(entries: SealEntries): void {
     const isRekeyed = entries.config.nonce !== this.#entries.config.nonce;
@@ -64,16 +75,17 @@ export class HeldKeys {
     this.hold(await this.#opener.unwrap(this.#entries, signal));
   }
 
+  /** NotActive after the hand-over, which sends the request to the next vault. */
   submit(share: Bytes, options: UnsealOptions, signal: Signal): Promise<void> {
     return this.#submissions.run(async () => {
       const state = this.#state;
-      if (state.kind === 'handed-over')
-        throw new Refusal(503, 'this node has just opened its storage; try again');
+      if (state.kind === 'handed-over') throw new NotActive();
       if (state.kind === 'open') return;
       const before = this.status(true).progress;
       const rootKey = await this.#opener.submit(this.#entries, share, options, signal);
+      const counts = rootKey !== undefined || this.status(true).progress > before;
+      if (counts && this.#state === state) state.shares.push({ share: share.slice(), options });
       if (rootKey !== undefined) this.hold(rootKey);
-      else if (this.status(true).progress > before) state.shares.push({ share: share.slice(), options });
     });
   }
 
@@ -88,19 +100,26 @@ export class HeldKeys {
     const state = this.#state;
     if (state.kind === 'handed-over') return;
     if (state.kind === 'open') wipe(state.rootKey);
-    else for (const { share } of state.shares) wipe(share);
+    for (const { share } of state.shares) wipe(share);
     this.#opener.reset();
     this.#state = { kind: 'collecting', shares: [] };
   }
 
-  /** Gives `seal` the root key, or the shares so far, so that no key holder has to come twice. */
+  /**
+   * Continues the unseal with `seal`, so that no key holder has to come twice. Unseal keys are submitted again, because the
+   * stored entries may be newer than this copy.
+   */
   handOver(seal: SealControl): Promise<void> {
     return this.#submissions.run(async () => {
       const state = this.#state;
       try {
-        if (state.kind === 'open') await seal.reopen(state.rootKey);
-        if (state.kind !== 'collecting') return;
-        for (const { share, options } of state.shares) await seal.unseal(share, options);
+        if (state.kind === 'open' && (state.shares.length === 0 || this.opensByItself())) {
+          await seal.reopen(state.rootKey);
+          this.#env.metrics.gauge('vault.core.unsealed', 1);
+          this.#env.log.named('core').write('info', 'vault is unsealed');
+        } else if (state.kind !== 'handed-over') {
+          for (const { share, options } of state.shares) await seal.unseal(share, options);
+        }
       } finally {
         this.forget();
         this.#state = { kind: 'handed-over' };
@@ -110,9 +129,8 @@ export class HeldKeys {
 
   /** Owns `rootKey` from then on. */
   hold(rootKey: Bytes): void {
-    if (this.#state.kind === 'collecting') {
-      this.forget();
-      this.#state = { kind: 'open', rootKey };
-    } else wipe(rootKey);
+    if (this.#state.kind === 'collecting')
+      this.#state = { kind: 'open', rootKey, shares: this.#state.shares };
+    else wipe(rootKey);
   }
 }

@@ -60,16 +60,36 @@ test('an auto seal unseals a node without a quorum', async () => {
   await raft.close();
 });
 
+async function rekey(raft: RaftNodes, active: Node): Promise<void> {
+  const { nonce } = (await raft.write(active, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 }))
+    .json;
+  await raft.write(active, 'sys/rekey/update', { nonce, key: raft.keys[0] });
+  const { json } = await raft.write(active, 'sys/rekey/update', { nonce, key: raft.keys[1] });
+  raft.keys = json['keys'] as readonly string[];
+}
+
 test('after a rekey, the new keys unseal a node without a quorum', async () => {
   const { raft, a, b: before } = await pair();
-  const { nonce } = (await raft.write(a, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 })).json;
-  await raft.write(a, 'sys/rekey/update', { nonce, key: raft.keys[0] });
-  const { json } = await raft.write(a, 'sys/rekey/update', { nonce, key: raft.keys[1] });
-  raft.keys = json['keys'] as readonly string[];
+  await rekey(raft, a);
   await raft.pass(3000);
   const b = await restartWithoutQuorum(raft, before);
   assert.equal((await raft.submitKeys(b)).json['sealed'], false);
   await raft.close();
+});
+
+test('a node that missed a rekey drops the old keys, and takes the new ones, once it has a quorum', async () => {
+  for (const keys of ['old', 'new']) {
+    const { raft, a, b: before } = await pair();
+    const old = raft.keys;
+    const b = await restartWithoutQuorum(raft, before);
+    await rekey(raft, a);
+    if (keys === 'old') raft.keys = old;
+    void raft.env.timers.sleep(2000).then(() => Object.assign(raft.machine('b'), { hasQuorum: true }));
+    await raft.submitKeys(b);
+    await raft.until('it reads the storage', () => b.vault.core.raft !== undefined);
+    assert.equal(b.state, keys === 'old' ? 'sealed' : 'standby');
+    await raft.close();
+  }
 });
 
 test('a standby that missed some polls takes over without holding back', async () => {

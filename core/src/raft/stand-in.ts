@@ -4,6 +4,7 @@ import type { SealStandIn, SealStatus } from '../seal/control.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Joiner } from './joiner.ts';
 import { type Lifecycle, REMOVED } from './lifecycle.ts';
+import { CONNECTING_MS } from './local-vault.ts';
 
 /** How long a request waits for the join that it has started, ms. Vault's clients give up after 60 s. */
 const JOIN_WAIT_MS_MAX = 30_000;
@@ -14,12 +15,7 @@ export function standInOf(life: Lifecycle): SealStandIn | undefined {
     case 'joining':
       return joiningSeal(life, state.joiner);
     case 'connecting':
-      return {
-        status: () => state.keys.status(state.keys.rootKey === undefined),
-        reason: () => undefined,
-        unseal: (share, options) => state.keys.submit(share, options, life.signal),
-        reset: () => state.keys.reset(),
-      };
+      return connectingSeal(life, state.keys);
     case 'removed':
       return removedSeal(state.keys);
     default:
@@ -48,6 +44,19 @@ function joiningSeal(life: Lifecycle, joiner: Joiner): SealStandIn {
       await awaitJoin(life, joiner);
     },
     reset: () => keys.forget(),
+  };
+}
+
+function connectingSeal(life: Lifecycle, keys: HeldKeys): SealStandIn {
+  return {
+    status: () => keys.status(keys.rootKey === undefined),
+    reason: () => undefined,
+    async unseal(share, options) {
+      // The cluster may have got new keys while this node was down. Its storage knows, if that opens soon.
+      if (!keys.knows(share)) await life.until(() => !keys.isCollecting(), CONNECTING_MS);
+      await keys.submit(share, options, life.signal);
+    },
+    reset: () => keys.reset(),
   };
 }
 
