@@ -27,6 +27,17 @@ const NO_TLS = {
   ...{ caCertFile: '', clientCertFile: '', clientKeyFile: '' },
 };
 
+const { crypto } = testEnv();
+const validity = { commonName: 'node', notBefore: 0, notAfter: 4e12 };
+const authority = await crypto.createAuthority(validity);
+const leaf = await crypto.createLeaf(authority, { ...validity, dnsNames: [] });
+/** Generating certificates costs more than all the rest of a join, and without a DR link nobody reads them. */
+const SAME_CERTIFICATES: Env['crypto'] = {
+  ...crypto,
+  createAuthority: async () => authority,
+  createLeaf: async () => leaf,
+};
+
 type Consensus = { readonly disk: MemoryDisk; readonly leases: MemoryLeases; readonly raft: MemoryRaft };
 
 /** What a node keeps across restarts, and what a test may change about it. */
@@ -40,7 +51,7 @@ export class Machine {
   clusterBytesMax: number = Number.POSITIVE_INFINITY;
   /** Whether its member reaches the others. */
   hasQuorum = true;
-  /** Runs before and after each durable change. */
+  /** Runs after each durable change. */
   onStep: (step: string) => void | Promise<void> = () => undefined;
   /** What its member stores of a commit. */
   stored: (writes: readonly Write[]) => readonly Write[] = (writes) => writes;
@@ -81,6 +92,7 @@ export class RaftNodes extends SeveralNodes {
     const node = new Node(name, own);
     const env: Env = {
       ...own,
+      crypto: this.#options.network === undefined ? SAME_CERTIFICATES : own.crypto,
       clock: this.env.clock,
       timers: { sleep: node.through(this.env.timers.sleep) },
     };
@@ -165,11 +177,10 @@ export class RaftNodes extends SeveralNodes {
     await this.until('the time has passed', () => this.env.clock.monotonic() >= end);
   }
 
-  #step<T>(node: Node, step: string, change: () => T | Promise<T>): Promise<T> {
-    const note = node.through(async (when: string) => this.machine(node.name).onStep(`${when} ${step}`));
-    return note('before')
-      .then(change)
-      .then((result) => note('after').then(() => result));
+  async #step<T>(node: Node, step: string, change: () => T | Promise<T>): Promise<T> {
+    const result = await node.through(async () => change())();
+    await node.through(async () => this.machine(node.name).onStep(`after ${step}`))();
+    return result;
   }
 
   #engineOf(node: Node, disk: MemoryDisk, kind: 'embedded' | 'member'): StorageEngine {
