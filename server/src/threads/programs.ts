@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { HARDENING_FLAGS } from '../process/hardening.ts';
 
-export const THREAD_NAMES = ['libraries', 'databases', 'pkcs11'] as const;
+export const THREAD_NAMES = ['libraries', 'databases', 'hsm'] as const;
 
 export type ThreadName = (typeof THREAD_NAMES)[number];
 

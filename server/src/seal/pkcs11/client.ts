@@ -96,7 +96,7 @@ export class Pkcs11Client implements KeyService {
   }
 
   #start(): ChildProcess {
-    const child = startProcess('pkcs11');
+    const child = startProcess('hsm');
     // A call that is under way hears the error too.
     child.on('error', () => undefined);
     child.unref();
