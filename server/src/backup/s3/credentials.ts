@@ -1,5 +1,5 @@
 /**
- * The server's own AWS credentials, for a backup without keys: the SDK's chain of environment, profile, web identity,
+ * The server's own AWS credentials, for a backup or `auto_join` without keys: the SDK's chain of environment, profile, web identity,
  * container and instance role.
  *
  * Only the server's environment steers the chain. No setting of a backup reaches it: its endpoint, region or CA could
@@ -15,19 +15,20 @@ type Chain = ReturnType<typeof defaultProvider>;
 /** It keeps its credentials until shortly before they expire. */
 let chain: Chain | undefined;
 
-export async function serverCredentials(): ReturnType<Chain> {
+/** `keySetting` is the setting that would have given keys, for the error. */
+export async function serverCredentials(keySetting = 'aws_access_key_id'): ReturnType<Chain> {
   chain ??= defaultProvider({ ignoreCache: true, clientConfig: { requestHandler: sdkTransport('') } });
   try {
     return await chain();
   } catch (error) {
     forgetServerCredentials();
     throw new Fault(
-      `no aws_access_key_id is set, and the server has no AWS credentials of its own (${messageOf(error)})`,
+      `no ${keySetting} is set, and the server has no AWS credentials of its own (${messageOf(error)})`,
     );
   }
 }
 
-/** After S3 has refused them: a file with keys may have been replaced since. */
+/** After AWS has refused them: a file with keys may have been replaced since. */
 export function forgetServerCredentials(): void {
   chain = undefined;
 }

@@ -33,7 +33,7 @@ export async function discoverEc2(
   } = query;
   const credentials =
     accessKeyId === ''
-      ? await orAborted(serverCredentials(), signal)
+      ? await orAborted(serverCredentials('access_key_id'), signal)
       : { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
   const signer = new SignatureV4({ service: 'ec2', region, credentials, sha256: Hash.bind(null, 'sha256') });
   return allPages(async (position) => {
@@ -42,7 +42,7 @@ export async function discoverEc2(
       itemsAt(reservation, 'instancesSet', 'item'),
     );
     return {
-      addresses: instances.flatMap((instance) => addressesOf(instance, query.addr_type)),
+      values: instances.flatMap((instance) => addressesOf(instance, query.addr_type)),
       next: textAt(response, 'nextToken'),
     };
   });

@@ -19,8 +19,10 @@ export async function discover(
       return (await import('./kubernetes.ts')).discoverPods(query, environment, signal);
     case 'aws':
       return (await import('./aws.ts')).discoverEc2(query, environment, signal);
-    default:
-      throw new Error(`provider ${query.provider} is not available`);
+    case 'gce':
+      return (await import('./gce.ts')).discoverGce(query, environment, signal);
+    case 'azure':
+      return (await import('./azure.ts')).discoverAzure(query, environment, signal);
   }
 }
 

@@ -38,7 +38,7 @@ export async function discoverPods(
     const list = await askKubernetes(access, { path, query: { ...selectors, ...page } }, signal);
     const pods = itemsAt(list, 'items').filter(isReady);
     return {
-      addresses: pods.map((pod) => addressOf(pod, onHost)),
+      values: pods.map((pod) => addressOf(pod, onHost)),
       next: textAt(list, 'metadata', 'continue'),
     };
   });

@@ -1,0 +1,72 @@
+/** `provider=gce`: the Compute Engine instances with a network tag or a label. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { orAborted } from '@holdfast/core/base/scope';
+import { askConfigured, itemsAt, jsonObjectOf, quoted, textAt } from '../../outside/configured.ts';
+import type { Variables } from '../../outside/proxy.ts';
+import { homeFolder } from '../../process/home-folder.ts';
+import { googleAuthClient } from '../../seal/gcpckms/credentials.ts';
+import type { Query } from './auto-join.ts';
+import { allPages, getPage } from './pages.ts';
+
+const ENDPOINT = 'https://compute.googleapis.com/compute/v1/';
+const METADATA_HOST = 'metadata.google.internal';
+
+type Credentials = Parameters<typeof googleAuthClient>[0];
+
+export async function discoverGce(query: Query<'gce'>, environment: Variables, signal: Signal): Promise<readonly string[]> {
+  const credentials = await credentialsOf(query, environment);
+  const token = await orAborted(tokenOf(credentials), signal);
+  const project = query.project_name || textAt(credentials, 'project_id') || (await projectOfMachine(environment, signal));
+  const endpoint = (environment['CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE'] || ENDPOINT).replace(/\/+$/, '');
+  const list = (path: string, filter: string, pick: (item: unknown) => string) =>
+    allPages(async (pageToken) => {
+      const parameters = new URLSearchParams({ ...(filter && { filter }), ...(pageToken && { pageToken }) });
+      const url = new URL(`${endpoint}/projects/${encodeURIComponent(project)}/${path}?${parameters}`);
+      const page = await getPage(url, token, signal);
+      return { values: itemsAt(page, 'items').map(pick), next: textAt(page, 'nextPageToken') };
+    });
+  const zones = await list('zones', query.zone_pattern && `name eq ${query.zone_pattern}`, (zone) => textAt(zone, 'name'));
+  const addresses: string[] = [];
+  for (const zone of zones) {
+    addresses.push(...(await list(`zones/${encodeURIComponent(zone)}/instances`, '', (instance) => addressOf(instance, query))));
+  }
+  return addresses;
+}
+
+/** '' for an instance that the query does not match. */
+function addressOf(instance: unknown, { tag_value, label_key, label_value }: Query<'gce'>): string {
+  const hasTag = tag_value === '' || itemsAt(instance, 'tags', 'items').includes(tag_value);
+  const hasLabel = label_key === '' || textAt(instance, 'labels', label_key) === label_value;
+  return hasTag && hasLabel ? textAt(itemsAt(instance, 'networkInterfaces')[0], 'networkIP') : '';
+}
+
+/** In the order of Application Default Credentials. Undefined stands for the service account of this machine. */
+async function credentialsOf(query: Query<'gce'>, environment: Variables): Promise<Credentials> {
+  const ofGcloud = join(homeFolder(environment), '.config/gcloud/application_default_credentials.json');
+  const path = query.credentials_file || environment['GOOGLE_APPLICATION_CREDENTIALS'] || (existsSync(ofGcloud) && ofGcloud);
+  if (!path) return undefined;
+  const json = jsonObjectOf(await readFile(path));
+  if (textAt(json, 'type') === '') throw new Fault(`${path} is not a Google credential file`);
+  return json;
+}
+
+async function tokenOf(credentials: Credentials): Promise<string> {
+  try {
+    return (await googleAuthClient(credentials).getAccessToken()).token ?? '';
+  } catch (error) {
+    throw new Fault(`could not get a Google access token: ${quoted(messageOf(error))}`);
+  }
+}
+
+async function projectOfMachine(environment: Variables, signal: Signal): Promise<string> {
+  const host = environment['GCE_METADATA_HOST'] || METADATA_HOST;
+  const url = new URL(`http://${host}/computeMetadata/v1/project/project-id`);
+  const reply = await askConfigured({ method: 'GET', url, headers: { 'metadata-flavor': 'Google' } }, signal);
+  if (reply.status === 200) return new TextDecoder().decode(reply.body).trim();
+  throw new Fault(`auto_join has no project_name, and the metadata service returned status ${reply.status}`);
+}
