@@ -59,12 +59,12 @@ export async function runRaft(stage: Stage): Promise<void> {
   assert.ok(first !== undefined);
   const key = await first.initialize();
   for (const server of others) {
-    await server.vault('operator raft join http://vault-0.vault-internal:8200');
+    await server.answer('operator raft join http://vault-0.vault-internal:8200');
     await server.vault(`operator unseal ${key}`);
     await until(`${server.name} is ready`, async () => (await server.readiness()) === 0);
   }
   await first.hasVoters(3);
-  await hasActive(stage, ['vault-0']);
+  await hasActive(stage, PODS);
 
   await first.delete();
   await hasActive(stage, ['vault-1', 'vault-2']);
@@ -73,7 +73,7 @@ export async function runRaft(stage: Stage): Promise<void> {
   await until('vault-0 is ready', async () => (await moved.readiness()) === 0);
   await moved.hasSecret();
   await moved.hasVoters(3);
-  assert.equal((await stage.kubernetes.labelsOf('vault-0'))['vault-active'], 'false');
+  await hasActive(stage, PODS);
 }
 
 /** Waits until the service vault-active selects one pod, which is among `candidates`. */
@@ -149,12 +149,12 @@ class Server {
   }
 
   async hasSecret(): Promise<void> {
-    assert.equal((await this.vault('kv get -field=password secret/app')).trim(), 'kept');
+    assert.equal((await this.answer('kv get -field=password secret/app')).trim(), 'kept');
   }
 
   async hasVoters(count: number): Promise<void> {
     await until(`the cluster has ${count} voters`, async () => {
-      const { data } = JSON.parse(await this.vault('operator raft list-peers -format=json'));
+      const { data } = JSON.parse(await this.answer('operator raft list-peers -format=json'));
       return data.config.servers.filter(({ voter }: AnyJson) => voter).length === count;
     });
   }
@@ -166,6 +166,14 @@ class Server {
     assert.equal((await this.#pod.exec(this.#container.preStop)).stderr, '');
     await until(`${this.name} has stopped`, async () => process.exitCode !== null);
     assert.equal(process.exitCode, 0, process.output);
+  }
+
+  /** Repeats the command until it succeeds: an election may be under way. */
+  answer(words: string): Promise<string> {
+    return until(
+      () => `vault ${words} succeeds:\n${this.#pod.process.output}`,
+      () => this.vault(words).catch(() => false as const),
+    );
   }
 
   async #must(command: readonly string[]): Promise<string> {

@@ -14,6 +14,7 @@ import { askConfigured, quoted } from '../../outside/configured.ts';
 import { kindOfStatus } from '../http.ts';
 import type { AzureConfig } from './settings.ts';
 
+type Access = Pick<AzureConfig, 'identity' | 'authorityHost' | 'scope'>;
 type HttpClient = NonNullable<TokenCredentialOptions['httpClient']>;
 
 /** Why the last request got no usable response. The library's own errors leave that out. */
@@ -37,7 +38,7 @@ const httpClient: HttpClient = {
 };
 
 /** The function caches its token until shortly before that expires, and throws SealError. */
-export function azureTokens(config: AzureConfig): (signal: AbortSignal) => Promise<string> {
+export function azureTokens(config: Access): (signal: AbortSignal) => Promise<string> {
   let credential: TokenCredential | undefined;
   return async (abortSignal) => {
     try {
@@ -63,7 +64,7 @@ const IDENTITIES = {
   managed: 'managed identity ("client_secret" is not set)',
 } as const;
 
-function credentialOf({ identity, authorityHost }: AzureConfig): TokenCredential {
+function credentialOf({ identity, authorityHost }: Access): TokenCredential {
   // Instance discovery would ask the public cloud, which a private network may not reach. Core does the retrying.
   const options = {
     httpClient,
