@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { parseConfig } from '../../server/src/config/load.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { startSite } from './site.ts';
@@ -33,6 +34,31 @@ test('the settings load, and name nodes of one cluster', () => {
     assert.equal(config.clusterAddr, 'https://holdfast-0.holdfast-internal:8201');
     assert.equal(config.listeners[0]?.endpoint.type, 'tcp');
   }
+});
+
+test('the Helm values give each site a Raft cluster that finds its pods and has its own seal', () => {
+  const valuesOf = (name: string) =>
+    parse(readFileSync(join(ROOT, 'packaging/kubernetes/helm', `${name}.yaml`), 'utf8'));
+  const keys = ['site-a', 'site-b'].map((name) => {
+    const { site, server } = valuesOf(name);
+    const text = valuesOf('values')
+      .server.ha.raft.config.replace('{{ .Values.site }}', site)
+      .replace(/{{ \.Release\.\w+ }}/g, 'vault');
+    const config = parseConfig([{ file: name, text }], {
+      ...server.extraEnvironmentVars,
+      ...{ VAULT_API_ADDR: server.ha.apiAddr, VAULT_CLUSTER_ADDR: 'https://vault-0.vault-internal:8201' },
+      ...{ VAULT_K8S_NAMESPACE: 'vault', VAULT_K8S_POD_NAME: 'vault-0' },
+      ...{ KUBERNETES_SERVICE_HOST: '10.96.0.1', KUBERNETES_SERVICE_PORT: '443' },
+    });
+    assert.deepEqual(
+      [config.warnings, config.clusterName, config.registration?.type],
+      [[], name, 'kubernetes'],
+    );
+    assert.ok(config.storage.type === 'raft' && config.storage.raft.retryJoin[0]?.kind === 'discovery');
+    assert.match(JSON.stringify(config.sanitized['seals']), /awskms/);
+    return server.extraEnvironmentVars.VAULT_AWSKMS_SEAL_KEY_ID;
+  });
+  assert.notEqual(keys[0], keys[1]);
 });
 
 test('a sealed node lives and is not ready; an unsealed one is both', async (t) => {

@@ -13,7 +13,11 @@ const ENDPOINT = 'https://management.azure.com';
 const AUTHORITY_HOST = 'https://login.microsoftonline.com';
 const TOKEN_MS_MAX = 30_000;
 
-export async function discoverAzure(query: Query<'azure'>, environment: Variables, signal: Signal): Promise<readonly string[]> {
+export async function discoverAzure(
+  query: Query<'azure'>,
+  environment: Variables,
+  signal: Signal,
+): Promise<readonly string[]> {
   const subscription = query.subscription_id || environment['ARM_SUBSCRIPTION_ID'];
   if (!subscription) throw new Fault('provider azure needs subscription_id or ARM_SUBSCRIPTION_ID');
   const { origin } = new URL(environment['AZURE_RESOURCE_MANAGER_ENDPOINT'] || ENDPOINT);

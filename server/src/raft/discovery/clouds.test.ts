@@ -28,7 +28,10 @@ const reservation = (address: string, next: string) =>
 
 /** The paths that need no token. */
 const OPEN: Readonly<Record<string, (asked: Asked) => unknown>> = {
-  '/computeMetadata/v1/instance/service-accounts/default/token': () => ({ access_token: TOKEN, expires_in: 3600 }),
+  '/computeMetadata/v1/instance/service-accounts/default/token': () => ({
+    access_token: TOKEN,
+    expires_in: 3600,
+  }),
   '/computeMetadata/v1/project/project-id': () => 'own',
   '/identity': () => ({ access_token: TOKEN, expires_on: String(Math.floor(Date.now() / 1000) + 3600) }),
   '/latest/api/token': () => TOKEN,
@@ -43,12 +46,19 @@ const OPEN: Readonly<Record<string, (asked: Asked) => unknown>> = {
 const LISTS: Readonly<Record<string, (asked: Asked) => unknown>> = {
   '/projects/own/zones': ({ url }) => {
     const pattern = url.searchParams.get('filter')?.replace('name eq ', '') ?? '.*';
-    return { items: ['us-a', 'eu-a'].filter((name) => new RegExp(`^${pattern}$`).test(name)).map((name) => ({ name })) };
+    return {
+      items: ['us-a', 'eu-a']
+        .filter((name) => new RegExp(`^${pattern}$`).test(name))
+        .map((name) => ({ name })),
+    };
   },
   '/projects/own/zones/us-a/instances': ({ url }) =>
     url.searchParams.has('pageToken')
       ? { items: [instance('10.1.0.3', 'vault', 'spare')] }
-      : { items: [instance('10.1.0.1', 'vault', 'main'), instance('10.1.0.2', 'web', 'main')], nextPageToken: 'more' },
+      : {
+          items: [instance('10.1.0.1', 'vault', 'main'), instance('10.1.0.2', 'web', 'main')],
+          nextPageToken: 'more',
+        },
   '/projects/own/zones/eu-a/instances': () => ({ items: [instance('10.2.0.1', 'vault', 'main')] }),
   '/subscriptions/s/providers/Microsoft.Network/networkInterfaces': ({ url }) =>
     url.searchParams.has('skip')
@@ -63,7 +73,9 @@ const server = createServer(async (request, response) => {
   const route = (headers.authorization === `Bearer ${TOKEN}` ? LISTS : OPEN)[url.pathname];
   const answer = route?.({ url, headers, form: new URLSearchParams(await text(request)) });
   response.writeHead(answer === undefined ? 403 : 200, { 'metadata-flavor': 'Google' });
-  response.end(typeof answer === 'string' ? answer : JSON.stringify(answer ?? { error: { message: 'no access' } }));
+  response.end(
+    typeof answer === 'string' ? answer : JSON.stringify(answer ?? { error: { message: 'no access' } }),
+  );
 });
 let environment: Readonly<Record<string, string>>;
 
@@ -72,8 +84,16 @@ before(async () => {
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const origin = `http://${host}`;
   environment = {
-    ...{ HOME: import.meta.dirname, GCE_METADATA_HOST: host, CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE: origin },
-    ...{ IDENTITY_ENDPOINT: `${origin}/identity`, IDENTITY_HEADER: 'a', AZURE_RESOURCE_MANAGER_ENDPOINT: origin },
+    ...{
+      HOME: import.meta.dirname,
+      GCE_METADATA_HOST: host,
+      CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE: origin,
+    },
+    ...{
+      IDENTITY_ENDPOINT: `${origin}/identity`,
+      IDENTITY_HEADER: 'a',
+      AZURE_RESOURCE_MANAGER_ENDPOINT: origin,
+    },
     ...{ AWS_EC2_METADATA_SERVICE_ENDPOINT: origin, AWS_ENDPOINT_URL: origin, AWS_REGION: 'us-east-1' },
   };
   // The libraries read the addresses of their metadata services from here.
@@ -90,13 +110,18 @@ test('gce finds instances by tag, label and zone, in the project of this machine
   const narrow = 'provider=gce tag_value=vault label_key=role label_value=main zone_pattern=us-.*';
   assert.deepEqual(await find(narrow), ['10.1.0.1']);
   await assert.rejects(find('provider=gce tag_value=vault project_name=other'), /status 403: no access/);
-  await assert.rejects(find(`provider=gce tag_value=a credentials_file="${import.meta.filename}"`), /not a Google credential/);
+  await assert.rejects(
+    find(`provider=gce tag_value=a credentials_file="${import.meta.filename}"`),
+    /not a Google credential/,
+  );
 });
 
 test('azure finds interfaces by tag or by scale set, with the managed identity', async () => {
   const byTag = 'provider=azure tag_name=role tag_value=vault';
   assert.deepEqual(await find(byTag, { ARM_SUBSCRIPTION_ID: 's' }), ['10.3.0.1', '10.3.0.3']);
-  assert.deepEqual(await find('provider=azure subscription_id=s resource_group=rg vm_scale_set=vault'), ['10.4.0.1']);
+  assert.deepEqual(await find('provider=azure subscription_id=s resource_group=rg vm_scale_set=vault'), [
+    '10.4.0.1',
+  ]);
   await assert.rejects(find(byTag), /needs subscription_id/);
 });
 
@@ -104,5 +129,8 @@ test('aws reads every page, and prefers the region of the instance to that of th
   const query = 'provider=aws tag_key=a tag_value=b access_key_id=id secret_access_key=hunter2';
   assert.deepEqual(await find(query), ['10.0.0.1', '10.0.0.2']);
   assert.deepEqual(await find(`${query} addr_type=public_v6`), ['fd00::1', 'fd00::2']);
-  await assert.rejects(find(query, { AWS_EC2_METADATA_DISABLED: 'true' }), /DescribeInstances at .* status 403/);
+  await assert.rejects(
+    find(query, { AWS_EC2_METADATA_DISABLED: 'true' }),
+    /DescribeInstances at .* status 403/,
+  );
 });

@@ -18,10 +18,15 @@ const METADATA_HOST = 'metadata.google.internal';
 
 type Credentials = Parameters<typeof googleAuthClient>[0];
 
-export async function discoverGce(query: Query<'gce'>, environment: Variables, signal: Signal): Promise<readonly string[]> {
+export async function discoverGce(
+  query: Query<'gce'>,
+  environment: Variables,
+  signal: Signal,
+): Promise<readonly string[]> {
   const credentials = await credentialsOf(query, environment);
   const token = await orAborted(tokenOf(credentials), signal);
-  const project = query.project_name || textAt(credentials, 'project_id') || (await projectOfMachine(environment, signal));
+  const project =
+    query.project_name || textAt(credentials, 'project_id') || (await projectOfMachine(environment, signal));
   const endpoint = (environment['CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE'] || ENDPOINT).replace(/\/+$/, '');
   const list = (path: string, filter: string, pick: (item: unknown) => string) =>
     allPages(async (pageToken) => {
@@ -30,10 +35,12 @@ export async function discoverGce(query: Query<'gce'>, environment: Variables, s
       const page = await getPage(url, token, signal);
       return { values: itemsAt(page, 'items').map(pick), next: textAt(page, 'nextPageToken') };
     });
-  const zones = await list('zones', query.zone_pattern && `name eq ${query.zone_pattern}`, (zone) => textAt(zone, 'name'));
+  const zoneFilter = query.zone_pattern && `name eq ${query.zone_pattern}`;
+  const zones = await list('zones', zoneFilter, (zone) => textAt(zone, 'name'));
   const addresses: string[] = [];
   for (const zone of zones) {
-    addresses.push(...(await list(`zones/${encodeURIComponent(zone)}/instances`, '', (instance) => addressOf(instance, query))));
+    const path = `zones/${encodeURIComponent(zone)}/instances`;
+    addresses.push(...(await list(path, '', (instance) => addressOf(instance, query))));
   }
   return addresses;
 }
@@ -48,7 +55,10 @@ function addressOf(instance: unknown, { tag_value, label_key, label_value }: Que
 /** In the order of Application Default Credentials. Undefined stands for the service account of this machine. */
 async function credentialsOf(query: Query<'gce'>, environment: Variables): Promise<Credentials> {
   const ofGcloud = join(homeFolder(environment), '.config/gcloud/application_default_credentials.json');
-  const path = query.credentials_file || environment['GOOGLE_APPLICATION_CREDENTIALS'] || (existsSync(ofGcloud) && ofGcloud);
+  const path =
+    query.credentials_file ||
+    environment['GOOGLE_APPLICATION_CREDENTIALS'] ||
+    (existsSync(ofGcloud) && ofGcloud);
   if (!path) return undefined;
   const json = jsonObjectOf(await readFile(path));
   if (textAt(json, 'type') === '') throw new Fault(`${path} is not a Google credential file`);
