@@ -103,6 +103,12 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} leases: look for a client that logs in for every request"
+      - alert: HoldfastStorageNearLimit
+        expr: vault_etcd_used_bytes / vault_etcd_limit_bytes > 0.8 or vault_etcd_nospace_alarm == 1
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "The storage of {{ $labels.instance }} is near its size limit: delete data, or retain less WAL"
       - alert: HoldfastBackupFailing
         expr: holdfast_backup_failing == 1
         for: 15m

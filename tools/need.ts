@@ -90,6 +90,11 @@ export function needEtcd(): string {
   return join(needUnpacked('etcd-server').root, 'usr', 'bin', 'etcd');
 }
 
+/** Path of Debian's etcdctl. */
+export function needEtcdctl(): string {
+  return join(needUnpacked('etcd-client').root, 'usr', 'bin', 'etcdctl');
+}
+
 /** Path of the etcd that the packages include. */
 export function needBundledEtcd(): string {
   const program = join(tmpdir(), `holdfast-etcd-${pinned().etcd}`);

@@ -86,7 +86,7 @@ export class Link {
   #term = 0;
   #learnerUntil = Number.NEGATIVE_INFINITY;
   #lateUntil = Number.NEGATIVE_INFINITY;
-  #probing = false;
+  #probing: Pending | undefined;
   #probedAt = Number.NEGATIVE_INFINITY;
   #stopWatch: (() => void) | undefined;
 
@@ -234,10 +234,11 @@ export class Link {
     this.#stopWatch = oldest && time.after(PROBE_MS, () => this.#watch());
     if (oldest === undefined) return;
     const now = time.now();
-    if (!this.#probing) {
+    if (this.#probing === undefined) {
       if (now - oldest.begun >= PROBE_MS) this.#probe();
     } else if (now - this.#probedAt > RECONNECT_MS && !this.#isDefragmenting()) {
-      this.#probedAt = now;
+      this.#probing.cancel();
+      this.#probing = undefined;
       this.#disconnect();
     } else if (now - this.#probedAt > SILENT_MS) {
       this.#health = 'unreachable';
@@ -250,17 +251,16 @@ export class Link {
   }
 
   #probe(): void {
-    if (this.#probing) return;
-    this.#probing = true;
+    if (this.#probing !== undefined) return;
     this.#probedAt = this.#options.time.now();
     const ended = (problem?: EtcdProblem) => {
-      this.#probing = false;
+      this.#probing = undefined;
       if (hasReason(problem, 'no-leader')) this.#stall('leaderless', ({ attempt }) => attempt.needsLeader);
       else if (problem === undefined) {
         this.#stall('new-term', ({ attempt, term }) => attempt.needsLeader && term > 0 && term < this.#term);
       }
     };
-    this.start({
+    this.#probing = this.start({
       method: 'range',
       request: { key: this.#options.probeKey, serializable: true, countOnly: true },
       needsLeader: true,

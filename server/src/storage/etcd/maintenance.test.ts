@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { ALARM_ACTIONS, ALARMS, type Request } from './api.ts';
+import { type MaintenanceOptions, startMaintenance } from './maintenance.ts';
+import { EtcdWorld, NO_ANSWER } from './testing/world.ts';
+
+const MIB = 1024 * 1024;
+
+/** Maintains three members with a quota of 1000 MiB for a while, and tells what was done to them. */
+async function maintain(
+  state: {
+    size: number;
+    used: number;
+    compactsTo?: number;
+    alarmed?: boolean;
+    leader?: string;
+    down?: string;
+  },
+  options: Partial<MaintenanceOptions> = {},
+) {
+  const world = new EtcdWorld();
+  const env = testEnv();
+  const sizes = new Map<string, number>();
+  const done: string[] = [];
+  world.behavior = ({ member, method, request, answer }) => {
+    if (member === state.down) return NO_ANSWER;
+    const header = { memberId: member, revision: 9, term: 1 };
+    if (method === 'range') return answer();
+    if (method === 'status') {
+      const [dbSize, dbSizeInUse] = [(sizes.get(member) ?? state.size) * MIB, state.used * MIB];
+      return {
+        header,
+        dbSize,
+        dbSizeInUse,
+        leader: state.leader ?? 'a',
+        errors: state.alarmed ? ['alarm:NOSPACE'] : [],
+      };
+    }
+    if (method === 'alarm' && (request as Request<'alarm'>).action === ALARM_ACTIONS.get) {
+      return { header, alarms: [{ memberId: 'b', alarm: ALARMS.noSpace }] };
+    }
+    if (method === 'compact') state.used = state.compactsTo ?? state.used;
+    if (method === 'defragment') sizes.set(member, state.used);
+    if (method === 'alarm') state.alarmed = false;
+    done.push(method === 'defragment' ? `defragment ${member}` : method);
+    return { header };
+  };
+  let room = 0;
+  const limitGrowth = (bytes: number) => {
+    room = bytes / MIB;
+  };
+  const maintenance = startMaintenance(world.client(), {
+    engine: { limitGrowth },
+    env,
+    quotaBytes: 1000 * MIB,
+    ...options,
+  });
+  await world.pass(30_000);
+  maintenance.close();
+  return { done, room, metrics: env.metrics };
+}
+
+test('an alarm is cleared after compaction and the defragmentation of each member', async () => {
+  const { done, room, metrics } = await maintain({ size: 1001, used: 1001, compactsTo: 300, alarmed: true });
+  assert.deepEqual(done, ['compact', 'defragment a', 'defragment b', 'defragment c', 'alarm']);
+  assert.equal(room, 500);
+  assert.equal(metrics.value('vault.etcd.used_bytes'), 300 * MIB);
+  assert.equal(metrics.value('vault.etcd.limit_bytes'), 800 * MIB);
+});
+
+test('an alarm stays while there is no room', async () => {
+  assert.deepEqual((await maintain({ size: 1001, used: 1001, alarmed: true })).done, ['compact']);
+});
+
+test('no member is defragmented while another is down, or without disk space for the copy', async () => {
+  assert.deepEqual((await maintain({ size: 500, used: 50, down: 'c' })).done, []);
+  const hasDiskRoom = (endpoint: string) => endpoint === 'b';
+  assert.deepEqual((await maintain({ size: 500, used: 50 }, { hasDiskRoom })).done, ['defragment b']);
+});
+
+test("a follower's node, and a node on someone else's cluster, only measure", async () => {
+  const full = { size: 990, used: 900 };
+  for (const { done, room } of [
+    await maintain({ ...full, leader: 'b' }),
+    await maintain(full, { readOnly: true }),
+  ]) {
+    assert.deepEqual({ done, room }, { done: [], room: -100 });
+  }
+});
