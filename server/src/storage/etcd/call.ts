@@ -140,6 +140,11 @@ export class Call<M extends Method> {
     }
     this.#unsure ||= problem.kind === 'lost';
     if (problem.kind === 'refused') {
+      // The refusal says nothing about an earlier attempt, whose own answer may still settle the outcome.
+      if (this.#plan.onUnsure !== undefined && [...this.#running].some(({ pending }) => pending.wasSent)) {
+        this.#stopTimer?.();
+        return;
+      }
       if (this.#end()) this.#plan.onUnsure?.();
       this.#settle.reject(problem);
     } else if (this.#mayGoOn(problem)) this.#next();

@@ -74,6 +74,17 @@ test("the commit that crosses etcd's quota is stored despite its error, and the 
   );
 });
 
+test('a slow commit succeeds although its repetition is refused', async () => {
+  const { world, engine, fence } = await writer();
+  world.behavior = (call) => {
+    if (!isWrite(call)) return call.answer();
+    if (world.now() > 0) throw statusProblem(8, 'etcdserver: mvcc: database space exceeded');
+    return new Promise((resolve) => world.after(2000, () => resolve(call.answer())));
+  };
+  await world.run(engine.commit([put('k')], fence));
+  assert.deepEqual(await engine.get('k'), utf8('k'));
+});
+
 test('at the size limit only deletions and urgent commits are taken', async () => {
   const { engine, fence } = await writer();
   engine.limitGrowth(0, 'full');
