@@ -61,6 +61,7 @@ for (const victim of ['a', 'b']) {
       raft.machine('a').seals = seals;
       Object.assign(raft.machine('b'), { seals, retryJoin: ['a'] });
       await withSecret(raft);
+      await raft.start('b');
       let count = 0;
       raft.machine(victim).onStep = (step) => {
         if (++count !== crashAt) return;
@@ -69,7 +70,6 @@ for (const victim of ['a', 'b']) {
       };
       const isFormed = () =>
         raft.machine('a').member?.raft.voters().length === 2 && raft.active() !== undefined;
-      await raft.start('b');
       await raft.until('it crashes or ends', () => count >= crashAt || isFormed());
       raft.machine(victim).onStep = () => undefined;
       if (count >= crashAt) await raft.start(victim);

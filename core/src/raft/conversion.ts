@@ -46,6 +46,7 @@ export async function convert(deps: ConversionDeps, signal: Signal): Promise<Mem
   let member: Member | undefined;
   let entries: SealEntries;
   try {
+    deps.progress('starting etcd');
     member = await host.foundCluster(self);
     entries = await copyTo(member, copy, size, deps);
   } catch (error) {

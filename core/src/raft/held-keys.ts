@@ -6,7 +6,6 @@ import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { badRequest } from '../base/refusal.ts';
-import { NotActive } from '../ha/state.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../seal/control.ts';
 import { RootKeyOpener } from '../seal/root-key-opener.ts';
 import type { SealDeps } from '../seal/seal.ts';
@@ -23,7 +22,7 @@ export class HeldKeys {
   #state:
     | { readonly kind: 'collecting'; readonly shares: Submitted[] }
     | { readonly kind: 'open'; readonly rootKey: Bytes; readonly shares: readonly Submitted[] }
-    | { readonly kind: 'handed-over' } = { kind: 'collecting', shares: [] };
+    | { readonly kind: 'handed-over'; readonly seal: SealControl } = { kind: 'collecting', shares: [] };
 
   constructor(env: Env, { seals, sealMemory }: SealDeps, entries: SealEntries) {
     this.#env = env;
@@ -75,12 +74,12 @@ export class HeldKeys {
     this.hold(await this.#opener.unwrap(this.#entries, signal));
   }
 
-  /** NotActive after the hand-over, which sends the request to the next vault. */
+  /** A share that arrives during the hand-over follows the others. */
   submit(share: Bytes, options: UnsealOptions, signal: Signal): Promise<void> {
     return this.#submissions.run(async () => {
       const state = this.#state;
-      if (state.kind === 'handed-over') throw new NotActive();
-      if (state.kind === 'open') return;
+      if (state.kind === 'handed-over') await state.seal.unseal(share, options);
+      if (state.kind !== 'collecting') return;
       const before = this.status(true).progress;
       const rootKey = await this.#opener.submit(this.#entries, share, options, signal);
       const counts = rootKey !== undefined || this.status(true).progress > before;
@@ -122,7 +121,7 @@ export class HeldKeys {
         }
       } finally {
         this.forget();
-        this.#state = { kind: 'handed-over' };
+        this.#state = { kind: 'handed-over', seal };
       }
     });
   }

@@ -95,11 +95,9 @@ async function handle(life: Lifecycle, request: Request): Promise<HttpAnswer> {
   if (vault === life.vault && life.pause.ended === undefined) return answer;
   // The vault was replaced meanwhile. A request that it refused for that reason goes to its successor.
   if (answer.misdirected) return handle(life, request);
-  // The unseal that completes a join reports the status of the member.
-  const hasJoined = state.kind === 'joining' && request.path === 'sys/unseal' && answer.status === 200;
-  return hasJoined
-    ? handle(life, { ...request, operation: 'read', path: 'sys/seal-status', body: {} })
-    : answer;
+  if (request.path !== 'sys/unseal' || answer.status !== 200) return answer;
+  // An unseal reports the status of the vault that has its keys now.
+  return handle(life, { ...request, operation: 'read', path: 'sys/seal-status', body: {} });
 }
 
 /** An unsealed node that cannot read its storage yet knows no active node. A request waits for that as on any standby. */
