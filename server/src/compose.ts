@@ -128,6 +128,7 @@ async function loadHandlers(): Promise<Handlers> {
 function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = () => ''): CoreConfig {
   const start = current();
   const { type } = start.storage;
+  const raft = 'raft' in start.storage ? start.storage.raft : undefined;
   return {
     apiAddress: start.apiAddr,
     clusterAddress: start.disableClustering ? '' : start.clusterAddr,
@@ -139,7 +140,9 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
     get raftNodeId() {
       return raftNodeId();
     },
-    ...('raft' in start.storage && start.storage.raft && { autopilot: start.storage.raft }),
+    ...(raft && {
+      autopilot: { updateIntervalMs: raft.updateIntervalMs, reconcileIntervalMs: raft.reconcileIntervalMs },
+    }),
     haEnabled:
       !start.disableClustering &&
       (type === 'raft' ||
