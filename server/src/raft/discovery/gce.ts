@@ -67,7 +67,8 @@ async function credentialsOf(query: Query<'gce'>, environment: Variables): Promi
 
 async function tokenOf(credentials: Credentials): Promise<string> {
   try {
-    return (await googleAuthClient(credentials).getAccessToken()).token ?? '';
+    const client = await googleAuthClient(credentials);
+    return (await client.getAccessToken()).token ?? '';
   } catch (error) {
     throw new Fault(`could not get a Google access token: ${quoted(messageOf(error))}`);
   }
