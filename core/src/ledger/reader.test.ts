@@ -38,6 +38,18 @@ describe('a ledger that another node writes', () => {
     assert.deepEqual(reader.epochs(), ledger.epochs());
   });
 
+  it('ends a follow although the writer commits between any two reads', async () => {
+    const { ledger, disk } = await open();
+    await write(ledger, { 'shared/a': '0' });
+    const engine = memoryEngine('inmem', disk);
+    const get = engine.get.bind(engine);
+    engine.get = (key) => write(ledger, { 'shared/a': String(ledger.head().index) }).then(() => get(key));
+    const reader = await followLedger(engine, testEnv());
+    const { index } = ledger.head();
+    await reader.follow();
+    assert.ok(reader.head().index >= index);
+  });
+
   it('never sees half of a record', async () => {
     const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1', 'shared/b': '1' });

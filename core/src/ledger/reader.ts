@@ -63,7 +63,7 @@ export class Reader {
     return this.#missing;
   }
 
-  /** Brings the journal to what is stored. Only for work that runs in `exclusive`. */
+  /** Brings the journal to what was stored at the call, or later. Only for work that runs in `exclusive`. */
   async follow(): Promise<void> {
     const journal = this.#journal;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -81,7 +81,9 @@ export class Reader {
         return;
       }
       const isForward = known && head.index > content.head.index;
-      if (isForward ? await this.#goForward(stored) : known && (await this.#goBack(stored))) continue;
+      // A busy writer is ahead again by now, and would be at every further look.
+      if (isForward && (await this.#goForward(stored))) return;
+      if (known && !isForward && (await this.#goBack(stored))) continue;
       if (known) await this.#tellReplaced(stored);
       const loaded = await this.#load(stored);
       if (loaded === undefined) continue;
