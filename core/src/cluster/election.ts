@@ -2,6 +2,7 @@
 import type { Env, Signal } from '../base/env.ts';
 import { NODE_ECHO_MS } from '../base/limits.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
+import { orAborted } from '../base/scope.ts';
 import type { Consensus } from '../ha/consensus.ts';
 import type { DatabaseMonitor } from '../ha/database-monitor.ts';
 import type { ExclusiveUse } from '../ha/exclusive-use.ts';
@@ -52,10 +53,11 @@ export class Election {
         const now = env.clock.monotonic();
         if (now - refreshed >= NODE_ECHO_MS) {
           refreshed = now;
-          await membership.heartbeat(isSealed(node));
-          await node.refresh();
+          // Without a quorum these calls wait long, and a shutdown must not.
+          await orAborted(membership.heartbeat(isSealed(node)), signal);
+          await orAborted(node.refresh(), signal);
         }
-        await instance.ledger.follow();
+        await orAborted(instance.ledger.follow(), signal);
         const won = await this.#poll(node, precedence);
         if (won !== undefined) return won;
         failures.succeeded();

@@ -9,7 +9,7 @@ import { assert } from '../base/assert.ts';
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Log, Signal } from '../base/env.ts';
 import { NODE_ECHO_MS } from '../base/limits.ts';
-import { createScope, type Scope } from '../base/scope.ts';
+import { createScope, orAborted, type Scope } from '../base/scope.ts';
 import type { Lease } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import type { OwnMemory } from '../ledger/own-memory.ts';
@@ -224,7 +224,10 @@ export class LeaderLoop {
     for (;;) {
       await env.timers.sleep(NODE_ECHO_MS, signal);
       const sealed = isSealed(this.#state.instance.vault.node);
-      await membership.heartbeat(sealed).catch((error: unknown) => failures.failed(error));
+      await orAborted(
+        membership.heartbeat(sealed).catch((error: unknown) => failures.failed(error)),
+        signal,
+      );
     }
   }
 }

@@ -6,6 +6,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../base/env.ts';
 import { LEASE_MS, LEASE_TRY_MS_MAX, REACH_LOOK_MS } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
+import { orAborted } from '../base/scope.ts';
 import type { Consensus } from './consensus.ts';
 import type { Leaser } from './lease.ts';
 
@@ -93,7 +94,7 @@ export class DatabaseMonitor {
 
   async watch(signal: Signal): Promise<void> {
     for (;;) {
-      await this.#probe();
+      await orAborted(this.#probe(), signal);
       await this.#env.timers.sleep(REACH_LOOK_MS, signal);
     }
   }

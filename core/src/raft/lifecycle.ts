@@ -41,6 +41,8 @@ type Connecting = Extract<RaftState, { kind: 'connecting' }>;
 
 /** How long requests wait for a converted node to become active, ms. After that they are routed as on any standby. */
 const TAKEOVER_MS_MAX = 10_000;
+/** How long a stopping node tries to hand over before its member is stopped, ms. The lease has expired by then. */
+const HAND_OVER_MS_MAX = 2000;
 const POLL_MS = 10;
 
 export const REMOVED =
@@ -283,10 +285,15 @@ export class Lifecycle {
   async #release(state: RaftState): Promise<void> {
     if (state.kind === 'joining') state.joiner.keys.forget();
     if (state.kind === 'connecting') state.keys.forget();
-    try {
-      await (state.kind === 'member' ? state.node.close() : closeLocalVault(state.local));
-    } finally {
-      if ('member' in state) await state.member.close();
+    const closing = state.kind === 'member' ? state.node.close() : closeLocalVault(state.local);
+    if ('member' in state) {
+      // Without a quorum the node waits long for its storage. Closing the member ends those calls.
+      const patience = createScope();
+      const timeout = this.#deps.env.timers.sleep(HAND_OVER_MS_MAX, patience.signal);
+      await Promise.race([closing, timeout]).catch(() => undefined);
+      await patience.end();
+      await state.member.close();
     }
+    await closing;
   }
 }

@@ -34,7 +34,7 @@ export function withStorage(env: Env, member: RaftMember, lost: (reason: string)
     },
     async close() {
       try {
-        await maintenance.close();
+        maintenance.close();
         await engine.close();
       } finally {
         await member.close();
