@@ -134,8 +134,9 @@ export class Call<M extends Method> {
   #failed(running: Running, problem: EtcdProblem): void {
     this.#running.delete(running);
     const { name } = running.link.endpoint;
-    // What a member said explains more than a failed connection to another.
-    if (problem.reason !== undefined || this.#lastProblem?.reason === undefined) {
+    // What a member said explains more than a failed connection to another. A learner's refusal explains nothing.
+    const explains = problem.reason !== undefined || this.#lastProblem?.reason === undefined;
+    if (explains && problem.reason !== 'learner') {
       this.#lastProblem = new EtcdProblem(problem.kind, `${name}: ${problem.message}`, problem.reason);
     }
     this.#unsure ||= problem.kind === 'lost';

@@ -69,6 +69,8 @@ class Maintainer {
   #busy = false;
   #notBefore = 0;
   #previous: Survey | undefined;
+  /** The members that were defragmented since the last compaction. */
+  readonly #defragmented = new Set<string>();
   #compacted: { readonly at: number; readonly revision: number; readonly inUse: number };
 
   constructor(client: EtcdClient, options: MaintenanceOptions) {
@@ -170,10 +172,15 @@ class Maintainer {
   }
 
   /** etcd reuses free pages, so this is needed only to return disk space, and because the quota counts them. */
-  #wantsDefragmentation({ members, allAnswered, quota, alarmed }: Survey, member: Measured): boolean {
+  #wantsDefragmentation(
+    { members, allAnswered, quota, alarmed, revision }: Survey,
+    member: Measured,
+  ): boolean {
     const { dbSize, dbSizeInUse, endpoint } = member;
     if (this.#options.hasDiskRoom?.(endpoint, dbSizeInUse) === false) return false;
     const free = dbSize - dbSizeInUse;
+    // What a compaction freed counts as in use until later writes, and under the alarm there are none.
+    if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;
     if (alarmed || dbSize > quota * ALARMING_PART) return free > dbSize / 10;
     // The member goes on voting, but serves no client meanwhile.
     const isCovered = members.some(
@@ -190,6 +197,7 @@ class Maintainer {
     const now = this.#client.time.now();
     // The size after it, if the compaction took long enough for that to be measured.
     this.#compacted = { at: now, revision, inUse: Math.min(inUse, this.#previous?.inUse ?? inUse) };
+    this.#defragmented.clear();
     this.#options.env.metrics.increment('vault.etcd.compactions');
   }
 
@@ -197,6 +205,7 @@ class Maintainer {
     const { log, metrics } = this.#options.env;
     log.write('info', 'defragmenting an etcd member', { member: endpoint, bytes: dbSize, used: dbSizeInUse });
     await this.#client.defragment(endpoint, { signal: this.#closed.signal });
+    this.#defragmented.add(endpoint);
     metrics.increment('vault.etcd.defragmentations');
     // The next one waits for a survey that began after this one.
     this.#notBefore = this.#client.time.now() + 2 * MEASURE_MS;

@@ -15,7 +15,7 @@ import { openEtcdEngine } from '../open.ts';
 import { startEtcd } from '../testing/etcd-cluster.ts';
 
 const MIB = 1024 * 1024;
-const QUOTA_BYTES = 48 * MIB;
+const QUOTA_BYTES = 20 * MIB;
 const NODE = { id: 'n', hostname: 'n', apiAddress: '', clusterAddress: '', version: '1' };
 
 const etcd = await startEtcd(needEtcd(), 3, memberFlags(QUOTA_BYTES));
@@ -58,7 +58,7 @@ test("a commit beyond etcd's default limits, with a value of 16 MiB, is stored w
 });
 
 test('maintenance clears the alarm, stops writes before the quota, and takes them again after deletions', async () => {
-  await until(async () => !(await stores('history', 4 * MIB)));
+  await until(async () => !(await stores('history', MIB / 2)));
   assert.notDeepEqual(await etcd.client.alarms(), []);
   const env = testEnv();
   const maintenance = startMaintenance(etcd.client, {
@@ -70,17 +70,21 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
   try {
     await until(() => stores('k', 1));
     let count = 0;
-    await until(async () => !(await stores(`filler/${count++}`, 2 * MIB)));
+    await until(async () => !(await stores(`filler/${count++}`, MIB / 2)));
     await assert.rejects(
-      engine.commit([{ key: 'k', value: randomBytes(32 * MIB) }], fence),
-      /size limit of 38 MiB/,
+      engine.commit([{ key: 'k', value: randomBytes(12 * MIB) }], fence),
+      /size limit of 16 MiB/,
     );
     assert.deepEqual(await etcd.client.alarms(), []);
     await engine.commit(
       Array.from({ length: count }, (_, i) => ({ key: `filler/${i}`, value: undefined })),
       fence,
     );
-    await until(() => stores('k', 2 * MIB));
+    await until(async () => {
+      // As the leader lease does in a server: etcd counts freed pages only at later writes.
+      await engine.commit([{ key: 'heartbeat', value: utf8('') }], fence, 'urgent');
+      return stores('k', MIB / 2);
+    });
     assert.ok(env.log.lines.some(({ message }) => message === "cleared etcd's NOSPACE alarm"));
   } finally {
     maintenance.close();
