@@ -76,6 +76,8 @@ export class EtcdEngine implements StorageEngine {
   #retreated = new AbortController();
   /** What ordinary commits may still add, bytes, and why not more. */
   #room = { bytes: Number.POSITIVE_INFINITY, why: '' };
+  /** What commits have added since the last `limitGrowth`, bytes. */
+  #added = 0;
   /** Why no writes are taken now, as the log was told. */
   #stopped: string | undefined;
   #closed = false;
@@ -132,7 +134,9 @@ export class EtcdEngine implements StorageEngine {
 
   /** Ordinary commits are refused with `why` once they have added `bytes` to the database. Deletions go on. */
   limitGrowth(bytes: number, why: string): void {
-    this.#room = { bytes, why };
+    // The caller's measurement may lack the latest commits: etcd writes its database in batches.
+    this.#room = { bytes: bytes - this.#added, why };
+    this.#added = 0;
   }
 
   retreat(): void {
@@ -159,6 +163,7 @@ export class EtcdEngine implements StorageEngine {
     const diskFull = added > 0 ? this.#options.noRoom?.(need) : undefined;
     if (diskFull !== undefined) throw this.#stop(diskFull, 'the disk is writable again');
     this.#room.bytes -= added;
+    this.#added += added;
     try {
       await this.#write(writing, operations);
     } catch (error) {

@@ -14,7 +14,8 @@ const MEASURE_MS = 1000;
 /** Parts of the quota: where ordinary writes stop, and from where history and free pages are given up sooner. */
 const WRITABLE_PART = 0.8;
 const PRESSING_PART = 0.6;
-/** A file of this part of the quota may raise the alarm. */
+/** The quota counts free pages too. Parts of it: where a file is defragmented, and where it is about to raise the alarm. */
+const CROWDED_PART = 0.9;
 const ALARMING_PART = 0.95;
 /** Time from the end of one compaction to the next, ms. Each scans the whole database. */
 const COMPACT_MS = 5 * 60_000;
@@ -138,8 +139,10 @@ class Maintainer {
     if (!Number.isFinite(quota)) return;
     const limit = Math.floor(quota * WRITABLE_PART);
     env.metrics.gauge('vault.etcd.limit_bytes', limit);
+    // Only a defragmentation shrinks the file, so its size stops writes only where one will follow.
+    const fileRoom = this.#options.readOnly === true ? quota : quota * ALARMING_PART - size;
     engine.limitGrowth(
-      limit - inUse,
+      Math.min(limit - inUse, fileRoom),
       `the database has reached its size limit of ${Math.round(limit / MIB)} MiB`,
     );
   }
@@ -181,7 +184,7 @@ class Maintainer {
     const free = dbSize - dbSizeInUse;
     // What a compaction freed counts as in use until later writes, and under the alarm there are none.
     if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;
-    if (alarmed || dbSize > quota * ALARMING_PART) return free > dbSize / 10;
+    if (alarmed || dbSize > quota * CROWDED_PART) return free > dbSize / 10;
     // The member goes on voting, but serves no client meanwhile.
     const isCovered = members.some(
       (other) => other.header?.memberId !== member.header?.memberId && !other.isLearner,

@@ -15,7 +15,7 @@ import { openEtcdEngine } from '../open.ts';
 import { startEtcd } from '../testing/etcd-cluster.ts';
 
 const MIB = 1024 * 1024;
-const QUOTA_BYTES = 20 * MIB;
+const QUOTA_BYTES = 40 * MIB;
 const NODE = { id: 'n', hostname: 'n', apiAddress: '', clusterAddress: '', version: '1' };
 
 const etcd = await startEtcd(needEtcd(), 3, memberFlags(QUOTA_BYTES));
@@ -72,8 +72,8 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
     let count = 0;
     await until(async () => !(await stores(`filler/${count++}`, MIB / 2)));
     await assert.rejects(
-      engine.commit([{ key: 'k', value: randomBytes(12 * MIB) }], fence),
-      /size limit of 16 MiB/,
+      engine.commit([{ key: 'k', value: randomBytes(20 * MIB) }], fence),
+      /size limit of 32 MiB/,
     );
     assert.deepEqual(await etcd.client.alarms(), []);
     await engine.commit(
