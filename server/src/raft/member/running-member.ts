@@ -1,12 +1,10 @@
 /** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
-import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
 import type { Listener } from '@holdfast/core/replication/link/network';
 import type { Need } from '@holdfast/core/storage/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
-import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { type MemberState, peersFile } from './directory.ts';
 import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
 import { EtcdRunner, leads } from './etcd-process.ts';
@@ -22,11 +20,9 @@ import { described, keepsVote, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
+import { BUSY_MS, CALM_MS, Tasks } from './tasks.ts';
 import { Tunnels } from './tunnels.ts';
 
-/** Pause of each task, ms: while all is as it should be, and while something is about to change. */
-const CALM_MS = 500;
-const BUSY_MS = 100;
 const SEARCH_MS = 5000;
 const TOUCH_MS = 3_600_000;
 /** Lets the answer to a `remove-peer` of this node get out, ms. */
@@ -47,8 +43,7 @@ export class RunningMember implements RaftMember {
   readonly #recovery: Recovery | undefined;
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
-  /** Resolves when the registry or the active node changes, which ends the pauses. */
-  #change = Promise.withResolvers<void>();
+  readonly #tasks: Tasks;
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
   #status: EtcdStatus | undefined;
@@ -64,6 +59,7 @@ export class RunningMember implements RaftMember {
     const store = new RegistryStore(client, roster, this.#scope.signal);
     this.#options = options;
     this.#sockets = sockets;
+    this.#tasks = new Tasks(env, this.#scope);
     this.#runner = new EtcdRunner(env, folder, sockets);
     this.roster = roster;
     this.store = store;
@@ -77,7 +73,7 @@ export class RunningMember implements RaftMember {
     this.#setEndpoints();
     roster.onChange(() => {
       this.#setEndpoints();
-      this.#wake();
+      this.#tasks.wake();
     });
   }
 
@@ -95,19 +91,19 @@ export class RunningMember implements RaftMember {
     const recovery = this.#recovery;
     const { env, folder } = this.#options;
     const quorum = new QuorumWatch(env, peersFile(folder));
-    this.#keep('exchange status with Raft peers', async () => {
+    this.#tasks.keep('exchange status with Raft peers', async () => {
       await this.peers.refresh();
       return this.#pause();
     });
-    this.#keep('start Raft storage', async (signal) => {
+    this.#tasks.keep('start Raft storage', async (signal) => {
       await recovery?.prepare(signal);
       if (recovery !== undefined)
-        this.#keep('finish the recovery', () => recovery.finish().then(() => 'done'));
-      this.#keep('run etcd', () => this.#tend(quorum));
-      this.#keep('change the Raft membership', (ending) => this.#lead(ending));
-      this.#keep('record this node in the Raft configuration', () => this.#describe());
-      this.#keep('look for Raft peers', (ending) => this.#search(ending));
-      this.#keep('keep the sockets of etcd', () =>
+        this.#tasks.keep('finish the recovery', () => recovery.finish().then(() => 'done'));
+      this.#tasks.keep('run etcd', () => this.#tend(quorum));
+      this.#tasks.keep('change the Raft membership', (ending) => this.#lead(ending));
+      this.#tasks.keep('record this node in the Raft configuration', () => this.#describe());
+      this.#tasks.keep('look for Raft peers', (ending) => this.#search(ending));
+      this.#tasks.keep('keep the sockets of etcd', () =>
         touchSockets(this.#sockets, new Date(env.clock.now())).then(() => TOUCH_MS),
       );
       return 'done';
@@ -121,7 +117,7 @@ export class RunningMember implements RaftMember {
 
   setActive(active: boolean): void {
     this.#active = active;
-    this.#wake();
+    this.#tasks.wake();
   }
 
   noRoom(need: Need): string | undefined {
@@ -229,7 +225,7 @@ export class RunningMember implements RaftMember {
     const status = await this.local.status();
     const before = this.#status;
     this.#status = status;
-    if (leads(status) && !leads(before)) this.#wake();
+    if (leads(status) && !leads(before)) this.#tasks.wake();
     const raft = status && { term: status.raftTerm, appliedIndex: status.raftAppliedIndex };
     return {
       active: this.#active,
@@ -277,33 +273,6 @@ export class RunningMember implements RaftMember {
     const isStarting =
       this.roster.self?.member !== undefined && this.#status === undefined && this.local.isStarting;
     return isStarting || !isSettled(this.roster.registry, this.peers.live) ? BUSY_MS : CALM_MS;
-  }
-
-  #wake(): void {
-    this.#change.resolve();
-    this.#change = Promise.withResolvers();
-  }
-
-  /** Repeats `task` after the pause that it returns. Failures of etcd are expected without a quorum, which is logged once. */
-  #keep(what: string, task: (signal: Signal) => Promise<number | 'done'>): void {
-    const { log, timers } = this.#options.env;
-    const loop = async (signal: Signal) => {
-      let logged: string | undefined;
-      while (!signal.aborted) {
-        const changed = this.#change.promise;
-        const pauseMs = await task(signal).catch((error: unknown) => {
-          const reason = messageOf(error);
-          if (!signal.aborted && reason !== logged)
-            log.write(error instanceof EtcdProblem ? 'debug' : 'error', `cannot ${what}`, { reason });
-          logged = reason;
-          return error instanceof EtcdProblem ? BUSY_MS : CALM_MS;
-        });
-        if (pauseMs === 'done') return;
-        const pause = createScope(signal);
-        await Promise.race([timers.sleep(pauseMs, pause.signal), changed]).finally(() => pause.end());
-      }
-    };
-    this.#scope.run(loop, (error) => log.write('error', `cannot ${what}`, { reason: messageOf(error) }));
   }
 }
 
