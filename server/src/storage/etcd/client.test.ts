@@ -68,6 +68,19 @@ test('without a leader, writes are known to have had no effect, and serializable
   assert.equal((await world.run(client.range({ key, serializable: true }))).count, 0);
 });
 
+test('a call that fails beside learners names the trouble of the voter', async () => {
+  for (const [trouble, message] of [
+    [() => NO_ANSWER, 'etcd did not respond in time'],
+    [fails('etcdserver: no leader'), 'b: etcdserver: no leader'],
+    [fails('transport is closing'), 'b: transport is closing'],
+  ] as const) {
+    const world = new EtcdWorld();
+    const learner = fails('etcdserver: rpc not supported for learner');
+    world.behavior = ({ member }) => (member === 'b' ? trouble() : learner());
+    await assert.rejects(world.run(world.client().range({ key })), { message });
+  }
+});
+
 test('closing the client ends its calls', async () => {
   const world = new EtcdWorld();
   const client = world.client();

@@ -114,7 +114,8 @@ test('a cluster that was restored to an older revision is reported, and then rea
   const fence = await engine.acquire();
   const older = world.model.revision;
   await engine.commit([put('k')], fence);
-  world.behavior = ({ answer }) => answer(older);
+  world.behavior = ({ member, answer }) =>
+    member === 'c' ? Promise.reject(statusProblem(14, 'rpc not supported for learner')) : answer(older);
   assert.equal(await world.run(engine.get('k')), undefined);
   assert.match(reasons.join(), /reverted to an older state/);
   await assert.rejects(engine.commit([put('k')], fence), FencedError);
