@@ -16,6 +16,7 @@ async function maintain(
     alarmed?: boolean;
     leader?: string;
     down?: string;
+    behind?: string;
   },
   options: Partial<MaintenanceOptions> = {},
 ) {
@@ -25,7 +26,7 @@ async function maintain(
   const done: string[] = [];
   world.behavior = ({ member, method, request, answer }) => {
     if (member === state.down) return NO_ANSWER;
-    const header = { memberId: member, revision: 9, term: 1 };
+    const header = { memberId: member, revision: member === state.behind ? 0 : 9, term: 1 };
     if (method === 'range') return answer();
     if (method === 'status') {
       const [dbSize, dbSizeInUse] = [(sizes.get(member) ?? state.size) * MIB, state.used * MIB];
@@ -76,6 +77,10 @@ test('an alarm stays while there is no room', async () => {
     'defragment b',
     'defragment c',
   ]);
+});
+
+test('a member that is behind does not hold compaction up', async () => {
+  assert.deepEqual((await maintain({ size: 700, used: 700, behind: 'c' })).done, ['compact']);
 });
 
 test('no member is defragmented while another is down, or without disk space for the copy', async () => {

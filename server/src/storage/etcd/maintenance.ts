@@ -126,7 +126,8 @@ class Maintainer {
       inUse: Math.max(...members.map(({ dbSizeInUse }) => dbSizeInUse)),
       size: Math.max(...members.map(({ dbSize }) => dbSize)),
       quota: Math.min(this.#options.quotaBytes ?? Number.POSITIVE_INFINITY, ...reported),
-      revision: Math.min(...members.map(revisionOf)),
+      // A member that is cut off from the others must not hold compaction up.
+      revision: Math.max(...members.map(revisionOf)),
       alarmed: members.some(({ errors }) => errors.some((error) => error.includes('NOSPACE'))),
     };
   }
