@@ -9,9 +9,8 @@ const info = (id: string) => ({ id, hostname: id, apiAddress: '', clusterAddress
 
 function nodes() {
   const world = new EtcdWorld();
-  const leaser = (mayLead = true) =>
-    etcdLeaser(world.client(), { clock: world.clock, mayLead: () => mayLead });
-  return { world, leaser, a: leaser(), b: leaser() };
+  const leaser = () => etcdLeaser(world.client(), { clock: world.clock });
+  return { world, a: leaser(), b: leaser() };
 }
 
 test('a lease is taken only after it was seen unchanged for its whole duration', async () => {
@@ -30,10 +29,9 @@ test('a lease is taken only after it was seen unchanged for its whole duration',
   assert.equal((await a.holder())?.id, 'b');
 });
 
-test('a released lease is free at once, but not for a non-voter', async () => {
-  const { a, b, leaser } = nodes();
+test('a released lease is free at once', async () => {
+  const { a, b } = nodes();
   await (await a.acquire(info('a')))?.release();
-  assert.equal(await leaser(false).acquire(info('c')), undefined);
   assert.ok(await b.acquire(info('b')));
 });
 

@@ -26,8 +26,6 @@ export type LeaserOptions = {
   readonly clock: Clock;
   /** That of a Raft cluster by default. */
   readonly prefix?: string;
-  /** False on a node that must not become active now: a non-voter. */
-  readonly mayLead?: () => boolean;
 };
 
 type Stored = { readonly holder: string; readonly node: NodeInfo };
@@ -43,7 +41,6 @@ export function etcdLeaser(client: EtcdClient, options: LeaserOptions): Leaser {
 class EtcdLeaser implements Leaser {
   readonly #client: EtcdClient;
   readonly #clock: Clock;
-  readonly #mayLead: () => boolean;
   readonly #key: Buffer;
   readonly #heartbeats: Heartbeats;
   readonly #process = `${randomBytes(16).toString('hex')}/`;
@@ -53,17 +50,15 @@ class EtcdLeaser implements Leaser {
   #storeRevision = 0;
   #term = { number: 0, since: Number.NEGATIVE_INFINITY };
 
-  constructor(client: EtcdClient, { clock, prefix = RAFT_PREFIX, mayLead = () => true }: LeaserOptions) {
+  constructor(client: EtcdClient, { clock, prefix = RAFT_PREFIX }: LeaserOptions) {
     const layout = new Layout(prefix);
     this.#client = client;
     this.#clock = clock;
-    this.#mayLead = mayLead;
     this.#key = layout.lease;
     this.#heartbeats = new Heartbeats(client, layout, clock);
   }
 
   async acquire(info: NodeInfo): Promise<Lease | undefined> {
-    if (!this.#mayLead()) return undefined;
     const key = this.#key;
     const seenBefore = this.#storeRevision;
     const newest = await this.#client.range({ key }, ASK);
