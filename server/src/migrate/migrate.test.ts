@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
+import { movedToRaft } from '@holdfast/core/ledger/generations';
 import type { Head } from '@holdfast/core/ledger/ledger';
 import { openLedger } from '@holdfast/core/ledger/open';
+import { needEtcd } from '../../../tools/need.ts';
 import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
+import { findEtcd } from '../raft/member/find-etcd.ts';
+import { testNodes } from '../raft/member/testing/nodes.ts';
+import { openEtcdEngine } from '../storage/etcd/open.ts';
 import { openStorage } from '../storage/open-storage.ts';
 import { databaseConfig, PostgresqlServer } from '../storage/testing/postgresql-server.ts';
 import { migrate } from './migrate.ts';
@@ -107,6 +112,35 @@ test('a server that runs is refused on either side', async () => {
     await assert.rejects(run(text), /a server is connected to the table "busy"/);
   }
   await connected.close();
+});
+
+test('the data of a stopped Raft member goes to a folder', async (t) => {
+  const env = testEnv();
+  process.env['HOLDFAST_ETCD'] = needEtcd();
+  const node = await testNodes(t, await findEtcd())('n', 'raft');
+  await node.found();
+  const engine = openEtcdEngine(node.member.client, { type: 'raft' });
+  const ledger = await openLedger(engine, await engine.acquire(), env);
+  const tx = ledger.begin();
+  tx.put('shared/k', utf8('value'));
+  await ledger.commit(tx);
+  const head = ledger.head();
+  await ledger.close();
+  await node.stop();
+  renameSync(dirname(node.folder), join(folder, 'member'));
+  const own = await openStorage(embedded('member'), env);
+  await own.commit([movedToRaft((message) => env.crypto.sha256(message))], await own.acquire());
+  const text = `${raft('source', 'member')}${raft('destination', 'lone')}`;
+  await assert.rejects(run(text), /in use by another process/).finally(() => own.close());
+  await run(text);
+  assert.deepEqual(await serve(embedded('lone'), 0), head);
+});
+
+test('the files of an interrupted conversion are not the source', async () => {
+  const head = await serve(embedded('e'), 5);
+  mkdirSync(join(folder, 'e/raft'));
+  writeFileSync(join(folder, 'e/raft/member.json'), '{}');
+  assert.equal((await run(`${raft('source', 'e')}${raft('destination', 'f')}`)).root, head.root);
 });
 
 test('mistakes in the file are named with their places', async () => {

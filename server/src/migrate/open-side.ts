@@ -2,10 +2,12 @@
 import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { isMovedToRaft } from '@holdfast/core/ledger/generations';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
+import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { hasMember } from '../raft/member/directory.ts';
 import { openStoppedMember } from '../raft/member/offline.ts';
 import { isInUse, openExternal } from '../storage/etcd/external.ts';
@@ -24,8 +26,8 @@ export async function openSide(
   env: SideEnv,
 ): Promise<Side> {
   if (storage.kind === 'etcd') return openEtcd(storage, env);
-  if (storage.type === 'raft' && (await hasMember(join(storage.path, MEMBER_FOLDER)))) {
-    if (role === 'source') return openMember(join(storage.path, MEMBER_FOLDER), env);
+  if (storage.kind === 'embedded' && (await hasMember(join(storage.path, MEMBER_FOLDER)))) {
+    if (role === 'source') return openRaftSource(storage, env);
     throw new Fault(`${storage.path} belongs to a node of a Raft cluster: migrate into an empty directory`);
   }
   // A folder is locked by its server.
@@ -45,10 +47,30 @@ async function openEtcd(storage: EtcdConfig, { log }: SideEnv): Promise<Side> {
   }
 }
 
-async function openMember(folder: string, env: SideEnv): Promise<Side> {
-  const member = await openStoppedMember(folder, env);
-  const engine = openEtcdEngine(member.client, { type: 'raft', log: env.log });
-  return { engine, close: () => engine.close().finally(() => member.close()) };
+/** The embedded engine stays open: its lock keeps a server out, also one in another container. */
+async function openRaftSource(
+  storage: Extract<StorageConfig, { kind: 'embedded' }>,
+  env: SideEnv,
+): Promise<Side> {
+  const embedded = await openStorage(storage, env);
+  try {
+    // After a crash in a conversion, the member has only a part of the data, or an older state.
+    if (!(await isMovedToRaft(embedded, nodeCrypto().sha256)))
+      return { engine: embedded, close: () => embedded.close() };
+    const member = await openStoppedMember(join(storage.path, MEMBER_FOLDER), env);
+    const engine = openEtcdEngine(member.client, { type: 'raft', log: env.log });
+    return {
+      engine,
+      close: () =>
+        engine
+          .close()
+          .finally(() => member.close())
+          .finally(() => embedded.close()),
+    };
+  } catch (error) {
+    await embedded.close();
+    throw error;
+  }
 }
 
 /** Only its sessions tell whether a database is in use, so those of the migration get a name of their own. */

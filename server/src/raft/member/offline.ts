@@ -8,6 +8,7 @@ import { dataFolder, readState } from './directory.ts';
 import { etcdFlags } from './etcd-flags.ts';
 import { EtcdRunner, endLeftover, type Run, untilLeading } from './etcd-process.ts';
 import { type EtcdProgram, findEtcd } from './find-etcd.ts';
+import { votes } from './registry.ts';
 import { connectTo, createSocketFolder, SOCKETS } from './sockets.ts';
 import { commitLog } from './wal.ts';
 
@@ -26,8 +27,21 @@ export async function openStoppedMember(
 ): Promise<StoppedMember> {
   const etcd = program ?? (await findEtcd());
   await endLeftover(folder);
-  const { data } = await readState(folder);
-  if (data === undefined) throw new Fault(`${folder} has no copy of the data: use the directory of a voter`);
+  const { data, registry } = await readState(folder);
+  const voters = registry.nodes.filter(votes);
+  // The copy of any other node may be consistent, and still lack any number of writes.
+  if (data === undefined || !voters.some(({ member }) => member?.id === data.memberId)) {
+    throw new Fault(
+      `${folder} does not belong to a voter, and its data may be incomplete: use the directory of a voter, or recover this node with peers.json first`,
+    );
+  }
+  if (voters.length > 1) {
+    env.log.write(
+      'warn',
+      'the source is one node of a Raft cluster; it lacks any writes that the cluster accepted after this node stopped',
+      { path: folder },
+    );
+  }
   const copy = resolve(folder, COPY_FOLDER);
   const sockets = await createSocketFolder(folder);
   const runner = new EtcdRunner(env, folder, sockets);
