@@ -167,7 +167,13 @@ export class LocalMember {
       );
     }
     this.#lost = memberId;
-    await store.update((registry) => withNewMember(registry, roster.pin, memberId));
+    try {
+      await store.update((registry) => withNewMember(registry, roster.pin, memberId));
+    } catch (error) {
+      // The quorum may depend on this member, and what made etcd fail may have passed. So its files get another try.
+      this.#fatalExits = Math.min(this.#fatalExits, DAMAGE_EXITS - 1);
+      throw error;
+    }
   }
 
   #exited({ since }: Running, { how, fatal }: Exit): void {

@@ -1,6 +1,6 @@
 /** Real members, on Debian's etcd and on the bundled one. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
@@ -130,6 +130,7 @@ describe('Raft members', { concurrency: 2 }, () => {
           .range({ key: Buffer.from('acknowledged') })
           .finally(stopped.close);
         assert.equal(count, 1);
+        await assert.rejects(openStoppedMember(d.folder, d.env, etcd), /does not belong to a voter/);
 
         await Promise.all([b, d].map((one) => one.recover([b, d])));
         await d.sees('b:voter d:voter');
@@ -160,6 +161,35 @@ describe('Raft members', { concurrency: 2 }, () => {
       });
     });
   }
+
+  test('an etcd that failed is tried again while no quorum can replace its data', async (t) => {
+    const a = await testNodes(t, debian)('a');
+    await a.found();
+    await a.put('kept');
+    await a.stop();
+    // It stands for an error of the disk that passes.
+    const stray = join(a.folder, 'etcd/member/wal/0000000000000001-0000000000000001.wal');
+    writeFileSync(stray, 'damaged '.repeat(1000));
+    await a.resume();
+    await eventually(() => a.logged(/damaged or missing/));
+    rmSync(stray);
+    assert.ok(await a.has('kept'));
+  });
+
+  test('a node that gave its member up cannot recover alone', async (t) => {
+    const node = testNodes(t, debian);
+    const [a, b, x] = [await node('a'), await node('b'), await node('x')];
+    await a.found();
+    await x.join(a, 'non-voter');
+    await a.sees('a:voter x:learner');
+    await x.stop();
+    await b.join(a, 'non-voter');
+    await a.sees('a:voter b:learner x:waiting');
+    await x.resume();
+    await x.sees('a:voter b:learner x:waiting');
+    await x.stop();
+    await assert.rejects(x.recover([x]), /this node has no copy of the data/);
+  });
 
   test('an etcd that is two minor versions away is refused at the join and at the start', async (t) => {
     const node = testNodes(t, debian);

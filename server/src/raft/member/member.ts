@@ -55,9 +55,9 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   const { env, folder, self, etcd } = options;
   await claim(folder);
   const saved = await readState(folder);
-  const request = await readRecoveryRequest(options, saved.former ?? saved.registry);
-  const state =
-    request === undefined ? saved : { ...saved, registry: saved.former ?? saved.registry, former: undefined };
+  const recovering = { ...saved, registry: saved.former ?? saved.registry, former: undefined };
+  const request = await readRecoveryRequest(options, recovering);
+  const state = request === undefined ? saved : recovering;
   const node = nodeWithPin(state.registry, ownPin(env.crypto, state));
   if (node !== undefined && node.id !== self.id) {
     throw new Fault(

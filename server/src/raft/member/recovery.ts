@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { dataFolder, exists, peersFile, setDataAside, syncFolder } from './directory.ts';
+import { dataFolder, exists, type MemberState, peersFile, setDataAside, syncFolder } from './directory.ts';
 import type { LocalMember } from './local-member.ts';
 import type { MemberOptions } from './options.ts';
 import type { Peers, Report } from './peers.ts';
@@ -23,7 +23,7 @@ import {
   withListedOnly,
   withOnlyMember,
 } from './peers-file.ts';
-import type { Registry } from './registry.ts';
+import { nodeWithId } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
 import type { Tunnels } from './tunnels.ts';
@@ -47,13 +47,15 @@ type Parts = {
 /** Undefined without a `peers.json`. Rejects with Fault, before anything has changed, if it cannot be obeyed. */
 export async function readRecoveryRequest(
   { folder, self }: MemberOptions,
-  registry: Registry,
+  { registry, data }: MemberState,
 ): Promise<RecoveryRequest | undefined> {
   const path = peersFile(folder);
   if (!(await exists(path))) return undefined;
   try {
     const listed = parsePeers(await readFile(path, 'utf8'), registry, self.id);
-    const end = await logEnd(dataFolder(folder));
+    // The files of a member that was removed are of no use: etcd never takes its ID back.
+    const hasCopy = data !== undefined && nodeWithId(registry, self.id).member?.id === data.memberId;
+    const end = hasCopy ? await logEnd(dataFolder(folder)) : { term: 0, index: 0 };
     if (listed.length === 1 && end.index === 0) throw new Fault('this node has no copy of the data');
     return { listed, end };
   } catch (error) {
@@ -134,7 +136,8 @@ export class Recovery {
   async #force(signal: Signal): Promise<void> {
     const { options, roster, store, local } = this.#parts;
     const memberId = roster.state.data?.memberId;
-    if (memberId === undefined) throw new Fault('none of the nodes in peers.json has a copy of the data');
+    if (memberId === undefined || this.#request.end.index === 0)
+      throw new Fault('none of the nodes in peers.json has a copy of the data');
     await local.stop();
     await commitLog(dataFolder(options.folder), memberId);
     await local.startAlone('force', signal);
