@@ -138,6 +138,37 @@ test('a cluster that migrated to Shamir does not rejoin a primary that is still 
   await sites.reopen(a);
 });
 
+test('a reloaded seal stanza is not enough to rejoin a strict primary: the migration must be complete', async () => {
+  const { sites, a, b } = await SealedSites.mixedPair('strict', 'auto');
+  await sites.part(a, b);
+  await sites.migrateToShamir(a);
+  await sites.settle(b.operate('promote', { force: true }));
+  a.seal.settings = sealsOf(a.service.wrapper());
+  await a.vault.core.seal.checkNow();
+  await assert.rejects(sites.rejoin(b, a), /strict.*migrate this cluster to an auto seal/);
+  await sites.settle(a.restart());
+  await sites.unseal(a, { migrate: true });
+  await sites.rejoin(b, a);
+  await sites.reopen(a);
+});
+
+test('secondary/enable is refused while two of three seals fail, because a start would refuse the result', async () => {
+  const sites = new SealedSites();
+  const a = await sites.primary('a', 'auto');
+  const b = await sites.site('b', 'auto');
+  const others = ['awskms', 'pkcs11'].map((type) => new TestKeyService(sites.env, type));
+  for (const other of others) {
+    b.seal.settings = sealsOf(...b.seal.settings.wrappers, other.wrapper());
+    await b.vault.core.seal.checkNow();
+  }
+  for (const other of others) other.state = 'unreachable';
+  const enabling = b.write(`${DR}/secondary/enable`, await activation(a, 'early'));
+  await assert.rejects(sites.settle(enabling), /awskms.*pkcs11/);
+  for (const other of others.slice(1)) other.state = 'working';
+  await sites.enable(a, b);
+  await sites.reopen(b);
+});
+
 for (const [state, reason] of [
   ['unreachable', /cannot reach its key service/],
   ['denied', /credentials have expired/],

@@ -124,7 +124,7 @@ export interface SealControl {
   rewrap(): Promise<void>;
   /**
    * The own/ rows with which this cluster's seals open `rootKey`, for data that is to replace the current data. None under
-   * a Shamir seal. Refusal 503 when no seal works.
+   * a Shamir seal. Refusal 503 when no seal works, or two fail.
    */
   entriesFor(rootKey: Bytes, signal: Signal): Promise<readonly Entry[]>;
   /** The root key of another ledger, from any configured seal. Refusal 503 says why none has it. Wipe after use. */

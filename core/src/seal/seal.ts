@@ -284,7 +284,8 @@ export class Seal implements SealControl {
     const { slots } = this.#opener.plan(undefined);
     if (slots.length === 0) return [];
     const { copies, problems } = await wrapWith(this.#env, slots, rootKey, signal);
-    if (copies.length === 0) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
+    // Two missing copies would count as two added seals, which a start refuses.
+    if (copies.length === 0 || problems.length > 1) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
     return [{ key: WRAPPED_ROOT_KEY, value: encodeCopies(copies) }];
   }
 

@@ -36,6 +36,12 @@ export function hasAutoSeal(seal: OwnSeal | undefined): boolean {
   return health?.kind === 'auto' && health.type !== 'shamir';
 }
 
+/** Whether this cluster could still be unsealed if its key shares became strict. A stanza alone does not show that. */
+export function mayBecomeStrict(seal: OwnSeal | undefined): boolean {
+  const health = seal?.health();
+  return health?.kind === 'auto' && hasAutoSeal(seal) && (health.strict || health.canUnseal !== false);
+}
+
 /** The own rows with which this cluster's seal opens data under `rootKey`. Refusal 503 when the key service fails. */
 export async function sealRowsFor(
   seal: OwnSeal | undefined,

@@ -15,7 +15,7 @@ import type { Entry } from '../../../storage/engine.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { DrContext } from '../context.ts';
-import { hasAutoSeal } from '../own-seal.ts';
+import { mayBecomeStrict } from '../own-seal.ts';
 import { askOver } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import type { Hello } from '../protocol/hello.ts';
@@ -115,7 +115,7 @@ async function check(
   if (entry?.key !== SEAL_CONFIG_KEY) throw new Fault('the primary did not send its seal configuration');
   const theirs = parseJsonEntry<SealConfig>(entry.value);
   // The primary lacks the migration that ended the strict mode.
-  if (theirs.strict && !hasAutoSeal(dr.deps.seal)) throw badRequest(TEXT.strictNeedsAutoSeal);
+  if (theirs.strict && !mayBecomeStrict(dr.deps.seal)) throw badRequest(TEXT.strictNeedsAutoSeal);
   const before = await presentConflict(dr);
   if (haveSameShares(mine, theirs)) {
     if (before?.state === 'open') await saveConflict(dr, { ...before, state: 'carried-over' });
