@@ -48,6 +48,16 @@ test('a seal is added by a restart or a reload, and then any one unseals', async
   }
 });
 
+test('a start finds the copy of a renamed seal, although a new seal of its type has the lower priority', async () => {
+  const { site, east, seals } = await setUp();
+  await site.start(...seals('west', 'east'));
+  assert.ok(await site.serves());
+  assert.deepEqual(await site.read(BACKEND_STATUS, 'healthy', 'fully_wrapped'), [true, true]);
+  east.state = 'unreachable';
+  await site.start(...seals('west', 'east'));
+  assert.ok(await site.serves());
+});
+
 test('the lowest priority is asked first, and one that hangs delays the next only briefly', async () => {
   const { site, east, west, seals, reload } = await setUp();
   await reload('east', 'west');

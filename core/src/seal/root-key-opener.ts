@@ -16,7 +16,7 @@ import { asSealError, checkSeal, problemOf, unwrapRootKey, type VerifyRootKey } 
 import type { SealEntries } from './seal-entries.ts';
 import { healthOf, type SealHealth } from './seal-health.ts';
 import { type Approval, SealMemory } from './seal-memory.ts';
-import { planOf, type SealPlan, type SealSlot, targetOf } from './seal-plan.ts';
+import { otherOwnersOf, planOf, type SealPlan, type SealSlot, targetOf } from './seal-plan.ts';
 import { type Quorum, quorumOf, sealRootKey, wipeQuorum } from './sealed-root-key.ts';
 import { checkShareLength } from './share-text.ts';
 import { SEAL_TEXT } from './texts.ts';
@@ -84,7 +84,14 @@ export class RootKeyOpener {
     const attempts = plan.slots.flatMap((slot) =>
       slot.copy === undefined ? [] : [(until: Signal) => this.#unwrapSlot(slot, until)],
     );
-    const rootKey = await firstUnwrap(this.#env.timers, attempts, signal);
+    const guesses = otherOwnersOf(plan).map(
+      ([slot, copy]) =>
+        (until: Signal) =>
+          unwrapRootKey(this.#env, slot, copy, this.#verify, until).catch(
+            (error: unknown) => void asSealError(error),
+          ),
+    );
+    const rootKey = await firstUnwrap(this.#env.timers, [...attempts, ...guesses], signal);
     if (rootKey === undefined)
       throw unavailable(entries, unwrapProblem(plan, this.#memory) ?? SEAL_TEXT.noCopy);
     return rootKey;

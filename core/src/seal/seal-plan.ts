@@ -70,6 +70,16 @@ export function targetOf({ slots }: SealPlan): string {
   return slots.map(({ wrapper: { type, name } }) => (name === type ? type : `${name} (${type})`)).join(', ');
 }
 
+/** When a seal is renamed and another of its type is added, either may have wrapped the copy. Gives the one that did not get it. */
+export function otherOwnersOf({ slots }: SealPlan): readonly (readonly [SealSlot, WrappedCopy])[] {
+  const renamed = slots.flatMap(({ wrapper, copy }) => (copy && !isOf(copy, wrapper) ? [copy] : []));
+  return slots
+    .filter(({ copy }) => copy === undefined)
+    .flatMap((slot) =>
+      renamed.filter(({ type }) => type === slot.wrapper.type).map((copy) => [slot, copy] as const),
+    );
+}
+
 /** A seal that was renamed takes a copy of its type that no other seal has. */
 function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]): readonly SealSlot[] {
   const unclaimed = new Set(copies.filter((copy) => !wrappers.some((wrapper) => isOf(copy, wrapper))));
