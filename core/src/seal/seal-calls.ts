@@ -39,9 +39,10 @@ export async function checkSeal(
 ): Promise<SealOutcome> {
   const { wrapper, copy } = slot;
   const probe = env.entropy.bytes(KEY_BYTES);
-  const [wrapped, failure] = await Promise.all([
-    (copy ? wrap : wrapVerified)(env, wrapper, probe, signal).catch(asSealError),
+  // The unwrap begins first: it tells an HSM seal that its key is in use, so that the wrap does not generate a new one.
+  const [failure, wrapped] = await Promise.all([
     copy && unwrapRootKey(env, slot, copy, verify, signal).then(wipe, asSealError),
+    (copy ? wrap : wrapVerified)(env, wrapper, probe, signal).catch(asSealError),
   ]);
   const opens = copy !== undefined && !failure;
   if (wrapped instanceof SealError) return { error: failure || wrapped, opens, keyId: undefined };

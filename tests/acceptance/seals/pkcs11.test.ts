@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { checkSeal } from '@holdfast/core/seal/seal-calls';
 import { withVariables } from '@holdfast/server/outside/testing/proxies';
 import { failsAs, openSeal, ROOT_KEY, stanza } from '@holdfast/server/seal/testing/open-seal';
 import { must, needPrograms, needSoftHsm } from '../../../tools/need.ts';
@@ -90,6 +92,16 @@ test('pkcs11 against SoftHSM', async (t) => {
     await failsAs(library('crashes.so', 'abort();').wrap(), 'unreachable', /ended with SIGABRT/);
     const { wrapper } = library('hangs.so', 'for (;;) pause();');
     await failsAs(wrapper.wrap(ROOT_KEY, AbortSignal.timeout(1000)), 'unreachable', /cancelled/);
+  });
+
+  await t.test('the first check after a reload reports a lost key, and generates no new one', async () => {
+    const wrapped = await seal({ key_label: 'gcm' }).wrap();
+    const envelope = JSON.parse(new TextDecoder().decode(wrapped.ciphertext));
+    const ciphertext = Buffer.from(JSON.stringify({ ...envelope, key: { label: 'lost', id: '01' } }));
+    const { wrapper } = seal({ key_label: 'lost' });
+    const copy = { ...wrapped, ciphertext, type: wrapper.type, name: wrapper.name };
+    const check = await checkSeal(testEnv(), { wrapper, copy }, async () => true, t.signal);
+    assert.deepEqual([check.error?.kind, check.keyId], ['key-unusable', undefined]);
   });
 
   await t.test('a server waits while its token is away, and then unseals itself', async (t) => {
