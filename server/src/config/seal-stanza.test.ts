@@ -140,6 +140,11 @@ test('a disabled seal never stops the start, and a missing file stops only a new
   assert.match(lost.unobeyed?.join() ?? '', /"current_key" names a file that cannot be read: ENOENT/);
 });
 
+test('a key in base64 where a path belongs is not repeated as the name of a missing file', () => {
+  const { unobeyed = [] } = configWith(gcp({ credentials: 'hush/'.repeat(30) }));
+  assert.match(unobeyed.join(), /"credentials" names a file that cannot be read: ENOENT$/);
+});
+
 test('a configuration holds no credential that could be printed', () => {
   const config = configWith(transit({ token: 'hush', disabled: 'true' }) + hsm());
   assert.doesNotMatch(inspect(config, { depth: null }), /hush/);

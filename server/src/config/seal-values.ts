@@ -21,6 +21,8 @@ export type SealSources = {
 };
 
 const PATH_CHARACTERS_MAX = 512;
+/** A longer one that names no file may be a key in base64, and the status shows problems without a token. */
+const SHOWN_PATH_CHARACTERS_MAX = 128;
 const FILE_BYTES_MAX = 1024 * 1024;
 
 export class SealValues<Name extends string> {
@@ -90,7 +92,9 @@ export class SealValues<Name extends string> {
         throw new Error('not a regular file of at most 1 MiB');
       return readFileSync(path);
     } catch (error) {
-      return this.problem(name, `names a file that cannot be read: ${messageOf(error)}`, true);
+      const reason = messageOf(error);
+      const shown = path.length > SHOWN_PATH_CHARACTERS_MAX ? reason.split(':')[0] : reason;
+      return this.problem(name, `names a file that cannot be read: ${shown}`, true);
     }
   }
 

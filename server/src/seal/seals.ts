@@ -30,7 +30,7 @@ export class Seals {
     return this.#settings;
   }
 
-  /** Core may refuse the new seals and go on with the old ones, which then open again at their next use. */
+  /** A rewrap that is under way may still use an old seal, which then opens again until the next reload. */
   reload(config: SealsConfig): void {
     this.close();
     this.#settings = this.#start(config);
