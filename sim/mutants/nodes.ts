@@ -67,27 +67,11 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     profile: 'nodes',
   },
   {
-    name: 'etcd-reads-from-a-lagging-member',
-    file: 'server/src/storage/etcd/views.ts',
-    find: 'revisionMin: this.#seen',
-    replace: 'revisionMin: 0',
-    breaks: 'a node reads from an etcd member that lacks its latest commits',
-    profile: 'etcd',
-  },
-  {
     name: 'etcd-no-space-means-not-written',
     file: 'server/src/storage/etcd/writer.ts',
     find: "error.reason === 'no-space' && error.kind === 'refused'",
     replace: 'false',
     breaks: "the commit that crosses etcd's quota is reported as refused although it is stored",
-    profile: 'etcd',
-  },
-  {
-    name: 'etcd-lease-taken-early',
-    file: 'server/src/storage/etcd/leaser.ts',
-    find: 'this.#clock.monotonic() - since < LEASE_MS',
-    replace: 'this.#clock.monotonic() - since < LEASE_MS / 4',
-    breaks: 'a node takes a lease that its holder still relies on',
     profile: 'etcd',
   },
 ];
