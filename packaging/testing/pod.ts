@@ -46,7 +46,8 @@ export class Pod {
       ...Object.entries(spec.readOnlyVolumes).map(
         ([path, from]) => `mount --bind -o ro ${from} ${this.#inRoot(path)}`,
       ),
-      `exec chroot --userspec=${user.uid}:${user.gid} ${root} "$@"`,
+      // A change of user clears the signal that --kill-child has set, and the pod would outlive its test.
+      `exec chroot ${root} setpriv --reuid=${user.uid} --regid=${user.gid} --clear-groups --pdeathsig=KILL "$@"`,
     ];
     this.process = new Daemon(t, [
       ...[
