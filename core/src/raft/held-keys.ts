@@ -5,7 +5,7 @@
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { badRequest } from '../base/refusal.ts';
+import { badRequest, Fault } from '../base/refusal.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../seal/control.ts';
 import { RootKeyOpener } from '../seal/root-key-opener.ts';
 import type { SealDeps } from '../seal/seal.ts';
@@ -106,23 +106,23 @@ export class HeldKeys {
 
   /**
    * Continues the unseal with `seal`, so that no key holder has to come twice. Unseal keys are submitted again, because the
-   * stored entries may be newer than this copy.
+   * stored entries may be newer than this copy. With `mayRepeat` a Fault keeps the keys, and the result is false.
    */
-  handOver(seal: SealControl): Promise<void> {
+  handOver(seal: SealControl, mayRepeat: boolean): Promise<boolean> {
     return this.#submissions.run(async () => {
-      const state = this.#state;
+      let isOver = true;
       try {
-        if (state.kind === 'open' && (state.shares.length === 0 || this.opensByItself())) {
-          await seal.reopen(state.rootKey);
-          this.#env.metrics.gauge('vault.core.unsealed', 1);
-          this.#env.log.named('core').write('info', 'vault is unsealed');
-        } else if (state.kind !== 'handed-over') {
-          for (const { share, options } of state.shares) await seal.unseal(share, options);
-        }
+        await this.#continueWith(seal);
+      } catch (error) {
+        if (!mayRepeat || !(error instanceof Fault)) throw error;
+        isOver = false;
       } finally {
-        this.forget();
-        this.#state = { kind: 'handed-over', seal };
+        if (isOver) {
+          this.forget();
+          this.#state = { kind: 'handed-over', seal };
+        }
       }
+      return isOver;
     });
   }
 
@@ -131,5 +131,16 @@ export class HeldKeys {
     if (this.#state.kind === 'collecting')
       this.#state = { kind: 'open', rootKey, shares: this.#state.shares };
     else wipe(rootKey);
+  }
+
+  async #continueWith(seal: SealControl): Promise<void> {
+    const state = this.#state;
+    if (state.kind === 'open' && (state.shares.length === 0 || this.opensByItself())) {
+      await seal.reopen(state.rootKey);
+      this.#env.metrics.gauge('vault.core.unsealed', 1);
+      this.#env.log.named('core').write('info', 'vault is unsealed');
+    } else if (state.kind !== 'handed-over') {
+      for (const { share, options } of state.shares) await seal.unseal(share, options);
+    }
   }
 }

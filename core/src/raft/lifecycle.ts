@@ -23,7 +23,13 @@ import {
   openEmptyVault,
   openLocalVault,
 } from './local-vault.ts';
-import { keepSealEntries, openMemberNode, reclaimLoneData, unwrapUntilHeld } from './member-tasks.ts';
+import {
+  keepSealEntries,
+  openMemberNode,
+  reclaimLoneData,
+  untilQuorum,
+  unwrapUntilHeld,
+} from './member-tasks.ts';
 import { RequestPause } from './request-pause.ts';
 import { assertTransition, type RaftState } from './state.ts';
 
@@ -43,6 +49,8 @@ type Connecting = Extract<RaftState, { kind: 'connecting' }>;
 const TAKEOVER_MS_MAX = 10_000;
 /** How long a stopping node tries to hand over before its member is stopped, ms. The lease has expired by then. */
 const HAND_OVER_MS_MAX = 2000;
+/** How often a failure of the storage may interrupt an unseal with held keys. */
+const UNSEAL_RETRIES_MAX = 5;
 const POLL_MS = 10;
 
 export const REMOVED =
@@ -247,7 +255,7 @@ export class Lifecycle {
     const scope = createScope(signal);
     const failed = (error: unknown) => this.#deps.failed(messageOf(error));
     scope.run(async (until) => {
-      await this.#adopt(state, await openMemberNode({ env, host, vault, member, seen }, until));
+      await this.#adopt(state, await openMemberNode({ env, host, vault, member, seen }, until), until);
       await Promise.all([
         reclaimLoneData(env, host, store, until),
         keepSealEntries(env, store, () => this.vault.core.barrier.ledger, until),
@@ -263,18 +271,26 @@ export class Lifecycle {
     await this.#release(before).catch(() => undefined);
   }
 
-  async #adopt(state: Connecting, node: ClusterNode): Promise<void> {
+  async #adopt(state: Connecting, node: ClusterNode, signal: Signal): Promise<void> {
+    const { keys, member } = state;
     // The seal remembers this status for a time without a quorum.
     await node.core.seal.status().catch(() => undefined);
-    const resume = this.pause.begin();
-    await state.keys.handOver(node.core.seal).catch((error: unknown) => {
-      this.#log.write('warn', 'the keys do not open the stored data; unseal this node again', {
-        reason: messageOf(error),
-      });
-    });
-    this.#become({ kind: 'member', node, member: state.member });
-    resume();
-    await closeLocalVault(state.local);
+    for (let retries = 0; ; retries++) {
+      const resume = this.pause.begin();
+      const isOver = await keys
+        .handOver(node.core.seal, retries < UNSEAL_RETRIES_MAX)
+        .catch((error: unknown) => {
+          this.#log.write('warn', 'the keys do not open the stored data; unseal this node again', {
+            reason: messageOf(error),
+          });
+          return true;
+        });
+      if (isOver) this.#become({ kind: 'member', node, member });
+      resume();
+      if (isOver) return closeLocalVault(state.local);
+      // A stopping node is adopted too, without keys, so that it is closed like any member.
+      await untilQuorum(this.#deps.env, member, signal).catch(() => keys.forget());
+    }
   }
 
   #become(next: RaftState): void {

@@ -45,6 +45,16 @@ export async function openMemberNode(
   }
 }
 
+export async function untilQuorum(env: Env, member: Member, signal: Signal): Promise<void> {
+  const confirm = () =>
+    member.confirmQuorum().then(
+      () => true,
+      () => false,
+    );
+  do await env.timers.sleep(OPEN_RETRY_MS, signal);
+  while (!(await orAborted(confirm(), signal)));
+}
+
 /** The automatic unseal of a node that starts without a quorum. The status reports its failures. */
 export async function unwrapUntilHeld(env: Env, keys: HeldKeys, signal: Signal): Promise<void> {
   while (keys.isCollecting() && keys.opensByItself()) {

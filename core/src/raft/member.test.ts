@@ -50,6 +50,27 @@ test('a key that was submitted before the quorum came still counts', async () =>
   await raft.close();
 });
 
+test('a node stays unsealed when its new quorum is lost again at any moment', async () => {
+  const { raft, b: first } = await pair();
+  const machine = raft.machine('b');
+  let [b, calls] = [first, 0];
+  for (let lostAt = 1; lostAt === 1 || calls >= lostAt; lostAt++) {
+    b = await restartWithoutQuorum(raft, b);
+    await raft.submitKeys(b);
+    calls = 0;
+    machine.onMemberCall = () => {
+      if (b.vault.core.raft !== undefined || ++calls !== lostAt) return;
+      machine.hasQuorum = false;
+      void raft.env.timers.sleep(1500).then(() => Object.assign(machine, { hasQuorum: true }));
+    };
+    machine.hasQuorum = true;
+    await raft.until('it reads the storage', () => machine.hasQuorum && b.vault.core.raft !== undefined);
+    assert.notEqual(b.state, 'sealed', `at call ${lostAt}`);
+    machine.onMemberCall = () => undefined;
+  }
+  await raft.close();
+});
+
 test('an auto seal unseals a node without a quorum', async () => {
   const raft = new RaftNodes();
   const seals = sealsOf(new TestKeyService(raft.env).wrapper());

@@ -51,6 +51,8 @@ export class Machine {
   clusterBytesMax: number = Number.POSITIVE_INFINITY;
   /** Whether its member reaches the others. */
   hasQuorum = true;
+  /** Runs before each call that needs the quorum. */
+  onMemberCall: () => void = () => undefined;
   /** Runs after each durable change. */
   onStep: (step: string) => void | Promise<void> = () => undefined;
   /** What its member stores of a commit. */
@@ -283,6 +285,7 @@ export class RaftNodes extends SeveralNodes {
 }
 
 function withQuorum<T>(machine: Machine, result: T): T {
+  machine.onMemberCall();
   if (!machine.hasQuorum) throw new Fault('no leader');
   return result;
 }
