@@ -12,7 +12,7 @@ import type { ClusterPort, Service } from '../cluster/port.ts';
 import type { RaftConfig } from '../config/storage-stanza.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
-import { discardMember, hasMember } from './member/directory.ts';
+import { deleteMember, hasMember } from './member/directory.ts';
 import type { EtcdProgram } from './member/find-etcd.ts';
 import type { MemberOptions, RaftMember } from './member/options.ts';
 import type { NodeId } from './node-id.ts';
@@ -54,7 +54,7 @@ export class MachineHost implements RaftHost {
   saveNodeId: RaftHost['saveNodeId'] = (id) => this.#options.nodeId.save(id);
   etcdVersion: RaftHost['etcdVersion'] = async () => (await this.#findEtcd()).version;
   hasMember: RaftHost['hasMember'] = () => hasMember(this.#folder);
-  discardMember: RaftHost['discardMember'] = () => discardMember(this.#folder);
+  discardMember: RaftHost['discardMember'] = () => deleteMember(this.#folder);
   checkTarget: RaftHost['checkTarget'] = async (target) => (await calls()).checkTarget(target);
   addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
   call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);

@@ -33,6 +33,14 @@ export async function discardMember(folder: string): Promise<void> {
   await setDataAside(folder);
 }
 
+/** The same for a member that never had the only copy of anything. Its data may be what filled the disk. */
+export async function deleteMember(folder: string): Promise<void> {
+  await rm(dataFolder(folder), { recursive: true, force: true });
+  await discardMember(folder);
+  // The caller goes on to forget the member, so its files must not come back after a power loss.
+  if (await exists(folder)) await syncFolder(folder);
+}
+
 export function parseState(text: string): MemberState {
   let document: unknown;
   try {

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
+import { MachineHost } from './host.ts';
+import { NodeId } from './node-id.ts';
+
+test('the copy of a failed conversion gives its disk space back', async (t) => {
+  const path = await mkdtemp(join(tmpdir(), 'holdfast-host-'));
+  t.after(() => rm(path, { recursive: true }));
+  const storage = { kind: 'embedded', type: 'raft', path, nodeId: 'a', raft: RAFT_DEFAULTS } as const;
+  const host = new MachineHost({
+    ...{ env: testEnv(), storage, nodeId: await NodeId.read(storage) },
+    ...{ port: undefined, forwarded: undefined, compactEmbedded: async () => undefined },
+  });
+  await host.discardMember();
+  await mkdir(join(path, 'raft/etcd/member'), { recursive: true });
+  await writeFile(join(path, 'raft/member.json'), '{}');
+  await host.discardMember();
+  assert.deepEqual(await readdir(join(path, 'raft')), []);
+});
