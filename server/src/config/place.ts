@@ -60,6 +60,14 @@ export class Findings {
     this.#unobeyed.push(text);
   }
 
+  /** For settings that earlier versions ignored: the problems that `read` finds become restrictions. */
+  leniently<T>(read: () => T): T {
+    const before = this.#problems.length;
+    const result = read();
+    for (const { text } of this.#problems.splice(before)) this.restriction(undefined, text);
+    return result;
+  }
+
   /** A setting or variable of Vault Enterprise that nothing here needs. All of them share one note. */
   needless(name: string): void {
     this.#needless.add(name);

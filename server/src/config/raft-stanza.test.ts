@@ -85,6 +85,18 @@ test('a retry_join that cannot work stops a new node', () => {
   ] as const) {
     assert.match(read(`retry_join {\n${block}\n}`).unobeyed?.join() ?? '', message);
   }
-  assert.throws(() => read('retry_join = "vault-1"'), /must be blocks, or a JSON array/);
-  assert.throws(() => read('retry_join { leader_api_adr = "http://a" }'), /did you mean "leader_api_addr"/);
+});
+
+test('a mistake in a setting that earlier versions ignored stops only a new node', () => {
+  for (const [line, message] of [
+    ['retry_join = "vault-1"', /must be blocks, or a JSON array/],
+    ['retry_join { leader_api_adr = "http://a" }', /did you mean "leader_api_addr"/],
+    ['retry_join { auto_join_port = "api" }', /"auto_join_port" .* must be a whole number/],
+    ['performance_multiplier = 20', /c\.hcl:3:\d+: "performance_multiplier" .* from 0 to 10/],
+    ['retry_join_as_non_voter = "maybe"', /"retry_join_as_non_voter"/],
+    ['autopilot_update_interval = "often"', /must be a duration/],
+  ] as const) {
+    const { unobeyed = [], warnings } = read(line);
+    for (const texts of [unobeyed, warnings]) assert.match(texts.join(), message);
+  }
 });

@@ -107,7 +107,7 @@ export function readStorage(
   let nodeId: Placed<string> | undefined;
   const database = type === 'postgresql' ? readDatabase(reader) : undefined;
   const etcd = type === 'etcd' ? readEtcd(reader) : undefined;
-  const raft = type === 'raft' ? readRaft(reader) : undefined;
+  const raft = type === 'raft' ? findings.leniently(() => readRaft(reader)) : undefined;
   if (type === 'file' || type === 'raft') path = reader.string('path');
   if (type === 'raft') nodeId = reader.string('node_id');
   if (type === 'file')
