@@ -61,8 +61,10 @@ export class HeldKeys {
     return knows(this.#entries.config, fingerprint(this.#env.crypto, share));
   }
 
-  /** After a rekey, the shares submitted so far no longer count. */
+  /** After a rekey, the shares submitted so far no longer count. Fault for entries that this version cannot read. */
   update(entries: SealEntries): void {
+    // They come from the network, and `status` must not throw: timers ask for the node's state too.
+    this.#opener.status(entries);
     const isRekeyed = entries.config.nonce !== this.#entries.config.nonce;
     this.#entries = entries;
     if (isRekeyed && this.#state.kind === 'collecting') this.forget();

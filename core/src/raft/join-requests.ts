@@ -73,6 +73,8 @@ export class JoinRequests {
     } catch (error) {
       // A Refusal names what this node lacks, which no retry repairs.
       if (!request.retry || error instanceof Refusal) throw joinFailure(error);
+      // Another request may have begun its search meanwhile.
+      void this.#requested?.end();
       const scope = createScope(life.signal);
       this.#requested = scope;
       life.run(() => this.#search(request, scope.signal));
@@ -87,7 +89,8 @@ export class JoinRequests {
       await life.abandonJoin(joiner);
       throw error;
     }
-    return life.state.kind !== 'joining';
+    // A later request may have replaced this join, and given up.
+    return life.state.kind !== 'joining' && life.state.kind !== 'lone';
   }
 
   /** Before an unseal: a script unseals the next node at once after the first, when this one has not looked again yet. */

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isObject } from '@holdfast/api/values';
+import { toBase64, utf8 } from '../base/bytes.ts';
 import type { Json } from '../logical/request.ts';
 import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
 import type { Node } from '../testing/several-nodes.ts';
 import { CHALLENGE_MS } from './challenges.ts';
 import type { ApiRequest } from './host.ts';
-import { errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
+import { JOIN_RETRY_MS } from './joiner.ts';
+import { addressOf, errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
 
 const ANSWER = 'sys/storage/raft/bootstrap/answer';
 
@@ -115,6 +117,18 @@ describe('under an auto seal', () => {
     await raft.close();
   });
 
+  test('a join that was replaced by one that fails does not report success', async () => {
+    const { raft } = withRetryJoin(['a'], true);
+    await raft.startLone('a');
+    raft.machine('b').seals = sealsOf(new TestKeyService(raft.env).wrapper());
+    const b = await raft.start('b');
+    const body = { leader_api_addr: addressOf('a') };
+    const joins = [1, 2].map(() => raft.call(b, 'update', 'sys/storage/raft/join', body));
+    for (const { json } of await raft.settle(Promise.all(joins))) assert.notEqual(json['joined'], true);
+    assert.equal(b.state, 'uninitialized');
+    await raft.close();
+  });
+
   test('a join with retry waits for the cluster and for the key service', async () => {
     const { raft, kms } = withRetryJoin(['a'], true);
     raft.machine('b').seals = raft.machine('a').seals;
@@ -158,6 +172,22 @@ describe('a node with data', () => {
     assert.deepEqual([again.state, logOf(again, /keeps its data/).length], ['active', 1]);
     await raft.close();
   });
+});
+
+test('of simultaneous joins with retry, one goes on searching', async () => {
+  const raft = new RaftNodes();
+  const b = await raft.start('b');
+  const body = { leader_api_addr: addressOf('a'), retry: true };
+  await raft.settle(Promise.all([1, 2, 3].map(() => raft.call(b, 'update', 'sys/storage/raft/join', body))));
+  await raft.pass(JOIN_RETRY_MS / 2);
+  let attempts = 0;
+  raft.intercept = (request, send) => {
+    attempts += 1;
+    return send(request);
+  };
+  await raft.pass(JOIN_RETRY_MS);
+  assert.equal(attempts, 1);
+  await raft.close();
 });
 
 test('a missing etcd on either side is named before anything changes', async () => {
@@ -205,6 +235,23 @@ describe('on a network that others can read and change', () => {
     assert.equal(errorsOf(await raft.write(a, ANSWER, { ...lost, server_id: 'c' })), refusal);
     await raft.pass(CHALLENGE_MS);
     assert.equal(errorsOf(await raft.write(a, ANSWER, lost)), refusal);
+    await raft.close();
+  });
+
+  test('seal entries that cannot be read do not replace those of a joining node', async () => {
+    const { raft, a } = await lone();
+    const b = await raft.start('b');
+    await raft.join(b, a);
+    const { intercept } = raft;
+    const { data } = (await raft.write(a, 'sys/storage/raft/bootstrap/challenge', { server_id: 'b' })).json;
+    assert.ok(isObject(data) && isObject(data['seal_entries']));
+    const entries = { ...data['seal_entries'], wrappedRootKey: toBase64(utf8('{"version": 1000}')) };
+    raft.intercept = async () => ({ status: 200, json: { data: { ...data, seal_entries: entries } } });
+    await raft.pass(2 * JOIN_RETRY_MS);
+    assert.equal(b.state, 'sealed');
+    assert.match(String((await statusOf(raft, b))['seal_reason']), /upgrade this server/);
+    raft.intercept = intercept;
+    assert.equal((await raft.submitKeys(b)).json['sealed'], false);
     await raft.close();
   });
 
