@@ -94,7 +94,9 @@ async function handle(life: Lifecycle, request: Request): Promise<HttpAnswer> {
   const answer = await vault.handle(request);
   if (vault === life.vault && life.pause.ended === undefined) return answer;
   // The vault was replaced meanwhile. A request that it refused for that reason goes to its successor.
-  if (answer.misdirected) return handle(life, request);
+  // So does one that waited for its handler in the empty vault of a connecting node, which then looked uninitialized.
+  if (answer.misdirected || (state.kind === 'connecting' && answer.status >= 400))
+    return handle(life, request);
   if (request.path !== 'sys/unseal' || answer.status !== 200) return answer;
   // An unseal reports the status of the vault that has its keys now.
   return handle(life, { ...request, operation: 'read', path: 'sys/seal-status', body: {} });
