@@ -49,14 +49,22 @@ export class Pod {
       // A change of user clears the signal that --kill-child has set, and the pod would outlive its test.
       `exec chroot ${root} setpriv --reuid=${user.uid} --regid=${user.gid} --clear-groups --pdeathsig=KILL "$@"`,
     ];
-    this.process = new Daemon(t, [
+    // A process that has changed its user no longer dies with its parent.
+    const killed: Cleanup = {
+      after: (end) =>
+        t.after(async () => {
+          if (this.process.exitCode === null) process.kill(this.#firstPid(), 'SIGKILL');
+          await end();
+        }),
+    };
+    this.process = new Daemon(killed, [
       ...[
         ...spec.enter,
         'unshare',
         '--mount',
         '--uts',
         '--pid',
-        '--kill-child',
+        '--fork',
         'sh',
         '-ec',
         script.join('\n'),
@@ -83,15 +91,26 @@ export class Pod {
 
   /** As `kubectl exec`, probes and hooks do. */
   exec(command: readonly string[]): Promise<Ran> {
-    const { pid } = this.process;
-    const first = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
     const { uid, gid } = this.#image.user;
-    const enter = [`--target=${first}`, '--all', '--root', '--wd', `--setuid=${uid}`, `--setgid=${gid}`];
+    const enter = [
+      `--target=${this.#firstPid()}`,
+      '--all',
+      '--root',
+      '--wd',
+      `--setuid=${uid}`,
+      `--setgid=${gid}`,
+    ];
     return new Promise((resolve) =>
       execFile('nsenter', [...enter, ...this.#withVariables(command)], (error, stdout, stderr) =>
         resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
       ),
     );
+  }
+
+  /** Of the container's process 1, as the machine sees it. */
+  #firstPid(): number {
+    const { pid } = this.process;
+    return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);
   }
 
   /** /var/run is an absolute link, which must not lead out of the image. */
