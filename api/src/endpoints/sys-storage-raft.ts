@@ -129,7 +129,7 @@ export const sysStorageRaftBootstrapAnswer = declare({
   backend: 'sys',
   path: 'storage/raft/bootstrap/answer',
   synopsis: 'Admits a node that has answered its challenge.',
-  description: `Called by the joining node, to prove that it has the root key. The first join converts a lone node to a
+  description: `Called by the joining node, to prove the cluster's current seal. The first join converts a lone node to a
 cluster.`,
   fields: {
     server_id: { type: 'string', default: '', description: 'ID of the node that wants to join.' },
@@ -138,6 +138,12 @@ cluster.`,
     non_voter: { type: 'bool', default: false, description: 'Whether it joins without a vote.' },
     challenge: { type: 'string', default: '', description: 'The challenge that it answers.' },
     nonce: { type: 'string', default: '', description: 'Its own random value.' },
+    unseal_key: {
+      type: 'string',
+      default: '',
+      sensitive: true,
+      description: 'The key that its shares combine to, encrypted.',
+    },
     version: { type: 'string', default: '', description: 'Its version.' },
     upgrade_version: { type: 'string', default: '', description: 'Its autopilot_upgrade_version.' },
     redundancy_zone: { type: 'string', default: '', description: 'Its autopilot_redundancy_zone.' },

@@ -1,4 +1,5 @@
 /** What sys/storage/raft/join and bootstrap/* ask of a node with Raft storage. `raft/raft-node.ts` implements it. */
+import type { Bytes } from '../base/bytes.ts';
 import type { JoinTarget } from './join-target.ts';
 import type { RaftCandidate } from './raft.ts';
 
@@ -9,11 +10,19 @@ export type JoinRequest = {
   readonly nonVoter: boolean;
 };
 
-/** A joining node's proof that it has the root key. The texts are base64. */
+export type JoinChallenge = {
+  readonly challenge: string;
+  /** Undefined under a Shamir seal, and while no auto seal works. */
+  readonly wrappedSecret: Bytes | undefined;
+};
+
+/** A joining node's proof of the cluster's current seal. The texts are base64. */
 export type JoinAnswer = {
   readonly candidate: RaftCandidate;
   readonly challenge: string;
   readonly nonce: string;
+  /** Encrypted. Empty when a key service gave the proof. */
+  readonly unsealKey: string;
   readonly mac: string;
 };
 
@@ -22,7 +31,7 @@ export interface RaftLifecycle {
   /** On the joining node. True when it is a member, or needs only unseal keys to become one. */
   join(request: JoinRequest): Promise<boolean>;
   /** On the active node: a challenge for the node with this ID. */
-  challenge(serverId: string): Promise<string>;
+  challenge(serverId: string): Promise<JoinChallenge>;
   /** On the active node: admits the candidate, and returns its encrypted grant. A lone node becomes a cluster first. */
   answer(answer: JoinAnswer): Promise<string>;
   isRemoved(): boolean;

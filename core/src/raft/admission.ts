@@ -1,21 +1,24 @@
-/** The active node's side of a join. Nothing is changed or stored for a caller that has not proved the root key. */
+/** The active node's side of a join. Nothing is changed or stored for a caller that has not proved the current seal. */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
-import { badRequest, Refusal } from '../base/refusal.ts';
+import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
-import type { JoinAnswer } from '../ha/raft-lifecycle.ts';
-import type { CoreConfig } from '../kernel/core.ts';
+import type { JoinAnswer, JoinChallenge } from '../ha/raft-lifecycle.ts';
+import { readSealEntries, type SealEntries } from '../seal/seal-entries.ts';
+import { encodeCopies } from '../seal/wrapped-root-key.ts';
 import { Challenges } from './challenges.ts';
 import type { RaftHost } from './host.ts';
-import { encryptGrant, grantKey } from './join-protocol.ts';
+import { encrypt, grantKey } from './join-protocol.ts';
 import type { Lifecycle } from './lifecycle.ts';
+import type { LocalVaultDeps } from './local-vault.ts';
 import { describeSelf, type RaftSettings } from './self.ts';
+import { WrappedSecret } from './wrapped-secret.ts';
 
 export type AdmissionDeps = {
   readonly env: Env;
   readonly host: RaftHost;
-  readonly config: CoreConfig;
+  readonly vault: LocalVaultDeps;
   readonly settings: RaftSettings;
   readonly life: Lifecycle;
 };
@@ -28,30 +31,58 @@ const CONVERSION_RETRY_MS = 15_000;
 export class Admission {
   readonly #deps: AdmissionDeps;
   readonly #challenges: Challenges;
+  readonly #wrappedSecret: WrappedSecret;
   #failure: { readonly refusal: Refusal; readonly until: number } | undefined;
 
   constructor(deps: AdmissionDeps) {
     this.#deps = deps;
     this.#challenges = new Challenges(deps.env);
+    this.#wrappedSecret = new WrappedSecret({
+      env: deps.env,
+      vault: deps.vault,
+      verify: (key) => deps.life.vault.core.barrier.verifyRootKey(key),
+      signal: deps.life.signal,
+      secret: (secretId) => this.#challenges.secret(secretId),
+    });
   }
 
   /** A lone node that could not become a member says so now, before key holders are called. */
-  async challenge(serverId: string): Promise<string> {
+  async challenge(serverId: string): Promise<JoinChallenge> {
     if (this.#deps.life.state.kind === 'lone') await this.#self();
-    return this.#challenges.issue(serverId);
+    const entries = await this.#entries();
+    const { challenge, secretId } = this.#challenges.issue(serverId, entries);
+    const copies = await this.#wrappedSecret.copies(secretId, entries);
+    return { challenge, wrappedSecret: copies.length === 0 ? undefined : encodeCopies(copies) };
   }
 
   async answer(answer: JoinAnswer): Promise<string> {
-    const { env, life } = this.#deps;
-    const rootKey = life.vault.core.barrier.rootKey();
-    const key = grantKey(env, rootKey, answer);
+    const key = await this.#redeem(answer);
     try {
-      this.#challenges.redeem(answer, rootKey);
-      return encryptGrant(env, key, await this.#admit(answer.candidate));
+      return encrypt(this.#deps.env, key, await this.#admit(answer.candidate));
     } finally {
-      wipe(rootKey);
       wipe(key);
     }
+  }
+
+  /** Returns the key for the grant. */
+  async #redeem(answer: JoinAnswer): Promise<Bytes> {
+    const { env, life } = this.#deps;
+    const entries = await this.#entries();
+    const rootKey = life.vault.core.barrier.rootKey();
+    try {
+      const proof = this.#challenges.redeem(answer, rootKey, entries);
+      const key = grantKey(env, proof, answer);
+      wipe(proof.secret);
+      return key;
+    } finally {
+      wipe(rootKey);
+    }
+  }
+
+  async #entries(): Promise<SealEntries> {
+    const entries = await readSealEntries(this.#deps.life.vault.core.barrier.ledger);
+    if (entries === undefined) throw new Fault('the seal configuration is missing');
+    return entries;
   }
 
   async #admit(candidate: RaftCandidate): Promise<Bytes> {
@@ -90,8 +121,8 @@ export class Admission {
   }
 
   #self(): Promise<RaftCandidate> {
-    const { host, config, settings, life } = this.#deps;
+    const { host, vault, settings, life } = this.#deps;
     const clusterId = life.vault.core.identity()?.clusterId;
-    return describeSelf(host, config, { ...settings, nonVoter: false }, clusterId);
+    return describeSelf(host, vault.config, { ...settings, nonVoter: false }, clusterId);
   }
 }

@@ -5,20 +5,27 @@
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { badRequest, Fault } from '../base/refusal.ts';
+import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../seal/control.ts';
 import { RootKeyOpener } from '../seal/root-key-opener.ts';
 import type { SealDeps } from '../seal/seal.ts';
 import { fingerprint, knows } from '../seal/seal-config.ts';
 import type { SealEntries } from '../seal/seal-entries.ts';
+import type { Quorum } from '../seal/sealed-root-key.ts';
+import type { WrappedCopy } from '../seal/wrapped-root-key.ts';
+import type { SealProof } from './join-protocol.ts';
 
 type Submitted = { readonly share: Bytes; readonly options: UnsealOptions };
+
+const NO_SECRET = 'the active node cannot use its key service, so it cannot check the seal of this node';
 
 export class HeldKeys {
   readonly #env: Env;
   readonly #opener: RootKeyOpener;
   readonly #submissions = new Mutex();
   #entries: SealEntries;
+  /** Present when shares have decrypted the root key. */
+  #unsealKey: Bytes | undefined;
   #state:
     | { readonly kind: 'collecting'; readonly shares: Submitted[] }
     | { readonly kind: 'open'; readonly rootKey: Bytes; readonly shares: readonly Submitted[] }
@@ -76,6 +83,28 @@ export class HeldKeys {
     this.hold(await this.#opener.unwrap(this.#entries, signal));
   }
 
+  /**
+   * For a join. Undefined while unseal keys are missing. Refusal 503 says why the key service gives no proof. Wipe the result after
+   * use.
+   */
+  async prove(wrappedSecret: readonly WrappedCopy[], signal: Signal): Promise<SealProof | undefined> {
+    if (this.#unsealKey === undefined && this.opensByItself()) {
+      try {
+        return await this.#proveKeyService(wrappedSecret, signal);
+      } catch (error) {
+        // Recovery keys may have come while the key service did not respond.
+        if (this.#unsealKey === undefined || signal.aborted) throw error;
+      }
+    }
+    const { rootKey } = this;
+    if (rootKey === undefined) return undefined;
+    if (this.#unsealKey !== undefined)
+      return { kind: 'shares', rootKey: rootKey.slice(), secret: this.#unsealKey.slice() };
+    // The cluster has left the seal that gave the root key.
+    this.forget();
+    return undefined;
+  }
+
   /** A share that arrives during the hand-over follows the others. */
   submit(share: Bytes, options: UnsealOptions, signal: Signal): Promise<void> {
     return this.#submissions.run(async () => {
@@ -83,7 +112,11 @@ export class HeldKeys {
       if (state.kind === 'handed-over') await state.seal.unseal(share, options);
       if (state.kind !== 'collecting') return;
       const before = this.status(true).progress;
-      const rootKey = await this.#opener.submit(this.#entries, share, options, signal);
+      const opened = ({ unsealKey, rootKey }: Quorum) => {
+        const decrypts = options.recover || options.migrate || this.#entries.wrappedRootKey === undefined;
+        if (decrypts && rootKey !== undefined) this.#unsealKey ??= unsealKey.slice();
+      };
+      const rootKey = await this.#opener.submit(this.#entries, share, options, signal, opened);
       const counts = rootKey !== undefined || this.status(true).progress > before;
       if (counts && this.#state === state) state.shares.push({ share: share.slice(), options });
       if (rootKey !== undefined) this.hold(rootKey);
@@ -96,11 +129,13 @@ export class HeldKeys {
     this.forget();
   }
 
-  /** Wipes the root key and the shares. */
+  /** Wipes the keys and the shares. */
   forget(): void {
     const state = this.#state;
     if (state.kind === 'handed-over') return;
     if (state.kind === 'open') wipe(state.rootKey);
+    if (this.#unsealKey !== undefined) wipe(this.#unsealKey);
+    this.#unsealKey = undefined;
     for (const { share } of state.shares) wipe(share);
     this.#opener.reset();
     this.#state = { kind: 'collecting', shares: [] };
@@ -133,6 +168,20 @@ export class HeldKeys {
     if (this.#state.kind === 'collecting')
       this.#state = { kind: 'open', rootKey, shares: this.#state.shares };
     else wipe(rootKey);
+  }
+
+  /** The root key is held only with a proof. Until then, recovery keys can still be submitted. */
+  async #proveKeyService(wrappedSecret: readonly WrappedCopy[], signal: Signal): Promise<SealProof> {
+    const rootKey = this.rootKey?.slice() ?? (await this.#opener.unwrap(this.#entries, signal));
+    try {
+      if (wrappedSecret.length === 0) throw new Refusal(503, NO_SECRET);
+      const secret = await this.#opener.unwrapAny(wrappedSecret, async () => true, signal);
+      this.hold(rootKey.slice());
+      return { kind: 'key-service', rootKey, secret };
+    } catch (error) {
+      wipe(rootKey);
+      throw error;
+    }
   }
 
   async #continueWith(seal: SealControl): Promise<void> {

@@ -10,6 +10,7 @@ import { createScope, type Scope } from '../base/scope.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
 import type { JoinRequest } from '../ha/raft-lifecycle.ts';
 import type { HeldKeys } from './held-keys.ts';
+import { wipeProof } from './join-protocol.ts';
 import { type Challenge, JoinRefused, type LeaderClient, type Peer } from './leader-client.ts';
 import { RepeatedProblem } from './repeated-problem.ts';
 
@@ -93,10 +94,9 @@ export class Joiner {
     const challenge = await this.#challenge(signal);
     this.#peer = challenge.peer;
     this.keys.update(challenge.entries);
-    await this.keys.unwrap(signal);
-    const rootKey = this.keys.rootKey?.slice();
-    if (rootKey === undefined) return undefined;
-    return this.#deps.client.answer(challenge, rootKey, this.self, signal).finally(() => wipe(rootKey));
+    const proof = await this.keys.prove(challenge.wrappedSecret, signal);
+    if (proof === undefined) return undefined;
+    return this.#deps.client.answer(challenge, proof, this.self, signal).finally(() => wipeProof(proof));
   }
 
   /** It stays with one node while that responds: the targets may belong to different clusters by mistake. */
@@ -112,7 +112,7 @@ export class Joiner {
   /** Returns the pause before the next attempt. */
   #failed(error: unknown): number {
     this.#problem.note(error);
-    // A Refusal comes from this node's own key service.
+    // A Refusal comes from a key service.
     if (!(error instanceof JoinRefused || error instanceof Refusal)) {
       return this.keys.rootKey === undefined ? JOIN_RETRY_MS : ANSWER_RETRY_MS;
     }

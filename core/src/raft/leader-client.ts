@@ -1,6 +1,6 @@
 /** The requests of a joining node to the cluster. Any node of it will do, because standby nodes forward them. */
 import { isObject, messageOf } from '@holdfast/api/values';
-import { type Bytes, wipe } from '../base/bytes.ts';
+import { type Bytes, fromBase64, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
@@ -8,13 +8,19 @@ import type { JoinTarget, JoinTls } from '../ha/join-target.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
 import type { Json } from '../logical/request.ts';
 import { parseSealEntries, type SealEntries } from '../seal/seal-entries.ts';
+import { decodeCopies, type WrappedCopy } from '../seal/wrapped-root-key.ts';
 import { UNKNOWN_CHALLENGE } from './challenges.ts';
 import type { RaftHost } from './host.ts';
-import { answerChallenge, decryptGrant, grantKey } from './join-protocol.ts';
+import { answerChallenge, decrypt, grantKey, type SealProof } from './join-protocol.ts';
 
 export type Peer = { readonly address: string; readonly tls: JoinTls };
 
-export type Challenge = { readonly peer: Peer; readonly challenge: string; readonly entries: SealEntries };
+export type Challenge = {
+  readonly peer: Peer;
+  readonly challenge: string;
+  readonly entries: SealEntries;
+  readonly wrappedSecret: readonly WrappedCopy[];
+};
 
 /** The cluster will refuse the same request again until an operator acts. */
 export class JoinRefused extends Fault {}
@@ -63,22 +69,24 @@ export class LeaderClient {
 
   async challenge(peer: Peer, serverId: string, signal: Signal): Promise<Challenge> {
     const data = await this.#put(peer, 'challenge', { server_id: serverId }, signal);
-    const { challenge, seal_entries: entries } = data;
+    const { challenge, seal_entries: entries, wrapped_secret: secret } = data;
     if (typeof challenge !== 'string' || entries === undefined) {
       throw new JoinRefused(`${peer.address} is not a Holdfast server: its Raft cluster cannot be joined`);
     }
-    return { peer, challenge, entries: parseSealEntries(entries) };
+    const encoded = typeof secret === 'string' ? fromBase64(secret) : undefined;
+    const wrappedSecret = (encoded && decodeCopies(encoded)) ?? [];
+    return { peer, challenge, entries: parseSealEntries(entries), wrappedSecret };
   }
 
-  /** Proves the root key, and returns the grant. */
+  /** Proves the seal, and returns the grant. */
   async answer(
     { peer, challenge }: Challenge,
-    rootKey: Bytes,
+    proof: SealProof,
     self: RaftCandidate,
     signal: Signal,
   ): Promise<Bytes> {
-    const answer = answerChallenge(this.#env, rootKey, challenge, self);
-    const key = grantKey(this.#env, rootKey, answer);
+    const answer = answerChallenge(this.#env, proof, challenge, self);
+    const key = grantKey(this.#env, proof, answer);
     const body = {
       server_id: self.id,
       answer: answer.mac,
@@ -86,6 +94,7 @@ export class LeaderClient {
       non_voter: self.nonVoter,
       challenge,
       nonce: answer.nonce,
+      unseal_key: answer.unsealKey,
       version: self.version,
       upgrade_version: self.upgradeVersion,
       redundancy_zone: self.zone,
@@ -93,7 +102,7 @@ export class LeaderClient {
     };
     try {
       const { grant } = await this.#put(peer, 'answer', body, signal);
-      const opened = typeof grant === 'string' ? decryptGrant(this.#env, key, grant) : undefined;
+      const opened = typeof grant === 'string' ? decrypt(this.#env, key, grant) : undefined;
       if (opened === undefined) throw new JoinRefused(`${peer.address} did not prove the cluster's seal`);
       return opened;
     } finally {

@@ -55,7 +55,7 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
   const parts = { env, host, vault, failed, store: await EmbeddedStore.open(env, deps.engine) };
   life = new Lifecycle(parts, await firstState(parts, settings));
   const joins = new JoinRequests({ env, host, vault, settings, life });
-  const admission = new Admission({ env, host, config: vault.config, settings, life });
+  const admission = new Admission({ env, host, vault, settings, life });
   life.start();
   joins.start();
   return facadeOf(life, joins);

@@ -112,12 +112,13 @@ export class RootKeyOpener {
     return rootKey;
   }
 
-  /** Takes one share. At the threshold it returns the root key; wipe it after use. */
+  /** Takes one share. At the threshold it returns the root key; wipe it after use. `opened` may copy the quorum's keys. */
   async submit(
     entries: SealEntries,
     share: Bytes,
     options: UnsealOptions,
     signal: Signal,
+    opened?: (quorum: Quorum) => void,
   ): Promise<Bytes | undefined> {
     const plan = this.plan(entries);
     this.#admit(entries, plan, options);
@@ -133,7 +134,13 @@ export class RootKeyOpener {
     const quorum = quorumOf(this.#env, entries.sealedRootKey, offer.shares);
     offer.shares.forEach(wipe);
     if (quorum === undefined) throw badRequest(wrongKeys);
-    return this.#rootKeyFor(quorum, entries, options, signal).finally(() => wipeQuorum(quorum));
+    try {
+      const rootKey = await this.#rootKeyFor(quorum, entries, options, signal);
+      opened?.(quorum);
+      return rootKey;
+    } finally {
+      wipeQuorum(quorum);
+    }
   }
 
   /** Refuses a share that could not lead to an unseal, before it counts. */

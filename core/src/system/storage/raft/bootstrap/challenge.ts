@@ -1,4 +1,5 @@
 import { sysStorageRaftBootstrapChallenge } from '@holdfast/api/endpoints/sys-storage-raft';
+import { toBase64 } from '../../../../base/bytes.ts';
 import { badRequest, Fault } from '../../../../base/refusal.ts';
 import { systemRoute } from '../../../../kernel/core.ts';
 import { readSealEntries, sealEntriesJson } from '../../../../seal/seal-entries.ts';
@@ -12,11 +13,13 @@ export const storageRaftBootstrapChallengeRoute = systemRoute(sysStorageRaftBoot
     if (entries === undefined) throw new Fault('the seal configuration is missing');
     const { shares, threshold } = entries.config;
     const type = core.seal.remembered()?.auto?.type ?? 'shamir';
+    const { challenge, wrappedSecret } = await lifecycle.challenge(fields.server_id);
     return {
       data: {
-        challenge: await lifecycle.challenge(fields.server_id),
+        challenge,
         seal_config: { type, secret_shares: shares, secret_threshold: threshold, stored_shares: 1 },
         seal_entries: sealEntriesJson(entries),
+        ...(wrappedSecret && { wrapped_secret: toBase64(wrappedSecret) }),
       },
     };
   },
