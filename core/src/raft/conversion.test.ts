@@ -118,6 +118,18 @@ test('a store that is too large for a cluster is refused before anything changes
   await raft.close();
 });
 
+test('a disk without room for the second copy is named before anything changes', async () => {
+  const raft = new RaftNodes();
+  const a = await withSecret(raft);
+  Object.assign(raft.machine('a'), { freeBytes: 1000, onStep: (step: string) => assert.fail(step) });
+  const b = await raft.start('b');
+  await raft.join(b, a);
+  assert.match(errorsOf(await raft.submitKeys(b)), /^500 .*needs about 1 MiB .* has 0 MiB free/);
+  await assertKept(raft, a);
+  raft.machine('a').onStep = () => undefined;
+  await raft.close();
+});
+
 test('a node without a node_id keeps the ID that it reported, and a new one generates its own', async () => {
   const raft = new RaftNodes();
   raft.kill(await withSecret(raft));

@@ -39,7 +39,7 @@ export async function convert(deps: ConversionDeps, signal: Signal): Promise<Mem
   const { env, host, store, self } = deps;
   const copy = await LiveCopy.of(env, store.engine, signal);
   const size = await copy.measure();
-  checkSize(size, host.clusterBytesMax);
+  checkSize(size, host.clusterBytesMax, await host.freeBytes());
   env.log.named('raft').write('info', 'converting this node to a Raft cluster', size);
   await host.saveNodeId(self.id);
   await store.setUncommittedMember(true);
@@ -88,10 +88,16 @@ async function copyTo(member: Member, copy: LiveCopy, size: StoreSize, deps: Con
   return entries;
 }
 
-function checkSize({ rows, bytes }: StoreSize, bytesMax: number): void {
+function checkSize({ rows, bytes }: StoreSize, bytesMax: number, freeBytes: number): void {
   const needed = (bytes + rows * ROW_OVERHEAD_BYTES) / PAGE_FILL;
-  if (needed <= bytesMax) return;
-  throw badRequest(
-    `this node's data would take about ${Math.ceil(needed / MIB)} MiB in a Raft cluster, which holds at most ${Math.floor(bytesMax / MIB)} MiB: delete data, or use storage "postgresql"`,
-  );
+  if (needed > bytesMax) {
+    throw badRequest(
+      `this node's data would take about ${Math.ceil(needed / MIB)} MiB in a Raft cluster, which holds at most ${Math.floor(bytesMax / MIB)} MiB: delete data, or use storage "postgresql"`,
+    );
+  }
+  if (needed > freeBytes) {
+    throw badRequest(
+      `the conversion needs about ${Math.ceil(needed / MIB)} MiB for a second copy of this node's data, but its disk has ${Math.floor(freeBytes / MIB)} MiB free: free some space, or enlarge the disk`,
+    );
+  }
 }

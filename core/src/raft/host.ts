@@ -36,6 +36,8 @@ export interface RaftHost {
   readonly hostname: string;
   /** The most that a new cluster can store. */
   readonly clusterBytesMax: number;
+  /** The space left on the disk of the storage directory. Infinity when it is unknown. */
+  freeBytes(): Promise<number>;
   /** The `node_id` that is configured, or was saved. */
   nodeId(): string | undefined;
   saveNodeId(id: string): Promise<void>;

@@ -1,4 +1,5 @@
 /** The machine of a Raft node, as its life cycle sees it. A lone node without `retry_join` loads nothing of etcd or of the join. */
+import { statfs } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
@@ -58,6 +59,12 @@ export class MachineHost implements RaftHost {
   checkTarget: RaftHost['checkTarget'] = async (target) => (await calls()).checkTarget(target);
   addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
   call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);
+
+  /** A file system that does not know its size reports no blocks at all. */
+  async freeBytes(): Promise<number> {
+    const disk = await statfs(this.#options.storage.path).catch(() => undefined);
+    return disk === undefined || disk.blocks === 0 ? Number.POSITIVE_INFINITY : disk.bavail * disk.bsize;
+  }
 
   async foundCluster(self: RaftCandidate): Promise<Member> {
     return this.#start(self, (await import('./member/member.ts')).foundCluster);

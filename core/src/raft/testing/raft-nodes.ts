@@ -49,6 +49,7 @@ export class Machine {
   seals: SealSettings | undefined;
   hasEtcd = true;
   clusterBytesMax: number = Number.POSITIVE_INFINITY;
+  freeBytes: number = Number.POSITIVE_INFINITY;
   /** Whether its member reaches the others. */
   hasQuorum = true;
   /** Runs before each call that needs the quorum. */
@@ -214,6 +215,7 @@ export class RaftNodes extends SeveralNodes {
     return {
       hostname: node.name,
       clusterBytesMax: machine.clusterBytesMax,
+      freeBytes: async () => machine.freeBytes,
       nodeId: () => machine.nodeId,
       saveNodeId: (id) =>
         this.#step(node, 'saving the node ID', () => {
