@@ -22,7 +22,12 @@ const ballast = ({ node }: Site): string => join(node.dataFolder, '..', 'ballast
 /** Leaves `leave` bytes free on the small disk of `site`. */
 export function fill(site: Site, leave: number): void {
   const { bavail, bsize } = statfsSync(join(site.node.dataFolder, '..'));
-  writeFileSync(ballast(site), Buffer.alloc(Math.max(0, bavail * bsize - leave)));
+  try {
+    writeFileSync(ballast(site), Buffer.alloc(Math.max(0, bavail * bsize - leave)));
+  } catch (error) {
+    // The server took some of the room meanwhile.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+  }
 }
 
 export function empty(site: Site): void {
