@@ -68,12 +68,19 @@ Usage: {program} operator unseal [options] [KEY]
       migrate: call.flags.migrate,
       ...(call.flags.recover && { recover: true }),
     };
-    const seal = await orFail('Error unsealing', client.json('PUT', 'sys/unseal', { body })).catch(
-      hinting(
-        /invalid key: .*message authentication failed|failed to verify recovery key/,
-        `Is this a DR secondary? ${WHOSE_KEYS}`,
-      ),
-    );
+    const seal = await orFail('Error unsealing', client.json('PUT', 'sys/unseal', { body }))
+      .catch(
+        hinting(
+          /invalid key: .*message authentication failed|failed to verify recovery key/,
+          `Is this a DR secondary? ${WHOSE_KEYS}`,
+        ),
+      )
+      .catch(
+        hinting(
+          /migrate option not provided/,
+          `To migrate the seal, submit each key with "${call.program} operator unseal -migrate".`,
+        ),
+      );
     return printSealStatus(call.terminal, await sealStatus(client, seal, call.terminal.format === 'table'));
   },
 });
