@@ -5,12 +5,15 @@ export type Format = (measurement: Measurement) => string;
 
 const TYPES = { counter: 'c', gauge: 'g', sample: 'ms' } as const;
 
-/** statsd has no tags, so the values of the labels extend the name. A gauge has `host` after its prefix, unless that is ''. */
+/**
+ * statsd has no tags, so the values of the labels extend the name. Unlike in go-metrics, an empty one adds no dot.
+ * A gauge has `host` after its prefix, unless that is ''.
+ */
 export function statsdFormat(prefix: string, host: string): Format {
   return ({ kind, name, value, labels }) => {
     const hasHost = kind === 'gauge' && host !== '' && name.startsWith(`${prefix}.`);
     const named = hasHost ? `${prefix}.${host}${name.slice(prefix.length)}` : name;
-    const key = safe([named, ...Object.values(labels)].join('.'));
+    const key = safe([named, ...Object.values(labels).filter((text) => text !== '')].join('.'));
     // A sign makes statsd change a gauge by that amount, so a negative value needs a reset first.
     const reset = kind === 'gauge' && value < 0 ? `${key}:0.000000|g\n` : '';
     return `${reset}${key}:${value.toFixed(6)}|${TYPES[kind]}\n`;

@@ -30,7 +30,7 @@ function push(t: TestContext, lines: string): void {
   });
 }
 
-// The expected lines are those of Vault 2.0.1.
+// The expected lines are those of Vault 2.0.1, except that it writes a dot for an empty label.
 test('lines have the form of go-metrics', () => {
   const [statsd, dogstatsd] = [statsdFormat('vault', 'vm'), dogstatsdFormat(['env:prod'])];
   for (const [measurement, plain, tagged] of [
@@ -41,7 +41,7 @@ test('lines have the form of go-metrics', () => {
     ],
     [
       { kind: 'gauge', name: 'vault.core.unsealed', value: 0, labels: { cluster: '' } },
-      'vault.vm.core.unsealed.:0.000000|g',
+      'vault.vm.core.unsealed:0.000000|g',
       'vault.core.unsealed:0|g|#env:prod,cluster',
     ],
     [
