@@ -175,7 +175,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     epochs: () => node.epochs(),
     nodeState: () => standInState(deps.standIn?.()) ?? node.reportedState(),
     activeSince: () => node.activeSince(),
-    sealedFor: () => deps.standIn?.()?.reason() ?? node.sealReason(),
+    sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),
     stepDown: () => node.stepDown(),
   };
 

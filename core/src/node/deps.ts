@@ -45,6 +45,8 @@ export type VaultDeps = SealDeps & {
   readonly raftLifecycle?: RaftLifecycle;
   /** Shared by the successive vaults of one process, so that they know when a quorum of unseal keys was last seen. */
   readonly keyProofs?: KeyProofs;
+  /** Why an uninitialized Raft node cannot join its cluster. */
+  readonly joinProblem?: () => string | undefined;
 };
 
 export const NO_LOGGERS: Loggers = {

@@ -1,4 +1,5 @@
 /** Starts the join that sys/storage/raft/join or `retry_join` asks for. A node that has data is never changed by either. */
+import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../base/env.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope, type Scope } from '../base/scope.ts';
@@ -39,11 +40,19 @@ export class JoinRequests {
   #hurried: Promise<void> | undefined;
   /** The search of the last request that had `retry`. */
   #requested: Scope | undefined;
+  /** The failure of the last attempt, if only an operator can repair it. */
+  #obstacle: string | undefined;
 
   constructor(deps: JoinRequestsDeps) {
     this.#deps = deps;
     this.#client = new LeaderClient(deps.env, deps.host, deps.vault.config.apiAddress);
     this.#problem = new RepeatedProblem(deps.env, 'info', 'no Raft cluster to join yet; retrying');
+  }
+
+  /** For sys/seal-status, while the node is uninitialized. */
+  reason(): string | undefined {
+    if (this.#obstacle === undefined || !this.#deps.life.mayJoin()) return undefined;
+    return `this node cannot join a Raft cluster: ${this.#obstacle}`;
   }
 
   /** Acts on `retry_join`. */
@@ -115,10 +124,14 @@ export class JoinRequests {
   /** It never replaces a join that began meanwhile. */
   async #attempt(request: JoinRequest, signal: Signal): Promise<void> {
     const { life } = this.#deps;
-    await this.#begin(request, signal, () => life.state.kind === 'lone').catch((error: unknown) => {
+    try {
+      await this.#begin(request, signal, () => life.state.kind === 'lone');
+      this.#obstacle = undefined;
+    } catch (error) {
       const needsOperator = error instanceof Refusal || error instanceof JoinRefused;
+      this.#obstacle = needsOperator ? messageOf(error) : undefined;
       if (life.mayJoin() && !signal.aborted) this.#problem.note(error, needsOperator ? 'error' : undefined);
-    });
+    }
   }
 
   /** Undefined if the node was initialized meanwhile. */

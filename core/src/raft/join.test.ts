@@ -190,6 +190,20 @@ test('of simultaneous joins with retry, one goes on searching', async () => {
   await raft.close();
 });
 
+test('the status says why retry_join cannot proceed, for as long as that is so', async () => {
+  for (const isAuto of [false, true]) {
+    const { raft } = withRetryJoin(['a', 'b'], isAuto);
+    raft.machine('b').hasEtcd = false;
+    const b = await raft.start('b');
+    await raft.pass(JOIN_RETRY_MS);
+    assert.match(String((await statusOf(raft, b))['seal_reason']), /cannot join.*b has no etcd/);
+    raft.machine('b').hasEtcd = true;
+    await raft.pass(2 * JOIN_RETRY_MS);
+    assert.equal((await statusOf(raft, b))['seal_reason'], undefined);
+    await raft.close();
+  }
+});
+
 test('a missing etcd on either side is named before anything changes', async () => {
   const { raft, a } = await lone();
   const b = await raft.start('b');

@@ -51,6 +51,7 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
     ...deps.vault,
     raftLifecycle,
     standIn: () => life && standInOf(life),
+    joinProblem: () => life && joins.reason(),
   };
   const parts = { env, host, vault, failed, store: await EmbeddedStore.open(env, deps.engine) };
   life = new Lifecycle(parts, await firstState(parts, settings));
