@@ -112,7 +112,7 @@ test('a stanza that is removed or replaced keeps the node sealed, and the refusa
   ] as const) {
     await site.start(...wrappers);
     const expected = new RegExp(
-      `cannot seal migrate from "transit" to ${name}, no disabled seal.*-migrate.*-recover`,
+      `cannot seal migrate from "transit" to ${name}, no disabled seal.*another node has migrated.*restart this node.*-migrate.*-recover`,
     );
     assert.match((await site.unseal({ migrate: true })).errors, expected);
     assert.match((await site.unseal()).errors, expected);

@@ -37,7 +37,7 @@ export const SEAL_TEXT = {
     'the recovery keys have changed since the seal migration was approved: restart this node and unseal it with -migrate again',
   damaged: 'the wrapped root key is damaged',
   sealMissing: (stored: string, configured: string) =>
-    `cannot seal migrate from "${stored}" to ${configured}, no disabled seal in configuration: restore the old seal stanza, and to migrate, add disabled = "true" to it and unseal with -migrate`,
+    `cannot seal migrate from "${stored}" to ${configured}, no disabled seal in configuration: if another node has migrated the cluster, restart this node with the new seal; otherwise restore the old seal stanza, and to migrate, add disabled = "true" to it and unseal with -migrate`,
   needsMultiseal: 'several seals are enabled: set enable_multiseal = true, or disable all but one',
   severalAtMigration: 'cannot migrate to several seals at once: migrate to one, then add the others',
   severalAtInit: 'cannot initialize with several seals: initialize with one, then add the others',
