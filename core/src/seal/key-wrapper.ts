@@ -27,6 +27,8 @@ export interface KeyWrapper {
   wrap(plaintext: Bytes, signal: Signal): Promise<WrappedKey>;
   /** Rejects with SealError. Wipe the result after use. */
   unwrap(wrapped: WrappedKey, signal: Signal, scope?: KeyScope): Promise<Bytes>;
+  /** Reads the seal's files as a restart would, and uses changed credentials from now on. Returns why it cannot. */
+  reread?(): SealError | undefined;
 }
 
 /** The auto seals of a node as they are configured now. Without any, the node has a Shamir seal. */

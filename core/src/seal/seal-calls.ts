@@ -38,6 +38,8 @@ export async function checkSeal(
   signal: Signal,
 ): Promise<SealOutcome> {
   const { wrapper, copy } = slot;
+  const unusable = wrapper.reread?.();
+  if (unusable !== undefined) return { error: unusable, opens: false, keyId: undefined };
   const probe = env.entropy.bytes(KEY_BYTES);
   // The unwrap begins first: it tells an HSM seal that its key is in use, so that the wrap does not generate a new one.
   const [failure, wrapped] = await Promise.all([

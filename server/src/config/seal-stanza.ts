@@ -18,7 +18,12 @@ export type SealStanza = {
   readonly values: ReadonlyMap<string, Placed<string>>;
 };
 
-export type SealConfig = ServiceConfig & {
+type RereadableService = ServiceConfig & {
+  /** Reads its files again. After `changed`, `open` uses the new content; after an error, still the earlier one. */
+  reread(): 'same' | 'changed' | SealError;
+};
+
+export type SealConfig = RereadableService & {
   readonly type: string;
   readonly name: string;
   readonly priority: number;
@@ -35,6 +40,9 @@ export type SealsConfig = {
 
 /** Vault's limit for Seal HA. */
 const ENABLED_SEALS_MAX = 3;
+
+const KEY_REPLACED =
+  'the key in its file has changed, and a restart would use the new one: restore the file, or send SIGHUP to wrap the root key with the new key';
 
 /** Types of Vault and OpenBao that we do not have, to tell them from a typo. */
 const UNSUPPORTED: readonly string[] = ['aead', 'alicloudkms', 'kmip', 'ocikms'];
@@ -182,7 +190,7 @@ function serviceOf(
   all: readonly SealStanza[],
   environment: Environment,
   findings: Findings,
-): ServiceConfig | undefined {
+): RereadableService | undefined {
   const { type, name, disabled, place } = stanza;
   const sealType = SEAL_TYPES.get(type);
   if (sealType === undefined) return undefined;
@@ -196,10 +204,10 @@ function serviceOf(
       environment,
       sharesVariables,
     });
-    return { service: sealType.read(values), problems: values.problems };
+    return { service: sealType.read(values), problems: values.problems, files: values.filesDigest() };
   };
-  const { service, problems } = read();
-  if (problems.length === 0) return service;
+  let inUse = read();
+  const { service, problems } = inUse;
   // A lost key must not stop an initialized node: it waits for the file, or is unsealed with recovery keys.
   const lacksFile = problems.some((problem) => problem.lacksFile);
   for (const { setting, text } of problems) {
@@ -212,9 +220,19 @@ function serviceOf(
   return {
     facts: service.facts,
     async open(log) {
-      const again = read();
-      if (again.problems[0] !== undefined) throw new SealError('key-unusable', again.problems[0].text);
-      return again.service.open(log);
+      if (inUse.problems.length > 0) inUse = read();
+      if (inUse.problems[0] !== undefined) throw new SealError('key-unusable', inUse.problems[0].text);
+      return inUse.service.open(log);
+    },
+    reread() {
+      const now = read();
+      if (now.problems[0] !== undefined) return new SealError('key-unusable', now.problems[0].text);
+      if (inUse.problems.length > 0 || now.files === inUse.files) return 'same';
+      // The active node would rewrap the root key with a file that may have been overwritten by mistake.
+      if (now.service.keyDigest?.() !== inUse.service.keyDigest?.())
+        return new SealError('wrong-key', KEY_REPLACED);
+      inUse = now;
+      return 'changed';
     },
   };
 }

@@ -1,4 +1,5 @@
 /** The values of one seal, from its stanza and the environment. No message repeats the value of a secret. */
+import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { withoutMark } from '@holdfast/api/text';
 import { messageOf, parseBool } from '@holdfast/api/values';
@@ -29,6 +30,7 @@ export class SealValues<Name extends string> {
   readonly problems: { readonly setting: Name; readonly text: string; readonly lacksFile: boolean }[] = [];
   readonly #settings: Readonly<Record<Name, SealSetting>>;
   readonly #sources: SealSources;
+  readonly #files = createHash('sha256');
 
   constructor(settings: Readonly<Record<Name, SealSetting>>, sources: SealSources) {
     this.#settings = settings;
@@ -37,6 +39,11 @@ export class SealValues<Name extends string> {
 
   get environment(): Environment {
     return this.#sources.environment;
+  }
+
+  /** Of the content of every file that has been read. */
+  filesDigest(): string {
+    return this.#files.copy().digest('hex');
   }
 
   /** With `env://`, `file://` and `string://` resolved. Undefined when it is not set. */
@@ -90,7 +97,9 @@ export class SealValues<Name extends string> {
       const stats = statSync(path);
       if (!stats.isFile() || stats.size > FILE_BYTES_MAX)
         throw new Error('not a regular file of at most 1 MiB');
-      return readFileSync(path);
+      const content = readFileSync(path);
+      this.#files.update(`${content.length}:`).update(content);
+      return content;
     } catch (error) {
       const reason = messageOf(error);
       const shown = path.length > SHOWN_PATH_CHARACTERS_MAX ? reason.split(':')[0] : reason;

@@ -13,6 +13,8 @@ import { TRANSIT } from './transit/settings.ts';
 export type ServiceConfig = {
   /** For the start banner, under Vault's labels. */
   readonly facts: Readonly<Record<string, string | undefined>>;
+  /** Only a seal whose key is in the configuration has it. */
+  keyDigest?(): string;
   open(log: Log): Promise<KeyService>;
 };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -56,6 +56,45 @@ test('a seal whose key file is missing works once the file is there', async (t) 
   await failsAs(seal.wrap(), 'key-unusable', /ENOENT/);
   home.write('key', OTHER);
   await seal.opens(await seal.wrap());
+});
+
+test('the check fails while a static key file is missing or has another key, and the seal keeps its key', async (t) => {
+  using home = serverHome();
+  home.write('key', KEY.toString('hex'));
+  const seal = openSeal(t, fixed(`file://${home.path}/key`));
+  const wrapped = await seal.wrap();
+  for (const [change, expected] of [
+    [() => rmSync(join(home.path, 'key')), /"current_key" names a file that cannot be read/],
+    [() => home.write('key', 'short'), /must be 32 bytes/],
+    [() => home.write('key', OTHER), /has changed.*restore the file, or send SIGHUP/],
+  ] as const) {
+    change();
+    const { error, opens, keyId } = await seal.check(wrapped);
+    assert.match(String(error), expected);
+    assert.deepEqual([opens, keyId], [false, undefined], 'no restart, and no rewrap');
+    await seal.opens(wrapped);
+  }
+  home.write('key', KEY.toString('base64'));
+  assert.deepEqual(await seal.check(wrapped), { error: undefined, opens: true, keyId: '1' });
+});
+
+test('the check uses what the files of a seal hold now', async (t) => {
+  using home = serverHome();
+  const data = { ciphertext: 'vault:v1:AA==', plaintext: Buffer.from(ROOT_KEY).toString('base64') };
+  const server = createServer(({ headers }, response) =>
+    response.writeHead(headers['x-vault-namespace'] === 'right' ? 200 : 403).end(JSON.stringify({ data })),
+  );
+  for (const name of ['token', 'namespace']) home.write(name, 'right');
+  const files = { token: `file://${home.path}/token`, namespace: `file://${home.path}/namespace` };
+  const address = `http://127.0.0.1:${await listening(t, server)}`;
+  const seal = openSeal(t, transit(address, { ...files, disable_renewal: 'true' }));
+  const wrapped = await seal.wrap();
+  home.write('namespace', 'wrong');
+  assert.equal((await seal.check(wrapped)).keyId, undefined);
+  home.write('namespace', 'right');
+  assert.equal((await seal.check(wrapped)).error, undefined);
+  rmSync(join(home.path, 'token'));
+  assert.match(String((await seal.check(wrapped)).error), /"token" names a file that cannot be read/);
 });
 
 test('a call to a silent service ends with its signal', async (t) => {

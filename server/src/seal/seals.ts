@@ -37,13 +37,15 @@ export class Seals {
   }
 
   close(): void {
-    for (const service of this.#open.values()) {
-      service.then(
-        (opened) => opened.close?.(),
-        () => undefined,
-      );
-    }
-    this.#open.clear();
+    for (const seal of this.#open.keys()) this.#close(seal);
+  }
+
+  #close(seal: SealConfig): void {
+    this.#open.get(seal)?.then(
+      (opened) => opened.close?.(),
+      () => undefined,
+    );
+    this.#open.delete(seal);
   }
 
   /** Opens each at once: a transit token needs renewing even while nobody uses the seal. */
@@ -70,6 +72,11 @@ export class Seals {
         withDeadline(signal, async (ended) => (await this.#serviceOf(seal)).wrap(plaintext, ended)),
       unwrap: (wrapped: WrappedKey, signal: Signal, scope: KeyScope = 'any-key') =>
         withDeadline(signal, async (ended) => (await this.#serviceOf(seal)).unwrap(wrapped, ended, scope)),
+      reread: () => {
+        const files = seal.reread();
+        if (files === 'changed') this.#close(seal);
+        return files instanceof SealError ? files : undefined;
+      },
     };
   }
 }

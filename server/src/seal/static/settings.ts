@@ -1,4 +1,5 @@
 /** `seal "static"`, as OpenBao has it. */
+import { createHash } from 'node:crypto';
 import { pastedText, withoutMark } from '@holdfast/api/text';
 import type { SealValues } from '../../config/seal-values.ts';
 import type { SealType } from '../seal-types.ts';
@@ -26,6 +27,7 @@ export const STATIC: SealType<Name> = {
       values.problem('previous_key_id', 'must differ from "current_key_id", because the keys differ');
     return {
       facts: { 'Static KMS Key ID': current.id, 'Static KMS Previous Key ID': previous?.id },
+      keyDigest: () => createHash('sha256').update(current.key).update(current.id).digest('hex'),
       open: async () => (await import('./client.ts')).staticKeys(current, previous),
     };
   },

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Log } from '@holdfast/core/base/env';
+import { testEnv } from '@holdfast/core/base/testing/env';
 import type { KeyScope, KeyWrapper, SealErrorKind, WrappedKey } from '@holdfast/core/seal/key-wrapper';
+import { checkSeal } from '@holdfast/core/seal/seal-calls';
+import type { SealOutcome } from '@holdfast/core/seal/seal-checks';
 import type { Environment } from '../../config/assemble.ts';
 import { parseConfig } from '../../config/load.ts';
 import type { ServerConfig } from '../../config/server-config.ts';
@@ -17,6 +20,8 @@ export type TestSeal = {
   wrap(): Promise<WrappedKey>;
   /** Fails the test unless `wrapped` holds the key that `wrap` wraps. */
   opens(wrapped: WrappedKey, scope?: KeyScope): Promise<void>;
+  /** The regular check of a node that has stored `wrapped`. */
+  check(wrapped: WrappedKey): Promise<SealOutcome>;
 };
 
 export function stanza(type: string, settings: Readonly<Record<string, string>>): string {
@@ -42,6 +47,10 @@ export function openSeal(t: TestContext, text: string, environment: Environment 
     logged,
     wrap: () => wrapper.wrap(ROOT_KEY, NEVER),
     opens: async (wrapped, scope) => assert.deepEqual(await wrapper.unwrap(wrapped, NEVER, scope), ROOT_KEY),
+    check(wrapped) {
+      const copy = { type: wrapper.type, name: wrapper.name, ...wrapped };
+      return checkSeal(testEnv(), { wrapper, copy }, async () => true, NEVER);
+    },
   };
 }
 
