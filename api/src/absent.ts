@@ -17,7 +17,7 @@ const NO_NAMESPACES = 'give each team its own mount and policies, or its own ser
 const BUILT_IN = 'engines are part of the server; "plugin list" shows them';
 const COUNTS = '"read sys/leases/count" and sys/metrics count tokens and leases';
 const MORE_NODES =
-  'nodes that share storage "postgresql" with ha_enabled form a cluster; a second site joins with "write sys/replication/dr/secondary/enable"';
+  'nodes with storage "raft" form a cluster by retry_join; a second site joins with "write sys/replication/dr/secondary/enable"';
 const NO_LICENSE = 'Holdfast needs no license';
 
 /** Commands that work on this machine fail with 1 as in Vault, those that ask a server with 2. */
@@ -33,11 +33,6 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
     name: 'operator diagnose',
     code: 1,
     instead: 'start the server, which reports every configuration error; "status" shows the rest',
-  },
-  {
-    name: 'operator raft join',
-    code: 2,
-    instead: MORE_NODES,
   },
   { name: 'operator usage', code: 2, instead: COUNTS },
   { name: 'operator utilization', code: 2, instead: COUNTS },

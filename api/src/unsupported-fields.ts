@@ -89,12 +89,6 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     reason: 'Vault ignores it too: a write enables CORS, and a delete disables it',
   },
   {
-    at: ['sys health'],
-    names: ['haunhealthycode', 'removedcode'],
-    kind: 'harmless',
-    reason: 'no node reports these states',
-  },
-  {
     at: ['sys internal/specs/openapi'],
     names: ['context'],
     kind: 'harmless',

@@ -448,12 +448,12 @@ test('a new node does not start with a seal that it cannot give, and an initiali
   const kms = { VAULT_SEAL_TYPE: 'awskms' };
   await using refused = new ServerProcess(home.path, args, kms);
   assert.equal(await refused.exited, 1);
-  assert.match(refused.output, /VAULT_SEAL_TYPE "awskms" is not supported/);
+  assert.match(refused.output, /seal "awskms": "kms_key_id" is required/);
   {
     await using server = new ServerProcess(home.path, args);
     await server.says(STARTED);
     await call(port, 'PUT', 'sys/init', { body: { secret_shares: 1, secret_threshold: 1 } });
   }
   await using server = new ServerProcess(home.path, args, kms);
-  await server.says(/WARN.*VAULT_SEAL_TYPE "awskms"/);
+  await server.says(/WARN.*seal "awskms": "kms_key_id" is required/);
 });

@@ -210,13 +210,16 @@ function serviceOf(
   const { service, problems } = inUse;
   // A lost key must not stop an initialized node: it waits for the file, or is unsealed with recovery keys.
   const lacksFile = problems.some((problem) => problem.lacksFile);
+  // Earlier versions ignored VAULT_SEAL_TYPE, so an incomplete set of variables must not stop their nodes either.
+  const isIncomplete = place === undefined && problems.length > 0 && !lacksFile;
   for (const { setting, text } of problems) {
     const at = stanza.values.get(setting)?.place ?? place;
     if (disabled && at !== undefined)
       findings.warning(at, `the disabled seal "${type}" cannot be used: ${text}`);
-    else if (lacksFile) findings.restriction(at, `seal "${type}": ${text}`);
+    else if (lacksFile || isIncomplete) findings.restriction(at, `seal "${type}": ${text}`);
     else findings.problemAt(at, `seal "${type}": ${text}`);
   }
+  if (isIncomplete) return undefined;
   return {
     facts: service.facts,
     async open(log) {

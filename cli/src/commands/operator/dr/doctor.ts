@@ -32,7 +32,8 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
   needs the sudo capability.
 
   The server checks the address, DNS, route, TLS, certificate, ALPN, proxies,
-  clock, version and auto seals. It changes nothing, and the activation token stays valid.
+  clock, version and auto seals. It changes nothing, and the activation token
+  stays valid.
 
   It accepts the parameters of sys/replication/dr/secondary/enable:
 

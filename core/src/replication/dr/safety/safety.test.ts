@@ -113,7 +113,7 @@ test('a primary that is cut off has stopped writing and revoking when its restar
   const lease = (await a.read('accounts/creds/app')).at('lease_id');
   await sites.part(a, b);
   assert.equal((await put(a)).status, 200);
-  await b.vault.close();
+  await b.restart();
   await b.write('sys/unseal', { key: b.keys.unseal });
   assert.ok(Number(await b.status('promotion_wait_ms')) >= LEASE.writeLease.ttlMs);
   await sites.settle(b.operate('promote'));
