@@ -57,6 +57,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     unguarded: 'a dialog',
   },
   'replication/public-key.tsx': { screens: ['enable-secondary'], buttons: ['Generate public key'] },
+  'seal/rekey.tsx': { screens: ['seal'] },
   'secondary/decode.tsx': {
     screens: ['dr-operation-token-made'],
     buttons: ['Decode here'],
@@ -98,6 +99,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     screens: ['init', 'init-pgp'],
     valid: { 'Key shares': '2', 'Key threshold': '2', 'PGP key 1': 'mQENBFv=', 'PGP key 2': 'mQENBFv=' },
   },
+  'start/join.tsx': { screens: ['init-join'] },
   'start/login.tsx': { screens: ['login-userpass', 'login-oidc'], unguarded: 'a login' },
   'start/unseal.tsx': { screens: ['unseal'], unguarded: 'a key that somebody holds' },
   'start/login-fields.tsx': { screens: ['login-approle', 'login-kubernetes'], unguarded: 'a login' },
