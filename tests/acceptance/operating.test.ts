@@ -53,8 +53,10 @@ test('every metric of the alert rules and of the page for operators is there, on
     /^### Replication metrics$(.*?)^#/ms.exec(read('docs/monitoring.md')) ?? [];
   assert.match(replicationMetrics, /vault_replication_dr_lag_seconds/);
   const pages = [read('docs/alerts.yml'), replicationMetrics];
-  // A lone node runs no autopilot: nodes/raft-operator.test.ts looks for those metrics.
-  const named = new Set(pages.flatMap((page) => page.match(/\bvault_(?!autopilot_|raft_)[a-z_A-Z]+/g) ?? []));
+  // A lone node runs neither autopilot nor etcd: nodes/raft-operator.test.ts looks for those metrics.
+  const named = new Set(
+    pages.flatMap((page) => page.match(/\bvault_(?!autopilot_|raft_|etcd_)[a-z_A-Z]+/g) ?? []),
+  );
   assert.ok(named.size >= 12);
   const namesAt = async (port: number): Promise<readonly string[]> => {
     const answer = await fetch(`http://127.0.0.1:${port}/v1/sys/metrics?format=prometheus`);

@@ -68,12 +68,16 @@ test('the vault command operates a Raft cluster', async (t) => {
   await t.test('the active node has the documented metrics', async () => {
     const read = (name: string) => readFileSync(join(ROOT, 'docs', name), 'utf8');
     const documented = /^### Autopilot metrics$(.*?)^#/ms.exec(read('monitoring.md'))?.[1];
-    const names = `${documented}${read('alerts.yml')}`.match(/\bvault_(?:autopilot|raft)_\w+/g) ?? [];
+    const names = `${documented}${read('alerts.yml')}`.match(/\bvault_(?:autopilot|raft|etcd)_\w+/g) ?? [];
     assert.ok(names.length >= 9);
-    const { text } = await (await raft.active()).call('GET', 'sys/metrics?format=prometheus');
-    assert.deepEqual(
-      names.filter((name) => !text.includes(name)),
-      [],
+    let missing: readonly string[] = names;
+    await until(
+      () => `the active node has ${missing.join(', ')}`,
+      async () => {
+        const { text } = await (await raft.active()).call('GET', 'sys/metrics?format=prometheus');
+        missing = names.filter((name) => !text.includes(name));
+        return missing.length === 0;
+      },
     );
   });
 
