@@ -11,7 +11,11 @@ export const R21: Invariant = {
       if (operation?.kind !== 'use' || !succeeded(reply) || world.mixed()) return;
       const before = world.history.records.get(operation.headBefore);
       if (before === undefined) return;
+      const now = world.history.standing(machine.name)?.head;
       for (const revoked of revocations(world, operation.subject)) {
+        // A database may have lost the revocation while the request waited.
+        if (world.rolledBack.has(machine.name) && now !== undefined && !world.history.holds(now, revoked))
+          continue;
         if (
           world.history.holds({ ...machineHead(world, operation.headBefore), hash: before.hash }, revoked)
         ) {
