@@ -26,7 +26,7 @@ export const join = command({
   name: 'operator raft join',
   synopsis: 'Joins a node to the Raft cluster',
   help: `
-Usage: {program} operator raft join [options] <leader-api-addr|auto-join-configuration>
+Usage: {program} operator raft join [options] <leader-api-addr|auto-join>
 
   Joins the addressed node, which must be uninitialized, to a Raft cluster.
   With a Shamir seal, unseal it afterwards with the keys of that cluster.
