@@ -1,7 +1,7 @@
 /** A cluster of three nodes with Raft storage, Holdfast's or a peer's. Its nodes share two cores. */
 import { readFileSync } from 'node:fs';
-import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { voterCount } from '../../tools/cluster/raft.ts';
 import { needBundledEtcd } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
 import { type Load, load, type Served } from './load.ts';
@@ -89,7 +89,7 @@ export class RaftCluster {
 async function hasVoters({ node, keys: { token } }: Server, count: number): Promise<void> {
   const voters = async () => {
     const { json } = await node.call('GET', 'sys/storage/raft/configuration', undefined, { token });
-    return json.data?.config.servers.filter(({ voter }: AnyJson) => voter).length;
+    return voterCount(json);
   };
   await until(`${count} nodes vote`, async () => (await voters()) === count, JOIN_MS_MAX);
 }

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import { voterCount } from '../../tools/cluster/raft.ts';
 
 export type User = { readonly uid: number; readonly gid: number };
 
@@ -49,8 +50,7 @@ export async function formCluster(installed: Installed): Promise<void> {
     await until('both nodes vote', async () => {
       const headers = { 'x-vault-token': first.token };
       const answer = await fetch(`${first.address}/v1/sys/storage/raft/configuration`, { headers });
-      const { data } = (await answer.json()) as AnyJson;
-      return data?.config.servers.filter(({ voter }: AnyJson) => voter).length === 2;
+      return voterCount(await answer.json()) === 2;
     });
   } finally {
     await Promise.all(servers.map(ended));

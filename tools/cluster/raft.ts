@@ -1,6 +1,7 @@
 /** The nodes of a cluster with Raft storage, as real processes. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { AnyJson } from './api.ts';
 import { writeTlsFiles } from './certificates.ts';
 import { ClusterNode, type NodeOptions } from './node.ts';
 import { freePort } from './ports.ts';
@@ -40,4 +41,9 @@ export async function createRaftNodes(options: RaftOptions): Promise<readonly Cl
     nodes.push(await ClusterNode.create({ ...node, storageConfig }));
   }
   return nodes;
+}
+
+/** The number of voters in an answer of sys/storage/raft/configuration. Undefined for an error. */
+export function voterCount(answer: AnyJson): number | undefined {
+  return answer.data?.config.servers.filter(({ voter }: AnyJson) => voter).length;
 }

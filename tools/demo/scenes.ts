@@ -1,6 +1,7 @@
 /** The scenes of the demo, in order. They check exit codes and JSON fields, never the wording of a message. */
 import type { AnyJson } from '../cluster/api.ts';
 import { type ClusterNode, until } from '../cluster/node.ts';
+import { voterCount } from '../cluster/raft.ts';
 import type { Stage } from './stage.ts';
 
 const SECRETS = 40;
@@ -66,7 +67,7 @@ async function formCluster(stage: Stage, a: ClusterNode, count: number) {
   await stage.measure('cluster formation', `from the init until ${count} nodes vote`, () =>
     until(`${count} nodes vote`, async () => {
       const { json } = await a.call('GET', 'sys/storage/raft/configuration', undefined, { token });
-      return json.data?.config.servers.filter(({ voter }: AnyJson) => voter).length === count;
+      return voterCount(json) === count;
     }),
   );
   await stage.cli(a, ['operator', 'raft', 'list-peers'], { token });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { createRaftNodes, type RaftOptions } from '../../../tools/cluster/raft.ts';
+import { createRaftNodes, type RaftOptions, voterCount } from '../../../tools/cluster/raft.ts';
 import { needEtcd } from '../../../tools/need.ts';
 import { type Cleanup, Site } from '../site.ts';
 import { activeOf, insist, unseal } from './cluster.ts';
@@ -81,6 +81,6 @@ export async function becomesUnsealed(site: Site): Promise<void> {
 export async function hasVoters(raft: RaftSites, count: number): Promise<void> {
   await until(`the cluster has ${count} voters`, async () => {
     const { json } = await (await raft.active()).call('GET', 'sys/storage/raft/configuration');
-    return json.data?.config.servers.filter(({ voter }: AnyJson) => voter).length === count;
+    return voterCount(json) === count;
   });
 }
