@@ -55,7 +55,7 @@ export async function openVault(options: {
   /** Told when the start has to wait for a database. */
   readonly waiting?: () => void;
   /** A Raft node opens the cluster port itself, when it becomes a member. */
-  readonly clustering?: Pick<HostOptions, 'port' | 'forwarded'>;
+  readonly clustering?: Pick<HostOptions, 'port' | 'forStandbys' | 'askVersion'>;
 }): Promise<OpenVault> {
   const { env, log, registry, edges } = options;
   const { storage } = options.current();
@@ -74,7 +74,7 @@ export async function openVault(options: {
   if (storage.type === 'raft') {
     const { openRaftNode } = await import('./raft/open.ts');
     return openRaftNode({
-      ...{ env, storage, port: undefined, forwarded: undefined, ...options.clustering },
+      ...{ env, storage, port: undefined, forStandbys: [], ...options.clustering },
       failed: options.storageFailed,
       vault: (node) => ({
         ...deps,
@@ -94,7 +94,12 @@ export async function openVault(options: {
       ...(options.waiting !== undefined && { waiting: options.waiting }),
       lost: (reason) => node?.vault.storeWentBack(reason),
     });
-    node = await openNode(shared, env, { ...deps, handlers: await loadHandlers() });
+    node = await openNode(
+      shared,
+      env,
+      { ...deps, handlers: await loadHandlers() },
+      options.clustering?.askVersion,
+    );
     return node;
   }
   const engine = watchEngine(await openStorage(storage, { log: storageLog }), options.storageFailed);

@@ -31,12 +31,13 @@ export async function openNode(
   storage: SharedStorage,
   env: Env,
   vault: ClusterNodeDeps['vault'],
+  askVersion?: ClusterNodeDeps['askVersion'],
 ): Promise<OpenNode> {
   const { engine, leaser, alone, close } = storage;
   const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
   const info = { id: uuid(env.entropy), hostname: hostname(), apiAddress, clusterAddress, version };
   try {
-    const node = await createClusterNode({ env, engine, leaser, info, vault, alone });
+    const node = await createClusterNode({ env, engine, leaser, info, vault, alone, askVersion });
     return {
       vault: node,
       async close() {

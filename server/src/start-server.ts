@@ -9,6 +9,7 @@ import type { Listener as ClusterListener } from '@holdfast/core/replication/lin
 import { gaugeState } from '@holdfast/core/system/state-gauges';
 import { thisNode } from '@holdfast/core/system/storage/raft/this-node';
 import type { Vault } from '@holdfast/core/vault';
+import { commitVersions, VersionClient } from './cluster/commit-versions.ts';
 import type { Service } from './cluster/port.ts';
 import { type OpenVault, openVault } from './compose.ts';
 import type { RegistrationConfig } from './config/registration-stanza.ts';
@@ -84,6 +85,7 @@ export async function startServer(options: {
   const pool = new ConnectionPool(shares.connections, log.named('http'), clock);
   const listeners: Listener[] = [];
   const seals = new Seals(config.seals, log.named('seal'));
+  const versions = new VersionClient(log.named('core'));
   let open: OpenVault | undefined;
   let forwarded: ClusterListener | undefined;
   let registration: Registration | undefined;
@@ -104,6 +106,7 @@ export async function startServer(options: {
     front.closeConnections();
     await Promise.all(listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)));
     await open?.close();
+    await versions.close();
     seals.close();
     // Last: until another node is active, standbys are told that their requests did nothing here.
     await forwarded?.close();
@@ -125,7 +128,7 @@ export async function startServer(options: {
       config,
       predecessorRequests(front, () => handler),
     );
-    const fromStandbys = forwardedRequests(front, () => handler);
+    const forStandbys = [forwardedRequests(front, () => handler), commitVersions(() => handler)];
     open = await openVault({
       current: () => config,
       env,
@@ -135,13 +138,13 @@ export async function startServer(options: {
       edges: { ...edges, seals: () => seals.current() },
       storageFailed: options.storageFailed,
       waiting: () => gate.open(),
-      clustering: { port: clusterPort, forwarded: fromStandbys },
+      clustering: { port: clusterPort, forStandbys, askVersion: versions.ask },
     });
     if (config.unobeyed !== undefined && open.vault.core.nodeState() === 'uninitialized') {
       throw new Error(`a new node does not start with unsupported settings:\n${config.unobeyed.join('\n')}`);
     }
     if (open.vault.forwardedBy !== undefined && config.storage.type !== 'raft') {
-      forwarded = await clusterPort?.serve([fromStandbys]);
+      forwarded = await clusterPort?.serve(forStandbys);
     }
   } catch (error) {
     gate.open();

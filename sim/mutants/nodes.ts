@@ -75,6 +75,14 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     profile: 'standby-reads',
   },
   {
+    name: 'any-commit-version-will-do',
+    file: 'cluster/version-check.ts',
+    find: 'version !== undefined && version === last.version;',
+    replace: 'version !== undefined;',
+    breaks: 'a standby node skips its catch-up although the active node has committed since',
+    profile: 'standby-reads',
+  },
+  {
     name: 'etcd-no-space-means-not-written',
     file: 'server/src/storage/etcd/writer.ts',
     find: "error.reason === 'no-space' && error.kind === 'refused'",

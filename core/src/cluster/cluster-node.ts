@@ -12,15 +12,17 @@ import { KeyProofs } from '../seal/key-proofs.ts';
 import { SealMemory } from '../seal/seal-memory.ts';
 import type { StorageEngine } from '../storage/engine.ts';
 import { createVault, type Vault, type VaultDeps } from '../vault.ts';
+import { type AskVersion, commitVersionOf } from './commit-version.ts';
 import { type ClusterParts, Election } from './election.ts';
 import { FailureLog } from './failure-log.ts';
-import { findDestination } from './forwarding.ts';
+import { activeClusterPort, findDestination } from './forwarding.ts';
 import { ClusterMode } from './ha-mode.ts';
 import { LeaderLoop } from './leader-loop.ts';
 import { Membership } from './membership.ts';
 import { PollTimer } from './poll-timer.ts';
 import { handleRequest } from './requests.ts';
 import { type Instance, leadershipOf } from './state.ts';
+import { VersionCheck } from './version-check.ts';
 
 export type ClusterNodeDeps = {
   readonly env: Env;
@@ -33,6 +35,8 @@ export type ClusterNodeDeps = {
   readonly consensus?: Consensus;
   /** What a ledger that has just been closed knew of the same data. */
   readonly seen?: Seen | undefined;
+  /** Without it a performance standby reads the storage for every catch-up. */
+  readonly askVersion?: AskVersion | undefined;
   readonly vault: Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
 };
 
@@ -43,7 +47,7 @@ export interface ClusterNode extends Vault {
 
 /** Opens the storage and starts as a sealed standby. The engine stays open when the node is closed. */
 export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
-  const { env, engine, leaser, consensus } = deps;
+  const { env, engine, leaser, consensus, askVersion: ask } = deps;
   const database = new DatabaseMonitor(env, leaser, consensus);
   const parts: ClusterParts = {
     env,
@@ -60,7 +64,9 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
 
   async function openInstance(previous?: FollowingLedger): Promise<Instance> {
     const ledger = await followLedger(engine, env, previous?.seen() ?? deps.seen);
-    const ha = new ClusterMode(parts, election, ledger, () => loop.state);
+    const activeNode = () => activeClusterPort(parts, loop.state.instance);
+    const follower = ask === undefined ? ledger : new VersionCheck({ env, ledger, activeNode, ask });
+    const ha = new ClusterMode(parts, election, follower, () => loop.state);
     const network = leasedNetwork(deps.vault.network, ha);
     return {
       ledger,
@@ -83,6 +89,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
       leadershipOf(loop.state)?.isCertain() && vault().node.isServing()
         ? vault().node.cluster()?.tls
         : undefined,
+    commitVersion: () => commitVersionOf(loop.state),
     isPredecessor: async (certificate) => (await vault().isPredecessor?.(certificate)) === true,
     refreshHeaders: async () => vault().refreshHeaders?.(),
     cors: () => vault().cors?.(),

@@ -3,6 +3,7 @@ import { ELSEWHERE_MS_MAX, LEASE_TRY_MS_MIN } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
 import { DatabaseUnreachable } from '../ha/database-monitor.ts';
 import type { Elsewhere, RequestHead } from '../kernel/answer.ts';
+import type { ActiveNode } from './commit-version.ts';
 import type { ClusterParts } from './election.ts';
 import type { Instance } from './state.ts';
 
@@ -38,6 +39,14 @@ export async function findDestination(
     if (env.clock.monotonic() >= deadline) throw new Refusal(503, NO_ACTIVE_NODE);
     await env.timers.sleep(LEASE_TRY_MS_MIN);
   }
+}
+
+/** Undefined unless this node knows another one to be active, and can reach its cluster port. */
+export function activeClusterPort(parts: ClusterParts, instance: Instance): ActiveNode | undefined {
+  const found = activeNode(parts, instance, false);
+  return found?.kind === 'forward'
+    ? { clusterAddress: found.to.clusterAddress, material: found.material }
+    : undefined;
 }
 
 function activeNode(parts: ClusterParts, { vault }: Instance, noForwarding: boolean): Elsewhere | undefined {

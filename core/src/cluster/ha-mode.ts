@@ -21,7 +21,7 @@ export class ClusterMode implements HaMode {
   constructor(
     parts: ClusterParts,
     election: Election,
-    ledger: FollowingLedger,
+    ledger: Pick<FollowingLedger, 'catchUp'>,
     clusterState: () => ClusterState,
   ) {
     this.follower =

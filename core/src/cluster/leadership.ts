@@ -6,6 +6,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Env, Signal } from '../base/env.ts';
+import { uuid } from '../base/ids.ts';
 import { LEASE_RENEW_MS } from '../base/limits.ts';
 import type { Lease } from '../ha/lease.ts';
 import { NotActive } from '../ha/state.ts';
@@ -21,19 +22,26 @@ type Status =
 
 export class Leadership {
   readonly lease: Lease;
-  readonly #env: Pick<Env, 'clock' | 'timers'>;
+  readonly #env: Pick<Env, 'clock' | 'timers' | 'entropy'>;
   readonly #ended = Promise.withResolvers<string>();
   readonly #finished = Promise.withResolvers<void>();
   #status: Status = 'held';
   #renewal: Promise<void> | undefined;
+  #term: string | undefined;
 
-  constructor(env: Pick<Env, 'clock' | 'timers'>, lease: Lease) {
+  constructor(env: Pick<Env, 'clock' | 'timers' | 'entropy'>, lease: Lease) {
     this.#env = env;
     this.lease = lease;
   }
 
   get status(): Status {
     return this.#status;
+  }
+
+  /** Random, because a counter would repeat after a database has lost commits. */
+  get term(): string {
+    this.#term ??= uuid(this.#env.entropy);
+    return this.#term;
   }
 
   /** Resolves with the reason when the node has to stop serving. */

@@ -13,6 +13,7 @@ import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
 import { type Answered, type Node, SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, PERFORMANCE } from '../testing/sites.ts';
 import { createRootToken } from '../tokens/create.ts';
+import { REUSE_MS_MAX } from './version-check.ts';
 
 type Extra = Parameters<SeveralNodes['call']>[5];
 
@@ -217,6 +218,7 @@ test('a performance standby', async (t) => {
 
   await t.test('forwards without a quorum, although its cache is warm', async () => {
     a.standby.hasQuorum = false;
+    await a.env.clock.advance(REUSE_MS_MAX);
     assert.deepEqual([await a.outcome('read', 'kv/a'), await a.health()], ['200 active', 429]);
     a.standby.hasQuorum = true;
     await a.serves();

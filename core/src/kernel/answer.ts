@@ -66,6 +66,8 @@ export interface RequestHandler {
    * and takes none. Asked for each of their connections and requests. Absent where a cluster is one node.
    */
   forwardedBy?(): TlsMaterial | undefined;
+  /** What the active node tells a performance standby (`cluster/commit-version.ts`). Asked for each of its questions. */
+  commitVersion?(): string | undefined;
   /** Whether the cluster that owns `certificate` may send the requests of its clients here. Asked for each request. */
   isPredecessor?(certificate: Bytes): Promise<boolean>;
   /** On a performance standby: brings `cors` and `uiHeaders` up to date, if it can. */

@@ -96,6 +96,11 @@ export class Journal {
     return this.#durable;
   }
 
+  /** `sequence`, unless the storage may be ahead of it. */
+  idleSequence(): number | undefined {
+    return this.#noted === this.#durable && this.#failure === undefined ? this.#durable : undefined;
+  }
+
   get failure(): Error | undefined {
     return this.#failure;
   }

@@ -246,6 +246,8 @@ export interface FollowingLedger extends Ledger {
    * as of that read. Rejects when it writes, or when the storage cannot confirm its state or has lost WAL entries.
    */
   catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]>;
+  /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
+  idleSequence(): number | undefined;
   /**
    * Becomes the writer with the newest fence of the engine, and puts back from memory what the store has lost. Whether it
    * had lost anything, be it put back or not. `own` is what this node wrote last below own/, when no other node has written

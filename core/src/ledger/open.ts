@@ -117,6 +117,10 @@ class EngineLedger implements FollowingLedger {
     return values;
   }
 
+  idleSequence(): number | undefined {
+    return this.#journal.idleSequence();
+  }
+
   async write(fence: FencingToken, before?: OwnMemory): Promise<boolean> {
     const journal = this.#journal;
     const staleIndex = await journal.exclusive(async () => {
@@ -344,6 +348,8 @@ class EngineLedger implements FollowingLedger {
         const { content } = other.#journal;
         assert(!content.repairing, 'adopt: the staged ledger is not settled');
         const old = this.#journal.content.rows.generation;
+        // Other nodes may see the swap before this one hears of it, so the ledger is not idle meanwhile.
+        this.#journal.nextSequence();
         await this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
         this.#journal.replace(content);
         this.#checkpointer.reset();

@@ -78,6 +78,7 @@ function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
         ? joins.searchNow().then(() => handle(life, request))
         : handle(life, request),
     forwardedBy: () => life.vault.forwardedBy?.(),
+    commitVersion: () => life.vault.commitVersion?.(),
     isPredecessor: async (certificate) => (await life.vault.isPredecessor?.(certificate)) === true,
     refreshHeaders: async () => life.vault.refreshHeaders?.(),
     cors: () => life.vault.cors?.(),

@@ -53,6 +53,8 @@ export class Node {
   audited: string[] | undefined;
   /** Without it the node still reads the storage, but not linearizably. */
   hasQuorum = true;
+  /** Without it the node cannot ask the active node for its commit version. */
+  reachesActive = true;
   vault!: Vault;
   #still: Promise<void> | undefined;
   #go: () => void = () => undefined;
@@ -205,6 +207,7 @@ export class SeveralNodes {
       } satisfies Leaser,
       info,
       alone: this.#alone,
+      askVersion: node.through(({ clusterAddress }) => this.#askVersion(node, clusterAddress)),
       vault: {
         handlers: HANDLERS,
         seals: seals && (() => seals(name)),
@@ -314,6 +317,12 @@ export class SeveralNodes {
     for (const node of this.nodes) node.resume();
     this.leases.cut.clear();
     await this.settle(Promise.all(this.nodes.map((node) => node.vault.close())));
+  }
+
+  async #askVersion(from: Node, clusterAddress: string): Promise<string | undefined> {
+    const target = this.nodes.findLast(({ vault }) => vault.core.config.clusterAddress === clusterAddress);
+    if (target === undefined || !from.reachesActive) throw new Fault('nobody is there');
+    return target.through(async () => target.vault.commitVersion?.())();
   }
 
   /** An engine over whatever disk is there now; a fence of another disk is none. */

@@ -56,7 +56,7 @@ export function tlsNetwork(port: ClusterPort, requests?: Omit<Service, 'material
   };
 }
 
-function dial(
+export function dial(
   address: string,
   servername: string,
   options: { readonly material: TlsMaterial; readonly alpn: string; readonly timeoutMs: number },

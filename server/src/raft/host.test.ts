@@ -14,7 +14,7 @@ test('the copy of a failed conversion gives its disk space back', async (t) => {
   const storage = { kind: 'embedded', type: 'raft', path, nodeId: 'a', raft: RAFT_DEFAULTS } as const;
   const host = new MachineHost({
     ...{ env: testEnv(), storage, nodeId: await NodeId.read(storage) },
-    ...{ port: undefined, forwarded: undefined, compactEmbedded: async () => undefined },
+    ...{ port: undefined, forStandbys: [], compactEmbedded: async () => undefined },
   });
   await host.discardMember();
   await mkdir(join(path, 'raft/etcd/member'), { recursive: true });

@@ -24,8 +24,9 @@ export type HostOptions = {
   readonly nodeId: NodeId;
   /** Undefined with `disable_clustering`. */
   readonly port: ClusterPort | undefined;
-  /** Takes the requests that standby nodes forward. */
-  readonly forwarded: Service | undefined;
+  /** What the active node serves to standby nodes. */
+  readonly forStandbys: readonly Service[];
+  readonly askVersion?: ClusterNodeDeps['askVersion'];
   readonly compactEmbedded: () => Promise<void>;
 };
 
@@ -81,18 +82,18 @@ export class MachineHost implements RaftHost {
 
   async createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
     const { createClusterNode } = await import('@holdfast/core/cluster/cluster-node');
-    this.#node = await createClusterNode(deps);
+    this.#node = await createClusterNode({ ...deps, askVersion: this.#options.askVersion });
     return this.#node;
   }
 
   async #start(self: RaftCandidate, start: (options: MemberOptions) => Promise<RaftMember>): Promise<Member> {
-    const { env, storage, port, forwarded } = this.#options;
+    const { env, storage, port, forStandbys } = this.#options;
     if (port === undefined) throw badRequest('a member of a Raft cluster cannot have "disable_clustering"');
     const { withStorage } = await import('./member-storage.ts');
     const { performanceMultiplier } = storage.raft;
     const seeds = (signal: AbortSignal) => this.#seeds(signal);
     const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds };
-    const listener = await port.serve(forwarded === undefined ? [] : [forwarded]);
+    const listener = await port.serve(forStandbys);
     try {
       const started = await start({ ...options, performanceMultiplier });
       const member = withStorage(env, started, (reason) => this.#node?.storeWentBack(reason));

@@ -13,7 +13,7 @@ import { NodeId } from './node-id.ts';
 export type OpenRaftNode = { readonly vault: RaftNode; close(): Promise<void> };
 
 export async function openRaftNode(
-  options: Pick<HostOptions, 'port' | 'forwarded'> & {
+  options: Pick<HostOptions, 'port' | 'forStandbys' | 'askVersion'> & {
     readonly env: Env;
     readonly storage: RaftConfig;
     /** `id` is '' while the node has none. */

@@ -198,6 +198,7 @@ export class SeveralNodes extends Machine {
       engine,
       leaser,
       info,
+      askVersion: ({ clusterAddress }) => this.#askVersion(node, clusterAddress),
       vault: {
         ...vault,
         config: { ...vault.config, haEnabled: true, performanceStandby: this.#standbyReads },
@@ -257,14 +258,29 @@ export class SeveralNodes extends Machine {
     return reply;
   }
 
+  #areApart(a: Node, b: Node): boolean {
+    return this.apart.has(`${a.name} ${b.name}`) || this.apart.has(`${b.name} ${a.name}`);
+  }
+
+  /** A node that is dead or cut off never answers, and a paused one answers late. */
+  #askVersion(from: Node, clusterAddress: string): Promise<string | undefined> {
+    const target = [...this.nodes.values()].find(
+      ({ vault }) => vault?.core.config.clusterAddress === clusterAddress,
+    );
+    return new Promise((resolve) => {
+      if (target === undefined || this.#areApart(from, target)) return;
+      target.process.after(NEAR_MS, () => {
+        const version = target.vault?.commitVersion?.();
+        from.process.after(NEAR_MS, () => resolve(version));
+      });
+    });
+  }
+
   /** Undefined when it is certain that the request did not run. */
   #forward(entry: Node, apiAddress: string, request: Request): Promise<Reply | undefined> {
     const { scheduler } = this.options;
     const target = [...this.nodes.values()].find(({ name }) => apiAddress === `https://${name}.sim:8200`);
-    const apart = () =>
-      target === undefined ||
-      this.apart.has(`${entry.name} ${target.name}`) ||
-      this.apart.has(`${target.name} ${entry.name}`);
+    const apart = () => target === undefined || this.#areApart(entry, target);
     return new Promise((resolve) => {
       scheduler.after(NEAR_MS, () => {
         if (target === undefined || apart() || !target.process.alive) return resolve(undefined);

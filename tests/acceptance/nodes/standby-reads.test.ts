@@ -29,6 +29,12 @@ async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promis
     assert.equal((await read(token)).status, 403);
   }
   assert.equal((await standby.call('POST', SECRET, { data: {} }, HERE)).status, 307);
+
+  await until('a version check replaces a storage read', async () => {
+    await standby.call('GET', SECRET, undefined, HERE);
+    const metrics = await standby.call('GET', 'sys/metrics?format=prometheus', undefined, HERE);
+    return metrics.text.includes('vault_ha_standby_version_check_hit');
+  });
 }
 
 async function stopsReading(standby: Site): Promise<void> {
