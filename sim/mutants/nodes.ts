@@ -80,7 +80,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: 'version !== undefined && version === last.version;',
     replace: 'version !== undefined;',
     breaks: 'a standby node skips its catch-up although the active node has committed since',
-    profile: 'standby-reads',
+    profile: 'standby-reads-mostly',
   },
   {
     name: 'etcd-no-space-means-not-written',

@@ -7,7 +7,7 @@ import { CANARY } from './actors/client.ts';
 import { clone, rot, speakFuture, startOverFutureStore } from './actors/damage.ts';
 import { pause, rollBack, swizzle } from './actors/faults.ts';
 import { rekeyAndFailover } from './actors/keys.ts';
-import { type NodeTroubles, runRegister, troubleNodes } from './actors/nodes.ts';
+import { type NodeTroubles, runReader, runRegister, troubleNodes } from './actors/nodes.ts';
 import {
   demote,
   disable,
@@ -990,6 +990,16 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     scenario: { ...NODES, standbyReads: true, clients: 3, thinkMs: 60 },
     worlds: FEW_WORLDS,
     story: (world, random) => troubleNodes(world, random, { ...NODE_TROUBLES, 'fail-over': 1 }, 10_000),
+  },
+  'standby-reads-mostly': {
+    about:
+      'clients mostly read, so standby nodes rely on the commit version, while nodes fail and the database loses commits',
+    scenario: { ...NODES, standbyReads: true, clients: 0, thinkMs: 40 },
+    worlds: FEW_WORLDS,
+    async story(world, random) {
+      for (let i = 0; i < 2; i++) void runReader(world, i);
+      await troubleNodes(world, random, { ...NODE_TROUBLES, 'fail-over': 1, 'lossy-fail-over': 2 }, 10_000);
+    },
   },
   'standby-reads-etcd': {
     about: 'the profile etcd with standby nodes that serve reads',

@@ -158,3 +158,29 @@ export async function runRegister(world: World, number: number): Promise<void> {
     version = data?.metadata?.version ?? data?.version ?? version;
   }
 }
+
+/** A client that reads its secret many times after each write. Under write load standby nodes check no commit versions. */
+export async function runReader(world: World, number: number): Promise<void> {
+  const random = world.random(`reader/${number}`);
+  let round = 0;
+  for (let step = 0; world.busy; step++) {
+    await world.scheduler.sleep(random.exponential(world.scenario.thinkMs));
+    const cluster = world.machines.find((machine) => machine.vault?.core.nodeState() === 'active');
+    if (!world.busy || cluster === undefined) continue;
+    const subject = `r${number}/k${round}`;
+    const call = { path: `${KV_MOUNTS.one}/${subject}`, token: cluster.rootTokens[0], subject };
+    if (!random.chance(0.1)) {
+      await world.operations.call('read', cluster, { ...call, operation: 'read' });
+      continue;
+    }
+    const value = `${number}-${step}`;
+    const put = await world.operations.call('put', cluster, {
+      ...call,
+      operation: 'update',
+      body: { value },
+      value,
+    });
+    // A key whose last write is in doubt is not used again.
+    if (put.outcome === 'unknown') round += 1;
+  }
+}
