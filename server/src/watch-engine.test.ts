@@ -47,3 +47,12 @@ test('what is committed through it is read through it', async () => {
   assert.equal(engine.type, 'inmem');
   await engine.close();
 });
+
+test('a compaction reaches the engine, which removes filtered entries from its files', async () => {
+  let compactions = 0;
+  const compact = async () => {
+    compactions += 1;
+  };
+  await watchEngine(Object.assign(memoryEngine(), { compact }), assert.fail).compact?.();
+  assert.equal(compactions, 1);
+});

@@ -11,6 +11,7 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     get: (key) => engine.get(key),
     range: (range) => engine.range(range),
     acquire: () => engine.acquire(),
+    compact: async () => engine.compact?.(),
     close: () => engine.close(),
     async commit(...asked) {
       try {
