@@ -2,7 +2,8 @@
  * A scope owns the tasks that run while something holds: a role, a link, a session. Ending it aborts their signal and
  * waits for all of them, so nothing outlives what it served.
  */
-import type { Signal } from './env.ts';
+import type { Signal, Timers } from './env.ts';
+import { Fault } from './refusal.ts';
 
 /** Why a task stopped when its scope ended. Never reported as a failure. */
 export class ScopeEnded extends Error {
@@ -79,4 +80,20 @@ export function orAborted<T>(promise: Promise<T>, signal: Signal): Promise<T> {
     signal.addEventListener('abort', abort, { once: true });
     promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });
+}
+
+/** What `work` gives, or a Fault with `message` after `ms`. Its signal is aborted when nobody waits for it any more. */
+export async function withDeadline<T>(
+  timers: Timers,
+  ms: number,
+  message: string,
+  work: (signal: Signal) => Promise<T>,
+): Promise<T> {
+  const waiting = createScope();
+  const late = timers.sleep(ms, waiting.signal).then(() => Promise.reject(new Fault(message)));
+  try {
+    return await Promise.race([work(waiting.signal), late]);
+  } finally {
+    void waiting.end();
+  }
 }

@@ -7,8 +7,7 @@
  */
 import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
-import { Fault } from '../base/refusal.ts';
-import { createScope } from '../base/scope.ts';
+import { withDeadline } from '../base/scope.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import type { Key } from '../storage/engine.ts';
 import type { ActiveNode, AskVersion } from './commit-version.ts';
@@ -83,18 +82,17 @@ export class VersionCheck {
 
   async #ask(active: ActiveNode): Promise<string | undefined> {
     const { env, ask } = this.#deps;
-    const waiting = createScope();
-    const late = env.timers
-      .sleep(ANSWER_MS_MAX, waiting.signal)
-      .then(() => Promise.reject(new Fault('the active node did not respond in time')));
     try {
-      return await Promise.race([ask(active, waiting.signal), late]);
+      return await withDeadline(
+        env.timers,
+        ANSWER_MS_MAX,
+        'the active node did not respond in time',
+        (signal) => ask(active, signal),
+      );
     } catch {
       // The storage answers instead, whatever the reason is.
       this.#backOff();
       return undefined;
-    } finally {
-      void waiting.end();
     }
   }
 

@@ -6,8 +6,7 @@
  */
 import type { Env } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { Fault } from '../base/refusal.ts';
-import { createScope, type Scope } from '../base/scope.ts';
+import { createScope, type Scope, withDeadline } from '../base/scope.ts';
 
 /** After that the active node answers sooner, ms. */
 const CATCH_UP_MS_MAX = 2000;
@@ -60,14 +59,14 @@ export class CatchUps<T> {
     if (reads >= GATHERED_MIN && round.members < reads && clock.monotonic() - ended < BUSY_MS_MAX)
       await this.#gather(round);
     this.#next = undefined;
-    const running = createScope();
-    const late = timers
-      .sleep(CATCH_UP_MS_MAX, running.signal)
-      .then(() => Promise.reject(new Fault('the storage did not respond in time')));
     try {
-      return await Promise.race([this.#catchUp(), late]);
+      return await withDeadline(
+        timers,
+        CATCH_UP_MS_MAX,
+        'the storage did not respond in time',
+        this.#catchUp,
+      );
     } finally {
-      void running.end();
       this.#noteEnd(round);
     }
   }
