@@ -98,7 +98,8 @@ export async function openVault(options: {
       shared,
       env,
       { ...deps, handlers: await loadHandlers() },
-      options.clustering?.askVersion,
+      // PostgreSQL's clock ends the leader lease, and may step forward while the active node is still certain of it.
+      storage.kind === 'etcd' ? options.clustering?.askVersion : undefined,
     );
     return node;
   }

@@ -29,12 +29,11 @@ async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promis
     assert.equal((await read(token)).status, 403);
   }
   assert.equal((await standby.call('POST', SECRET, { data: {} }, HERE)).status, 307);
+}
 
-  await until('a version check replaces a storage read', async () => {
-    await standby.call('GET', SECRET, undefined, HERE);
-    const metrics = await standby.call('GET', 'sys/metrics?format=prometheus', undefined, HERE);
-    return metrics.text.includes('vault_ha_standby_version_check_hit');
-  });
+async function metricsAfterRead(standby: Site): Promise<string> {
+  await standby.call('GET', SECRET, undefined, HERE);
+  return (await standby.call('GET', 'sys/metrics?format=prometheus', undefined, HERE)).text;
 }
 
 async function stopsReading(standby: Site): Promise<void> {
@@ -51,6 +50,9 @@ test('a Raft standby reads every acknowledged write and revocation, and nothing 
   const active = await raft.active();
   const [standby, other] = raft.sites.filter((site) => site !== active) as [Site, Site];
   await readsEveryWriteAndRevocation(active, standby);
+  await until('a version check replaces a storage read', async () =>
+    (await metricsAfterRead(standby)).includes('vault_ha_standby_version_check_hit'),
+  );
   await Promise.all([active, other].map((site) => site.node.stop('SIGKILL')));
   await stopsReading(standby);
 });
@@ -60,6 +62,11 @@ test('a PostgreSQL standby reads every acknowledged write and revocation, and no
   const active = await nodes.active();
   const standby = nodes.sites.find((site) => site !== active) ?? assert.fail();
   await readsEveryWriteAndRevocation(active, standby);
+  const metrics = await until('the standby shows its own metrics', async () => {
+    const text = await metricsAfterRead(standby);
+    return text.includes('vault_ha_standby_catch_up') && text;
+  });
+  assert.doesNotMatch(metrics, /vault_ha_standby_version_check/);
   await nodes.database.stop('immediate');
   await stopsReading(standby);
 });
