@@ -17,7 +17,7 @@ import { type Refuse, readRefuse, readWelcome, type Welcome, writeRefuse, writeW
 export const ALPN_DR = 'replication_dr_v1';
 
 /** Versions N and N-1 interoperate. */
-export const PROTOCOL_VERSION = 3;
+export const PROTOCOL_VERSION = 4;
 export const PROTOCOL_VERSION_MIN = 1;
 /** The first version in which a primary serves a scan-request. */
 export const SCAN_VERSION = 2;
