@@ -57,6 +57,8 @@ export interface Crypto {
   readonly keys: Keys;
   readonly ciphers: Ciphers;
   sha256(message: Bytes): Bytes;
+  /** CRC-32 (IEEE 802.3). It detects damage, not tampering. */
+  crc32(message: Bytes): number;
   /** SHA-1 is there for documents that name things by it, and proves nothing. */
   digest(algorithm: HashAlgorithm, message: Bytes): Bytes;
   aeadKey(key: Bytes): AeadKey;

@@ -14,7 +14,7 @@ import {
 } from './curves.ts';
 import { spkiFingerprint, threadKeys } from './keys.ts';
 import { passwordHash, passwordMatches } from './password.ts';
-import { aeadKey, digest, hkdf, longTextMac, macKey, sha256, textMac } from './symmetric.ts';
+import { aeadKey, crc32, digest, hkdf, longTextMac, macKey, sha256, textMac } from './symmetric.ts';
 
 /** Stateless but for the queues of password computations and of work with keys, which all share. */
 export function nodeCrypto(libraries: CryptoLibraries = threadLibraries): Crypto {
@@ -23,6 +23,7 @@ export function nodeCrypto(libraries: CryptoLibraries = threadLibraries): Crypto
     keys: threadKeys(),
     ciphers: threadCiphers(),
     sha256,
+    crc32,
     digest,
     aeadKey,
     macKey,

@@ -25,6 +25,11 @@ export function sha256(message: Bytes): Bytes {
   return bytes;
 }
 
+/** node:zlib is loaded at the first call, so that a start does not wait for it. */
+export function crc32(message: Bytes): number {
+  return process.getBuiltinModule('node:zlib').crc32(message);
+}
+
 /** What node:crypto calls the algorithms. */
 const DIGESTS: { readonly [algorithm in HashAlgorithm]: string } = {
   sha1: 'sha1',

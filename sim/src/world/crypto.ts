@@ -10,6 +10,7 @@ import type { AeadKey, Certificate, Crypto, P521Jwk } from '@holdfast/core/base/
 import { directCiphers } from '@holdfast/server/crypto/ciphers';
 import { directKeys } from '@holdfast/server/crypto/keys';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import { crc32 } from '@holdfast/server/crypto/symmetric';
 import { directLibraries } from '@holdfast/server/libraries/direct';
 import { cheapHash } from './cheap-hash.ts';
 
@@ -68,6 +69,7 @@ export function simCrypto(options: {
     },
     ciphers: directCiphers(),
     sha256,
+    crc32,
     digest: (algorithm, message) => named(algorithm, message),
     aeadKey,
     macKey: (key) => {

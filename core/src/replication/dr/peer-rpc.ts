@@ -87,7 +87,7 @@ export async function ask<R extends PeerRequest>(
   request: R,
   signal: Signal,
 ): Promise<PeerResponses[R['kind']]> {
-  const channel = channelOver(connection, deps.env.timers);
+  const channel = channelOver(connection, deps.env);
   try {
     const sent = encrypt(deps, request, EMPTY);
     await orAborted(channel.sendWithin(sent, CONNECT_MS_MAX), signal);

@@ -59,7 +59,7 @@ async function primaryAndLink() {
   const { authority, server } = await createSetCa(env, 'set');
   const greetings: string[] = [];
   const accept = (connection: Connection) => {
-    const channel = new FrameChannel(connection, CODEC, env.timers);
+    const channel = new FrameChannel(connection, CODEC, env);
     void each(channel, (frame) => {
       if (frame.kind !== 'greeting')
         return serveSyncRequest(ledger, frame as SyncRequest, (part) => channel.send(part));

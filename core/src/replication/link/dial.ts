@@ -107,7 +107,7 @@ export async function handshakeOver<F extends AnyFrame, Result>(
   address: string,
   signal: Signal,
 ): Promise<Result> {
-  const channel = new FrameChannel(connection, protocol.codec, env.timers);
+  const channel = new FrameChannel(connection, protocol.codec, env);
   // Stopping the caller's task must not wait for a primary that does not respond.
   const abort = () => channel.close();
   signal.addEventListener('abort', abort, { once: true });

@@ -81,7 +81,7 @@ export class ClusterPort {
       connection.close();
       return;
     }
-    const channel = new FrameChannel(connection, CODEC, env.timers);
+    const channel = new FrameChannel(connection, CODEC, env);
     const close = () => channel.close();
     this.#scope.run(
       async (signal) => {

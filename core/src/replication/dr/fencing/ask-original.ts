@@ -29,7 +29,7 @@ export async function originalRuns(
     const options = { material: materialOf(link), alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
     const connection = await network.connect(address, options, scope.signal);
     const pin = peerPin(env, connection);
-    const channel = channelOver(connection, env.timers);
+    const channel = channelOver(connection, env);
     // The reply does not matter, and an earlier release sends none. The key that it presented is the answer.
     await channel.sendWithin(hello, STARTUP_CHECK_MS_MAX).catch(() => undefined);
     await channel.receiveWithin(STARTUP_CHECK_MS_MAX).catch(() => undefined);

@@ -58,7 +58,7 @@ async function ask(deps: SiblingDeps, address: string, signal: Signal): Promise<
   const options = { material: materialOf(link), alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
   const connection = await network.connectAlternate?.(address, options, signal);
   if (connection === undefined) return undefined;
-  const channel = channelOver(connection, env.timers);
+  const channel = channelOver(connection, env);
   try {
     const hello = helloOf(env, identity, link.secondaryId, 'follow', barrier.ledger);
     await channel.sendWithin(proven(barrier, hello), STARTUP_CHECK_MS_MAX);
@@ -76,7 +76,7 @@ export async function answerSibling(
   welcome: (hello: Hello) => Welcome | undefined,
   handleRpc: (channel: Channel, frame: RpcFrame) => Promise<void>,
 ): Promise<void> {
-  const channel = channelOver(connection, env.timers);
+  const channel = channelOver(connection, env);
   try {
     const first = await channel.receiveWithin(CONNECT_MS_MAX);
     if (first?.kind === 'rpc') return await handleRpc(channel, first);

@@ -155,7 +155,7 @@ export class PrimarySide {
   }
 
   async #serve(connection: Connection, pin: string, signal: Signal): Promise<void> {
-    const channel = channelOver(connection, this.#deps.env.timers);
+    const channel = channelOver(connection, this.#deps.env);
     this.#channels.add(channel);
     try {
       const isCurrent = () => this.#channels.has(channel);

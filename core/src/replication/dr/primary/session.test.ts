@@ -42,7 +42,7 @@ test('the log is kept from the first request of a sync on, however often the hea
     isStrict: () => false,
     sealReport: () => undefined,
     confirmed: () => undefined,
-    channel: channelOver(connection, a.env.timers),
+    channel: channelOver(connection, a.env),
     hello: {
       kind: 'hello',
       version: 1,

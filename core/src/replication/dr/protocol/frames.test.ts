@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededEntropy } from '../../../base/testing/env.ts';
 import type { Epoch, Head } from '../../../ledger/ledger.ts';
-import { withChecksum, withoutChecksum } from '../../link/frames/checksum.ts';
+import { setChecksum, withoutChecksum } from '../../link/frames/checksum.ts';
 import { FrameReader, FrameWriter, MalformedFrame } from '../../link/frames/wire.ts';
 import { decodeFrame, encodeFrame, type Frame, type FrameKind } from './frames.ts';
 
+const withChecksum = (frame: Uint8Array) => setChecksum(Uint8Array.from([...frame, 0, 0, 0, 0]));
 const hash = (digit: string) => digit.repeat(64);
 const HEAD: Head = {
   epoch: { counter: 3, id: 'e'.repeat(32) },

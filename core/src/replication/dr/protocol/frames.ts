@@ -1,8 +1,7 @@
 /** The DR protocol: its ALPN name, its versions and its frames by number (docs/formats/frames.md). */
 import type { Bytes } from '../../../base/bytes.ts';
-import type { Timers } from '../../../base/env.ts';
 import * as bootstrap from '../../link/frames/bootstrap.ts';
-import { FrameChannel } from '../../link/frames/channel.ts';
+import { type ChannelEnv, FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import type { Connection } from '../../link/network.ts';
 import { SYNC_FRAMES, type SyncFrame } from '../../sync/frames.ts';
@@ -80,8 +79,8 @@ export const DR_CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   rpc: { number: 32, write: writeRpc, read: readRpc },
 });
 
-export function channelOver(connection: Connection, timers: Timers): Channel {
-  return new FrameChannel(connection, DR_CODEC, timers);
+export function channelOver(connection: Connection, env: ChannelEnv): Channel {
+  return new FrameChannel(connection, DR_CODEC, env);
 }
 
 export function encodeFrame(frame: Frame): Bytes {

@@ -1,25 +1,30 @@
 /** A connection that carries the frames of one protocol. */
-import type { Timers } from '../../../base/env.ts';
+import type { Env, Timers } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, ScopeEnded } from '../../../base/scope.ts';
 import type { Connection } from '../network.ts';
+import type { Crc32 } from './checksum.ts';
 import type { AnyFrame, FrameCodec } from './codec.ts';
 import { MalformedFrame } from './wire.ts';
+
+export type ChannelEnv = Pick<Env, 'timers' | 'crypto'>;
 
 export class FrameChannel<F extends AnyFrame> {
   readonly connection: Connection;
   readonly #codec: FrameCodec<F>;
   readonly #timers: Timers;
+  readonly #crc32: Crc32;
 
-  constructor(connection: Connection, codec: FrameCodec<F>, timers: Timers) {
+  constructor(connection: Connection, codec: FrameCodec<F>, { timers, crypto }: ChannelEnv) {
     this.connection = connection;
     this.#codec = codec;
     this.#timers = timers;
+    this.#crc32 = (bytes) => crypto.crc32(bytes);
   }
 
   /** Resolves when there is room for another frame. */
   send(frame: F): Promise<void> {
-    return this.connection.send(this.#codec.encode(frame));
+    return this.connection.send(this.#codec.encode(frame, this.#crc32));
   }
 
   /** Like `send`, but closes the connection and throws Fault when the peer does not read for `ms`. */
@@ -48,7 +53,7 @@ export class FrameChannel<F extends AnyFrame> {
     const bytes = await this.connection.receive();
     if (bytes === undefined) return undefined;
     try {
-      return this.#codec.decode(bytes);
+      return this.#codec.decode(bytes, this.#crc32);
     } catch (error) {
       this.close();
       throw error;

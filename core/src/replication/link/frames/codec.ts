@@ -6,7 +6,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
-import { withChecksum, withoutChecksum } from './checksum.ts';
+import { type Crc32, SUM_BYTES, setChecksum, withoutChecksum } from './checksum.ts';
 import { FrameReader, FrameWriter, MalformedFrame } from './wire.ts';
 
 export type AnyFrame = { readonly kind: string };
@@ -39,17 +39,17 @@ export class FrameCodec<F extends AnyFrame> {
     }
   }
 
-  encode(frame: F): Bytes {
+  encode(frame: F, crc32?: Crc32): Bytes {
     const format = this.#byKind.get(frame.kind);
     assert(format !== undefined, 'a frame to send is in the frame table');
     const writer = new FrameWriter().number(format.number);
     format.write(writer, frame);
-    return withChecksum(writer.finish());
+    return setChecksum(writer.finish(SUM_BYTES), crc32);
   }
 
   /** Throws MalformedFrame unless `bytes` are a frame of this protocol. */
-  decode(bytes: Bytes): F {
-    const frame = withoutChecksum(bytes);
+  decode(bytes: Bytes, crc32?: Crc32): F {
+    const frame = withoutChecksum(bytes, crc32);
     const number = frame[0];
     const format = number === undefined ? undefined : this.#byNumber.get(number);
     if (format === undefined) throw new MalformedFrame(`unknown frame type ${number ?? 'none'}`);

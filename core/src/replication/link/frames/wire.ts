@@ -67,8 +67,9 @@ export class FrameWriter {
     return this;
   }
 
-  finish(): Bytes {
-    let length = 0;
+  /** The fields, followed by `spareBytes` zeros. */
+  finish(spareBytes = 0): Bytes {
+    let length = spareBytes;
     for (const part of this.#parts) length += typeof part === 'number' ? 1 : part.length;
     const frame = brief(length);
     let at = 0;

@@ -153,7 +153,7 @@ async function acceptPrimary(
   signal: Signal,
 ): Promise<void> {
   const { deps } = dr;
-  const channel = channelOver(connection, deps.env.timers);
+  const channel = channelOver(connection, deps.env);
   try {
     if (peerPin(deps.env, connection) !== prepared.former.pin) return;
     const frame = await orAborted(channel.receiveWithin(CONNECT_MS_MAX), signal);
