@@ -14,6 +14,7 @@ export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly
   { folders: ['raft'], what: 'the life cycle of a node with Raft storage: lone, joining, member' },
   { folders: ['cluster'], what: 'leader election among nodes that share a storage' },
   { folders: ['vault'], what: 'createVault: wires the parts of one node' },
+  { folders: ['workers'], what: 'request workers: other threads serve, one writer commits' },
   { folders: ['node'], what: 'the state of a node: unseal, role changes, seal' },
   { folders: ['handlers'], what: 'all routes: loaded after the start' },
   { folders: ['backends'], what: 'every type of engine and auth method, one record each' },

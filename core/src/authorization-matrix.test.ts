@@ -120,6 +120,7 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
     localRecord: async () => undefined,
     devices: () => [],
     takesAtOnce: () => false,
+    writeRelayed: async () => false,
   };
   const core: Core = {
     ...node.core,

@@ -66,7 +66,7 @@ const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatu
 
 /** Builds a sealed vault over an open ledger. */
 export async function createVault(deps: VaultDeps): Promise<NodeVault> {
-  const { ledger, config, outside, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
+  const { ledger, config, outside, workers, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
   // TTLs are measured on this clock, so setting the system time back cannot extend them (R26).
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock) };
   const handlers = createHandlerTable(PROBES, deps.handlers);
@@ -172,7 +172,8 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     metrics: deps.metrics,
     hostInfo: deps.hostInfo,
     memory: new Memory(),
-    inFlight: createInFlight(env.clock),
+    inFlight: createInFlight(env.clock, workers),
+    workers,
     lockout: createLockout(env),
     get backends() {
       return handlers.current().backends;
@@ -193,7 +194,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
 
   const runsBackups = deps.backupEdge !== undefined;
   const node: Node = new Node(
-    { core, gate, ha, handlers, replication, rateLimits, outside, runsBackups },
+    { core, gate, ha, handlers, replication, rateLimits, outside, runsBackups, workers },
     initialized,
   );
 

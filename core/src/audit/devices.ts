@@ -61,12 +61,21 @@ export type AuditBrokerDeps = {
   readonly loadRegex?: (() => Promise<CompileRegex>) | undefined;
   /** Absent: `env.log` is trusted to take every line. */
   readonly mustLog?: MustLog | undefined;
+  /** In a request worker, in place of `openDevice`: the `writeRelayed` of the writer's broker. */
+  readonly relay?: AuditBroker['writeRelayed'];
 };
 
 /** A stopped broker. */
 export function createAuditBroker(deps: AuditBrokerDeps): AuditBroker {
   return new Broker(deps);
 }
+
+/** The writer has disabled the device since this worker read the table. */
+class DeviceGone extends Fault {}
+
+/** How often a line is built again, because all its devices were disabled on its way. */
+const REBUILDS_MAX = 3;
+const NONE_WORKS = '; requests are refused until one works';
 
 /** A device in use. `device` is undefined while it cannot be opened. */
 type Opened = {
@@ -156,6 +165,25 @@ class Broker implements AuditBroker {
 
   response(record: AuditRecord): Promise<void> {
     return this.#writeAll('response', record);
+  }
+
+  async writeRelayed(deviceUuid: string, line: string): Promise<boolean> {
+    const loading = this.#settings?.current();
+    if (loading !== undefined) await loading;
+    if (this.isStopped) throw new Refusal(503, STOPPED);
+    for (const opened of this.#opened.values()) {
+      if (opened.entry.uuid !== deviceUuid) continue;
+      try {
+        await (opened.device ?? (await this.#open(opened))).write(line);
+      } catch (error) {
+        const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
+        this.#logFailure(opened, 'write', error, hasOther ? '' : NONE_WORKS);
+        throw error;
+      }
+      this.#noteSuccess(opened);
+      return true;
+    }
+    return false;
   }
 
   localRecord(record: AuditRecord, what = 'DR operation'): Promise<void> {
@@ -330,7 +358,7 @@ class Broker implements AuditBroker {
     return wanting.length > 0 ? wanting : all.filter(({ selection }) => selection.isFallback);
   }
 
-  async #writeAll(type: 'request' | 'response', record: AuditRecord): Promise<void> {
+  async #writeAll(type: 'request' | 'response', record: AuditRecord, rebuilds = 0): Promise<void> {
     const loading = this.#settings?.current();
     if (loading !== undefined) await loading;
     if (this.isStopped) throw new Refusal(503, STOPPED);
@@ -364,7 +392,9 @@ class Broker implements AuditBroker {
     });
     for (const write of writes) await write;
     const taken = failures.length < devices.length;
-    const effect = taken ? '' : '; requests are refused until one works';
+    if (!taken && rebuilds < REBUILDS_MAX && failures.some(([, error]) => error instanceof DeviceGone))
+      return this.#writeAll(type, record, rebuilds + 1);
+    const effect = taken ? '' : NONE_WORKS;
     for (const [opened, error] of failures) this.#logFailure(opened, type, error, effect);
     metrics.sample(METRICS[type].time, clock.monotonic() - begun);
     metrics.increment(METRICS[type].failures, taken ? 0 : 1);
@@ -409,7 +439,11 @@ class Broker implements AuditBroker {
   }
 
   async #tryOpen(opened: Opened): Promise<AuditDevice> {
-    const { env, openDevice } = this.#deps;
+    const { env, openDevice, relay } = this.#deps;
+    if (relay !== undefined) {
+      opened.device = relayedDevice(opened.entry.uuid, relay);
+      return opened.device;
+    }
     if (env.clock.monotonic() < opened.nextTry) throw opened.problem;
     opened.nextTry = env.clock.monotonic() + AUDIT_REOPEN_MS;
     opened.problem = new Fault('audit device is not open');
@@ -454,6 +488,16 @@ class Broker implements AuditBroker {
     opened.failing = undefined;
     this.#log.write('info', 'audit device recovered', { path: opened.entry.path, failed: times });
   }
+}
+
+function relayedDevice(deviceUuid: string, relay: AuditBroker['writeRelayed']): AuditDevice {
+  return {
+    async write(line) {
+      if (!(await relay(deviceUuid, line))) throw new DeviceGone('audit device was disabled');
+    },
+    reopen: async () => undefined,
+    close: async () => undefined,
+  };
 }
 
 function lineFor({ selection }: Opened, whole: Steps<string>): Steps<string> {

@@ -73,9 +73,9 @@ type Attempt<T> = {
   readonly ended: (() => void) | undefined;
 };
 
-/** A sealed barrier over `ledger`. */
-export function createBarrier(ledger: Ledger, env: LedgerEnv): BarrierControl {
-  return new AesGcmBarrier(ledger, env);
+/** A sealed barrier over `ledger`. That of a request worker calls `reportEncryption` for each one, and stores no count. */
+export function createBarrier(ledger: Ledger, env: LedgerEnv, reportEncryption?: () => void): BarrierControl {
+  return new AesGcmBarrier(ledger, env, reportEncryption);
 }
 
 class AesGcmBarrier implements BarrierControl {
@@ -87,6 +87,8 @@ class AesGcmBarrier implements BarrierControl {
   readonly #caughtUpCache = new EntryCache();
   /** Root keys of keyrings that were sealed here and may not be committed yet, by the sealed bytes. */
   readonly #sealedHere = new WeakMap<Bytes, Bytes>();
+  readonly #reportEncryption: (() => void) | undefined;
+  #takeEncryptions: (() => number) | undefined;
   #rootKey: Bytes | undefined;
   #keyring: OpenKeyring | undefined;
   #watch: CommitWatch | undefined;
@@ -94,9 +96,10 @@ class AesGcmBarrier implements BarrierControl {
   #encryptionsStored = 0;
   #cipherUses = 0;
 
-  constructor(ledger: Ledger, env: LedgerEnv) {
+  constructor(ledger: Ledger, env: LedgerEnv, reportEncryption?: () => void) {
     this.ledger = ledger;
     this.#env = env;
+    this.#reportEncryption = reportEncryption;
     this.cipher = {
       seal: (plaintext, aad) => {
         this.#cipherUses += 1;
@@ -331,7 +334,7 @@ class AesGcmBarrier implements BarrierControl {
   keyStatus(): KeyStatus {
     const { active, installTime, set } = this.#open();
     const ofSet = set && { set: { term: set.active, installTime: set.installTime } };
-    return { term: active, installTime, encryptions: this.#encryptions, ...ofSet };
+    return { term: active, installTime, encryptions: this.#allEncryptions(), ...ofSet };
   }
 
   takeCipherUses(): number {
@@ -342,6 +345,20 @@ class AesGcmBarrier implements BarrierControl {
 
   addEncryptions(count: number): void {
     this.#encryptions += count;
+  }
+
+  countEncryptionsOf(take: (() => number) | undefined): void {
+    this.#allEncryptions();
+    this.#takeEncryptions = take;
+  }
+
+  async commitEncrypted(ledgerTx: LedgerTransaction): Promise<void> {
+    await this.#gate.pass();
+    const keyring = this.#open();
+    const due = this.#dueCount(keyring);
+    if (due !== undefined) ledgerTx.put(ENCRYPTIONS_KEY, this.#sealOwn(ENCRYPTIONS_KEY, due.entry, keyring));
+    await this.ledger.commit(ledgerTx);
+    if (due !== undefined && this.#keyring?.active === keyring.active) this.#encryptionsStored = due.count;
   }
 
   setCaching(allowed: Caching): void {
@@ -566,6 +583,7 @@ class AesGcmBarrier implements BarrierControl {
     if (this.#rootKey !== undefined) wipe(this.#rootKey);
     this.#rootKey = copy;
     if (this.#keyring?.active !== next.active) {
+      this.#takeEncryptions?.();
       this.#encryptions = 0;
       this.#encryptionsStored = 0;
     }
@@ -657,6 +675,7 @@ class AesGcmBarrier implements BarrierControl {
     const handle = keyring.handles.get(keyring.active);
     assert(handle !== undefined, 'the active key is not in the keyring');
     this.#encryptions += 1;
+    this.#reportEncryption?.();
     return sealEnvelope(
       handle,
       keyring.active,
@@ -676,17 +695,27 @@ class AesGcmBarrier implements BarrierControl {
     return handle && openEnvelope(handle, { use, barrierId: keyring.id, name }, sealed);
   }
 
-  /**
-   * From time to time writes the count down, ahead of itself, so that after a crash it is too high rather than
-   * too low. Returns what is written.
-   */
-  #countEncryptions(tx: BarrierTx, ledgerTx: LedgerTransaction, { active }: OpenKeyring): number | undefined {
-    const rotated = active !== this.#keyring?.active;
-    if (!rotated && this.#encryptions < this.#encryptionsStored) return undefined;
-    const count = (rotated ? 0 : this.#encryptions) + ENCRYPTIONS_STEP;
-    tx.writes.set(ENCRYPTIONS_KEY, utf8(JSON.stringify({ term: active, count })));
+  /** Adds the count to `tx` when it is due. Returns what is written. */
+  #countEncryptions(tx: BarrierTx, ledgerTx: LedgerTransaction, keyring: OpenKeyring): number | undefined {
+    const due = this.#reportEncryption === undefined ? this.#dueCount(keyring) : undefined;
+    if (due === undefined) return undefined;
+    tx.writes.set(ENCRYPTIONS_KEY, due.entry);
     ledgerTx.put(ENCRYPTIONS_KEY, EMPTY);
-    return count;
+    return due.count;
+  }
+
+  /** The count is stored from time to time, ahead of itself, so that after a crash it is too high rather than too low. */
+  #dueCount({ active }: OpenKeyring): { readonly count: number; readonly entry: Bytes } | undefined {
+    const rotated = active !== this.#keyring?.active;
+    if (!rotated && this.#allEncryptions() < this.#encryptionsStored) return undefined;
+    const count = (rotated ? 0 : this.#encryptions) + ENCRYPTIONS_STEP;
+    return { count, entry: utf8(JSON.stringify({ term: active, count })) };
+  }
+
+  /** Takes in those of the request workers. */
+  #allEncryptions(): number {
+    this.#encryptions += this.#takeEncryptions?.() ?? 0;
+    return this.#encryptions;
   }
 
   async #readEncryptions(): Promise<void> {

@@ -1,6 +1,6 @@
 /** The barrier's control surface. The class that implements it lives in this folder. */
 import type { Bytes } from '../base/bytes.ts';
-import type { Epoch, Ledger, Op } from '../ledger/ledger.ts';
+import type { Epoch, Ledger, LedgerTransaction, Op } from '../ledger/ledger.ts';
 import type { BarrierCipher } from './cipher.ts';
 import type { ReadTx, Store, Tx } from './store.ts';
 
@@ -105,6 +105,10 @@ export interface BarrierControl extends Store {
   takeCipherUses(): number;
   /** Counts encryptions that a performance secondary has made under the set keyring. */
   addEncryptions(count: number): void;
+  /** `take` gives the encryptions that request workers have made since its last call. Undefined when they have stopped. */
+  countEncryptionsOf(take: (() => number) | undefined): void;
+  /** Commits what the barrier of a request worker has encrypted. Fails as `Ledger.commit` does. */
+  commitEncrypted(transaction: LedgerTransaction): Promise<void>;
   /**
    * Whether plaintext may be cached: only on a node that serves. With 'caught-up' only `readCaughtUp` uses the cache, because
    * another node writes. Turning it off empties the cache.

@@ -59,6 +59,12 @@ export class ClusterMode implements HaMode {
     return state === undefined ? Promise.reject(new NotActive()) : leadershipOf(state)?.confirm();
   }
 
+  leaseLeftMs(): number {
+    const state = this.#state();
+    const leadership = state && leadershipOf(state);
+    return leadership?.isCertain() ? leadership.lease.until() - this.#parts.env.clock.monotonic() : 0;
+  }
+
   commitFailure(): NotActive {
     return new NotActive();
   }

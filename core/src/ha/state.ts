@@ -22,6 +22,8 @@ export interface HaState {
    * NotActive if the lease is lost.
    */
   confirmLease(): Promise<void> | undefined;
+  /** How long no other node can be active, ms. Absent where there is no leader lease. */
+  leaseLeftMs?(): number;
   /** What a failed or fenced commit means to a request: NotActive where it ends this node's leadership, else `failure`. */
   commitFailure(failure: unknown): unknown;
 }

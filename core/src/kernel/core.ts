@@ -25,7 +25,7 @@ import type { ReplicationControl } from '../replication/control.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
 import type { Ceremonies } from '../seal/ceremonies.ts';
 import type { SealControl } from '../seal/control.ts';
-import type { InFlight } from './in-flight.ts';
+import type { InFlight, WorkerRequests } from './in-flight.ts';
 
 export type CoreConfig = {
   /** `api_addr`, '' when none. */
@@ -108,6 +108,7 @@ export interface Core {
   readonly memory: Memory;
   readonly epochs: () => readonly EpochStart[];
   readonly inFlight: InFlight;
+  readonly workers?: WorkerRequests | undefined;
   /** Every route, for OpenAPI and path-help. */
   readonly routes: readonly Route[];
   /** Prometheus text and Vault's JSON form of the metrics. */

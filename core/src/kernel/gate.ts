@@ -16,6 +16,7 @@ export class Gate {
   #closed = 0;
   #draining = 0;
   readonly #changes = new Mutex();
+  readonly #closing = new Condition();
   readonly #reopened = new Condition();
   readonly #noneInside = new Condition();
   readonly #noneAtAll = new Condition();
@@ -30,6 +31,11 @@ export class Gate {
       left = true;
       this.#countOut();
     };
+  }
+
+  /** For a caller that stays inside until it has to leave: resolves when somebody waits for the gate. */
+  async closing(): Promise<void> {
+    if (this.#closed + this.#draining === 0) await this.#closing.wait();
   }
 
   /** For a caller that is inside: no change waits for `work`. The caller is inside again when no change is running. */
@@ -48,6 +54,7 @@ export class Gate {
   /** Holds new requests, and runs `work` when none is inside or aside any more, or at `deadline`. */
   async drained<T>(deadline: Promise<unknown>, work: () => Promise<T>): Promise<T> {
     this.#draining += 1;
+    this.#closing.notify();
     try {
       if (this.#inside + this.#aside > 0) await Promise.race([deadline, this.#noneAtAll.wait()]);
       return await work();
@@ -60,6 +67,7 @@ export class Gate {
   /** Runs `change` while no request is inside. Changes run one after the other. */
   exclusively<T>(change: () => Promise<T>): Promise<T> {
     this.#closed += 1;
+    this.#closing.notify();
     return this.#changes.run(async () => {
       if (this.#inside > 0) await this.#noneInside.wait();
       assert(this.#inside === 0, 'a request entered the closed gate');

@@ -21,7 +21,15 @@ export interface InFlight {
   shown(): Json;
 }
 
-export function createInFlight(clock: Pick<Clock, 'now'>): InFlight {
+/** The requests of the worker threads. */
+export interface WorkerRequests {
+  countInFlight(): number;
+  /** As `InFlight.shown`. */
+  listInFlight(): Promise<Json>;
+}
+
+/** Its count includes the requests of `workers`. */
+export function createInFlight(clock: Pick<Clock, 'now'>, workers?: WorkerRequests): InFlight {
   // No Set: each table that a Set outgrows keeps its members and points to the next table. Once one of them is in V8's old
   // generation, later requests follow it there, with their bodies and answers.
   const works: Work[] = [];
@@ -37,7 +45,7 @@ export function createInFlight(clock: Pick<Clock, 'now'>): InFlight {
       last.at = work.at;
       works[work.at] = last;
     },
-    count: () => works.length,
+    count: () => works.length + (workers?.countInFlight() ?? 0),
     shown: () =>
       Object.fromEntries(
         works.map(({ request, begun, clientId }) => [

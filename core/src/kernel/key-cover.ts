@@ -39,7 +39,7 @@ async function cover(pass: Pass, { read, written }: Touched): Promise<void> {
   if (pass.envelope === undefined && pass.response?.raw === undefined && pass.response?.bare === undefined)
     return;
   if (onlyDescribes(pass)) {
-    const names = keys.unprotected(read);
+    const names = await keys.unprotectedAmong(read);
     if (names.length > 0) warn(pass, KEY_TEXT.unprotected(names));
     return;
   }

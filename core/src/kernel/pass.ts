@@ -128,7 +128,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     leaseId: '',
     envelope: undefined,
     warnings: [...(request.warnings ?? [])],
-    auditedRequest: false,
+    auditedRequest: request.handedOver?.isAudited === true,
     requestLine: undefined,
     lineHeads: [],
     auditFailed: false,

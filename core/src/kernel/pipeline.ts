@@ -102,9 +102,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
     } finally {
       leave?.();
       core.inFlight.leave(work);
-      const isLogin = call.pass?.target.declaration.access === 'login';
-      const name = isLogin ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
-      metrics.sample(name, clock.monotonic() - started);
+      sampleRequest(core, call.pass, started);
     }
   };
 }
@@ -115,7 +113,7 @@ function bypassesGate(declaration: OperationDeclaration | undefined): boolean {
 }
 
 /** Undefined when this node is certainly the active one, and its cluster may act in its role. */
-function settled(core: Core): Promise<void> | undefined {
+export function settled(core: Core): Promise<void> | undefined {
   const held = core.ha.confirmLease();
   return held === undefined ? core.replication.settled() : held.then(() => core.replication.settled());
 }
@@ -126,6 +124,12 @@ async function awaitSwitchover(core: Core, { work, stepAside }: Call, routed: Ro
   if (connectedMs === undefined || isClusterLocal(routed)) return;
   const successor = await stepAside(() => core.replication.forwarding.route(connectedMs));
   if (successor !== undefined) admit(core, routed, { ...routingFacts(core), successor });
+}
+
+export function sampleRequest({ env }: Core, pass: Pass | undefined, started: number): void {
+  const isLogin = pass?.target.declaration.access === 'login';
+  const name = isLogin ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
+  env.metrics.sample(name, env.clock.monotonic() - started);
 }
 
 /** By mount and operation, under the metric names that Vault's dashboards use. */

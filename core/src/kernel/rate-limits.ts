@@ -27,6 +27,8 @@ export type Verdict = {
 export interface RateLimits {
   /** Counts of limits that stay as they are go on. Undefined while this node serves nobody. */
   follow(rules: QuotaRules | undefined): void;
+  /** Whether a limit holds for `path`. It counts nothing. */
+  covers(path: string): boolean;
   /** Counts a request. Undefined when no limit holds for it. */
   take(request: Pick<Request, 'path' | 'remoteAddress'>): Verdict | undefined;
 }
@@ -79,6 +81,14 @@ export function createRateLimits(clock: Pick<Clock, 'monotonic'>): RateLimits {
     return { quota: quota.name, allowed, headers };
   }
 
+  function limitFor(path: string): Limit | undefined {
+    if (config === undefined || limits.length === 0) return undefined;
+    const asked = path.replace(/\/$/, '');
+    const exempts = (begin: string) => asked.startsWith(begin);
+    if (config.exemptPaths.some(exempts) || config.absoluteExemptPaths?.some(exempts)) return undefined;
+    return limits.find(({ quota }) => covers(quota.path, asked));
+  }
+
   return {
     follow(rules) {
       const before = new Map(limits.map(({ quota, counts }) => [JSON.stringify(quota), counts]));
@@ -87,17 +97,10 @@ export function createRateLimits(clock: Pick<Clock, 'monotonic'>): RateLimits {
         .map((quota) => ({ quota, counts: before.get(JSON.stringify(quota)) ?? new Map() }))
         .sort((a, b) => Number(rank(a.quota) < rank(b.quota)) - Number(rank(a.quota) > rank(b.quota)));
     },
+    covers: (path) => limitFor(path) !== undefined,
     take({ path, remoteAddress }) {
-      if (config === undefined || limits.length === 0) return undefined;
-      const asked = path.replace(/\/$/, '');
-      const limit = limits.find(({ quota }) => covers(quota.path, asked));
-      const exempts = (begin: string) => asked.startsWith(begin);
-      if (
-        limit === undefined ||
-        config.exemptPaths.some(exempts) ||
-        config.absoluteExemptPaths?.some(exempts)
-      )
-        return undefined;
+      const limit = limitFor(path);
+      if (config === undefined || limit === undefined) return undefined;
       const { headers, ...verdict } = count(limit, remoteAddress);
       return { ...verdict, isAudited: config.isAudited, headers: config.hasHeaders ? headers : {} };
     },
@@ -106,36 +109,45 @@ export function createRateLimits(clock: Pick<Clock, 'monotonic'>): RateLimits {
 
 /** `handle` for those requests that the limits let through. */
 export function limitRates(
-  { env, audit }: Pick<Core, 'env' | 'audit'>,
+  core: Pick<Core, 'env' | 'audit'>,
   limits: RateLimits,
   handle: (request: Request) => Promise<HttpAnswer>,
 ): (request: Request) => Promise<HttpAnswer> {
-  async function refuse(request: Request, { quota, isAudited, headers }: Verdict): Promise<HttpAnswer> {
-    env.metrics.increment('vault.quota.rate_limit.violation', 1, { name: quota });
-    const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
-    if (isAudited) {
-      const record = { request, caller: undefined, mount: undefined };
-      try {
-        await audit.request(record);
-        await audit.response({ ...record, errors, status: 429 });
-      } catch (failure) {
-        env.log.write('warn', 'no audit device logged a rate-limited request', {
-          reason: String(failure),
-        });
-      }
-    }
-    return {
-      status: 429,
-      headers: { 'content-type': 'application/json', ...headers },
-      body: jsonBody({ errors }),
-    };
-  }
-
   return async (request) => {
+    const counted = request.handedOver?.rateHeaders;
+    if (counted !== undefined) return withHeaders(await handle(request), counted);
     const verdict = limits.take(request);
     if (verdict === undefined) return handle(request);
-    if (!verdict.allowed) return refuse(request, verdict);
-    const answer = await handle(request);
-    return { ...answer, headers: { ...answer.headers, ...verdict.headers } };
+    if (!verdict.allowed) return refuseOverLimit(core, request, verdict);
+    return withHeaders(await handle(request), verdict.headers);
+  };
+}
+
+export function withHeaders(answer: HttpAnswer, headers: Verdict['headers']): HttpAnswer {
+  return { ...answer, headers: { ...answer.headers, ...headers } };
+}
+
+export async function refuseOverLimit(
+  { env, audit }: Pick<Core, 'env' | 'audit'>,
+  request: Request,
+  { quota, isAudited, headers }: Verdict,
+): Promise<HttpAnswer> {
+  env.metrics.increment('vault.quota.rate_limit.violation', 1, { name: quota });
+  const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
+  if (isAudited) {
+    const record = { request, caller: undefined, mount: undefined };
+    try {
+      await audit.request(record);
+      await audit.response({ ...record, errors, status: 429 });
+    } catch (failure) {
+      env.log.write('warn', 'no audit device logged a rate-limited request', {
+        reason: String(failure),
+      });
+    }
+  }
+  return {
+    status: 429,
+    headers: { 'content-type': 'application/json', ...headers },
+    body: jsonBody({ errors }),
   };
 }

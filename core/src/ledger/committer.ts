@@ -27,6 +27,7 @@ type Waiting = {
 };
 
 export class Committer {
+  onFreeze: (() => void) | undefined;
   readonly #journal: Journal;
   #queue: Waiting[] = [];
   #draining = false;
@@ -50,6 +51,7 @@ export class Committer {
   /** From now on transactions with replicated writes fail with `reason`; resolves when none is under way. */
   freeze(reason: Error): Promise<void> {
     this.#frozen = reason;
+    this.onFreeze?.();
     return this.#journal.settled();
   }
 

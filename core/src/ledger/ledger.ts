@@ -15,6 +15,7 @@ import type { Features } from './features.ts';
 import type { OwnMemory } from './own-memory.ts';
 import type { Seen } from './reader.ts';
 import type { Trie } from './trie.ts';
+import type { WriterAccess } from './writer-access.ts';
 
 /**
  * Who may hold an entry, by the first segment of its key:
@@ -152,6 +153,7 @@ export interface Ledger {
    * caller `isCaughtUp` and the transaction has only read single replicated entries: each was checked against the Merkle index.
    */
   validate(transaction: LedgerTransaction, isCaughtUp?: boolean): Promise<void>;
+  writerAccess(): WriterAccess;
   /** Opens a new epoch from the head with `extra` writes in the same record, as a promotion does. */
   openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;
   /**

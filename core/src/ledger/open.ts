@@ -38,6 +38,7 @@ import { Transaction } from './transaction.ts';
 import { type Trie, viewAt } from './trie.ts';
 import { trieNode } from './trie-node.ts';
 import { reindex, type Verdict, verify } from './verify.ts';
+import { type WriterAccess, writerAccess } from './writer-access.ts';
 
 /** Most log rows read from the engine in one go. */
 const READ_ROWS_MAX = 1024;
@@ -191,6 +192,10 @@ class EngineLedger implements FollowingLedger {
     // The change may be under way still: run again before it is durable and the same is read again.
     await this.#journal.settled();
     throw new Conflict('something that was read has changed');
+  }
+
+  writerAccess(): WriterAccess {
+    return writerAccess(this.#journal, this.#committer);
   }
 
   openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult> {

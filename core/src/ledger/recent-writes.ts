@@ -12,6 +12,7 @@ type Written = { readonly sequence: number; readonly key: Key };
 export type ReadRange = { readonly from: Key; readonly to: Key | undefined };
 
 export class RecentWrites {
+  onNote: ((sequence: number, key: Key) => void) | undefined;
   readonly #max: number;
   readonly #last = new Map<Key, number>();
   /** In order of sequence numbers; what stands before `#start` is forgotten. */
@@ -28,6 +29,7 @@ export class RecentWrites {
   note(sequence: number, key: Key): void {
     this.#writes.push({ sequence, key });
     this.#last.set(key, sequence);
+    this.onNote?.(sequence, key);
     if (this.#writes.length - this.#start > this.#max) this.#forgetOldest();
   }
 

@@ -58,6 +58,12 @@ export class Transaction implements LedgerTransaction {
     if (!this.#reads.has(key)) this.#reads.set(key, this.journal.sequence);
   }
 
+  /** Takes over the reads that a request worker has made, which are valid as of commit number `sequence`. */
+  observeSince(sequence: number, keys: readonly Key[], ranges: readonly ReadRange[]): void {
+    for (const key of keys) this.#reads.set(key, sequence);
+    for (const { from, to } of ranges) this.#ranges.push({ from, to, sequence });
+  }
+
   unchanged(key: Key): boolean {
     const sequence = this.#reads.get(key);
     return sequence !== undefined && !this.journal.recent.changed(key, sequence);

@@ -7,6 +7,16 @@ import type { Forwarded } from './forwarded.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
+/** What a request worker has done for a request before it handed it to the main thread. It has stored nothing. */
+export type HandedOver = {
+  /** The request keeps it. */
+  readonly id: string;
+  /** Its request line is written. */
+  readonly isAudited: boolean;
+  /** Present when a rate limit has counted it. */
+  readonly rateHeaders: Readonly<Record<string, string>> | undefined;
+};
+
 export type Request = {
   /** UUID that the answer and the audit lines carry. */
   readonly id: string;
@@ -43,6 +53,7 @@ export type Request = {
   readonly headers: Readonly<Record<string, string>>;
   /** Present on a performance primary, for a request that a secondary has sent. It has no `token` then. */
   readonly forwarded?: Forwarded;
+  readonly handedOver?: HandedOver | undefined;
   /** The listener's switches. */
   readonly listener: {
     readonly statusEndpointsDisabled: boolean;

@@ -13,6 +13,7 @@ import type { ReplicationDeps } from '../replication/replication.ts';
 import type { KeyProofs } from '../seal/key-proofs.ts';
 import type { SealDeps } from '../seal/seal.ts';
 import type { HaMode } from './ha-mode.ts';
+import type { RequestWorkers } from './request-workers.ts';
 
 export type VaultDeps = SealDeps & {
   readonly env: Env;
@@ -37,6 +38,8 @@ export type VaultDeps = SealDeps & {
   readonly loggers?: Loggers;
   readonly metrics: Core['metrics'];
   readonly hostInfo: Core['hostInfo'];
+  /** Absent where one thread serves all requests. */
+  readonly workers?: RequestWorkers | undefined;
   /** Absent on a single node. */
   readonly ha?: HaMode;
   /** Present on a member of a Raft cluster. */

@@ -20,6 +20,7 @@ import { servesForMs } from '../replication/dr/safety/stop-reads.ts';
 import type { WriteAccess } from '../seal/control.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
 import type { HaMode } from './ha-mode.ts';
+import type { RequestWorkers } from './request-workers.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
 import type { ServingScope } from './serving-scope.ts';
 import { StandbyReads } from './standby-reads.ts';
@@ -30,6 +31,7 @@ export type NodeDeps = RoleDeps & {
   readonly ha: HaMode;
   readonly handlers: HandlerTable;
   readonly replication: ReplicationLifecycle;
+  readonly workers?: RequestWorkers | undefined;
 };
 
 export type Takeover = {
@@ -128,6 +130,9 @@ export class Node {
   async #serve(cluster: ClusterInfo, since: number): Promise<void> {
     assert(cluster.identity !== undefined, 'a role starts only when the cluster has an identity');
     this.#become({ kind: 'serving', cluster, since, role: await startRole(this.#deps) });
+    const { core, gate, rateLimits, workers } = this.#deps;
+    const scope = this.activeRole()?.serving;
+    if (scope) workers?.serve({ core, gate, rateLimits, scope, servesForMs: () => this.servesForMs() });
   }
 
   /** Not awaited: sealing waits for the gate and for the command whose role change failed. */

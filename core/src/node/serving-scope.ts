@@ -1,13 +1,16 @@
 /**
  * What a node needs to answer clients: audit devices, CORS rules, UI headers, rate limits, the cache and mount instances.
- * It writes nothing, and follows the WAL whoever writes it: a handler of this node, the active node or a performance primary.
+ * It writes nothing, and follows the WAL whoever writes it: a handler of this node, the writer of a request worker, the active
+ * node or a performance primary.
  */
-import type { Caching } from '../barrier/barrier.ts';
+import { type Caching, KEYRING_KEY, SET_KEYRING_KEY } from '../barrier/barrier.ts';
+import type { Signal } from '../base/env.ts';
 import { createScope, type Scope } from '../base/scope.ts';
 import type { Core } from '../kernel/core.ts';
 import { MountInstances } from '../kernel/mount-instances.ts';
 import type { RateLimits } from '../kernel/rate-limits.ts';
 import type { ReachDeps } from '../kernel/reach.ts';
+import { ROLE_KEY as PERFORMANCE_ROLE_KEY } from '../replication/performance/rows.ts';
 import { EdgeSettings } from './edge-settings.ts';
 
 export type ServingDeps = Omit<ReachDeps, 'env'> & {
@@ -15,6 +18,11 @@ export type ServingDeps = Omit<ReachDeps, 'env'> & {
   readonly rateLimits: RateLimits;
   readonly caching: Caching;
 };
+
+/** A scope does not follow these. A standby node or a worker stops serving when one changes, until it has loaded it. */
+export const LOADED_KEYS: ReadonlySet<string> = new Set([KEYRING_KEY, SET_KEYRING_KEY, PERFORMANCE_ROLE_KEY]);
+
+const MOUNT_TABLES = /^(?:shared|local)\/core\/(?:mounts|auth)/;
 
 export class ServingScope {
   readonly edge: EdgeSettings;
@@ -49,6 +57,15 @@ export class ServingScope {
       audit.changed(keys);
       this.edge.changed(keys);
     });
+  }
+
+  get signal(): Signal {
+    return this.#scope.signal;
+  }
+
+  /** For changes that another node or thread has made, which may have disabled a mount. */
+  recheckMounts(keys: readonly string[]): void {
+    if (keys.some((key) => MOUNT_TABLES.test(key))) this.mounts.recheck();
   }
 
   /** Aborts what the mount instances run, and closes the audit devices. */

@@ -5,7 +5,6 @@
  * A catch-up reads the head of the WAL and the DR role row together, because that row is in no WAL entry. After a change of a role
  * or of a keyring, requests go to the active node until the next `refresh` has loaded it.
  */
-import { KEYRING_KEY, SET_KEYRING_KEY } from '../barrier/barrier.ts';
 import { type Bytes, EMPTY, equalConstantTime } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { CatchUps } from '../ha/catch-ups.ts';
@@ -16,10 +15,10 @@ import type { RateLimits } from '../kernel/rate-limits.ts';
 import type { ReadSource } from '../kernel/standby/source.ts';
 import { StoredNotes } from '../replication/dr/keys/stored-notes.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../replication/dr/rows.ts';
-import { loadProgress, ROLE_KEY as PERFORMANCE_ROLE_KEY } from '../replication/performance/rows.ts';
+import { loadProgress } from '../replication/performance/rows.ts';
 import { loadEpochs } from './epochs.ts';
 import type { Follower } from './ha-mode.ts';
-import { ServingScope } from './serving-scope.ts';
+import { LOADED_KEYS, ServingScope } from './serving-scope.ts';
 
 export type StandbyDeps = {
   readonly core: Core;
@@ -27,10 +26,6 @@ export type StandbyDeps = {
   readonly rateLimits: RateLimits;
   readonly outside: Outside;
 };
-
-/** The node keeps these in memory, and loads them only in `refresh`. */
-const LOADED_KEYS: ReadonlySet<string> = new Set([KEYRING_KEY, SET_KEYRING_KEY, PERFORMANCE_ROLE_KEY]);
-const MOUNT_TABLES = /^(?:shared|local)\/core\/(?:mounts|auth)/;
 
 /** What a refresh began with. `changes` counts the changes of LOADED_KEYS, and `replacements` those of all data. */
 type Loaded = { readonly drRole: Bytes; readonly changes: number; readonly replacements: number };
@@ -136,7 +131,7 @@ export class StandbyReads implements ReadSource {
     if (this.#state.kind !== 'serving') return;
     const { scope, notes } = this.#state;
     if (this.#deps.core.replication.drMode() === 'primary') notes.changed(keys);
-    if (keys.some((key) => MOUNT_TABLES.test(key))) scope.mounts.recheck();
+    scope.recheckMounts(keys);
   }
 
   /** NotActive unless this node serves, and its memory is as new as the WAL that it has followed. */

@@ -25,6 +25,7 @@ import { FencedError, type FencingToken, type StorageEngine } from '../storage/e
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import type { Vault } from '../vault.ts';
 import { configOf } from './stage.ts';
+import { SimulatedWorkers, type WorkersOptions } from './workers.ts';
 
 /** Something that takes more steps of the clock than this never comes about. */
 const STEPS_MAX = 4000;
@@ -56,6 +57,7 @@ export class Node {
   /** Without it the node cannot ask the active node for its commit version. */
   reachesActive = true;
   vault!: Vault;
+  workers: SimulatedWorkers | undefined;
   #still: Promise<void> | undefined;
   #go: () => void = () => undefined;
 
@@ -111,6 +113,8 @@ export class SeveralNodes {
   disk: MemoryDisk = new MemoryDisk();
   keys: readonly string[] = [];
   token = '';
+  /** For the nodes that start from now on. */
+  workers: WorkersOptions | undefined;
   readonly #prefix: string;
   readonly #network: (address: string) => ReplicationNetwork;
   readonly #unwrapAtPrimary: UnwrapAtPrimary;
@@ -187,6 +191,7 @@ export class SeveralNodes {
       clusterAddress: config.clusterAddress,
       version: config.apiLevel,
     };
+    node.workers = this.workers && new SimulatedWorkers(env, this.workers);
     node.vault = await createClusterNode({
       env,
       engine: this.#engineOf(node),
@@ -210,6 +215,7 @@ export class SeveralNodes {
       askVersion: node.through(({ clusterAddress }) => this.#askVersion(node, clusterAddress)),
       vault: {
         handlers: HANDLERS,
+        workers: node.workers?.pool,
         seals: seals && (() => seals(name)),
         config,
         network: this.#network(`${name}.test:8201`),
@@ -243,7 +249,7 @@ export class SeveralNodes {
     token = this.token,
     extra: Extra = {},
   ): Promise<Answered & { readonly misdirected: boolean }> {
-    const answer: HttpAnswer = await node.vault.handle({
+    const request: Request = {
       id: `request ${path}`,
       operation,
       path,
@@ -257,7 +263,9 @@ export class SeveralNodes {
       headers: {},
       listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
       ...extra,
-    });
+    };
+    const { handle } = node.vault;
+    const answer = await (node.workers?.handle(request, handle) ?? handle(request));
     const bytes = text(answer.body);
     const json = (bytes === '' ? {} : JSON.parse(bytes)) as Json;
     const { status, headers } = answer;

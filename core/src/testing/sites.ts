@@ -12,7 +12,7 @@ import { handlersOf } from '../handlers.ts';
 import type { CoreConfig } from '../kernel/core.ts';
 import { DURABILITY_HEADER } from '../kernel/cover.ts';
 import { openLedger } from '../ledger/open.ts';
-import type { Json } from '../logical/request.ts';
+import type { Json, Request } from '../logical/request.ts';
 import { SAFETY_DEFAULTS, type SafetySettings } from '../replication/dr/safety/settings.ts';
 import { UnwrapRefused } from '../replication/link/enroll/unwrap.ts';
 import type { Prober } from '../replication/operations/doctor/prober.ts';
@@ -21,6 +21,7 @@ import type { SealSettings } from '../seal/key-wrapper.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import { createVault, type Vault } from '../vault.ts';
 import { configOf } from './stage.ts';
+import { SimulatedWorkers, type WorkersOptions } from './workers.ts';
 
 export const DR = 'sys/replication/dr';
 export const PERFORMANCE = 'sys/replication/performance';
@@ -49,11 +50,12 @@ export class Sites extends World {
   openAuditDevice: OpenDevice = () => Promise.reject(new Fault('there is no audit device'));
   /** For the sites that start from now on. */
   prober: Prober | undefined;
+  /** For the sites that are added from now on. */
+  workers: WorkersOptions | undefined;
   #ids = 0;
 
   /** A primary with `kv/` (version 2) and `accounts/`, and its secondary. Both have `safety`. */
-  static async pair(safety: Partial<SafetySettings> = {}) {
-    const sites = new Sites();
+  static async pair(safety: Partial<SafetySettings> = {}, sites = new Sites()) {
     const a = await sites.add('a', safety);
     const b = await sites.add('b', safety);
     await a.write('sys/mounts/kv', { type: 'kv-v2' });
@@ -66,8 +68,10 @@ export class Sites extends World {
   async add(name: string, safety: Partial<SafetySettings> = {}, seal?: SiteSeal): Promise<Site> {
     const disk = new MemoryDisk();
     const config = { ...configOf(name), safety: { ...SAFETY_DEFAULTS, ...safety } };
-    const start = () => this.#start(name, config, disk, seal);
+    const workers = this.workers && new SimulatedWorkers(this.env, this.workers);
+    const start = () => this.#start(name, config, disk, seal, workers);
     const site = new Site(name, await start(), start, disk);
+    site.workers = workers;
     this.#sites.set(config.apiAddress, site);
     const isAuto = (seal?.settings.wrappers.length ?? 0) > 0;
     const made = await site.write(
@@ -81,7 +85,13 @@ export class Sites extends World {
     return site;
   }
 
-  async #start(name: string, config: CoreConfig, disk: MemoryDisk, seal?: SiteSeal): Promise<Vault> {
+  async #start(
+    name: string,
+    config: CoreConfig,
+    disk: MemoryDisk,
+    seal?: SiteSeal,
+    workers?: SimulatedWorkers,
+  ): Promise<Vault> {
     const { env } = this;
     const engine = memoryEngine('inmem', disk);
     return createVault({
@@ -89,6 +99,7 @@ export class Sites extends World {
       env,
       ledger: await openLedger(engine, await engine.acquire(), env),
       config,
+      workers: workers?.pool,
       outside: this.outside,
       ...(this.prober && { prober: this.prober }),
       handlers: handlersOf([...BACKENDS, accountsBackend]),
@@ -145,6 +156,7 @@ export class Site {
   readonly disk: MemoryDisk;
   vault: Vault;
   keys = { unseal: '', root: '' };
+  workers: SimulatedWorkers | undefined;
   readonly #start: () => Promise<Vault>;
 
   constructor(name: string, vault: Vault, start: () => Promise<Vault>, disk: MemoryDisk) {
@@ -170,7 +182,7 @@ export class Site {
     wrapTtlMs?: number,
     headers: Readonly<Record<string, string>> = {},
   ): Promise<Answer> {
-    const answer = await this.vault.handle({
+    const request: Request = {
       id: `request ${path}`,
       operation,
       path,
@@ -183,7 +195,9 @@ export class Site {
       remotePort: 50_000,
       headers,
       listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-    });
+    };
+    const { handle } = this.vault;
+    const answer = await (this.workers?.handle(request, handle) ?? handle(request));
     const json = JSON.parse(text(answer.body) || '{}');
     const at = (dotted: string) => dotted.split('.').reduce((value, name) => value?.[name], json);
     return {

@@ -24,6 +24,8 @@ export type Attempt = {
 export interface Lockout {
   /** Whether the user is locked out now. */
   isLocked(tx: Tx, attempt: Attempt): Promise<boolean>;
+  /** Whether failures are counted against the user, however old. */
+  hasFailures(attempt: Attempt): boolean;
   /**
    * Counts a failure, and stores the lock when it locks a `known` user out. False when the user was locked out while
    * the attempt was under way: its credentials are nobody's business then.
@@ -69,6 +71,8 @@ export function createLockout(env: Env): Lockout {
       if ((failures.get(keyOf(accessor, user))?.lockedUntil ?? 0) > now) return true;
       return ((await lockedUntil(tx, env, accessor, user)) ?? 0) > now;
     },
+
+    hasFailures: ({ accessor, user }) => failures.has(keyOf(accessor, user)),
 
     async failed(store, { accessor, user, settings }, known) {
       const key = keyOf(accessor, user);

@@ -72,24 +72,33 @@ export async function lacksRequiredState(core: Core, request: Request, tx: ReadT
   return required !== undefined && replicatedIndex(await reached(core, tx)) < required;
 }
 
-/** Adds the header to the answer to a client's write. */
-export async function withIndexHeader(pass: Pass, answer: HttpAnswer): Promise<HttpAnswer> {
+/** Adds the header to the answer to a client's write. A request worker gets its value from the writer. */
+export async function withIndexHeader(
+  pass: Pass,
+  answer: HttpAnswer,
+  headerOf: typeof indexHeader = indexHeader,
+): Promise<HttpAnswer> {
   const { core, request, forwarding } = pass;
-  const clusterId = core.identity()?.clusterId;
   const isWrite = !isRead(request) || pass.phase === 'committed' || forwarding?.kind === 'answered';
   const isOfClient = pass.state === 'active' && request.forwarded === undefined;
-  if (!isWrite || !isOfClient || clusterId === undefined || pass.target.declaration.outsideTransaction)
-    return answer;
+  if (!isWrite || !isOfClient || pass.target.declaration.outsideTransaction) return answer;
+  // A forwarded write that has not arrived yet is answered all the same.
+  const value = await headerOf(core, forwarding?.kind === 'answered' ? forwarding.index : 0);
+  return value === undefined ? answer : { ...answer, headers: { ...answer.headers, [INDEX_HEADER]: value } };
+}
+
+/** The state of this cluster, with at least the index `atPrimary` of the performance primary's WAL. Undefined while sealed. */
+export async function indexHeader(core: Core, atPrimary: number): Promise<string | undefined> {
+  const clusterId = core.identity()?.clusterId;
+  if (clusterId === undefined) return undefined;
   const { epoch, index } = core.barrier.ledger.head();
   let replicated = 0n;
   if (setIdOf(core) !== '') {
     const here = await core.store.read((tx) => reached(core, tx));
-    // A forwarded write that has not arrived yet is answered all the same.
-    const atPrimary = forwarding?.kind === 'answered' ? forwarding.index : 0;
     replicated = replicatedIndex({ ...here, index: Math.max(here.lastShared, atPrimary) });
   }
   const state = { clusterId, local: localIndex(epoch.counter, index), replicated };
-  return { ...answer, headers: { ...answer.headers, [INDEX_HEADER]: writeIndex(state, macOf(core)) } };
+  return writeIndex(state, macOf(core));
 }
 
 /**

@@ -19,6 +19,7 @@ import type { StorageEngine, Write } from '../../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
 import { type Answered, Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { configOf } from '../../testing/stage.ts';
+import { SimulatedWorkers } from '../../testing/workers.ts';
 import type { ApiReply, ApiRequest, Member, RaftHost } from '../host.ts';
 import { createRaftNode } from '../raft-node.ts';
 
@@ -106,6 +107,7 @@ export class RaftNodes extends SeveralNodes {
       (peer): JoinTarget => ({ kind: 'address', address: addressOf(peer), tls: NO_TLS }),
     );
     const { seals } = machine;
+    node.workers = this.workers && new SimulatedWorkers(env, this.workers);
     node.vault = await createRaftNode({
       env,
       host: this.#hostOf(node),
@@ -114,6 +116,7 @@ export class RaftNodes extends SeveralNodes {
       failed: (reason) => assert.fail(reason),
       vault: {
         handlers: HANDLERS,
+        workers: node.workers?.pool,
         seals: seals && (() => seals),
         config: { ...configOf(name), haEnabled: true, storageType: 'raft' },
         network: network?.(`${name}.test:8201`) ?? {

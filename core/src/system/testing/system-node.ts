@@ -207,6 +207,7 @@ export async function systemNode(
       localRecord: async () => undefined,
       devices: () => [],
       takesAtOnce: () => true,
+      writeRelayed: async () => false,
     } as unknown as Core['audit'],
     loggers: {
       levels: () => Object.fromEntries(levels),

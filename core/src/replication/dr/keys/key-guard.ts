@@ -166,6 +166,11 @@ export class KeyGuard {
     );
   }
 
+  /** `unprotected` for a request, which may run on a worker. */
+  async unprotectedAmong(keys: readonly string[]): Promise<readonly string[]> {
+    return this.unprotected(keys);
+  }
+
   /** The clusters that are not known to have the present unseal key, by name. Undefined when nothing waits for any. */
   async sharesLackedBy(): Promise<readonly string[] | undefined> {
     const entry = this.#open.get(SHARES_ID);

@@ -1,0 +1,40 @@
+/** What the ledger offers to request workers, whose transactions run on other threads and commit here (`workers/`). */
+import type { Key } from '../storage/engine.ts';
+import type { Committer } from './committer.ts';
+import type { Journal } from './journal.ts';
+import type { LedgerTransaction } from './ledger.ts';
+import type { ReadRange } from './recent-writes.ts';
+import { Transaction } from './transaction.ts';
+
+export type WriteWatcher = {
+  /** Commit number `sequence` is about to write `key`. No read of the storage shows that yet. */
+  writing(sequence: number, key: Key): void;
+  frozen(): void;
+};
+
+export interface WriterAccess {
+  /** Number of the last durable commit. */
+  sequence(): number;
+  /** Resolves when the commit that is in progress has ended. */
+  settled(): Promise<void>;
+  /** A transaction that has read `keys` and `ranges` as they were after commit number `sequence`. */
+  resume(sequence: number, keys: readonly Key[], ranges: readonly ReadRange[]): LedgerTransaction;
+  /** There is one watcher. Undefined removes it. */
+  watch(watcher: WriteWatcher | undefined): void;
+}
+
+export function writerAccess(journal: Journal, committer: Committer): WriterAccess {
+  return {
+    sequence: () => journal.sequence,
+    settled: () => journal.settled(),
+    resume(sequence, keys, ranges) {
+      const transaction = new Transaction(journal);
+      transaction.observeSince(sequence, keys, ranges);
+      return transaction;
+    },
+    watch(watcher) {
+      journal.recent.onNote = watcher?.writing;
+      committer.onFreeze = watcher?.frozen;
+    },
+  };
+}

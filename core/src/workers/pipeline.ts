@@ -1,0 +1,124 @@
+/**
+ * A request on a worker: locate, count it against its rate limit, run the matrix as the writer would, confirm the grant.
+ *
+ * Invariant: a request is handed over only when it has certainly stored nothing. The writer is told what has happened to it, so
+ * it is counted once and has one request line.
+ */
+import { WrongCredentials } from '../auth/lockout/wrong-credentials.ts';
+import { Refusal } from '../base/refusal.ts';
+import { NotActive } from '../ha/state.ts';
+import type { HttpAnswer } from '../kernel/answer.ts';
+import { hasConsistencyHeaders, wantsActiveNode, withIndexHeader } from '../kernel/consistency/headers.ts';
+import type { Core } from '../kernel/core.ts';
+import type { Work } from '../kernel/in-flight.ts';
+import { outcomeUnknown, underLeadership } from '../kernel/leadership-loss.ts';
+import { locate } from '../kernel/locate.ts';
+import { auditRecord, hasEffect, newPass, type Pass, type Target } from '../kernel/pass.ts';
+import { sampleRequest, sampleRoute } from '../kernel/pipeline.ts';
+import { type RateLimits, refuseOverLimit, type Verdict, withHeaders } from '../kernel/rate-limits.ts';
+import { answerOf, errorAnswer, refusalOf } from '../kernel/respond.ts';
+import type { Router } from '../kernel/router.ts';
+import { runFailed, runMatrix } from '../kernel/run-matrix.ts';
+import type { HandedOver, Request } from '../logical/request.ts';
+import type { ServingScope } from '../node/serving-scope.ts';
+import { servesOnWorker } from './allow-list.ts';
+import type { ToWriter } from './calls.ts';
+import { NeedsWriter, needsWriter } from './failures.ts';
+import type { SharedState } from './shared-state.ts';
+
+export type WorkerAnswer = HttpAnswer | { readonly handedOver: HandedOver };
+
+export type WorkerPipelineDeps = {
+  readonly core: Core;
+  readonly scope: ServingScope;
+  readonly router: Router;
+  /** Says which requests have a limit. The writer counts them. */
+  readonly rateLimits: RateLimits;
+  readonly writer: ToWriter;
+  readonly state: SharedState;
+  logNamespace(request: Request): void;
+};
+
+const ACTIVE = { node: 'active', cluster: 'active' } as const;
+
+export function handOver({ id }: Request, isAudited = false, verdict?: Verdict): WorkerAnswer {
+  return { handedOver: { id, isAudited, rateHeaders: verdict?.headers } };
+}
+
+/** Never rejects. */
+export async function serveOnWorker(deps: WorkerPipelineDeps, work: Work): Promise<WorkerAnswer> {
+  const { core, rateLimits, writer } = deps;
+  const { request } = work;
+  const started = core.env.clock.monotonic();
+  let target: Target;
+  let verdict: Verdict | undefined;
+  try {
+    target = await locateAllowed(deps, request);
+    if (rateLimits.covers(request.path))
+      verdict = await writer.call('countRequest', request.path, request.remoteAddress);
+  } catch {
+    // The writer explains every mistake in a path.
+    return handOver(request);
+  }
+  if (verdict?.allowed === false) return refuseOverLimit(core, request, verdict);
+  const pass = newPass(core, 'active', request, target);
+  work.clientId = () => auditRecord(pass).clientId?.() ?? '';
+  let answer: HttpAnswer;
+  try {
+    answer = await run(deps, pass);
+  } catch (failure) {
+    if (failure instanceof NotActive || (failure instanceof NeedsWriter && pass.phase !== 'committed'))
+      return handOver(request, pass.auditedRequest, verdict);
+    answer = errorAnswer(refusalOf(core, request, failure));
+  }
+  sampleRequest(core, pass, started);
+  return verdict === undefined ? answer : withHeaders(answer, verdict.headers);
+}
+
+async function locateAllowed({ core, scope, router }: WorkerPipelineDeps, request: Request): Promise<Target> {
+  const loading = scope.edge.current();
+  if (loading !== undefined) await loading;
+  // It refuses a header that the configuration forbids. A worker is part of the active node.
+  if (hasConsistencyHeaders(core)) wantsActiveNode(core, request);
+  const target = await locate({ core, router, help: needsWriter }, request, ACTIVE);
+  const isAllowed = target.kind === undefined && servesOnWorker(target.route.endpoint, request.operation);
+  return isAllowed ? target : needsWriter();
+}
+
+async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {
+  const { core, request } = pass;
+  const { clock } = core.env;
+  const begun = clock.monotonic();
+  try {
+    // Long work steps aside, so that no seal waits for it. Only the writer's gate allows that.
+    await runMatrix(pass, needsWriter);
+  } catch (thrown) {
+    if (isForWriter(pass, thrown)) {
+      await pass.requestLine?.catch(() => undefined);
+      needsWriter();
+    }
+    const refusal = await runFailed(pass, refusalOf(core, request, await underLeadership(pass, thrown)));
+    sampleRoute(pass, begun);
+    throw refusal;
+  }
+  sampleRoute(pass, begun);
+  deps.logNamespace(request);
+  const plain = await answerOf(pass);
+  const answer = hasConsistencyHeaders(core)
+    ? await withIndexHeader(pass, plain, () => deps.writer.call('indexHeader'))
+    : plain;
+  if (deps.state.isGranted(clock.monotonic())) return answer;
+  await deps.writer
+    .call('confirmServing', request.path, pass.phase === 'committed')
+    .catch((failure: unknown) => {
+      throw hasEffect(pass) ? outcomeUnknown(request, failure) : failure;
+    });
+  return answer;
+}
+
+/** A wrong credential counts towards a lockout, and a refusal takes a use of its token. Neither may be lost to a conflict. */
+function isForWriter({ phase, caller }: Pass, failure: unknown): boolean {
+  if (phase === 'committed') return false;
+  if (failure instanceof NeedsWriter || failure instanceof WrongCredentials) return true;
+  return failure instanceof Refusal && (caller?.token.numUses ?? 0) > 0;
+}

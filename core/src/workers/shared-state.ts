@@ -1,0 +1,47 @@
+/** What the writer tells its workers without a message, and the one thing that they tell it. */
+
+/** The slots, of 8 bytes each. Workers write only the last, which has a cache line of its own. */
+const SLOTS = {
+  /** Workers serve until this time of the monotonic clock, which all threads share. */
+  grantedUntil: 0,
+  /** Raised whenever the keys or the facts of a session may have changed. */
+  session: 1,
+  /** 1 while there is key material that the DR secondaries have not confirmed. */
+  hasUnconfirmedKeys: 2,
+  headIndex: 3,
+  /** Encryptions by workers that the writer has not counted yet. */
+  encryptions: 16,
+} as const;
+
+type Slot = Exclude<keyof typeof SLOTS, 'encryptions'>;
+
+export class SharedState {
+  readonly buffer: SharedArrayBuffer;
+  readonly #slots: BigInt64Array;
+
+  constructor(buffer: SharedArrayBuffer = new SharedArrayBuffer(8 * (SLOTS.encryptions + 1))) {
+    this.buffer = buffer;
+    this.#slots = new BigInt64Array(buffer);
+  }
+
+  get(slot: Slot): number {
+    return Number(Atomics.load(this.#slots, SLOTS[slot]));
+  }
+
+  /** A fraction is rounded down. */
+  set(slot: Slot, value: number): void {
+    Atomics.store(this.#slots, SLOTS[slot], BigInt(Math.floor(value)));
+  }
+
+  isGranted(now: number): boolean {
+    return now < this.get('grantedUntil');
+  }
+
+  countEncryption(): void {
+    Atomics.add(this.#slots, SLOTS.encryptions, 1n);
+  }
+
+  takeEncryptions(): number {
+    return Number(Atomics.exchange(this.#slots, SLOTS.encryptions, 0n));
+  }
+}

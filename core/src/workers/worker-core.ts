@@ -1,0 +1,179 @@
+/**
+ * The `Core` of a request worker: its own barrier, caches and audit broker, and calls for the state that the writer owns.
+ *
+ * Invariant: whatever is not given here throws NeedsWriter. So code that reaches for other state of the node hands its request
+ * over, and never runs on a copy.
+ */
+import { type AuditBrokerDeps, createAuditBroker } from '../audit/devices.ts';
+import { createLockout, type Lockout } from '../auth/lockout/lockout.ts';
+import { createBarrier } from '../barrier/aes-gcm-barrier.ts';
+import type { BarrierControl } from '../barrier/barrier.ts';
+import type { Store } from '../barrier/store.ts';
+import type { Env, Log } from '../base/env.ts';
+import { Memory } from '../base/memory.ts';
+import { steadyClock } from '../base/steady-clock.ts';
+import { NotActive } from '../ha/state.ts';
+import type { Core } from '../kernel/core.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import type { Backend } from '../logical/backend.ts';
+import type { Mounts } from '../logical/instance.ts';
+import { mayBeKeyMaterial } from '../replication/dr/keys/material.ts';
+import type { SessionFacts, ToWriter } from './calls.ts';
+import { needsWriter } from './failures.ts';
+import type { SharedState } from './shared-state.ts';
+import type { WorkerLedger } from './worker-ledger.ts';
+
+export type WorkerCoreDeps = {
+  readonly env: Env;
+  readonly backends: readonly Backend[];
+  readonly loadRegex?: AuditBrokerDeps['loadRegex'];
+  readonly writer: ToWriter;
+  readonly state: SharedState;
+  readonly facts: SessionFacts;
+  readonly ledger: WorkerLedger;
+  mounts(): Mounts;
+};
+
+type Replication = Core['replication'];
+
+/** After so many conflicts the writer takes over: only there can a transaction run alone. */
+const ATTEMPTS_MAX = 3;
+
+/** The writer's broker has the same devices, and logs what happens to them. */
+const NO_LOG: Log = { write: () => undefined, named: () => NO_LOG };
+
+/** Its barrier is sealed. */
+export function createWorkerCore(deps: WorkerCoreDeps): Core {
+  const { backends, writer, state, facts, ledger } = deps;
+  const env = envOf(deps);
+  const barrier = barrierOf(deps, env);
+  const audit = createAuditBroker({
+    env: { ...env, log: NO_LOG },
+    store: barrier,
+    loadRegex: deps.loadRegex,
+    openDevice: needsWriter,
+    openLocalRecord: undefined,
+    async relay(deviceUuid, line) {
+      const isTaken = await writer.call('audit', deviceUuid, line);
+      if (!isTaken) ledger.follow();
+      return isTaken;
+    },
+  });
+  return partOf<Core>({
+    env,
+    config: facts.config,
+    store: withFewAttempts(barrier),
+    barrier,
+    audit,
+    backends,
+    replication: replicationOf(deps),
+    lockout: lockoutOf(writer, env),
+    memory: new Memory(),
+    get mounts() {
+      return deps.mounts();
+    },
+    ha: partOf<Core['ha']>({
+      confirmLease: () =>
+        state.isGranted(env.clock.monotonic()) ? undefined : writer.call('confirmServing', '', true),
+      commitFailure: (failure) => (facts.hasLeaderLease ? new NotActive() : failure),
+    }),
+    epochs: () => facts.epochs,
+    identity: () => facts.identity,
+    nodeState: () => 'active',
+  });
+}
+
+/** A `T` whose other members throw NeedsWriter. Those that it has cost no more than in any object. */
+export function partOf<T extends object>(members: Partial<T>): T {
+  const others = new Proxy(
+    {},
+    // A promise asks its value for `then`.
+    { get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : needsWriter()) },
+  );
+  return Object.setPrototypeOf(members, others);
+}
+
+/** A new worker does not believe a system time that was set back before it started (R26). */
+function envOf({ env, facts }: WorkerCoreDeps): Env {
+  const { clock } = env;
+  const { entryBytesMax, clockOffsetMs } = facts;
+  const now = () => Math.max(clock.now(), Math.floor(clock.monotonic() + clockOffsetMs));
+  return {
+    ...env,
+    clock: steadyClock({ now, monotonic: () => clock.monotonic() }),
+    ...(entryBytesMax !== undefined && { entryBytesMax }),
+  };
+}
+
+function barrierOf({ ledger, state, backends }: WorkerCoreDeps, env: Env): BarrierControl {
+  const barrier = createBarrier(
+    partOf<Ledger>({
+      head: () => ledger.head(),
+      begin: () => ledger.begin(),
+      validate: (transaction) => ledger.validate(transaction),
+      commit: (transaction) => ledger.commit(transaction),
+      // The barrier asks only whether the ledger has failed. Then the writer has withdrawn the grant.
+      advanced: async () => undefined,
+      onChange: (listener) => ledger.onChange(listener),
+      onReplace: (listener) => ledger.onReplace(listener),
+    }),
+    env,
+    () => state.countEncryption(),
+  );
+  // The writer's own commit watch has to see new key material (R34).
+  barrier.watchCommits((_, writes) => {
+    for (const [key, value] of writes)
+      if (value !== undefined && mayBeKeyMaterial(backends, key)) needsWriter();
+    return undefined;
+  });
+  return barrier;
+}
+
+function withFewAttempts(store: Store): Store {
+  function limited<A, T>(work: (tx: A) => Promise<T>): (tx: A) => Promise<T> {
+    let attempts = 0;
+    return (tx) => (++attempts > ATTEMPTS_MAX ? needsWriter() : work(tx));
+  }
+  return {
+    transact: (work, beforeEffect) => store.transact(limited(work), beforeEffect),
+    read: (work) => store.read(limited(work)),
+  };
+}
+
+function replicationOf({ writer, state, facts, backends }: WorkerCoreDeps): Replication {
+  const material = (keys: readonly string[] = []) => keys.filter((key) => mayBeKeyMaterial(backends, key));
+  return partOf<Replication>({
+    drMode: () => facts.drMode,
+    performance: partOf<Replication['performance']>({ mode: () => facts.performanceMode }),
+    guard: partOf<Replication['guard']>({
+      guardsAll: facts.guardsAll,
+      admit: (demands) => writer.call('admit', demands),
+      confirm: (demands) => writer.call('confirm', demands),
+    }),
+    keys: partOf<Replication['keys']>({
+      get isIdle() {
+        return state.get('hasUnconfirmedKeys') === 0;
+      },
+      // A worker writes no key material.
+      afterWrite: async () => undefined,
+      async beforeUse(read, demand) {
+        const keys = material(read);
+        if (keys.length > 0) await writer.call('beforeUse', keys, demand);
+      },
+      async unprotectedAmong(read) {
+        const keys = material(read);
+        return keys.length === 0 ? [] : writer.call('unprotected', keys);
+      },
+    }),
+  });
+}
+
+/** Only the writer counts failed logins, so it also gets every login of a user who has any. */
+function lockoutOf(writer: ToWriter, env: Env): Lockout {
+  const stored = createLockout(env);
+  return partOf<Lockout>({
+    isLocked: async (tx, attempt) =>
+      (await writer.call('hasFailedLogins', attempt)) ? needsWriter() : stored.isLocked(tx, attempt),
+    succeeded: stored.succeeded,
+  });
+}
