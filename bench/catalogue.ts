@@ -18,8 +18,9 @@ import { oldFolder } from './measurements/old-folder.ts';
 import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
 import { largeRaft, raft } from './measurements/raft.ts';
+import { randomReads } from './measurements/random-reads.ts';
 import { filterChange, regions } from './measurements/regions.ts';
-import { requests, vault } from './measurements/requests.ts';
+import { requests, twoCores, vault } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
 import { snapshot } from './measurements/snapshot.ts';
 import { stalls } from './measurements/stalls.ts';
@@ -28,29 +29,33 @@ import { start } from './measurements/start.ts';
 import { storedCertificates } from './measurements/stored-certificates.ts';
 import { syncs } from './measurements/syncs.ts';
 import { tokens } from './measurements/tokens.ts';
-import { twoCores } from './measurements/two-cores.ts';
+import { workers } from './measurements/workers.ts';
 import { x509 } from './measurements/x509.ts';
 
 const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>> = {
-  targets: {
+  speed: {
+    'two-cores': twoCores,
+    requests,
+    workers,
+    'random-reads': randomReads,
     'first-copy': firstCopy,
     'catch-up': catchUp,
     lag,
-    failover,
     start,
-    'old-folder': oldFolder,
     memory,
-    requests,
+    snapshot,
+  },
+  targets: {
+    failover,
+    'old-folder': oldFolder,
     raft,
     standby,
     regions,
     'filter-change': filterChange,
     certificates,
     mounts,
-    'two-cores': twoCores,
     stalls,
     'dr-stalls': drStalls,
-    snapshot,
   },
   scale: { 'stored-certs': storedCertificates, 'large-raft': largeRaft, tokens, policies, secondaries },
   context: { vault, etcd, floors, syncs },
@@ -61,8 +66,14 @@ export const MEASUREMENTS: ReadonlyMap<string, Measurement> = new Map(
   Object.values(CATALOGUE).flatMap((members) => Object.entries(members)),
 );
 
+const membersOf = (group: string): readonly string[] => Object.keys(CATALOGUE[group] ?? {});
+
+/** The group "targets" includes "speed". */
 export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
-  Object.entries(CATALOGUE).map(([group, members]) => [group, Object.keys(members)]),
+  Object.keys(CATALOGUE).map((group) => [
+    group,
+    group === 'targets' ? ['speed', group].flatMap(membersOf) : membersOf(group),
+  ]),
 );
 
 export function listing(): string {

@@ -24,7 +24,7 @@ const LIMIT_S_MAX = 86_400;
 
 export const USAGE = `npm run bench -- [NAME...] [FLAGS]
 
-Runs the named measurements or groups; the group "targets" by default. bench/README.md has the method.
+Runs the named measurements or groups; by default the group "targets", which includes "speed". bench/README.md has the method.
 
   --list            names the measurements and groups, with their default sizes
   --prepare         only installs the peers and fills the data sets
@@ -34,7 +34,7 @@ Runs the named measurements or groups; the group "targets" by default. bench/REA
   --data FOLDER     keeps the data sets (default: ${DATA})
   --alone           leaves out the peers
   --peer PROGRAM    a server in the place of OpenBao or Vault, such as another version of Holdfast
-  --only TEXT       only the cases of "requests", "vault", "certificates" and "stalls" that have this text in their name
+  --only TEXT       in a measurement with several cases, only those that have this text in their name
   --profile FOLDER  keeps a CPU profile of each Holdfast server that stops cleanly
   --limit SECONDS   gives up a measurement after this time, its preparation aside (default: 3600)
   --tiny            the smallest sizes: shows that a measurement works, and judges no target

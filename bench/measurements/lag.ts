@@ -38,7 +38,7 @@ export const lag = measurement({
     const tell = await inTurns(run, rounds, turn, peer);
     await expectEqual(primary, secondary);
     tell('p50Ms', 'lag p50', 'ms', atMost(2));
-    tell('p99Ms', 'lag p99', 'ms', atMost(10));
+    tell('p99Ms', 'lag p99', 'ms', atMost(1.5, 'ratio'));
     tell('questionMs', 'one question to the follower, p50', 'ms');
     tell('perSecond', 'acknowledged writes', '/s');
     tell('primaryCpuUs', "primary's CPU for a write", 'µs');

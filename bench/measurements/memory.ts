@@ -1,33 +1,38 @@
 /** Memory and the cost of a request where the secrets are far more than any cache holds. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { measurement } from '../measurement.ts';
-import { atMost } from '../results/figure.ts';
+import { atMost, type Target } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { load, reads, writes } from '../rig/load.ts';
+import { requestWorkers } from '../rig/server.ts';
 import { inTurns } from '../rig/turns.ts';
 import { atRest, type Memory, memoryOf, watchMemory } from '../rig/usage.ts';
 
 const REST_MS_MAX = 300_000;
 /** V8 collects the garbage of a start after some 10 s without work. */
 const IDLE_MS = 20_000;
-/** The target holds up to this size. */
-const TARGET_SECRETS = 1_000_000;
+
+/** Up to a million secrets the target includes mapped files. */
+function targetsFor(secrets: number): { readonly rss?: Target; readonly anonymous?: Target } {
+  if (secrets <= 1_000_000) return { rss: atMost(300), anonymous: atMost(300) };
+  return secrets <= 10_000_000 ? { anonymous: atMost(400) } : {};
+}
 
 export const memory = measurement({
-  about: 'memory at rest, and under random reads and writes of a large data set',
-  sizes: { secrets: TARGET_SECRETS, connections: 32, seconds: 2, rounds: 3 },
+  about: 'memory with one worker: at rest, and under random reads and writes of a large data set',
+  sizes: { secrets: 10_000_000, connections: 32, seconds: 2, rounds: 3 },
   prepare: (run, { secrets }) => dataSet(run, secrets),
   async measure(run, { secrets, connections, seconds, rounds }) {
-    const target = secrets <= TARGET_SECRETS ? atMost(300) : undefined;
+    const { rss, anonymous } = targetsFor(secrets);
     const report = (when: string, { rssMb, anonymousMb }: Memory): void => {
-      run.report({ name: `RSS ${when}`, unit: 'MB', samples: [rssMb], target });
-      run.report({ name: `anonymous memory ${when}`, unit: 'MB', samples: [anonymousMb], target });
+      run.report({ name: `RSS ${when}`, unit: 'MB', samples: [rssMb], target: rss });
+      run.report({ name: `anonymous memory ${when}`, unit: 'MB', samples: [anonymousMb], target: anonymous });
     };
-    const server = await serverWithSet(run, 'server', secrets);
+    const server = await serverWithSet(run, 'server', secrets, requestWorkers(1));
     await server.open();
     await server.audit();
     await atRest(server.pid, REST_MS_MAX);
-    report('with the index just read', memoryOf(server.pid));
+    report('after the start', memoryOf(server.pid));
     await pause(IDLE_MS);
     report('at rest', memoryOf(server.pid));
     const peak = watchMemory(server.pid);

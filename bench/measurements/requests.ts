@@ -2,38 +2,60 @@
 import { needVault } from '../../tools/need.ts';
 import { chosen, type Measurement, measurement } from '../measurement.ts';
 import { atLeast } from '../results/figure.ts';
-import { contest } from '../rig/contest.ts';
+import { contest, WARM_REQUESTS } from '../rig/contest.ts';
 import { load, reads, writes } from '../rig/load.ts';
+import { twoCoresOf } from '../rig/machine.ts';
 import { peerOf, Server } from '../rig/server.ts';
 import { inTurns } from '../rig/turns.ts';
 import { memoryOf } from '../rig/usage.ts';
 
 const CREATE = { path: 'auth/token/create', body: JSON.stringify({ policies: ['default'], ttl: '1h' }) };
 
-export const requests = requestsBeside('OpenBao');
-export const vault = requestsBeside('Vault', needVault);
+type Setting = {
+  /** Whether each server has two cores, which the load shares. It has them from its start, and may size its threads by them. */
+  readonly isShared: boolean;
+  /** The least ratios to OpenBao. */
+  readonly times: {
+    readonly read: number;
+    readonly loneRead?: number;
+    readonly write: number;
+    readonly token: number;
+  };
+};
 
-function requestsBeside(product: string, program?: () => string): Measurement {
+const ONE_CORE: Setting = { isShared: false, times: { read: 2.2, loneRead: 1.5, write: 2.3, token: 4.3 } };
+const TWO_CORES: Setting = { isShared: true, times: { read: 1.8, write: 2.2, token: 3.2 } };
+/** Up to two workers and the writer, each of which compiles its own code. */
+const THREADS_ON_TWO_CORES = 3;
+
+export const requests = requestsBeside('OpenBao', ONE_CORE);
+export const twoCores = requestsBeside('OpenBao', TWO_CORES);
+export const vault = requestsBeside('Vault', ONE_CORE, needVault);
+
+function requestsBeside(product: string, { isShared, times }: Setting, program?: () => string): Measurement {
+  const where = isShared ? 'two cores shared with the load' : 'one core';
   return measurement({
-    about: `KV read, durable KV write and token creation, beside ${product}`,
+    about: `KV read, durable KV write and token creation on ${where}, beside ${product}`,
     sizes: { secrets: 2000, connections: 32, seconds: 2, rounds: 8 },
     prepare: (run) => peerOf(run, program),
     async measure(run, { secrets, connections, seconds, rounds }) {
       const cases = chosen(run, [
-        { name: 'KV read', calls: reads(secrets), connections, times: 2 },
-        { name: 'KV read, one connection', calls: reads(secrets), connections: 1, times: 1.5 },
-        { name: 'durable KV write', calls: writes(secrets), connections, times: 3 },
-        { name: 'token creation', calls: [CREATE], connections, times: 5 },
+        { name: 'KV read', calls: reads(secrets), connections, least: times.read },
+        { name: 'KV read, one connection', calls: reads(secrets), connections: 1, least: times.loneRead },
+        { name: 'durable KV write', calls: writes(secrets), connections, least: times.write },
+        { name: 'token creation', calls: [CREATE], connections, least: times.token },
       ]);
+      const place = isShared ? { cores: twoCoresOf(run) } : {};
+      const warmRequests = WARM_REQUESTS * (isShared ? THREADS_ON_TWO_CORES : 1);
       const peer = peerOf(run, program);
-      const ours = await Server.withSecrets(run, secrets);
-      const theirs = peer && { ...peer, server: await Server.withSecrets(run, secrets, { peer }) };
-      for (const { name, times, ...asked } of cases) {
-        const on = (server: Server) => () => load(run, server, { ...asked, seconds });
+      const ours = await Server.withSecrets(run, secrets, place);
+      const theirs = peer && { ...peer, server: await Server.withSecrets(run, secrets, { peer, ...place }) };
+      for (const { name, least, ...asked } of cases) {
+        const on = (server: Server) => () => load(run, server, { ...asked, ...place, seconds });
         const other = theirs && { ...theirs, turn: on(theirs.server) };
-        // The targets are ratios to OpenBao.
-        const target = peer?.name.startsWith('OpenBao') ? atLeast(times, 'ratio') : undefined;
-        await contest(run, { name, rounds, ours: on(ours), other, target });
+        const isJudged = least !== undefined && peer?.name.startsWith('OpenBao');
+        const target = isJudged ? atLeast(least, 'ratio') : undefined;
+        await contest(run, { name, rounds, ours: on(ours), other, target, warmRequests });
       }
       const of = (server: Server) => async () => memoryOf(server.pid);
       const tell = await inTurns(run, 1, of(ours), theirs && { name: theirs.name, turn: of(theirs.server) });

@@ -1,17 +1,18 @@
 /**
- * Writers at full load during a whole full backup, beside the same writers on a server without one. Then the backup is proved.
+ * Writers at full load during a whole full backup, beside the same writers on a server without one. Then comes a restore test.
  * A machine drifts within so long a backup. So the two servers take short turns, and each is frozen during the other's.
  */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { BackupRow } from '@holdfast/api/backup';
-import { measurement, type Run } from '../measurement.ts';
-import { atLeast } from '../results/figure.ts';
+import { chosen, measurement, type Run } from '../measurement.ts';
+import { atLeast, atMost } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { steadyLoad, writes } from '../rig/load.ts';
-import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
+import { twoCoresOf } from '../rig/machine.ts';
 import type { Server } from '../rig/server.ts';
 import { secondsOf } from '../rig/turns.ts';
+import { watchCpu } from '../rig/usage.ts';
 
 const BACKUP = 'sys/replication/dr/backup';
 /** So few secrets soon have all their versions, and from then on every write costs the same. */
@@ -19,62 +20,97 @@ const WRITTEN_SECRETS_MAX = 500;
 /** Until the log is being trimmed, writes are cheaper than they stay. */
 const WARM_WRITES_MAX = 20_000;
 const LOOK_MS = 1000;
+const TARGET = { secrets: 1_000_000, seconds: 120 };
 
-type Turn = { readonly count: number; readonly seconds: number };
+type Turn = { readonly count: number; readonly seconds: number; readonly cpuUs: number };
+type Sizes = Readonly<Record<'secrets' | 'connections' | 'seconds' | 'rounds' | 'turns', number>>;
+/** The cores of the servers, and of their load. */
+type Place = { readonly name: string; readonly server: string; readonly load: string };
 
 export const snapshot = measurement({
-  about: 'writers at full load during a full backup, beside writers alone',
-  sizes: { secrets: 100_000, connections: 32, seconds: 1, rounds: 5, turns: 10_000 },
+  about: 'a full backup under full write load, beside writers alone: on two shared cores, and on one',
+  sizes: { secrets: TARGET.secrets, connections: 32, seconds: 3, rounds: 5, turns: 10_000 },
   prepare: (run, { secrets }) => dataSet(run, secrets),
   async measure(run, sizes) {
-    const { seconds, rounds, turns } = sizes;
-    const reference = await underLoad(run, 'reference', sizes);
-    reference.server.node.signal('SIGSTOP');
-    const { server, stop } = await underLoad(run, 'server', sizes);
-    const settings = { path_prefix: join(run.scratch, 'backup'), increment_interval: 0, verify_interval: 0 };
-    await server.client.call('POST', `${BACKUP}/config/bench`, settings);
-    await server.client.call('POST', `${BACKUP}/run/bench`);
-
-    const during: Turn[] = [];
-    const alone: Turn[] = [];
-    let { running } = await status(server);
-    for (; running !== null && during.length < turns; { running } = await status(server)) {
-      run.say(`backup at ${running.percent} %`);
-      during.push(await written(server, seconds));
-      handOver(server, reference.server);
-      alone.push(await written(reference.server, seconds));
-      handOver(reference.server, server);
+    const places = chosen(run, [
+      { name: 'two shared cores', server: twoCoresOf(run), load: twoCoresOf(run) },
+      { name: 'one core', server: run.cores.server, load: run.cores.load },
+    ]);
+    for (const place of places) {
+      await using server = await backUp(run, place, sizes);
+      if (place === places.at(-1)) await testRestore(run, server);
     }
-    stop();
-    run.report({
-      name: 'acknowledged writes',
-      unit: '/s',
-      samples: rates(during, rounds),
-      beside: { name: 'no backup', samples: rates(alone, rounds) },
-      target: atLeast(0.9, 'ratio'),
-    });
-    run.report({ name: 'time under load', unit: 's', samples: [sum(during, 'seconds')] });
-    run.report({ name: 'share of the backup in that time', unit: '%', samples: [running?.percent ?? 100] });
-    await ended(server);
-    await prove(run, server);
   },
 });
 
-async function underLoad(
-  run: Run,
-  name: string,
-  { secrets, connections }: Readonly<Record<'secrets' | 'connections', number>>,
-) {
-  const server = await serverWithSet(run, name, secrets);
+/** Gives the server when its backup is whole and its load has ended. */
+async function backUp(run: Run, place: Place, sizes: Sizes): Promise<Server> {
+  const { secrets, seconds, rounds, turns } = sizes;
+  await using reference = await warmServer(run, 'reference', place, sizes);
+  const server = await warmServer(run, 'server', place, sizes);
+  const stops = [reference, server].map((one) => writeSteadily(run, one, place, sizes));
+  // Both get their connections.
+  await pause(LOOK_MS);
+  reference.node.signal('SIGSTOP');
+  const settings = {
+    path_prefix: join(server.node.folder, 'backup'),
+    increment_interval: 0,
+    verify_interval: 0,
+  };
+  await server.client.call('POST', `${BACKUP}/config/bench`, settings);
+  const begun = performance.now();
+  await server.client.call('POST', `${BACKUP}/run/bench`);
+
+  const during: Turn[] = [];
+  const alone: Turn[] = [];
+  let frozenS = 0;
+  let { running } = await status(server);
+  for (; running !== null && during.length < turns; { running } = await status(server)) {
+    run.say(`backup at ${running.percent} %`);
+    during.push(await written(server, seconds));
+    handOver(server, reference);
+    frozenS += await secondsOf(async () => alone.push(await written(reference, seconds)));
+    handOver(reference, server);
+  }
+  const tookS = (performance.now() - begun) / 1000 - frozenS;
+  reference.node.signal('SIGCONT');
+  for (const stop of stops) await stop();
+  run.report({
+    name: `${place.name}: acknowledged writes`,
+    unit: '/s',
+    samples: rates(during, rounds),
+    beside: { name: 'no backup', samples: rates(alone, rounds) },
+    target: atLeast(0.9, 'ratio'),
+  });
+  const cpuUs = (some: readonly Turn[]) => [sum(some, 'cpuUs') / sum(some, 'count')];
+  const beside = { name: 'no backup', samples: cpuUs(alone) };
+  run.report({ name: `${place.name}: CPU for a write`, unit: 'µs', samples: cpuUs(during), beside });
+  const target = running === null && secrets === TARGET.secrets ? atMost(TARGET.seconds) : undefined;
+  run.report({ name: `${place.name}: time under load`, unit: 's', samples: [tookS], target });
+  run.report({
+    name: `${place.name}: share of the backup in that time`,
+    unit: '%',
+    samples: [running?.percent ?? 100],
+  });
+  await ended(server);
+  return server;
+}
+
+async function warmServer(run: Run, name: string, place: Place, sizes: Sizes): Promise<Server> {
+  const server = await serverWithSet(run, name, sizes.secrets, { cores: place.server });
   await server.open();
   run.cleanup.defer(() => server.node.signal('SIGCONT'));
-  // The first write waits for the sync index.
-  await server.client.call('POST', secretPath(0), SECRET_BODY);
-  const calls = writes(Math.min(secrets, WRITTEN_SECRETS_MAX));
-  const stop = steadyLoad(run, server, { calls, connections });
   run.say(`warming up the ${name}`);
-  for (let left = Math.min(secrets, WARM_WRITES_MAX); left > 0; ) left -= (await written(server, 2)).count;
-  return { server, stop };
+  const stop = writeSteadily(run, server, place, sizes);
+  for (let left = Math.min(sizes.secrets, WARM_WRITES_MAX); left > 0; )
+    left -= (await written(server, 2)).count;
+  await stop();
+  return server;
+}
+
+function writeSteadily(run: Run, server: Server, place: Place, { secrets, connections }: Sizes) {
+  const calls = writes(Math.min(secrets, WRITTEN_SECRETS_MAX));
+  return steadyLoad(run, server, { calls, connections, cores: place.load });
 }
 
 function handOver(from: Server, to: Server): void {
@@ -85,13 +121,13 @@ function handOver(from: Server, to: Server): void {
 async function written(server: Server, forSeconds: number): Promise<Turn> {
   const index = async (): Promise<number> => (await server.client.json('GET', 'sys/health')).last_wal;
   const before = await index();
+  const spent = watchCpu(server.pid);
   let count = 0;
   const seconds = await secondsOf(async () => {
     await pause(forSeconds * 1000);
     count = (await index()) - before;
   });
-  server.dropAuditLines();
-  return { count, seconds };
+  return { count, seconds, cpuUs: spent(1) };
 }
 
 function sum(turns: readonly Turn[], quantity: keyof Turn): number {
@@ -119,11 +155,11 @@ async function ended(server: Server): Promise<BackupRow> {
   }
 }
 
-async function prove(run: Run, server: Server): Promise<void> {
-  run.say('proving the backup');
+async function testRestore(run: Run, server: Server): Promise<void> {
+  run.say('running the restore test');
   await server.client.call('POST', `${BACKUP}/verify/bench`);
   const { proof, bytes } = await ended(server);
-  if (proof?.passed !== true) throw new Error(`the proof failed: ${proof?.error}`);
+  if (proof?.passed !== true) throw new Error(`the restore test failed: ${proof?.error}`);
   run.report({ name: 'its size', unit: 'MB', samples: [bytes / 1e6] });
-  run.report({ name: 'its restore, equal by root', unit: 's', samples: [proof.duration_ms / 1000] });
+  run.report({ name: 'its restore test', unit: 's', samples: [proof.duration_ms / 1000] });
 }

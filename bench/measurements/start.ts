@@ -1,9 +1,10 @@
-/** From the start of the process, through the unsealing, to the first secret that is read. */
+/** From the start of the process, through the unsealing, to the first secret that is read, and the first that is written. */
 import { randomInt } from 'node:crypto';
 import { measurement } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
+import { requestWorkers } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
 import { cpuMs, memoryOf } from '../rig/usage.ts';
 
@@ -15,11 +16,11 @@ const ENDS = [
 ] as const;
 
 export const start = measurement({
-  about: 'process start to first read, after a clean stop and after kill -9',
-  sizes: { secrets: 1_000_000, rounds: 2 },
+  about: 'process start to first read and write with one worker, after a clean stop and after kill -9',
+  sizes: { secrets: 10_000_000, rounds: 2 },
   prepare: (run, { secrets }) => dataSet(run, secrets),
   async measure(run, { secrets, rounds }) {
-    const server = await serverWithSet(run, 'server', secrets);
+    const server = await serverWithSet(run, 'server', secrets, requestWorkers(1));
     await server.open();
     const any = (): string => secretPath(randomInt(secrets));
     const write = () => server.client.call('POST', any(), SECRET_BODY);
@@ -34,7 +35,7 @@ export const start = measurement({
       });
       if (signal === 'SIGTERM') tell('stopS', end, 's');
       tell('readS', `first read after ${end}`, 's', atMost(1));
-      tell('writeS', `first write after ${end}`, 's');
+      tell('writeS', `first write after ${end}`, 's', atMost(1));
       tell('cpuS', `CPU until the read after ${end}`, 's');
       tell('writeCpuS', `CPU until the write after ${end}`, 's');
       tell('rssMb', `RSS after ${end}`, 'MB');

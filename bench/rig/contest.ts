@@ -12,23 +12,32 @@ export type Contest = {
   readonly other: (Side<Served> & { readonly native?: boolean }) | undefined;
   /** Of the requests a second. */
   readonly target?: Target | undefined;
+  readonly cpuTarget?: Target | undefined;
+  /** WARM_REQUESTS by default. */
+  readonly warmRequests?: number;
 };
 
 /** V8 compiles what is hot on the server's own core, over many thousand requests. */
 export const WARM_REQUESTS = 15_000;
 
 /** The first turns of each side do not count. */
-export async function contest(run: Run, { name, rounds, ours, other, target }: Contest): Promise<void> {
+export async function contest(run: Run, asked: Contest): Promise<void> {
+  const { name, rounds, ours, other, target, cpuTarget, warmRequests = WARM_REQUESTS } = asked;
   run.say(`${name}: warming up`);
-  await warm(ours, 3 * rounds);
-  if (other !== undefined) await warm(other.turn, other.native ? 1 : 3 * rounds);
+  const turnsMax = run.tiny ? 1 : (3 * rounds * warmRequests) / WARM_REQUESTS;
+  await warm(ours, turnsMax, warmRequests);
+  if (other !== undefined) await warm(other.turn, other.native ? 1 : turnsMax, warmRequests);
   const tell = await inTurns(run, rounds, ours, other);
   tell('perSecond', name, '/s', target);
-  tell('cpuUs', `${name}: CPU`, 'µs');
+  tell('cpuUs', `${name}: CPU`, 'µs', cpuTarget);
   tell('p99Ms', `${name}: p99`, 'ms');
 }
 
-export async function warm(turn: () => Promise<Served>, turnsMax: number): Promise<void> {
+export async function warm(
+  turn: () => Promise<Served>,
+  turnsMax: number,
+  wanted: number = WARM_REQUESTS,
+): Promise<void> {
   let requests = 0;
-  for (let turns = 0; turns < turnsMax && requests < WARM_REQUESTS; turns++) requests += (await turn()).count;
+  for (let turns = 0; turns < turnsMax && requests < wanted; turns++) requests += (await turn()).count;
 }

@@ -16,6 +16,8 @@ export type Load = {
   readonly calls: readonly Call[];
   readonly connections: number;
   readonly seconds: number;
+  /** Where wrk runs; on the load's core by default. */
+  readonly cores?: string;
 };
 
 export type Listener = { readonly address: string; readonly pid: number; readonly token?: string };
@@ -52,35 +54,54 @@ export async function load(run: Run, server: Server, asked: Load): Promise<Serve
 }
 
 export async function loadListener(run: Run, listener: Listener, asked: Load): Promise<Served> {
-  const { calls, seconds } = asked;
-  const args = wrkArguments(run, listener, asked);
+  const args = wrkCommand(run, listener, asked);
   const spent = watchCpu(listener.pid);
-  const { stdout } = await promisify(execFile)('wrk', args);
-  const { count, tookUs, p99Us, failed } = JSON.parse(stdout.slice(stdout.lastIndexOf('{')));
-  if (failed > 0) throw new Error(`${failed} of ${count} requests such as ${calls[0]?.path} failed`);
-  if (count === 0) throw new Error(`no request such as ${calls[0]?.path} was answered within ${seconds} s`);
+  const { count, tookUs, p99Us } = summaryOf((await promisify(execFile)('taskset', args)).stdout, asked);
   // Work that the load leaves behind belongs to its cost, and must not fall into the turn of the other side.
   await atRest(listener.pid, AFTERMATH_MS_MAX);
   const cpuUs = spent(count);
   return { count, perSecond: (count * 1e6) / tookUs, cpuUs, p99Ms: p99Us / 1000 };
 }
 
-/** Load without a pause, until the returned function is called. The caller counts what it achieves. */
-export function steadyLoad(run: Run, { node, pid, keys }: Server, asked: Omit<Load, 'seconds'>): () => void {
+/** Load without a pause, until the returned function is called. That throws if a request failed. The caller counts the rest. */
+export function steadyLoad(
+  run: Run,
+  { node, pid, keys }: Server,
+  asked: Omit<Load, 'seconds'>,
+): () => Promise<void> {
   const listener = { address: node.address, pid, token: keys.token };
-  const wrk = execFile('wrk', wrkArguments(run, listener, { ...asked, seconds: STEADY_S_MAX }));
-  const stop = () => void wrk.kill('SIGKILL');
-  run.cleanup.defer(stop);
-  return stop;
+  const running = promisify(execFile)(
+    'taskset',
+    wrkCommand(run, listener, { ...asked, seconds: STEADY_S_MAX }),
+  );
+  // A load that nobody has stopped is killed.
+  running.catch(() => undefined);
+  run.cleanup.defer(() => void running.child.kill('SIGKILL'));
+  return async () => {
+    running.child.kill('SIGINT');
+    summaryOf((await running).stdout, asked);
+  };
 }
 
-function wrkArguments(run: Run, listener: Listener, asked: Load): string[] {
-  const { calls, connections, seconds } = asked;
-  const file = join(run.scratch, 'calls');
+function summaryOf(
+  printed: string,
+  { calls }: Pick<Load, 'calls'>,
+): Readonly<Record<'count' | 'tookUs' | 'p99Us', number>> {
+  const { count, tookUs, p99Us, failed } = JSON.parse(printed.slice(printed.lastIndexOf('{')));
+  if (failed > 0) throw new Error(`${failed} of ${count} requests such as ${calls[0]?.path} failed`);
+  if (count === 0) throw new Error(`no request such as ${calls[0]?.path} was answered`);
+  return { count, tookUs, p99Us };
+}
+
+/** The arguments of taskset. */
+function wrkCommand(run: Run, listener: Listener, asked: Load): string[] {
+  const { calls, connections, seconds, cores = run.cores.load } = asked;
+  const file = join(run.scratch, `calls-${listener.pid}`);
   const line = ({ path, body = '', token = listener.token ?? 'none' }: Call): string =>
     [body === '' ? 'GET' : 'POST', path.startsWith('/') ? path : `/v1/${path}`, token, body].join('\t');
   writeFileSync(file, calls.map(line).join('\n'));
   return [
+    ...['-c', cores, 'wrk'],
     ...['-t1', `-c${connections}`, `-d${seconds}s`, `--timeout=${Math.min(seconds + 1, TIMEOUT_S_MAX)}s`],
     ...['-s', join(import.meta.dirname, 'load.lua'), listener.address, '--', file],
   ];

@@ -31,6 +31,11 @@ export function machineText({ processor, cores, memoryGb, kernel, fileSystem, no
   return `${processor}, ${cores} cores, ${memoryGb} GB, Linux ${kernel}, ${fileSystem}, Node.js ${node}`;
 }
 
+export function twoCoresOf({ cores }: { readonly cores: Cores }): string {
+  if (!cores.two.includes(',')) throw new Error('needs a machine with two cores');
+  return cores.two;
+}
+
 /** Of the processors that this process may use, the server gets the first and the load the last. */
 export function coresOf(): Cores {
   const [, list = '0'] = /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];

@@ -1,5 +1,5 @@
 /** A server under measurement, Holdfast or a peer with Vault's API: the same TLS, storage stanza and audit device for all. */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
 import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
@@ -25,6 +25,10 @@ export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder' | 'ui' | 
   readonly prefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 };
+
+export function requestWorkers(count: number): ServerOptions {
+  return { extraConfig: `request_workers = ${count}` };
+}
 
 /** The program of `--peer`, or the `usual` one; none under `--alone`. */
 export function peerOf(run: Run, usual: () => string = needOpenBao): Peer | undefined {
@@ -146,6 +150,11 @@ export class Server implements AsyncDisposable {
   /** Otherwise the kernel writes these lines to the disk during the turn of another server. */
   dropAuditLines(): void {
     if (existsSync(this.#auditFile)) truncateSync(this.#auditFile);
+  }
+
+  /** Since the lines were last dropped. */
+  auditedAnswers(): number {
+    return readFileSync(this.#auditFile, 'latin1').split('"type":"response"').length - 1;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

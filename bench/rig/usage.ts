@@ -17,24 +17,12 @@ export function familyOf(pid: number): readonly number[] {
 
 /** User and system time so far. */
 export function cpuMs(pid: number): number {
-  return familyOf(pid).reduce((sum, one) => sum + msIn(told(one, 'stat'), OWN_AND_CHILDREN), 0);
+  return familyOf(pid).reduce((sum, one) => sum + msIn(told(one, 'stat')), 0);
 }
 
-/** The same of the main thread alone. */
-export function mainThreadMs(pid: number): number {
-  return msIn(told(pid, `task/${pid}/stat`), OWN);
-}
-
-/** Times in `stat`: user and system, then those of children that have ended. */
-const OWN = 2;
-const OWN_AND_CHILDREN = 4;
-
-function msIn(stat: string, times: number): number {
-  const ticks =
-    stat
-      .split(') ')[1]
-      ?.split(' ')
-      .slice(11, 11 + times) ?? [];
+/** The times in `stat`: user and system, then those of children that have ended. */
+function msIn(stat: string): number {
+  const ticks = stat.split(') ')[1]?.split(' ').slice(11, 15) ?? [];
   return TICK_MS * ticks.reduce((sum, count) => sum + Number(count), 0);
 }
 
