@@ -97,7 +97,6 @@ async function follow(source: Ledger, engine: StorageEngine) {
   await follower.close();
   const openS = await secondsOf(async () => {
     follower = await ledgerOver(engine);
-    await follower.indexed();
   });
   await follower.close();
   await engine.close();

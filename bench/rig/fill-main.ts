@@ -1,6 +1,5 @@
 /** Writes new KV v2 secrets or certificates into a stopped server's storage through the product's own code, and prints the bytes of a set. */
 
-import { join } from 'node:path';
 import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
 import { viewOf } from '@holdfast/core/barrier/view';
 import { assert } from '@holdfast/core/base/assert';
@@ -12,8 +11,7 @@ import { openLedger } from '@holdfast/core/ledger/open';
 import { mountPrefix } from '@holdfast/core/mounts/mount';
 import { findMount } from '@holdfast/core/mounts/table';
 import { Seal } from '@holdfast/core/seal/seal';
-import { openLevelEngine } from '@holdfast/server/storage/level';
-import { DATABASE_FOLDER } from '@holdfast/server/storage/open-storage';
+import { openEmbeddedStore } from '@holdfast/server/storage/embedded';
 import { certificateModel } from './certificate-model.ts';
 import type { Filling } from './data-set.ts';
 import { env } from './env.ts';
@@ -26,7 +24,7 @@ const PROGRESS_MS = 5000;
 const [folder = '', share = '', filling = ''] = process.argv.slice(2);
 const { kind, layout, count }: Filling = JSON.parse(filling);
 
-const engine = await openLevelEngine(join(folder, DATABASE_FOLDER), { type: 'raft' });
+const engine = await openEmbeddedStore(folder, { type: 'raft', log: env.log });
 const ledger = await openLedger(engine, await engine.acquire(), env);
 const barrier = createBarrier(ledger, env);
 const nothing = async () => undefined;

@@ -20,8 +20,6 @@ import type { Release } from './release.ts';
 import { openSharedStorage, openStorage } from './storage/open-storage.ts';
 import { watchEngine } from './watch-engine.ts';
 
-export { DATABASE_FOLDER } from './storage/open-storage.ts';
-
 export type VaultEdges = Pick<
   VaultDeps,
   | 'seals'
@@ -76,6 +74,7 @@ export async function openVault(options: {
     return openRaftNode({
       ...{ env, storage, port: undefined, forStandbys: [], ...options.clustering },
       failed: options.storageFailed,
+      waiting: options.waiting,
       vault: (node) => ({
         ...deps,
         config: coreConfig(options.current, options.release, node.id),
@@ -103,7 +102,10 @@ export async function openVault(options: {
     );
     return node;
   }
-  const engine = watchEngine(await openStorage(storage, { log: storageLog }), options.storageFailed);
+  const engine = watchEngine(
+    await openStorage(storage, { log: storageLog, ...(options.waiting && { waiting: options.waiting }) }),
+    options.storageFailed,
+  );
   try {
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const vault = await createVault({ ...deps, env, ledger, handlers: loadHandlers });

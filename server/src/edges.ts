@@ -9,13 +9,14 @@ import { type ClusterPort, clusterPort, type Service } from './cluster/port.ts';
 import { networkProber } from './cluster/prober.ts';
 import { tlsNetwork } from './cluster/tls-network.ts';
 import { unwrapOverHttp } from './cluster/unwrap.ts';
-import { DATABASE_FOLDER, type VaultEdges } from './compose.ts';
+import type { VaultEdges } from './compose.ts';
 import { CLUSTER_PORT, distinctSockets, parseHostPort } from './config/address.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { NO_CLUSTERING } from './no-clustering.ts';
 import { createDatabases } from './outside/databases/lanes.ts';
 import { httpOutside } from './outside/http.ts';
 import { descriptorLimit, shareDescriptors } from './process/descriptors.ts';
+import { STORE_FOLDERS } from './storage/embedded.ts';
 
 /** What an audit device must never write into or append to. */
 function ownPaths(config: ServerConfig): readonly string[] {
@@ -60,7 +61,7 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
         ? undefined
         : () =>
             openFileDevice(join(folder, LOCAL_RECORD_FILE), 0o600, {
-              forbidden: [join(folder, DATABASE_FOLDER)],
+              forbidden: STORE_FOLDERS.map((name) => join(folder, name)),
             }),
   };
 }

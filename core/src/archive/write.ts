@@ -53,7 +53,6 @@ export type StateFacts = {
 
 /** Refusal 503 while the data is being replaced by that of a primary, Fault when an entry or the log is damaged. */
 export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGenerator<Bytes> {
-  await ledger.indexed();
   const watch = watchFor(ledger);
   const pieces = new Pieces();
   const first = ledger.head().index;

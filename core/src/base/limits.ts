@@ -213,10 +213,6 @@ export const AUDIT_REOPEN_MS = 1000;
 export const AUDIT_REMINDER_MS = 60_000;
 /** Lines that may wait for one audit device; more are refused. */
 export const AUDIT_LINES_WAITING_MAX = 10_000;
-/** From how many entries on a ledger writes its index packed: fewer are read quickly row by row. */
-export const CHECKPOINT_ENTRIES_MIN = 10_000;
-/** Bytes of the packed index in one commit, about. */
-export const CHECKPOINT_BATCH_BYTES: number = 512 * 1024;
 /** How long a node holds the lease of its cluster after it won or renewed it, ms: a dead one is replaced in under 2 s. */
 export const LEASE_MS = 1500;
 /** How often its holder renews it, ms: two renewals may fail. */

@@ -1,130 +1,174 @@
 /**
- * Writes the sync index in its packed form, bucket by bucket while commits go on. The row that names the record comes
- * last, so the earlier checkpoint holds until then: see checkpoint.ts. A mistake here costs a start time, never data.
+ * Keeps the pages of a ledger's Merkle index: writes checkpoints while commits go on, and rebuilds damaged pages from the data.
+ * A failure here costs memory and start time, never data.
  */
-import { CHECKPOINT_BATCH_BYTES, CHECKPOINT_ENTRIES_MIN } from '../base/limits.ts';
-import type { Write } from '../storage/engine.ts';
-import type { CheckpointDocument } from './checkpoint.ts';
+import { toHex, utf8 } from '../base/bytes.ts';
+import { inTurns, type Pace, paceOf } from '../base/pace.ts';
+import { Fault } from '../base/refusal.ts';
+import { NoRoom } from '../storage/engine.ts';
+import { Draft } from './content.ts';
 import type { Journal } from './journal.ts';
-import { encodeDocument } from './rows.ts';
-import { REPLICATED_CLASSES } from './scan.ts';
-import { BUCKETS, bucketOf } from './trie.ts';
+import type { PagedClasses, PagedIndex } from './pages/paged-index.ts';
+import { pagesOfData, type ReplicatedClass, scanOnline, storedHash, type Tries } from './scan.ts';
+import { rebased, storedTrie } from './trie.ts';
 
-/** A start reads one record as fast as so many packed entries. Each record thus pays for 2 KiB of checkpoint. */
-const ENTRIES_PER_RECORD = 32;
-/** A running ledger waits for so many records at least, which a start reads in a third of a second. */
-const RECORDS_MIN = 8192;
-/** Beside requests the engine gets 5 MB a second. */
-const BYTES_PER_MS = 5000;
+/** A start replays fewer changes than this sooner than a close writes them. */
+const CLOSING_CHANGES_MIN = 512;
 /** A close gives a checkpoint up after this long, ms: the process has to end soon. */
 const CLOSING_MS_MAX = 8000;
+/** After a failure, ms. */
+const RETRY_MS = 10_000;
 
 export class Checkpointer {
   readonly #journal: Journal;
-  /** The record of the stored checkpoint, when that is known to be good; and the one that is being written. */
-  #stored: number | undefined;
-  #writing: CheckpointDocument | undefined;
-  /** When the close began, monotonic ms. */
-  #closingSince: number | undefined;
-  #wake: (() => void) | undefined;
+  #running: Promise<void> | undefined;
+  /** Monotonic ms. */
+  #retryAt = 0;
+  #deadline = Number.POSITIVE_INFINITY;
+  /** The index whose damage has been tried, unless that has succeeded. */
+  #damaged: PagedIndex | undefined;
+  #needsRebuild = false;
 
   constructor(journal: Journal) {
     this.#journal = journal;
   }
 
-  /** The first record that a start would need of the log. */
-  get needs(): number | undefined {
-    const index = this.#isWorthIt() ? (this.#usable() ?? this.#writing?.index) : undefined;
-    return index === undefined ? undefined : index + 1;
-  }
-
-  /** The start has found a checkpoint of this record. Undefined when the index changes without the log. */
-  reset(index?: number): void {
-    this.#stored = index;
-    this.#writing = undefined;
-  }
-
-  /** From now on a checkpoint is written without rests. */
-  hurry(): void {
-    this.#closingSince ??= this.#journal.env.clock.monotonic();
-    this.#wake?.();
-  }
-
-  /** Writes a checkpoint, unless one is under way or the stored one is near enough to the head. */
-  async renew(): Promise<void> {
-    if (this.#writing !== undefined || !this.#isWorthIt() || !this.#isDue()) return;
-    const { index, hash } = this.#journal.content.head;
-    const document: CheckpointDocument = { format: 1, index, hash };
-    this.#writing = document;
-    try {
-      await this.#write(document);
-    } finally {
-      if (this.#writing === document) this.#writing = undefined;
-    }
-  }
-
-  get #closing(): boolean {
-    return this.#closingSince !== undefined;
-  }
-
-  /** Where nodes share the store, the next writer has the index in memory. */
-  #isWorthIt(): boolean {
-    const { content, catchUp } = this.#journal;
-    if (catchUp !== undefined || content.repairing || content.damaged) return false;
-    return content.shared.count + content.local.count >= CHECKPOINT_ENTRIES_MIN;
-  }
-
-  #usable(): number | undefined {
-    const stored = this.#stored;
-    return stored !== undefined && stored + 1 >= this.#journal.content.oldest ? stored : undefined;
-  }
-
-  /** A log with a small bound may lose a checkpoint early. A running ledger writes them no more often for that. */
-  #isDue(): boolean {
-    const { head, shared, local } = this.#journal.content;
-    const last = this.#closing ? this.#usable() : this.#stored;
-    const records = (shared.count + local.count) / ENTRIES_PER_RECORD;
-    return last === undefined || head.index - last > Math.max(records, this.#closing ? 0 : RECORDS_MIN);
-  }
-
-  async #write(document: CheckpointDocument): Promise<void> {
-    const journal = this.#journal;
-    for (const { batch, bytes } of this.#batches(document)) {
-      if (journal.env.clock.monotonic() - (this.#closingSince ?? Number.POSITIVE_INFINITY) > CLOSING_MS_MAX)
-        return;
-      await journal.inTurn(async () => {
-        if (this.#writing === document) await journal.commit(batch);
+  /** After a commit, or a change of the generation. */
+  review(): void {
+    const { content, env, failure } = this.#journal;
+    const { pages } = content;
+    if (pages === undefined || failure !== undefined) return;
+    pages.onDamage = () => this.#noteDamage(pages);
+    if (
+      this.#running !== undefined ||
+      !(this.#needsRebuild || pages.isDue) ||
+      Number.isFinite(this.#deadline)
+    )
+      return;
+    if (env.clock.monotonic() < this.#retryAt) return;
+    const work = this.#needsRebuild ? this.rebuild('only-if-intact') : this.write();
+    this.#needsRebuild = false;
+    this.#running = work
+      .catch((error: unknown) => this.#failed(pages, error))
+      .then(() => {
+        this.#running = undefined;
+        this.review();
       });
-      if (!this.#closing && bytes >= CHECKPOINT_BATCH_BYTES) await this.#rest(bytes / BYTES_PER_MS);
-      if (this.#writing !== document) return;
-    }
-    this.#stored = document.index;
   }
 
-  #rest(ms: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#wake = resolve;
-      Promise.resolve(this.#journal.env.timers?.sleep?.(ms)).then(resolve, reject);
+  /** Writes a checkpoint of the index as it is now. */
+  async write(): Promise<void> {
+    const { pages } = this.#journal.content;
+    await pages?.turns.run(() => this.#write(pages));
+  }
+
+  /**
+   * Makes new pages of the data, while writes go on. With 'only-if-intact', the data must have the Merkle roots of the head.
+   * `progress` hears the count of each page of entries.
+   */
+  async rebuild(rule: 'only-if-intact' | 'accept-data', progress?: (entries: number) => void): Promise<void> {
+    const journal = this.#journal;
+    const { pages, rows } = journal.content;
+    await pages?.turns.run(async () => {
+      const pace = this.#paceFor(pages);
+      const built: Partial<Record<ReplicatedClass, PagedClasses[ReplicatedClass]>> = {};
+      const scan = async (keyClass: ReplicatedClass) => {
+        const paged = await pagesOfData(
+          journal.engine,
+          rows,
+          keyClass,
+          pages,
+          journal.sha256,
+          pace,
+          progress,
+        );
+        built[keyClass] = paged;
+        return storedTrie(paged.pages);
+      };
+      const reread = async (key: string) => {
+        pages.noteKey(journal.sha256(utf8(key)), key);
+        return storedHash(journal, key);
+      };
+      await scanOnline(journal, scan, reread, async (tries, content) => {
+        const { shared, local } = built;
+        if (shared === undefined || local === undefined) return;
+        if (rule === 'only-if-intact' && !hasSameRoots(tries, content))
+          throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
+        const draft = new Draft({ ...content, ...tries }, journal.sha256);
+        if (rule === 'accept-data') draft.set({ damaged: false });
+        await journal.write(draft);
+        pages.use({ shared, local }, 'kept');
+      });
+      this.#damaged = undefined;
+      await this.#write(pages);
     });
   }
 
-  /** Each bucket is taken when its turn comes, so no old trie stays in memory. */
-  *#batches(document: CheckpointDocument): Generator<{ readonly batch: Write[]; readonly bytes: number }> {
-    const journal = this.#journal;
-    const { rows } = journal.content;
-    let batch: Write[] = [];
-    let bytes = 0;
-    for (const keyClass of REPLICATED_CLASSES) {
-      for (let bucket = 0; bucket < BUCKETS; bucket++) {
-        const packed = bucketOf(journal.content[keyClass], bucket);
-        batch.push({ key: rows.trieRow(keyClass, bucket), value: packed.length > 0 ? packed : undefined });
-        bytes += packed.length;
-        if (bytes < CHECKPOINT_BATCH_BYTES) continue;
-        yield { batch, bytes };
-        batch = [];
-        bytes = 0;
-      }
-    }
-    yield { batch: [...batch, { key: rows.trieAt, value: encodeDocument(document, journal.sha256) }], bytes };
+  /** Waits for the work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
+  async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
+    const { content, env } = this.#journal;
+    this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
+    await this.#running;
+    const { pages } = content;
+    if (pages === undefined || !checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure)
+      return;
+    await this.write().catch((error: unknown) => this.#failed(pages, error));
   }
+
+  async #write(pages: PagedIndex): Promise<void> {
+    const journal = this.#journal;
+    const pace = this.#paceFor(pages);
+    await pace();
+    const checkpoint = await journal.exclusive(async () => pages.beginCheckpoint(this.#triesOf(pages)));
+    const classes = await checkpoint.write(pace);
+    await pages.save(classes, checkpoint.position, pace);
+    await journal.exclusive(async () => {
+      const before = this.#triesOf(pages);
+      const turns = paceOf(journal.env);
+      const shared = await inTurns(rebased(before.shared, classes.shared.pages, journal.sha256), turns);
+      const local = await inTurns(rebased(before.local, classes.local.pages, journal.sha256), turns);
+      journal.rest({ shared, local });
+      pages.use(classes);
+    });
+    await pages.removeOldFiles();
+  }
+
+  #triesOf(pages: PagedIndex): Tries {
+    const { content } = this.#journal;
+    if (content.pages !== pages) throw new Fault('the data was replaced during a checkpoint');
+    return content;
+  }
+
+  #paceFor(pages: PagedIndex): Pace {
+    const { env } = this.#journal;
+    const pace = paceOf(env);
+    return async () => {
+      if (pages.isClosed || env.clock.monotonic() >= this.#deadline) throw new Fault('the ledger is closed');
+      await pace();
+    };
+  }
+
+  #noteDamage(pages: PagedIndex): void {
+    if (this.#damaged === pages) return;
+    this.#damaged = pages;
+    this.#needsRebuild = true;
+    this.#retryAt = 0;
+    this.#journal.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
+    // Not within the lookup that has found it.
+    void Promise.resolve().then(() => this.review());
+  }
+
+  #failed(pages: PagedIndex, error: unknown): void {
+    const { env, content, failure } = this.#journal;
+    if (!this.#needsRebuild) this.#retryAt = env.clock.monotonic() + RETRY_MS;
+    if (pages.isClosed || content.pages !== pages || failure !== undefined) return;
+    const isExpected = error instanceof NoRoom || env.clock.monotonic() >= this.#deadline;
+    env.log.write(isExpected ? 'debug' : 'error', 'could not write the pages of the Merkle tree', {
+      error: String(error),
+    });
+  }
+}
+
+function hasSameRoots(a: Tries, b: Tries): boolean {
+  return toHex(a.shared.root) === toHex(b.shared.root) && toHex(a.local.root) === toHex(b.local.root);
 }

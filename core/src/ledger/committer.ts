@@ -11,6 +11,7 @@ import type { Draft } from './content.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from './epochs.ts';
 import type { Journal } from './journal.ts';
 import { type CommitResult, Conflict, type Epoch, type Op } from './ledger.ts';
+import { DamagedPage } from './pages/pages.ts';
 import { encodeRecord, opBytesMax } from './record.ts';
 import { keyClassOf } from './rows.ts';
 import type { Transaction } from './transaction.ts';
@@ -39,9 +40,6 @@ export class Committer {
 
   commit(transaction: Transaction, epoch?: Epoch): Promise<CommitResult> {
     assert(transaction.journal === this.#journal, 'commit: the transaction is of another ledger');
-    if (!this.#journal.isIndexed && (epoch !== undefined || !isOwn(transaction))) {
-      return this.#journal.indexed().then(() => this.commit(transaction, epoch));
-    }
     return new Promise((resolve, reject) => {
       this.#queue.push({ transaction, epoch, resolve, reject });
       if (!this.#draining) void this.#drain();
@@ -67,7 +65,7 @@ export class Committer {
     this.#draining = true;
     while (this.#queue.length > 0) {
       try {
-        await this.#journal.inTurn(() => this.#commitGroup());
+        await this.#journal.exclusive(() => this.#commitGroup());
       } catch (error) {
         // The group has been told; what still waits gets the same answer when nothing can be written any more.
         if (this.#journal.failure !== undefined) this.#rejectAll(error);
@@ -94,11 +92,15 @@ export class Committer {
         placed.push({ waiting, result: step.value });
       } catch (error) {
         refused.push({ waiting, error });
+        if (!(error instanceof DamagedPage)) continue;
+        // A part of this transaction may be in the draft.
+        for (const before of placed.splice(0)) refused.push({ waiting: before.waiting, error });
+        break;
       }
     }
     this.#queue = this.#queue.slice(taken);
     try {
-      if (draft.keys.size > 0) await this.#journal.write(draft, 'noted');
+      if (placed.length > 0 && draft.keys.size > 0) await this.#journal.write(draft, 'noted');
       for (const { waiting, result } of placed) waiting.resolve(result);
     } catch (error) {
       for (const { waiting } of placed) waiting.reject(error);
@@ -109,7 +111,7 @@ export class Committer {
     }
   }
 
-  /** Puts one transaction into the draft. Throws before it changes anything there. */
+  /** Puts one transaction into the draft. Throws before it changes anything there, save for DamagedPage. */
   *#place({ transaction, epoch }: Waiting, draft: Draft): Steps<CommitResult> {
     const journal = this.#journal;
     const writes = [...transaction.writes];
@@ -186,10 +188,6 @@ export class Committer {
     this.#queue = [];
     for (const waiting of queue) waiting.reject(error);
   }
-}
-
-function isOwn({ writes }: Transaction): boolean {
-  return [...writes.keys()].every((key) => keyClassOf(key) === 'own');
 }
 
 function bytesMaxOf(writes: readonly (readonly [string, Op['value']])[]): number {

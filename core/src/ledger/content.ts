@@ -8,6 +8,7 @@ import type { Key, Write } from '../storage/engine.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { type Features, featuresAfter } from './features.ts';
 import type { EncodedRecord, Epoch, Head, LogRecord, Position } from './ledger.ts';
+import type { PagedIndex } from './pages/paged-index.ts';
 import { encodeDocument, encodeIndexRow, encodeLogRow, keyClassOf, RowKeys } from './rows.ts';
 import { EMPTY_TRIE, type Trie, TrieEdit } from './trie.ts';
 
@@ -25,6 +26,8 @@ export type Content = {
   readonly local: Trie;
   readonly epochs: readonly Epoch[];
   readonly features: Features;
+  /** Where the index is stored; undefined where it is in rows. */
+  readonly pages: PagedIndex | undefined;
 };
 
 /** What the head row holds. */
@@ -56,6 +59,7 @@ export function emptyContent(generation: number, sha256: Sha256): Content {
     local: EMPTY_TRIE,
     epochs: [],
     features: [],
+    pages: undefined,
   };
 }
 
@@ -143,17 +147,14 @@ export class Draft {
     const keyHash = this.#sha256(keyBytes);
     const trie = this.#tries[keyClass];
     const was = trie.get(keyHash);
-    const indexRow = this.#base.rows.indexRow(keyClass, toHex(keyHash));
-    if (value === undefined) {
-      if (was !== undefined) this.#growth -= 1;
-      trie.delete(keyHash);
-      this.row(indexRow, undefined);
-    } else {
-      this.#growth += 1;
-      const valueHash = this.#sha256(value);
-      trie.set(keyHash, valueHash);
-      this.row(indexRow, encodeIndexRow(keyBytes, valueHash));
-    }
+    const valueHash = value && this.#sha256(value);
+    if (valueHash === undefined) trie.delete(keyHash);
+    else trie.set(keyHash, valueHash);
+    this.#growth += value !== undefined ? 1 : was === undefined ? 0 : -1;
+    const { rows, pages } = this.#base;
+    if (pages === undefined)
+      this.row(rows.indexRow(keyClass, toHex(keyHash)), valueHash && encodeIndexRow(keyBytes, valueHash));
+    else if (was === undefined && value !== undefined) pages.noteKey(keyHash, key);
     if (key === EPOCHS_KEY) this.set({ epochs: value === undefined ? [] : decodeEpochs(value) });
     const features = featuresAfter(this.#state.features, key, value !== undefined);
     if (features !== this.#state.features) this.set({ features });
@@ -207,6 +208,7 @@ export class Draft {
     const head = { ...this.#position, ...rootsOf(shared, local, this.#sha256) };
     const content = {
       rows: this.#base.rows,
+      pages: this.#base.pages,
       head,
       oldest,
       repairing,
@@ -217,7 +219,10 @@ export class Draft {
       features,
     };
     const writes: Write[] = [];
-    for (const [key, value] of this.#rows) writes.push({ key, value });
+    const { data, ownData } = content.rows;
+    const hasRecords = this.records.length > 0;
+    for (const [key, value] of this.#rows)
+      writes.push({ key, value, isInRecord: hasRecords && key.startsWith(data) && !key.startsWith(ownData) });
     writes.push(headRow(content, this.#sha256));
     return { content, writes };
   }

@@ -14,16 +14,18 @@ import {
   keyAfter,
   prefixEnd,
   type StorageEngine,
+  type Write,
 } from '../storage/engine.ts';
 import type { HeadDocument } from './content.ts';
-import { readCurrent } from './generations.ts';
+import { deleteGenerations, readCurrent } from './generations.ts';
 import {
   COPY_ROW,
   CURRENT_ROW,
   decodeDocument,
   decodeLogRow,
   encodeDocument,
-  GENERATIONS,
+  indexRowsOf,
+  isOfIndex,
   RowKeys,
 } from './rows.ts';
 import { pagesOf, REPLICATED_CLASSES, type Readable, trieOfData } from './scan.ts';
@@ -77,7 +79,8 @@ export async function copyStorage(
   for await (const page of ahead(pagesFrom(source, from, prefixEnd(rows.prefix)), options.aheadMax)) {
     const next = keyAfter((page.at(-1) as Entry).key);
     const document: CopyDocument = { format: 1, source: id, next };
-    await destination.commit([...page, { key: COPY_ROW, value: encodeDocument(document, sha256) }], fence);
+    const written = rowsFor(destination, page, rows, sha256);
+    await destination.commit([...written, { key: COPY_ROW, value: encodeDocument(document, sha256) }], fence);
     copied += page.length;
     bytes += page.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     options.progress({ kind: 'copied', rows: copied, bytes, next });
@@ -98,6 +101,17 @@ export async function copyStorage(
   return { rows: copied, root: head.root, index: head.index };
 }
 
+/** What `destination` stores of these rows of a source. Index rows are made anew, since only some engines have them. */
+export function rowsFor(
+  destination: Pick<StorageEngine, 'folders'>,
+  writes: readonly Write[],
+  rows: RowKeys,
+  sha256: (message: Bytes) => Bytes,
+): readonly Write[] {
+  const kept = writes.filter(({ key }) => !isOfIndex(key, rows));
+  return destination.folders === undefined ? [...kept, ...indexRowsOf(kept, rows, sha256)] : kept;
+}
+
 /** Where an earlier copy of the very same data stopped; whatever else is there is cleared away. */
 async function resumeAt(
   destination: StorageEngine,
@@ -110,19 +124,7 @@ async function resumeAt(
   const before = row && (decodeDocument(COPY_ROW, row, sha256) as CopyDocument);
   if (reset !== true && before?.source === source) return before.next;
   if (reset !== true && start !== undefined) return undefined;
-  let cleared = false;
-  for (;;) {
-    const old = await destination.range({
-      ...{ from: GENERATIONS, to: prefixEnd(GENERATIONS), keysOnly: true },
-      limit: Math.min(PAGE_ROWS_MAX, destination.limits.rangeEntriesMax),
-    });
-    if (old.length === 0) break;
-    await destination.commit(
-      old.map(({ key }) => ({ key, value: undefined })),
-      fence,
-    );
-    cleared = true;
-  }
+  const cleared = await deleteGenerations(destination, (writes) => destination.commit(writes, fence));
   if (cleared) progress({ kind: 'cleared' });
   return undefined;
 }

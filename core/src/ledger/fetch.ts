@@ -10,7 +10,7 @@ import type { Journal } from './journal.ts';
 import type { CheckedPage } from './ledger.ts';
 import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
-import { lookup } from './trie.ts';
+import { find, lookup } from './trie.ts';
 
 /** Entries of one page of a scan: a few milliseconds of work for each side. */
 const SCAN_ENTRIES_MAX = 512;
@@ -84,11 +84,11 @@ async function fetchEntry(
   const hash = fromHex(keyHash);
   if (hash?.length !== 32) return undefined;
   const read = async (): Promise<{ readonly entry: Entry | undefined; readonly exact: boolean }> => {
-    const { rows } = journal.content;
-    const row = await journal.engine.get(rows.indexRow(keyClass, keyHash.toLowerCase()));
-    const key = row === undefined ? undefined : decodeIndexRow(row).key;
+    const { rows, pages } = journal.content;
+    const key = await (pages?.keyOf(keyClass, hash) ??
+      keyInRow(journal, rows.indexRow(keyClass, toHex(hash))));
     const value = key === undefined ? undefined : await journal.engine.get(rows.dataRow(key));
-    const expected = lookup(journal.content[keyClass], hash);
+    const expected = await find(journal.content[keyClass], hash);
     if (key === undefined || value === undefined) return { entry: undefined, exact: expected === undefined };
     const exact = expected !== undefined && equalConstantTime(journal.sha256(value), expected);
     return { entry: { key, value }, exact };
@@ -99,4 +99,9 @@ async function fetchEntry(
   const second = await journal.exclusive(read);
   if (!second.exact) throw damaged(keyHash);
   return second.entry;
+}
+
+async function keyInRow({ engine }: Journal, indexRow: Key): Promise<Key | undefined> {
+  const row = await engine.get(indexRow);
+  return row && decodeIndexRow(row).key;
 }

@@ -1,27 +1,26 @@
 /**
- * The first data of a staged ledger. Values are written in key order, then index rows in hash order: the engine only
+ * The first data of a staged ledger. Values are written in key order, then the index in hash order: the engine only
  * appends, and each node of the trie is hashed once. The next commit is prepared while one is under way.
  *
  * Until the end the head row knows of no entry. That is safe in a staged generation alone, which a crash throws away.
  */
 
 import { assert } from '../base/assert.ts';
-import { briefUtf8 } from '../base/brief.ts';
 import { toHex } from '../base/bytes.ts';
-import { LARGE_BYTES, paceOf } from '../base/pace.ts';
+import { LARGE_BYTES, type Pace, paceOf } from '../base/pace.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { Draft } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { type Features, featuresAfter } from './features.ts';
 import { assertReplicated } from './follow.ts';
+import { GatheredIndex } from './gathered-index.ts';
 import type { Journal } from './journal.ts';
-import { KeyList } from './key-list.ts';
 import { Divergence, type Epoch, type Filling } from './ledger.ts';
+import { type PagedIndex, triesOf } from './pages/paged-index.ts';
 import { encodeIndexRow } from './rows.ts';
-import { REPLICATED_CLASSES, type ReplicatedClass } from './scan.ts';
-import { BUCKETS, ENTRY_BYTES, HASH_BYTES, TrieBuilder } from './trie.ts';
-import { TrieSorter } from './trie-sorter.ts';
+import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from './scan.ts';
+import { BUCKETS, ENTRY_BYTES, HASH_BYTES } from './trie.ts';
 
 /** A commit begins when so much waits. */
 const COMMIT_ROWS = 2048;
@@ -29,11 +28,9 @@ const COMMIT_BYTES = 1024 * 1024;
 /** Rows between two looks at the clock. */
 const STEP_ROWS = 64;
 
-type Gathered = { readonly keys: KeyList; readonly sorter: TrieSorter; readonly builder: TrieBuilder };
-
 export class BulkFilling implements Filling {
   readonly #journal: Journal;
-  readonly #gathered: Readonly<Record<ReplicatedClass, Gathered>>;
+  readonly #gathered: Readonly<Record<ReplicatedClass, GatheredIndex>>;
   #last: Key = '';
   #entries = 0;
   #epochs: readonly Epoch[] = [];
@@ -43,18 +40,13 @@ export class BulkFilling implements Filling {
   /** What was added since the last commit began. */
   #added = { rows: 0, bytes: 0 };
   #storing: Promise<void> = Promise.resolve();
-  #indexRows: Iterator<Write | undefined> | undefined;
+  #indexRows: Iterator<Write | 'paged' | undefined> | undefined;
   #indexed = 0;
   isFinished = false;
 
   constructor(journal: Journal) {
     this.#journal = journal;
-    const gathered = () => ({
-      keys: new KeyList(),
-      sorter: new TrieSorter(),
-      builder: new TrieBuilder(journal.sha256),
-    });
-    this.#gathered = { shared: gathered(), local: gathered() };
+    this.#gathered = { shared: new GatheredIndex(journal.sha256), local: new GatheredIndex(journal.sha256) };
   }
 
   get isFull(): boolean {
@@ -67,18 +59,16 @@ export class BulkFilling implements Filling {
   }
 
   async add(entries: readonly Entry[]): Promise<void> {
-    const { content, sha256 } = this.#journal;
+    const { content } = this.#journal;
     assert(content.repairing && !this.isFull, 'add: the ledger is not being filled');
+    content.pages?.releaseWal();
     const pace = paceOf(this.#journal.env);
     for (const { key, value } of entries) {
       assertReplicated(key);
       if (compareKeys(this.#last, key) >= 0) throw new Divergence('the entries of a copy are out of order');
       if (key === EPOCHS_KEY) this.#epochs = decodeEpochs(value);
       this.#features = featuresAfter(this.#features, key, true);
-      const { keys, sorter } = this.#gathered[key.startsWith('shared/') ? 'shared' : 'local'];
-      const keyBytes = briefUtf8(key);
-      keys.push(keyBytes);
-      sorter.add(sha256(keyBytes), sha256(value));
+      this.#gathered[key.startsWith('shared/') ? 'shared' : 'local'].add(key, value);
       this.#waiting.push({ key: content.rows.dataRow(key), value });
       this.#last = key;
       this.#entries += 1;
@@ -98,7 +88,7 @@ export class BulkFilling implements Filling {
         await pace();
         continue;
       }
-      this.#waiting.push(row.value);
+      if (row.value !== 'paged') this.#waiting.push(row.value);
       this.#indexed += 1;
       if (this.#indexed % STEP_ROWS === 0) await pace();
       if (this.#indexed % COMMIT_ROWS !== 0) continue;
@@ -106,35 +96,56 @@ export class BulkFilling implements Filling {
       progress(this.#indexed);
     }
     await this.#storeAll();
-    await journal.exclusive(() => {
-      const shared = this.#gathered.shared.builder.finish();
-      const local = this.#gathered.local.builder.finish();
-      return journal.write(
-        new Draft(
-          { ...journal.content, shared, local, epochs: this.#epochs, features: this.#features },
-          journal.sha256,
-        ),
-      );
-    });
+    const { shared, local } = this.#gathered;
+    const { pages } = journal.content;
+    if (pages === undefined) {
+      const tries = { shared: await shared.trie(pace), local: await local.trie(pace) };
+      await journal.exclusive(() => this.#writeHead(tries));
+    } else {
+      await pages.turns.run(() => this.#writePages(pages, pace));
+    }
     this.isFinished = true;
     progress(this.#indexed);
   }
 
-  /** Builds the tries on its way, and gives undefined after each step of that. */
-  *#sortedIndexRows(): Generator<Write | undefined, void, undefined> {
-    const { rows } = this.#journal.content;
+  async #writePages(pages: PagedIndex, pace: Pace): Promise<void> {
+    const { shared, local } = this.#gathered;
+    const classes = {
+      shared: await shared.pages(pages, 'shared', pace),
+      local: await local.pages(pages, 'local', pace),
+    };
+    await this.#journal.exclusive(async () => {
+      await pages.install(classes, pace);
+      await this.#writeHead(triesOf(classes));
+    });
+  }
+
+  #writeHead(tries: Tries): Promise<void> {
+    const { content, sha256 } = this.#journal;
+    return this.#journal.write(
+      new Draft({ ...content, ...tries, epochs: this.#epochs, features: this.#features }, sha256),
+    );
+  }
+
+  /** Builds the tries on its way, and gives undefined after each step of that. An entry that needs no row is 'paged'. */
+  *#sortedIndexRows(): Generator<Write | 'paged' | undefined, void, undefined> {
+    const { rows, pages } = this.#journal.content;
     for (const keyClass of REPLICATED_CLASSES) {
-      const { keys, sorter, builder } = this.#gathered[keyClass];
+      const gathered = this.#gathered[keyClass];
       for (let bucket = 0; bucket < BUCKETS; bucket++) {
-        const sorted = yield* sorter.move(bucket, builder);
+        const sorted = yield* gathered.move(bucket);
         if (sorted === undefined) continue;
         let at = 0;
         for (const arrival of sorted.arrivals) {
+          if (pages !== undefined) {
+            yield 'paged';
+            continue;
+          }
           const keyHash = sorted.entries.subarray(at, at + HASH_BYTES);
           const valueHash = sorted.entries.subarray(at + HASH_BYTES, at + ENTRY_BYTES);
           yield {
             key: rows.indexRow(keyClass, toHex(keyHash)),
-            value: encodeIndexRow(keys.at(arrival), valueHash),
+            value: encodeIndexRow(gathered.keyAt(arrival), valueHash),
           };
           at += ENTRY_BYTES;
         }

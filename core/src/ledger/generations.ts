@@ -4,7 +4,8 @@
  */
 
 import { assert } from '../base/assert.ts';
-import { type Bytes, EMPTY, fromHex } from '../base/bytes.ts';
+import type { Bytes } from '../base/bytes.ts';
+import type { Signal } from '../base/env.ts';
 import { SWEEP_ROWS_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
 import {
@@ -19,6 +20,8 @@ import { type Content, emptyContent, featuresIn, type HeadDocument, headRow } fr
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { FEATURES, unsupported } from './features.ts';
 import type { LedgerEnv } from './journal.ts';
+import { PagedIndex } from './pages/paged-index.ts';
+import { type Indexed, readIndex } from './read-index.ts';
 import {
   COPY_ROW,
   CURRENT_ROW,
@@ -28,17 +31,10 @@ import {
   generationOf,
   RowKeys,
 } from './rows.ts';
-import { unreadTrie } from './trie.ts';
 
 const FORMAT = 1;
 /** In place of a format number, once the data is in a Raft cluster. Earlier versions name it when they refuse to start. */
 const MOVED_TO_RAFT = 'raft-cluster';
-
-export type Opened = {
-  readonly content: Content;
-  /** Its tries have only their roots: `readIndex` gives the rest. */
-  readonly unread: boolean;
-};
 
 export class Generations {
   readonly #engine: StorageEngine;
@@ -59,8 +55,8 @@ export class Generations {
     this.#fence = fence;
   }
 
-  /** The content of the current generation; of a new and empty one when the engine is empty. */
-  async open(): Promise<Opened> {
+  /** The current generation with its index; a new and empty one when the engine is empty. */
+  async open(): Promise<Indexed> {
     await this.#findLast();
     const generation = await readCurrent(this.#engine, this.#sha256);
     if (generation === undefined) {
@@ -70,10 +66,10 @@ export class Generations {
       if (this.#last > 0) throw new Fault('the row that names the current generation is missing');
       const content = this.#empty();
       await this.#commit([this.pointerTo(content), headRow(content, this.#sha256)]);
-      return { content, unread: false };
+      return { content: this.#paged(content), staleIndex: false };
     }
     this.#live.add(generation);
-    return this.#load(new RowKeys(generation));
+    return readIndex(this.#engine, await this.#load(new RowKeys(generation)), this.#env);
   }
 
   /** Goes on with `generation`, whose content is known already. */
@@ -86,7 +82,7 @@ export class Generations {
   async create(): Promise<Content> {
     const content = this.#empty();
     await this.#commit([headRow(content, this.#sha256)]);
-    return content;
+    return this.#paged(content);
   }
 
   /** The write that makes a generation the current one. */
@@ -100,10 +96,11 @@ export class Generations {
     this.#live.delete(generation);
   }
 
-  /** Deletes one batch of rows that are of no live generation. Returns whether there may be more. */
+  /** Deletes a folder, or one batch of rows, of no live generation. Returns whether there may be more. */
   async sweep(): Promise<boolean> {
     for (const [row, generation] of await this.#others()) {
       if (this.#live.has(generation)) continue;
+      if (this.#engine.folders !== undefined) return this.#engine.folders.drop(generation).then(() => true);
       const limit = Math.min(SWEEP_ROWS_MAX, this.#engine.limits.rangeEntriesMax);
       const { prefix } = new RowKeys(generation);
       const rows = await this.#engine.range({ from: row, to: prefixEnd(prefix), limit, keysOnly: true });
@@ -119,6 +116,12 @@ export class Generations {
   async #commit(writes: readonly Write[], need?: Need): Promise<void> {
     assert(this.#fence !== undefined, 'only the writer changes generations');
     await this.#engine.commit(writes, this.#fence, need);
+  }
+
+  /** Of a generation that has had a commit. */
+  #paged(content: Content): Content {
+    const folder = this.#engine.folders?.of(content.rows.generation);
+    return { ...content, pages: folder && new PagedIndex(folder, this.#env) };
   }
 
   #empty(): Content {
@@ -158,20 +161,35 @@ export class Generations {
     this.#last = Math.max(this.#last, ...this.#live, ...others);
   }
 
-  async #load(rows: RowKeys): Promise<Opened> {
+  /** Without its tries. */
+  async #load(rows: RowKeys): Promise<Content> {
     const sha256 = this.#sha256;
     const document = await readHead(this.#engine, rows, sha256);
     if (document === undefined) throw new Fault('the head row of the current generation is missing');
     const { head, oldest, repairing, damaged } = document;
-    const shared = unreadTrie(fromHex(head.sharedRoot) ?? EMPTY);
-    const local = unreadTrie(fromHex(head.localRoot) ?? EMPTY);
     const stored = await this.#engine.get(rows.dataRow(EPOCHS_KEY));
     const epochs = stored === undefined ? [] : decodeEpochs(stored);
     const features = featuresIn(document);
-    return {
-      content: { rows, head, oldest, repairing, damaged, shared, local, epochs, features },
-      unread: true,
-    };
+    const empty = emptyContent(rows.generation, sha256);
+    return this.#paged({ ...empty, head, oldest, repairing, damaged, epochs, features });
+  }
+}
+
+/** Deletes every generation, while no ledger is open. Whether there were any. */
+export async function deleteGenerations(
+  engine: StorageEngine,
+  commit: (writes: readonly Write[]) => Promise<void>,
+  signal?: Signal,
+): Promise<boolean> {
+  const { folders, limits } = engine;
+  const limit = folders === undefined ? Math.min(SWEEP_ROWS_MAX, limits.rangeEntriesMax) : 1;
+  for (let from = GENERATIONS; ; ) {
+    const rows = await engine.range({ from, to: prefixEnd(GENERATIONS), limit, keysOnly: true });
+    const last = rows.at(-1);
+    if (last === undefined || signal?.aborted) return from !== GENERATIONS;
+    await (folders?.drop(generationOf(last.key) ?? 0) ??
+      commit(rows.map(({ key }) => ({ key, value: undefined }))));
+    from = last.key;
   }
 }
 

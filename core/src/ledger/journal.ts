@@ -18,6 +18,7 @@ import type { Head } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
 import { OwnMemory } from './own-memory.ts';
 import { RecentWrites } from './recent-writes.ts';
+import type { Tries } from './scan.ts';
 
 export type LedgerEnv = {
   readonly clock: Clock;
@@ -61,11 +62,8 @@ export class Journal {
   #noted = 0;
   #durable = 0;
   #failure: Error | undefined;
-  /** Reads the sync index, while the content has only its roots; and the reading that is under way. */
-  #readIndex: (() => Promise<Content>) | undefined;
-  #reading: Promise<void> | undefined;
-  /** Hears that somebody waits for the sync index. */
-  onAwaited: (() => void) | undefined;
+  /** Told after each write, and when other content takes the place of this. */
+  onWritten: (() => void) | undefined;
 
   constructor(engine: StorageEngine, fence: FencingToken | undefined, env: LedgerEnv, content: Content) {
     this.engine = engine;
@@ -116,44 +114,8 @@ export class Journal {
     return this.#noted;
   }
 
-  /** Whether the sync index is in memory. Until then no replicated entry changes. */
-  get isIndexed(): boolean {
-    return this.#readIndex === undefined;
-  }
-
-  /** The content has only the roots of its tries; `read` gives it with all of them. */
-  indexLater(read: () => Promise<Content>): void {
-    this.#readIndex = read;
-  }
-
-  /** Resolves when the sync index is in memory. After a failure the next call reads it again. */
-  indexed(): Promise<void> {
-    this.onAwaited?.();
-    return this.indexedAtLeisure();
-  }
-
-  /** The same for work in the background. */
-  async indexedAtLeisure(): Promise<void> {
-    this.#reading ??= this.#readIndex?.()
-      .then((content) =>
-        this.#turn.run(async () => {
-          this.#content = content;
-          this.#readIndex = undefined;
-        }),
-      )
-      .finally(() => {
-        this.#reading = undefined;
-      });
-    await this.#reading;
-  }
-
-  /** Runs `work` when the sync index is in memory and all earlier work has ended. */
+  /** Runs `work` when all earlier work has ended. All writers of the ledger pass here. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
-    return this.isIndexed ? this.inTurn(work) : this.indexed().then(() => this.inTurn(work));
-  }
-
-  /** As `exclusive`, but without the wait for the index: own entries need none. All writers of the ledger pass here. */
-  inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#turn.run(async () => {
       if (this.#failure !== undefined) throw this.#failure;
       try {
@@ -182,7 +144,14 @@ export class Journal {
     await this.commit(writes, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
+    content.pages?.noteChanges(draft.keys.size);
     this.#take(draft, content);
+    this.onWritten?.();
+  }
+
+  /** The same index in another form. Only for work that runs in `exclusive`. */
+  rest(tries: Tries): void {
+    this.#content = { ...this.#content, ...tries };
   }
 
   /** Takes over what another node has made durable: `draft`, and `content` with it. */
@@ -243,6 +212,7 @@ export class Journal {
     this.own.clear();
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
     this.#tell([]);
+    this.onWritten?.();
   }
 
   /** Ends all writing with `error`, and all waiting. */

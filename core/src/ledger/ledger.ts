@@ -3,7 +3,7 @@
  *
  * Invariants
  *   R1  `commit` resolves only after the record and all before it are durable.
- *   R2  one transaction, one record: its data, log record and sync-index rows are one engine commit.
+ *   R2  one transaction, one record: its data and its log record are one engine commit.
  *   R4  records chain: a record holds the hash of the one before it.
  *   R5  `head().root` equals the root recomputed from the data.
  */
@@ -177,18 +177,13 @@ export interface Ledger {
   /** Called when another generation took the place of all content: forget everything that was read. */
   onReplace(listener: (head: Head) => void): () => void;
 
-  /**
-   * Resolves when the sync index is in memory, which takes a while after an opening. Reads and own entries go without it;
-   * all else waits by itself, except for `node`.
-   */
-  indexed(): Promise<void>;
   /** One page of replicated entries behind the key `after`, in key order, as they are stored. Empty at the end. */
   scan(after: Key, bytesMax: number): Promise<readonly Entry[]>;
   /** The same page at an exact place in the log. Fault when an entry differs from the sync index. */
   checkedScan(after: Key, bytesMax: number): Promise<CheckedPage>;
-  /** The node at `path` of a class's trie, from memory; undefined when nothing is there. Only after `indexed`. */
+  /** The node at `path` of a class's trie,; undefined when nothing is there. */
   node(keyClass: 'shared' | 'local', path: string): TrieNode | undefined;
-  /** The index of the shared entries at `head()`. Only after `indexed`. */
+  /** The index of the shared entries at `head()`. */
   sharedTrie(): Trie;
   /** Entries by hex hash of their key, with the position they are a snapshot of or later. */
   fetch(keyClass: 'shared' | 'local', keyHashes: readonly string[]): Promise<readonly Entry[]>;
@@ -199,11 +194,6 @@ export interface Ledger {
   verify(): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
   /** Rebuilds the sync index from the data, with progress. */
   reindex(progress: (done: number, total: number) => void): Promise<void>;
-  /**
-   * Begins a checkpoint of the sync index in the background, when one is due. Gives the first record that the next start
-   * would read behind its checkpoint. Without that record a start only takes longer.
-   */
-  checkpoint(): number | undefined;
   /** Drops log records up to `index` (exclusive) to keep retention. */
   truncateBefore(index: number): Promise<void>;
   /** As `StorageEngine.compact`. Commits go on meanwhile. */

@@ -18,7 +18,7 @@ import {
   type StorageEngine,
   type Write,
 } from '../storage/engine.ts';
-import { ahead, compareOwnRows, pagesFrom } from './copy.ts';
+import { ahead, compareOwnRows, pagesFrom, rowsFor } from './copy.ts';
 import { readCurrent, readHead } from './generations.ts';
 import { CURRENT_ROW, keyClassOf, RowKeys } from './rows.ts';
 import { REPLICATED_CLASSES, trieOfData } from './scan.ts';
@@ -44,6 +44,7 @@ const PAGE_BYTES_MAX = 1024 * 1024;
 export class ChangeTracker implements StorageEngine {
   readonly type: string;
   readonly limits: StorageEngine['limits'];
+  readonly folders: StorageEngine['folders'];
   readonly #engine: StorageEngine;
   /** Undefined while nobody asks. */
   changed: Set<Key> | undefined;
@@ -51,6 +52,7 @@ export class ChangeTracker implements StorageEngine {
   constructor(engine: StorageEngine) {
     this.type = engine.type;
     this.limits = engine.limits;
+    this.folders = engine.folders;
     this.#engine = engine;
   }
 
@@ -94,14 +96,14 @@ export class LiveCopy {
     this.#signal = signal;
   }
 
-  /** Also refuses a store that cannot be verified. */
+  /** As an engine with index rows has it. Also refuses a store that cannot be verified. */
   async measure(progress: Progress): Promise<StoreSize> {
     await this.#verifiableHead();
     const size = { rows: 0, dataRows: 0, bytes: 0 };
     for await (const page of this.#pages()) {
-      size.rows += page.length;
-      for (const { key, value } of page) {
-        size.bytes += key.length + value.length;
+      for (const { key, value } of rowsFor({}, page, this.#rows, this.#sha256)) {
+        size.rows += 1;
+        size.bytes += key.length + (value?.length ?? 0);
         if (key.startsWith(this.#rows.data)) size.dataRows += 1;
       }
       progress(size.rows);
@@ -114,7 +116,7 @@ export class LiveCopy {
     this.#source.changed = this.#changed;
     let copied = 0;
     for await (const page of this.#pages()) {
-      for (const batch of batchesOf(page)) {
+      for (const batch of batchesOf(rowsFor(to, page, this.#rows, this.#sha256))) {
         await to.commit(batch, fence);
         copied += batch.length;
         progress(copied);
@@ -207,7 +209,7 @@ export class LiveCopy {
       bytes += value?.length ?? 0;
       if (at < keys.length - 1 && batch.length < BATCH_ROWS_MAX && bytes < BATCH_BYTES_MAX) continue;
       if (this.#signal.aborted) throw this.#signal.reason;
-      await to.commit(batch, fence);
+      await to.commit(rowsFor(to, batch, this.#rows, this.#sha256), fence);
       await Promise.all(batch.map((write) => this.#readBack(to, write.key)));
       [batch, bytes] = [[], 0];
     }
@@ -225,12 +227,12 @@ export class LiveCopy {
   }
 }
 
-function* batchesOf(page: readonly Entry[]): Generator<readonly Entry[]> {
-  let batch: Entry[] = [];
+function* batchesOf(page: readonly Write[]): Generator<readonly Write[]> {
+  let batch: Write[] = [];
   let bytes = 0;
   for (const entry of page) {
     batch.push(entry);
-    bytes += entry.key.length + entry.value.length;
+    bytes += entry.key.length + (entry.value?.length ?? 0);
     if (batch.length < BATCH_ROWS_MAX && bytes < BATCH_BYTES_MAX) continue;
     yield batch;
     [batch, bytes] = [[], 0];

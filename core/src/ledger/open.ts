@@ -3,7 +3,6 @@
 import { assert } from '../base/assert.ts';
 import { type Bytes, equalConstantTime } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
-import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Entry, FencingToken, Key, StorageEngine } from '../storage/engine.ts';
 import { Checkpointer } from './checkpointer.ts';
@@ -29,11 +28,10 @@ import {
   type TrieNode,
 } from './ledger.ts';
 import type { OwnMemory } from './own-memory.ts';
-import { readIndex } from './read-index.ts';
 import { Reader, type Seen } from './reader.ts';
 import { beginRepair, patch, patchRecords, settle, sweepLog, truncate } from './repair.ts';
 import { decodeLogRow } from './rows.ts';
-import type { Readable, ReplicatedClass } from './scan.ts';
+import type { ReplicatedClass } from './scan.ts';
 import { Transaction } from './transaction.ts';
 import { type Trie, viewAt } from './trie.ts';
 import { trieNode } from './trie-node.ts';
@@ -42,15 +40,12 @@ import { type WriterAccess, writerAccess } from './writer-access.ts';
 
 /** Most log rows read from the engine in one go. */
 const READ_ROWS_MAX = 1024;
-/** So long a large index leaves the processor to the rest of the start and to the first reads, ms. */
-const HEAD_START_MS = 1000;
-const NO_CHECKPOINT = 'could not save the packed index; the next start takes longer';
 
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
  * `acquire`. Throws Fault when what is stored cannot be trusted: a row that names the rest is damaged or of an
  * unknown format. Damaged data alone does not stop it: the log says so, reads of damaged entries fail, and
- * `verify` names them. The sync index is read in the background, so the opening takes as long for any amount of data.
+ * `verify` names them.
  */
 export async function openLedger(
   engine: StorageEngine,
@@ -58,9 +53,9 @@ export async function openLedger(
   env: LedgerEnv,
 ): Promise<FollowingLedger> {
   const generations = new Generations(engine, fence, env);
-  const { content, unread } = await generations.open();
+  const { content, staleIndex } = await generations.open();
   const ledger = new EngineLedger(new Journal(engine, fence, env, content), generations);
-  if (unread) ledger.readIndexBehind();
+  if (staleIndex) await ledger.reindex(() => undefined);
   ledger.sweep();
   return ledger;
 }
@@ -90,8 +85,8 @@ class EngineLedger implements FollowingLedger {
   readonly #checkpointer: Checkpointer;
   readonly #background = new Set<Promise<void>>();
   #closed = false;
-  /** Of index rows that the opening found damaged. */
-  #rebuilding: Promise<void> | undefined;
+  /** Its content is another ledger's now. */
+  #isAdopted = false;
   /** Of a staged ledger, until it holds something. */
   #filling: BulkFilling | undefined;
 
@@ -100,6 +95,8 @@ class EngineLedger implements FollowingLedger {
     this.#generations = generations;
     this.#committer = new Committer(journal);
     this.#checkpointer = new Checkpointer(journal);
+    journal.onWritten = () => this.#checkpointer.review();
+    this.#checkpointer.review();
     this.#reader = new Reader(journal, missing);
     if (journal.reads) journal.catchUp = () => (journal.reads ? this.follow() : this.#reader.compare());
   }
@@ -134,7 +131,7 @@ class EngineLedger implements FollowingLedger {
         journal.begin(fence, content);
         return false;
       }
-      const opened = await readIndex(journal.engine, (await this.#generations.open()).content, journal.env);
+      const opened = await this.#generations.open();
       journal.begin(fence, opened.content);
       return opened.staleIndex;
     });
@@ -259,11 +256,6 @@ class EngineLedger implements FollowingLedger {
     return this.#journal.onReplace(listener);
   }
 
-  async indexed(): Promise<void> {
-    await this.#journal.indexed();
-    await this.#rebuilding;
-  }
-
   scan(after: Key, bytesMax: number): Promise<readonly Entry[]> {
     return scanEntries(this.#journal, after, bytesMax);
   }
@@ -281,8 +273,7 @@ class EngineLedger implements FollowingLedger {
     return view === undefined ? undefined : trieNode(keyClass, path, view);
   }
 
-  async fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
-    await this.indexed();
+  fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
     return fetchEntries(this.#journal, keyClass, keyHashes);
   }
 
@@ -291,14 +282,15 @@ class EngineLedger implements FollowingLedger {
   }
 
   async reindex(progress: (done: number, total: number) => void): Promise<void> {
-    await this.#journal.indexed();
-    await reindex(this.#journal, progress);
-    this.#checkpointer.reset();
-  }
-
-  checkpoint(): number | undefined {
-    if (!this.#closed) void this.#behind(this.#checkpointer.renew(), NO_CHECKPOINT);
-    return this.#checkpointer.needs;
+    const { pages, shared, local } = this.#journal.content;
+    if (pages === undefined) return reindex(this.#journal, progress);
+    const total = shared.count + local.count;
+    let done = 0;
+    await this.#checkpointer.rebuild('accept-data', (entries) => {
+      done += entries;
+      progress(Math.min(done, total), total);
+    });
+    progress(total, total);
   }
 
   async truncateBefore(index: number): Promise<void> {
@@ -307,12 +299,13 @@ class EngineLedger implements FollowingLedger {
   }
 
   async compact(): Promise<void> {
+    await this.#journal.content.pages?.rewriteNext();
+    await this.#checkpointer.write();
     await this.#journal.engine.compact?.();
   }
 
-  async beginRepair(): Promise<void> {
-    await this.#journal.exclusive(() => beginRepair(this.#journal));
-    this.#checkpointer.reset();
+  beginRepair(): Promise<void> {
+    return this.#journal.exclusive(() => beginRepair(this.#journal));
   }
 
   repairing(): boolean {
@@ -348,68 +341,32 @@ class EngineLedger implements FollowingLedger {
 
   async adopt(staged: Ledger): Promise<void> {
     const other = this.#staged(staged);
-    await this.#journal.exclusive(() =>
+    await other.#checkpointer.stop({ checkpoint: false });
+    const replaced = await this.#journal.exclusive(() =>
       other.#journal.exclusive(async () => {
         const { content } = other.#journal;
         assert(!content.repairing, 'adopt: the staged ledger is not settled');
-        const old = this.#journal.content.rows.generation;
         // Other nodes may see the swap before this one hears of it, so the ledger is not idle meanwhile.
         this.#journal.nextSequence();
+        const old = this.#journal.content;
         await this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
         this.#journal.replace(content);
-        this.#checkpointer.reset();
         other.#closed = true;
+        other.#isAdopted = true;
         other.#journal.fail(new Fault('the staged ledger has been adopted'));
-        this.#generations.abandon(old);
+        this.#generations.abandon(old.rows.generation);
+        return old;
       }),
     );
+    await replaced.pages?.close();
     this.sweep();
   }
 
   async discard(staged: Ledger): Promise<void> {
     const other = this.#staged(staged);
-    await other.close();
+    await other.close({ checkpoint: false });
     this.#generations.abandon(other.#journal.content.rows.generation);
     this.sweep();
-  }
-
-  /** Begins to read the sync index. A close ends that at the next page. */
-  readIndexBehind(): void {
-    const journal = this.#journal;
-    const { engine, env } = journal;
-    const untilClosed: Readable = {
-      limits: engine.limits,
-      get: (key) => engine.get(key),
-      range: (range) =>
-        this.#closed ? Promise.reject(new Fault('the ledger is closed')) : engine.range(range),
-    };
-    const pace = this.#afterHeadStart();
-    journal.indexLater(async () => {
-      const { content, staleIndex, checkpoint } = await readIndex(untilClosed, journal.content, env, pace);
-      this.#checkpointer.reset(checkpoint);
-      if (staleIndex) {
-        this.#rebuilding = this.#behind(
-          this.reindex(() => undefined),
-          'could not rebuild the Merkle tree; the next start retries',
-        );
-      }
-      return content;
-    });
-    void this.#behind(journal.indexedAtLeisure(), 'could not read the Merkle tree; the next write retries');
-  }
-
-  /** Its first turn comes after the head start, or as soon as somebody waits for the index. */
-  #afterHeadStart(): Pace {
-    const journal = this.#journal;
-    const awaited = new Promise<void>((resolve) => {
-      journal.onAwaited = resolve;
-    });
-    const pace = paceOf(journal.env);
-    let over: Promise<void> | undefined;
-    return () => {
-      over ??= Promise.race([awaited, journal.env.timers?.sleep?.(HEAD_START_MS)]);
-      return over.then(pace);
-    };
   }
 
   /** Clears away, in the background, rows that nothing refers to any more. */
@@ -430,25 +387,23 @@ class EngineLedger implements FollowingLedger {
 
   async close({ checkpoint = true } = {}): Promise<void> {
     this.#closed = true;
-    this.#journal.onAwaited?.();
-    this.#checkpointer.hurry();
+    if (this.#isAdopted) return;
     while (this.#background.size > 0) await Promise.all(this.#background);
     // A shared store may be out of reach, and its next writer must not wait for that.
     if (this.#journal.catchUp === undefined) await this.#journal.settled();
-    if (checkpoint) {
-      await this.#checkpointer.renew().catch((error: unknown) => {
-        this.#journal.env.log.write('warn', NO_CHECKPOINT, { error: String(error) });
-      });
-    }
+    await this.#checkpointer.stop({ checkpoint });
     this.#journal.fail(new Fault('the ledger is closed'));
+    await this.#journal.content.pages?.close();
   }
 
   async #sweepAll(): Promise<void> {
-    if (!this.#journal.isIndexed) await this.#journal.indexedAtLeisure();
     let more = true;
     while (more && !this.#closed) more = await this.#journal.exclusive(() => sweepLog(this.#journal));
     more = true;
-    while (more && !this.#closed) more = await this.#journal.exclusive(() => this.#generations.sweep());
+    const step = () => this.#generations.sweep();
+    // Commits need not wait while a folder is deleted.
+    while (more && !this.#closed)
+      more = await (this.#journal.engine.folders ? step() : this.#journal.exclusive(step));
   }
 
   #staged(ledger: Ledger): EngineLedger {

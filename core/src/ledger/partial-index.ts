@@ -74,7 +74,6 @@ export class PartialIndex {
   }
 
   async #refresh(): Promise<IndexSnapshot> {
-    await this.#ledger.indexed();
     const turn = paceOf(this.#env);
     const pace = async () => {
       await turn();

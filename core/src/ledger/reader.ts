@@ -9,7 +9,6 @@ import { LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
 import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { FencedError, type Key } from '../storage/engine.ts';
-import { readCheckpoint } from './checkpoint.ts';
 import { type Content, Draft, emptyContent, featuresIn, type HeadDocument, rootsOf } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { readCurrent, readHead } from './generations.ts';
@@ -19,7 +18,7 @@ import type { LogTail } from './log-tail.ts';
 import type { OwnMemory } from './own-memory.ts';
 import { decodeRecord } from './record.ts';
 import { CURRENT_ROW, decodeLogRow, keyClassOf, RowKeys } from './rows.ts';
-import { trieOfIndex } from './scan.ts';
+import { loadProgress, trieOfIndex } from './scan.ts';
 import { TrieEdit } from './trie.ts';
 
 /** Log rows and bytes that are followed in one step. */
@@ -36,9 +35,6 @@ export type Seen = {
   /** What the ledger wrote last below own/. */
   readonly own: OwnMemory;
 };
-
-/** Between two lines about the progress of loading the index, ms. */
-const PROGRESS_MS = 5000;
 
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
 
@@ -261,11 +257,9 @@ export class Reader {
     const empty = { ...emptyContent(rows.generation, sha256), features: featuresIn(document) };
     // No index describes data that is being repaired: nothing is known of it until that has ended.
     if (repairing) return { ...empty, head, oldest, repairing, damaged, epochs: await this.#epochs(rows) };
-    // Only a checkpoint of this very head: the writer may truncate the log meanwhile.
-    const packed = (await readCheckpoint(engine, { rows, head, oldest: head.index + 1 }, sha256))?.tries;
     const progress = loadProgress(env);
-    const shared = packed?.shared ?? (await trieOfIndex(engine, rows, 'shared', sha256, progress));
-    const local = packed?.local ?? (await trieOfIndex(engine, rows, 'local', sha256, progress));
+    const shared = await trieOfIndex(engine, rows, 'shared', sha256, progress);
+    const local = await trieOfIndex(engine, rows, 'local', sha256, progress);
     // Rows that changed meanwhile are as new as they were when they were read. The records since say how all of them are.
     let content: Content = {
       ...empty,
@@ -367,15 +361,4 @@ function* extend(draft: Draft, next: NonNullable<Next>): Steps<void> {
 
 function isAt(ours: Position, theirs: Position): boolean {
   return ours.index === theirs.index && ours.hash === theirs.hash;
-}
-
-function loadProgress({ clock, log }: Journal['env']): (rows: number) => void {
-  let entries = 0;
-  let loggedAt = clock.monotonic();
-  return (rows) => {
-    entries += rows;
-    if (clock.monotonic() - loggedAt < PROGRESS_MS) return;
-    loggedAt = clock.monotonic();
-    log.write('info', 'loading the Merkle tree', { entries });
-  };
 }

@@ -7,14 +7,14 @@
  *   g/<n>/log/<16 digits>       a log record and its hash
  *   g/<n>/data/<key>            a value
  *   g/<n>/index/<class>/<hex>   by SHA-256 of the key: SHA-256 of the value, then the key
- *   g/<n>/trie/at               the head at which the packed index was begun
- *   g/<n>/trie/<class>/<hex>    by the first byte of the key hash: the entries of the index, 64 bytes each
+ *
+ * The embedded store has no index rows.
  */
 import { assert } from '../base/assert.ts';
 import { briefConcat } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Key } from '../storage/engine.ts';
+import type { Key, Write } from '../storage/engine.ts';
 import type { EncodedRecord, KeyClass } from './ledger.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
@@ -41,6 +41,7 @@ export class RowKeys {
   readonly head: Key;
   readonly log: Key;
   readonly data: Key;
+  readonly ownData: Key;
   readonly #index: Readonly<Record<'shared' | 'local', Key>>;
 
   constructor(generation: number) {
@@ -49,6 +50,7 @@ export class RowKeys {
     this.head = `${this.prefix}head`;
     this.log = `${this.prefix}log/`;
     this.data = `${this.prefix}data/`;
+    this.ownData = `${this.data}own/`;
     this.#index = { shared: `${this.prefix}index/shared/`, local: `${this.prefix}index/local/` };
   }
 
@@ -62,19 +64,6 @@ export class RowKeys {
 
   dataRow(key: Key): Key {
     return this.data + key;
-  }
-
-  get trieAt(): Key {
-    return `${this.prefix}trie/at`;
-  }
-
-  /** Prefix of the packed index of a class. */
-  trieRows(keyClass: 'shared' | 'local'): Key {
-    return `${this.prefix}trie/${keyClass}/`;
-  }
-
-  trieRow(keyClass: 'shared' | 'local', bucket: number): Key {
-    return this.trieRows(keyClass) + bucket.toString(16).padStart(2, '0');
   }
 
   /** Prefix of the index rows of a class. */
@@ -91,6 +80,23 @@ export class RowKeys {
 export function generationOf(row: Key): number | undefined {
   const found = /^g\/(\d+)\//.exec(row);
   return found === null ? undefined : Number(found[1]);
+}
+
+/** Whether a copy leaves `row` out, because it follows from the data. Format 2 also kept a packed index below `trie/`. */
+export function isOfIndex(row: Key, { prefix }: RowKeys): boolean {
+  return row.startsWith('index/', prefix.length) || row.startsWith('trie/', prefix.length);
+}
+
+/** The index rows that go with these writes, of which only those of replicated entries have one. */
+export function indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: Sha256): readonly Write[] {
+  return writes.flatMap(({ key: row, value }) => {
+    const key = row.startsWith(rows.data) ? row.slice(rows.data.length) : '';
+    const keyClass = keyClassOf(key);
+    if (keyClass !== 'shared' && keyClass !== 'local') return [];
+    const keyBytes = utf8(key);
+    const indexRow = rows.indexRow(keyClass, toHex(sha256(keyBytes)));
+    return [{ key: indexRow, value: value && encodeIndexRow(keyBytes, sha256(value)) }];
+  });
 }
 
 export type IndexRow = { readonly key: Key; readonly valueHash: Bytes };

@@ -6,7 +6,9 @@ import { inTurns, type Pace } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd, type StorageEngine } from '../storage/engine.ts';
 import type { Content } from './content.ts';
+import { GatheredIndex } from './gathered-index.ts';
 import type { Journal } from './journal.ts';
+import type { PagedClass, PagedIndex } from './pages/paged-index.ts';
 import { keyClassOf, type RowKeys, valueHashOf } from './rows.ts';
 import { EMPTY_TRIE, type Trie, TrieBuilder, TrieEdit } from './trie.ts';
 import { TrieSorter } from './trie-sorter.ts';
@@ -23,6 +25,8 @@ const PAGE_BYTES_MAX = 128 * 1024;
 const PAGE_ENTRIES_MAX = 512;
 /** With fewer changed keys than this a scan ends behind closed doors. */
 const LATE_KEYS_MAX = 256;
+/** Between two lines about the progress of loading the index, ms. */
+const PROGRESS_MS = 5000;
 
 /** All rows below `prefix` from `first` on, page by page. */
 export async function* pagesOf(
@@ -84,6 +88,37 @@ export async function trieOfData(
     }
   }
   return inTurns(sorter.finish(sha256), pace);
+}
+
+/** The same as pages of `index`, in a new file. `progress` hears the size of each page of entries. */
+export async function pagesOfData(
+  engine: Readable,
+  rows: RowKeys,
+  keyClass: ReplicatedClass,
+  index: PagedIndex,
+  sha256: Sha256,
+  pace: Pace,
+  progress: (entries: number) => void = () => undefined,
+): Promise<PagedClass> {
+  const gathered = new GatheredIndex(sha256);
+  for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
+    for (const { key, value } of page) gathered.add(key.slice(rows.data.length), value);
+    progress(page.length);
+    await pace();
+  }
+  return gathered.pages(index, keyClass, pace);
+}
+
+/** Logs from time to time how many entries it was told of. */
+export function loadProgress({ clock, log }: Journal['env']): (rows: number) => void {
+  let entries = 0;
+  let loggedAt = clock.monotonic();
+  return (rows) => {
+    entries += rows;
+    if (clock.monotonic() - loggedAt < PROGRESS_MS) return;
+    loggedAt = clock.monotonic();
+    log.write('info', 'loading the Merkle tree', { entries });
+  };
 }
 
 /**

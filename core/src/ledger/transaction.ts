@@ -9,13 +9,21 @@ import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
-import { type Entry, type Key, keyAfter, prefixEnd, type Range } from '../storage/engine.ts';
+import {
+  type Entry,
+  isWithin,
+  type Key,
+  keyAfter,
+  prefixEnd,
+  type Range,
+  rangeBehind,
+} from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
 import type { LedgerTransaction } from './ledger.ts';
 import type { ReadRange } from './recent-writes.ts';
 import { keyClassOf } from './rows.ts';
-import { HASH_BYTES, lookup } from './trie.ts';
+import { find } from './trie.ts';
 
 /** Reads of one key, while another node writes it again and again, before it counts as damaged. */
 const READS_MAX = 8;
@@ -40,14 +48,12 @@ export class Transaction implements LedgerTransaction {
       const { journal } = this;
       const { content, sequence } = journal;
       const value = await journal.engine.get(content.rows.dataRow(key));
-      if (!journal.isIndexed) {
-        if (await this.#fitsIndexRow(key, value)) return value;
-        // The row may be the damaged one of the two.
-        await journal.indexed();
-      }
+      const isWhole = await this.#isWhole(key, value, sequence).catch((error: unknown) => {
+        if (journal.content.rows === content.rows) throw error;
+      });
       // Another generation took its place meanwhile, and the rows of this one are being deleted.
       if (journal.content.rows !== content.rows) continue;
-      if (this.#isWhole(key, value, sequence)) return value;
+      if (isWhole) return value;
       const { catchUp } = journal;
       if (catchUp === undefined || attempt === READS_MAX) throw damaged(key, journal.sha256);
       await catchUp();
@@ -105,24 +111,14 @@ export class Transaction implements LedgerTransaction {
     return this.#ranges.some((range) => recent.changedWithin(range, range.sequence));
   }
 
-  /** The check of a read while the sync index is on its way into memory (R6). */
-  async #fitsIndexRow(key: Key, value: Bytes | undefined): Promise<boolean> {
-    const { engine, content, sha256 } = this.journal;
-    const keyClass = keyClassOf(key);
-    if (keyClass === undefined || keyClass === 'own') return true;
-    const row = await engine.get(content.rows.indexRow(keyClass, toHex(sha256(briefUtf8(key)))));
-    if (row === undefined || value === undefined) return row === value;
-    return equalConstantTime(row.subarray(0, HASH_BYTES), sha256(value));
-  }
-
   /** A replicated value that differs from its hash in the index is damaged, unless it was just written (R6). */
-  #isWhole(key: Key, value: Bytes | undefined, sequence: number): boolean {
+  async #isWhole(key: Key, value: Bytes | undefined, sequence: number): Promise<boolean> {
     const { content, recent, sha256, reads } = this.journal;
     const keyClass = keyClassOf(key);
     if (keyClass === undefined || keyClass === 'own' || recent.changed(key, sequence)) return true;
     // What another node repairs is in no index that is known here.
     if (reads && content.repairing) return true;
-    const expected = lookup(content[keyClass], sha256(briefUtf8(key)));
+    const expected = await find(content[keyClass], sha256(briefUtf8(key)));
     if (expected === undefined || value === undefined) return expected === value;
     return equalConstantTime(expected, sha256(value));
   }
@@ -149,7 +145,7 @@ export class Transaction implements LedgerTransaction {
     const covered = last === undefined ? { from: range.from, to: range.to } : upTo(range, last);
     this.#ranges.push({ ...covered, sequence });
     const entries = this.#merge(stored, own, covered, range.reverse === true).slice(0, range.limit);
-    return { entries, rest: last === undefined ? undefined : behind(range, last) };
+    return { entries, rest: last === undefined ? undefined : rangeBehind(range, last) };
   }
 
   #ownWithin(from: Key, to: Key | undefined): readonly Key[] {
@@ -167,10 +163,6 @@ export class Transaction implements LedgerTransaction {
   }
 }
 
-function isWithin(key: Key, { from, to }: ReadRange): boolean {
-  return compareKeys(key, from) >= 0 && (to === undefined || compareKeys(key, to) < 0);
-}
-
 function bytesOf(entries: readonly Entry[]): number {
   return entries.reduce((sum, { value }) => sum + value.length, 0);
 }
@@ -178,11 +170,6 @@ function bytesOf(entries: readonly Entry[]): number {
 /** The part of `range` that a page which ends with `last` covers. */
 function upTo(range: Range, last: Key): ReadRange {
   return range.reverse === true ? { from: last, to: range.to } : { from: range.from, to: keyAfter(last) };
-}
-
-/** `range` without what a page that ended with `last` covered. */
-function behind(range: Range, last: Key): Range {
-  return range.reverse === true ? { ...range, to: last } : { ...range, from: keyAfter(last) };
 }
 
 function assertKey(key: Key): void {

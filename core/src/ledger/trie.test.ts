@@ -7,12 +7,11 @@ import { testEnv } from '../base/testing/env.ts';
 import { rootsOf } from './content.ts';
 import { dice } from './testing/world.ts';
 import {
-  BUCKETS,
-  bucketOf,
   differences,
   EMPTY_TRIE,
   LEAF_ENTRIES_MAX,
   lookup,
+  partsOf,
   type Trie,
   TrieBuilder,
   TrieEdit,
@@ -23,8 +22,8 @@ import { TrieSorter } from './trie-sorter.ts';
 const hashOf = (name: string): Bytes => sha256(utf8(name));
 
 function* entriesOf(trie: Trie): Generator<{ readonly keyHash: Bytes; readonly valueHash: Bytes }> {
-  for (let bucket = 0; bucket < BUCKETS; bucket++) {
-    const packed = bucketOf(trie, bucket);
+  for (const part of partsOf(trie, 2, undefined, sha256)) {
+    const packed = part.kind === 'entries' ? part.entries : new Uint8Array(0);
     for (let at = 0; at < packed.length; at += 64) {
       yield { keyHash: packed.subarray(at, at + 32), valueHash: packed.subarray(at + 32, at + 64) };
     }

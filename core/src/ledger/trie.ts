@@ -15,6 +15,9 @@
  *
  * Leaves are plain byte arrays of 64 bytes an entry: the trie of millions of entries is nearly only payload. An
  * array costs some 200 bytes besides, so an inner node over small leaves rests as one array, a twig.
+ *
+ * In the embedded store only what has changed since a checkpoint is in these forms. The rest is `Stored`, and is read from
+ * pages when it is needed: then every function here may throw what `StoredLeaves` throws.
  */
 import { assert } from '../base/assert.ts';
 import { type Bytes, toHex } from '../base/bytes.ts';
@@ -68,8 +71,36 @@ class Inner {
   }
 }
 
+/** A trie in pages. It never changes. A node has a prefix of `depth` hex digits, and the nodes at `this.depth` are the pages. */
+export interface StoredLeaves {
+  readonly depth: number;
+  count(depth: number, prefix: number): number;
+  /** Of `count` neighbours. Zeros where the trie has no node. */
+  hashes(depth: number, prefix: number, count?: number): Bytes;
+  entries(depth: number, prefix: number): Bytes;
+  lookup(keyHash: Bytes): Bytes | undefined;
+  /** `lookup`, without holding the thread up for the disk. */
+  find(keyHash: Bytes): Promise<Bytes | undefined>;
+}
+
+/** A node that is as its pages have it. */
+class Stored {
+  readonly pages: StoredLeaves;
+  readonly depth: number;
+  readonly prefix: number;
+
+  constructor(pages: StoredLeaves, depth: number, prefix: number) {
+    this.pages = pages;
+    this.depth = depth;
+    this.prefix = prefix;
+  }
+}
+
+/** The owner of inner nodes that no edit has made. */
+const NOBODY: object = {};
+
 /** A leaf is its entries in order. A twig is longer than any leaf: 16 child hashes, then all entries below it. */
-type TrieTop = Inner | Bytes;
+type TrieTop = Inner | Bytes | Stored;
 
 export type Trie = {
   readonly top: TrieTop;
@@ -80,12 +111,16 @@ export type Trie = {
 
 export const EMPTY_TRIE: Trie = { top: EMPTY_LEAF, root: ZERO_HASH, count: 0 };
 
-const UNREAD: Bytes = new Uint8Array(0);
-
-/** Stands for a stored trie until it is read. It has a root, and answers no question about entries. */
-export function unreadTrie(root: Bytes): Trie {
-  return { top: UNREAD, root, count: 0 };
+export function storedTrie(pages: StoredLeaves): Trie {
+  const count = pages.count(0, 0);
+  return count === 0 ? EMPTY_TRIE : { top: new Stored(pages, 0, 0), root: pages.hashes(0, 0).slice(), count };
 }
+
+/** A node of a trie, as a checkpoint needs it. `stored` is a node of the pages that it may reuse. */
+export type TriePart = { readonly depth: number; readonly prefix: number; readonly hash: Bytes } & (
+  | { readonly kind: 'inner' | 'stored' }
+  | { readonly kind: 'entries'; readonly entries: Bytes }
+);
 
 /** What is at and below one path. */
 export type TrieView = {
@@ -102,19 +137,30 @@ export function lookup(trie: Trie, keyHash: Bytes): Bytes | undefined {
   return lookupBelow(trie.top, keyHash);
 }
 
+/** `lookup` for a reader, which waits for a page without holding the thread up. */
+export function find(trie: Trie, keyHash: Bytes): Bytes | undefined | Promise<Bytes | undefined> {
+  const node = lowest(trie.top, keyHash);
+  return node instanceof Stored ? node.pages.find(keyHash) : node && valueHashIn(entriesIn(node), keyHash);
+}
+
+/** The same in the sorted entries of a leaf or a page. */
+export function valueHashIn(entries: Bytes, keyHash: Bytes): Bytes | undefined {
+  const at = position(entries, keyHash);
+  return at < 0 ? undefined : entries.subarray(at * ENTRY_BYTES + HASH_BYTES, (at + 1) * ENTRY_BYTES);
+}
+
 /**
  * The part of `trie` below `path` (hex digits) as the node that holds just that part; undefined when nothing
  * is there. A path that ends inside a leaf gives a leaf of the entries that begin with it.
  */
 export function viewAt(trie: Trie, path: string, sha256: Sha256): TrieView | undefined {
-  assert(trie.top !== UNREAD, 'trie: it is not read yet');
-  let node: TrieTop | undefined = unfolded(trie.top, 0);
+  let node: Inner | Bytes | undefined = unfolded(loaded(trie.top, sha256), 0);
   let hash: Bytes = trie.root;
   for (let depth = 0; depth < path.length && node instanceof Inner; depth++) {
     const digit = Number.parseInt(path.charAt(depth), 16);
     hash = childHash(node, digit);
     const child: TrieTop | undefined = node.children[digit];
-    node = child && unfolded(child, depth + 1);
+    node = child && unfolded(loaded(child, sha256), depth + 1);
   }
   if (node === undefined) return undefined;
   if (node instanceof Inner) return innerView(node, hash);
@@ -147,15 +193,47 @@ export function differences(a: Trie, b: Trie, sha256: Sha256): readonly string[]
   return paths;
 }
 
-/** The entries whose key hash begins with the byte `bucket`, in order, 64 bytes each. */
-export function bucketOf(trie: Trie, bucket: number): Bytes {
-  const path = Uint8Array.of(bucket);
-  let node = trie.top;
-  for (let depth = 0; depth < 2; depth++) {
-    if (!(node instanceof Inner)) return below(joined(node), toHex(path));
-    node = node.children[digitAt(path, depth)] ?? EMPTY_LEAF;
+/** The nodes of `trie` down to `depth`, each before its children, in the order of their prefixes. */
+export function partsOf(
+  trie: Trie,
+  depth: number,
+  reused: StoredLeaves | undefined,
+  sha256: Sha256,
+): Generator<TriePart> {
+  function* below(top: TrieTop, place: Omit<TriePart, 'kind'>): Generator<TriePart> {
+    if (top instanceof Stored && top.pages === reused) return yield { kind: 'stored', ...place };
+    const node = place.depth === depth ? top : unfolded(loaded(top, sha256), place.depth);
+    if (place.depth === depth || !(node instanceof Inner))
+      return yield { kind: 'entries', entries: joined(node), ...place };
+    yield { kind: 'inner', ...place };
+    for (const [digit, child] of node.children.entries()) {
+      if (child === undefined) continue;
+      yield* below(child, {
+        depth: place.depth + 1,
+        prefix: BRANCHES * place.prefix + digit,
+        hash: childHash(node, digit),
+      });
+    }
   }
-  return joined(node);
+  return below(trie.top, { depth: 0, prefix: 0, hash: trie.root });
+}
+
+/** The same trie, in which all that `pages` have too is `Stored`. It refers to no other pages. */
+export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps<Trie> {
+  function* rest(top: TrieTop, hash: Bytes, depth: number, prefix: number): Steps<TrieTop> {
+    if (depth <= pages.depth && equal(hash, pages.hashes(depth, prefix)))
+      return new Stored(pages, depth, prefix);
+    const node = loaded(top, sha256);
+    if (!(node instanceof Inner)) return node;
+    const children: (TrieTop | undefined)[] = [];
+    for (const [digit, child] of node.children.entries())
+      children.push(
+        child && (yield* rest(child, childHash(node, digit), depth + 1, BRANCHES * prefix + digit)),
+      );
+    yield;
+    return new Inner(depth, children, node.hashes.slice(), node.count, 0, NOBODY);
+  }
+  return trie.count === 0 ? EMPTY_TRIE : { ...trie, top: yield* rest(trie.top, trie.root, 0, 0) };
 }
 
 /** Changes to a trie. The trie it started from stays as it is; `finish` gives the new one. */
@@ -200,8 +278,9 @@ export class TrieEdit {
     return this.#finished;
   }
 
-  #set(resting: TrieTop | undefined, keyHash: Bytes, valueHash: Bytes, depth: number): TrieTop {
-    if (resting === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
+  #set(top: TrieTop | undefined, keyHash: Bytes, valueHash: Bytes, depth: number): TrieTop {
+    if (top === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
+    const resting = loaded(top, this.#sha256);
     const twig = resting instanceof Inner ? undefined : this.#setInTwig(resting, keyHash, valueHash, depth);
     if (twig !== undefined) return twig;
     const node = unfolded(resting, depth);
@@ -241,7 +320,7 @@ export class TrieEdit {
   }
 
   #delete(resting: TrieTop, keyHash: Bytes, depth: number): TrieTop | undefined {
-    const node = unfolded(resting, depth);
+    const node = unfolded(loaded(resting, this.#sha256), depth);
     if (node instanceof Inner) {
       const own = this.#own(node);
       const digit = digitAt(keyHash, depth);
@@ -360,7 +439,7 @@ function finished(top: TrieTop, sha256: Sha256): Trie {
 }
 
 /** `entries` as the node that stands for them at `depth`. It refers to them until it is hashed and folded. */
-function shaped(entries: Bytes, depth: number, owner: object): TrieTop {
+function shaped(entries: Bytes, depth: number, owner: object): Inner | Bytes {
   if (entries.length <= LEAF_BYTES_MAX) return entries.slice();
   const parts = byDigit(entries, depth);
   const folds = fitsTwig(entries.length / ENTRY_BYTES, depth) && parts.every(isLeafOrEmpty);
@@ -381,7 +460,7 @@ function byDigit(entries: Bytes, depth: number): (Bytes | undefined)[] {
 }
 
 function isLeafOrEmpty(node: TrieTop | undefined): boolean {
-  return node === undefined || !(node instanceof Inner || isTwig(node));
+  return node === undefined || !(node instanceof Inner || node instanceof Stored || isTwig(node));
 }
 
 function fitsTwig(entries: number, depth: number): boolean {
@@ -393,7 +472,7 @@ function isTwig(node: Bytes): boolean {
 }
 
 /** A node whose hashes are computed, as it rests in memory. */
-function folded(node: TrieTop): TrieTop {
+function folded<Node extends TrieTop>(node: Node): Node | Bytes {
   if (!(node instanceof Inner) || !fitsTwig(node.count, node.depth) || !node.children.every(isLeafOrEmpty))
     return node;
   const twig = new Uint8Array(HASHES_BYTES + node.count * ENTRY_BYTES);
@@ -402,8 +481,25 @@ function folded(node: TrieTop): TrieTop {
   return twig;
 }
 
+/** A stored node in the form of any other. Its children stay stored where they are pages, or above. */
+function loaded(node: TrieTop, sha256: Sha256): Inner | Bytes {
+  if (!(node instanceof Stored)) return node;
+  const { pages, depth, prefix } = node;
+  const count = pages.count(depth, prefix);
+  if (count <= LEAF_ENTRIES_MAX) return pages.entries(depth, prefix);
+  if (depth === pages.depth) {
+    const whole = shaped(pages.entries(depth, prefix).slice(), depth, NOBODY);
+    if (whole instanceof Inner) refresh(whole, sha256);
+    return folded(whole);
+  }
+  const children: (Stored | undefined)[] = [];
+  for (let below = BRANCHES * prefix; children.length < BRANCHES; below++)
+    children.push(pages.count(depth + 1, below) === 0 ? undefined : new Stored(pages, depth + 1, below));
+  return new Inner(depth, children, pages.hashes(depth + 1, BRANCHES * prefix, BRANCHES), count, 0, NOBODY);
+}
+
 /** A twig as the inner node that it stands for, which no edit owns. Other nodes stay as they are. */
-function unfolded(node: TrieTop, depth: number): TrieTop {
+function unfolded(node: Inner | Bytes, depth: number): Inner | Bytes {
   if (node instanceof Inner || !isTwig(node)) return node;
   return new Inner(
     depth,
@@ -445,19 +541,20 @@ function copyEntries(node: TrieTop, target: Bytes, from: number): number {
     for (const child of node.children) if (child !== undefined) at = copyEntries(child, target, at);
     return at;
   }
-  const entries = entriesIn(node);
+  const entries = node instanceof Stored ? node.pages.entries(node.depth, node.prefix) : entriesIn(node);
   target.set(entries, from);
   return from + entries.length;
 }
 
 function lookupBelow(top: TrieTop, keyHash: Bytes): Bytes | undefined {
-  assert(top !== UNREAD, 'trie: it is not read yet');
+  const node = lowest(top, keyHash);
+  return node instanceof Stored ? node.pages.lookup(keyHash) : node && valueHashIn(entriesIn(node), keyHash);
+}
+
+function lowest(top: TrieTop, keyHash: Bytes): Bytes | Stored | undefined {
   let node: TrieTop | undefined = top;
   for (let depth = 0; node instanceof Inner; depth++) node = node.children[digitAt(keyHash, depth)];
-  if (node === undefined) return undefined;
-  const entries = entriesIn(node);
-  const at = position(entries, keyHash);
-  return at < 0 ? undefined : entries.subarray(at * ENTRY_BYTES + HASH_BYTES, (at + 1) * ENTRY_BYTES);
+  return node;
 }
 
 function innerView(node: Inner, hash: Bytes): TrieView {
@@ -476,6 +573,7 @@ function childHash(node: Inner, digit: number): Bytes {
 
 /** The hash of a node, computing what is stale below it. */
 function hashOf(node: TrieTop, sha256: Sha256): Bytes {
+  if (node instanceof Stored) return node.pages.hashes(node.depth, node.prefix);
   if (node instanceof Inner) {
     refresh(node, sha256);
     return tagged(1, node.hashes, sha256);
@@ -519,6 +617,7 @@ function tagged(tag: number, payload: Bytes, sha256: Sha256): Bytes {
 function countOf(node: TrieTop | undefined): number {
   if (node === undefined) return 0;
   if (node instanceof Inner) return node.count;
+  if (node instanceof Stored) return node.pages.count(node.depth, node.prefix);
   return (node.length - (isTwig(node) ? HASHES_BYTES : 0)) / ENTRY_BYTES;
 }
 
@@ -572,5 +671,5 @@ function below(leaf: Bytes, path: string): Bytes {
 }
 
 function equal(a: Bytes, b: Bytes): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+  return compareAt(a, 0, b) === 0;
 }

@@ -43,12 +43,14 @@ export async function verify(journal: Journal): Promise<Verdict> {
       damaged: content.damaged,
     }),
   );
-  const index = await scanOnline(
-    journal,
-    (keyClass) => trieOfIndex(engine, rows, keyClass, sha256),
-    (key) => indexedHash(journal, key),
-    async (tries, content) => pathsOf(tries, content, journal),
-  );
+  const { pages } = journal.content;
+  const index = await (pages?.damagedPaths(paceOf(journal.env)) ??
+    scanOnline(
+      journal,
+      (keyClass) => trieOfIndex(engine, rows, keyClass, sha256),
+      (key) => indexedHash(journal, key),
+      async (tries, content) => pathsOf(tries, content, journal),
+    ));
   const corrupted = new Set([...data.paths, ...index]);
   // The index was found wrong at the start, and what was lost is lost on both sides: nothing can be named.
   if (data.damaged && corrupted.size === 0) corrupted.add('shared/');
@@ -56,7 +58,7 @@ export async function verify(journal: Journal): Promise<Verdict> {
   return { root, sharedRoot, localRoot, corrupted: [...corrupted].sort() };
 }
 
-/** Makes index rows and trie follow the data, while writes go on. */
+/** Makes index rows and trie follow the data, while writes go on. Pages are the checkpointer's. */
 export async function reindex(
   journal: Journal,
   progress: (done: number, total: number) => void,

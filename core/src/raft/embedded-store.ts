@@ -4,12 +4,11 @@
  */
 import { text, utf8 } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
-import { SWEEP_ROWS_MAX } from '../base/limits.ts';
-import { isMovedToRaft, movedToRaft } from '../ledger/generations.ts';
+import { deleteGenerations, isMovedToRaft, movedToRaft } from '../ledger/generations.ts';
 import { ChangeTracker } from '../ledger/live-copy.ts';
-import { CURRENT_ROW, GENERATIONS } from '../ledger/rows.ts';
+import { CURRENT_ROW } from '../ledger/rows.ts';
 import { parseSealEntries, type SealEntries, sealEntriesJson } from '../seal/seal-entries.ts';
-import { type FencingToken, type Key, prefixEnd, type StorageEngine, type Write } from '../storage/engine.ts';
+import type { FencingToken, Key, StorageEngine, Write } from '../storage/engine.ts';
 
 /** Present while the files of a member may exist although the embedded data is still the valid copy. */
 const UNCOMMITTED_ROW: Key = 'raft/uncommitted';
@@ -64,15 +63,8 @@ export class EmbeddedStore {
   }
 
   /** Deletes the rows that the node had while it was alone. Returns whether there were any. */
-  async deleteLoneData(signal?: Signal): Promise<boolean> {
-    const limit = Math.min(SWEEP_ROWS_MAX, this.engine.limits.rangeEntriesMax);
-    for (let from = GENERATIONS; ; ) {
-      const rows = await this.engine.range({ from, to: prefixEnd(GENERATIONS), limit, keysOnly: true });
-      const last = rows.at(-1);
-      if (last === undefined || signal?.aborted) return from !== GENERATIONS;
-      await this.#commit(rows.map(({ key }) => ({ key, value: undefined })));
-      from = last.key;
-    }
+  deleteLoneData(signal?: Signal): Promise<boolean> {
+    return deleteGenerations(this.engine, (writes) => this.#commit(writes), signal);
   }
 
   /** Makes it the empty store of a new node. */

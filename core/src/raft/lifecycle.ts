@@ -192,7 +192,6 @@ export class Lifecycle {
     const { vault: lone, ledger } = state.local;
     const stop: { resume?: () => void; rootKey?: Bytes | undefined } = {};
     const stopServing = async () => {
-      await ledger.indexed();
       stop.resume = this.pause.begin();
       stop.rootKey = await lone.node.drainRequests(() => lone.core.seal.retire());
       const entries = await readSealEntries(ledger);

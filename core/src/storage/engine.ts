@@ -1,19 +1,26 @@
 /**
  * The storage engine: an ordered map of text keys to bytes with one atomic durable commit.
- * It knows nothing of what the bytes mean. Engines: memory (here), embedded LevelDB and PostgreSQL
- * (server/src/storage). Every engine passes `conformance.ts`.
+ * It knows nothing of what the bytes mean. Engines: memory (here), LevelDB, PostgreSQL and etcd (server/src/storage), which
+ * pass `conformance.ts`, and the embedded store (ledger/folder), which takes only the rows of a ledger.
  *
  * Order of keys is the order of their UTF-8 bytes (PostgreSQL: COLLATE "C"), not of UTF-16 units.
  */
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
 import { Refusal } from '../base/refusal.ts';
+import { compareKeys } from './key-order.ts';
+import type { GenerationFolders } from './volume.ts';
 
 export type Key = string;
 export type Entry = { readonly key: Key; readonly value: Bytes };
 
 /** `value: undefined` deletes. */
-export type Write = { readonly key: Key; readonly value: Bytes | undefined };
+export type Write = {
+  readonly key: Key;
+  readonly value: Bytes | undefined;
+  /** A log row of the same commit has this write too, so an engine that knows records need not store it twice. */
+  readonly isInRecord?: boolean;
+};
 
 export type Range = {
   /** First key, inclusive. */
@@ -57,8 +64,11 @@ export type Need = 'ordinary' | 'deletion' | 'urgent';
 
 /** The storage has no room or takes no writes now: nothing was written, reads go on, and a later commit may succeed. */
 export class NoRoom extends Refusal {
+  readonly why: string;
+
   constructor(why: string, until = 'the disk is writable again') {
     super(500, `${why}: the storage is read-only until ${until}`);
+    this.why = why;
   }
 }
 
@@ -66,6 +76,8 @@ export interface StorageEngine {
   /** Vault's name of the storage type, as `sys/seal-status` reports it ("inmem", "file", "raft"). */
   readonly type: string;
   readonly limits: EngineLimits;
+  /** Only the embedded store has them. It takes no index rows: the ledger keeps its Merkle index there. */
+  readonly folders?: GenerationFolders | undefined;
   /** The value of `key`, or undefined. */
   get(key: Key): Promise<Bytes | undefined>;
   /**
@@ -111,6 +123,18 @@ export function prefixEnd(prefix: string): Key {
 /** The next possible key after `key`. */
 export function keyAfter(key: Key): Key {
   return `${key}\0`;
+}
+
+export function isWithin(
+  key: Key,
+  { from, to }: { readonly from: Key; readonly to?: Key | undefined },
+): boolean {
+  return compareKeys(key, from) >= 0 && (to === undefined || compareKeys(key, to) < 0);
+}
+
+/** `range` without what a page that ended with `last` covered. */
+export function rangeBehind(range: Range, last: Key): Range {
+  return range.reverse === true ? { ...range, to: last } : { ...range, from: keyAfter(last) };
 }
 
 /** Checks of a commit that are the same for all engines. Lone surrogates have no UTF-8 form. */

@@ -10,14 +10,15 @@ import { readTarget } from '../http/path.ts';
 import { API_PREFIX, readRequest } from '../http/read-request.ts';
 import { archiveFile } from '../snapshot/open.ts';
 import { packSnapshot } from '../snapshot/pack.ts';
-import { DATABASE_FOLDER, MEMBER_FOLDER } from '../storage/open-storage.ts';
+import { STORE_FOLDERS } from '../storage/embedded.ts';
+import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { folderDestination } from './folder.ts';
 import { SCRATCH_FOLDER, scratchStorages } from './scratch-storage.ts';
 
 export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
   const forbidden =
     storage.kind === 'embedded'
-      ? [DATABASE_FOLDER, MEMBER_FOLDER, SCRATCH_FOLDER].map((name) => join(storage.path, name))
+      ? [...STORE_FOLDERS, MEMBER_FOLDER, SCRATCH_FOLDER].map((name) => join(storage.path, name))
       : [];
   return {
     async destination(settings, signal) {

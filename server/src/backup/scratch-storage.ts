@@ -8,11 +8,11 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { memoryEngine } from '@holdfast/core/storage/memory';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { makeFolder } from '../process/make-folder.ts';
-import { openLevelEngine } from '../storage/level.ts';
+import { openEmbeddedStore } from '../storage/embedded.ts';
 
 export const SCRATCH_FOLDER = 'scratch-servers';
 
-/** Index rows and compaction take room besides the data, and the server's own writes must still find some. */
+/** The WAL, the index and compaction take room besides the data, and the server's own writes must still find some. */
 const ROOM_FACTOR = 3;
 
 const remove = (path: string) => rm(path, { recursive: true, force: true });
@@ -44,7 +44,7 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
     }
     const folder = await mkdtemp(join(parent, 'holdfast-scratch-'));
     try {
-      const engine = await openLevelEngine(join(folder, 'db'), { type: 'file', log: log.named('backup') });
+      const engine = await openEmbeddedStore(folder, { type: 'file', log: log.named('backup') });
       return { engine, discard: () => engine.close().finally(() => remove(folder)) };
     } catch (error) {
       await remove(folder);

@@ -5,10 +5,10 @@
 import { closeSync, existsSync, openSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import { DATABASE_FOLDER } from '../compose.ts';
 import { tlsFileErrors } from '../http/tls.ts';
 import { inClusterServer } from '../outside/kubernetes/api.ts';
 import { POD_FOLDER } from '../outside/pod-files.ts';
+import { DATABASE_FOLDER } from '../storage/embedded.ts';
 import { type Environment, folderVariable } from './assemble.ts';
 import type { Findings } from './place.ts';
 import type { Settings } from './settings.ts';

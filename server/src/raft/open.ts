@@ -1,11 +1,9 @@
 /** Opens a node with `storage "raft"`. Its embedded engine stays open in every state, and so locks the directory. */
-import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
 import { createRaftNode, type RaftNode } from '@holdfast/core/raft/raft-node';
 import type { RaftConfig } from '../config/storage-stanza.ts';
-import { openLevelEngine } from '../storage/level.ts';
-import { DATABASE_FOLDER } from '../storage/open-storage.ts';
+import { openEmbeddedStore } from '../storage/embedded.ts';
 import { watchEngine } from '../watch-engine.ts';
 import { type HostOptions, MachineHost } from './host.ts';
 import { NodeId } from './node-id.ts';
@@ -19,11 +17,13 @@ export async function openRaftNode(
     /** `id` is '' while the node has none. */
     readonly vault: (node: { id(): string; isMember(): boolean }) => LocalVaultDeps;
     readonly failed: (reason: string) => void;
+    /** Told when the start has to wait for a conversion of the store. */
+    readonly waiting?: (() => void) | undefined;
   },
 ): Promise<OpenRaftNode> {
   const { env, storage, failed } = options;
   const log = env.log.named('storage');
-  const embedded = await openLevelEngine(join(storage.path, DATABASE_FOLDER), { type: 'raft', log });
+  const embedded = await openEmbeddedStore(storage.path, { type: 'raft', log, waiting: options.waiting });
   try {
     const nodeId = await NodeId.read(storage);
     const node: RaftNode = await createRaftNode({

@@ -16,7 +16,8 @@ const BLOCK_CACHE_BYTES = 4 * MIB;
 const BLOCK_BYTES = 16 * 1024;
 
 export type Database = ClassicLevel<string, Uint8Array>;
-export type DatabaseFolder = { readonly path: string; readonly sizes: Sizes };
+/** The log of one that is not synced may have holes after a power cut. A WAL has what they lack. */
+export type DatabaseFolder = { readonly path: string; readonly sizes: Sizes; readonly isSynced: boolean };
 
 /** Makes the folder with an empty database when it is missing. */
 export async function prepareFolder(path: string): Promise<void> {
@@ -38,7 +39,7 @@ export async function prepareFolder(path: string): Promise<void> {
 /** Opens the database. On a full disk it takes the room that was laid aside for this. */
 export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<Database> {
   const { path, sizes } = folder;
-  await checkLevelLogs(path).catch(async (error: unknown) => {
+  await (folder.isSynced ? checkLevelLogs(path) : readdir(path)).catch(async (error: unknown) => {
     if (error instanceof Fault) throw error;
     throw new Fault(
       `cannot use the storage folder ${path}: ${messageOf(error)}${await ownerHint(path, error)}`,
@@ -140,6 +141,6 @@ function causeOf(error: unknown): unknown {
   return error instanceof Error ? (error.cause ?? error) : error;
 }
 
-function codeOf(error: unknown): unknown {
+export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined;
 }

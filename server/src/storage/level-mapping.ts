@@ -13,15 +13,18 @@ const TABLES_MIN = 5;
 
 let decided: Promise<void> | undefined;
 
-/** To be awaited before any database is opened. The first folder decides for the process. */
-export function decideMapping(path: string): Promise<void> {
+/** To be awaited before any database is opened. The first call decides for the process. */
+export function decideMapping(...folders: readonly string[]): Promise<void> {
   // On another platform or build of LevelDB the tables stay mapped, which is as correct.
-  decided ??= readPlainly(path).catch(() => undefined);
+  decided ??= readPlainly(folders).catch(() => undefined);
   return decided;
 }
 
-async function readPlainly(path: string): Promise<void> {
-  const tables = (await readdir(path)).filter((file) => file.endsWith('.ldb'));
+async function readPlainly(folders: readonly string[]): Promise<void> {
+  const files = await Promise.all(
+    folders.map((folder) => readdir(folder, { recursive: true }).catch(() => [])),
+  );
+  const tables = files.flat().filter((file) => file.endsWith('.ldb'));
   if (tables.length < TABLES_MIN || !hasDescriptorsForTables()) return;
   const [library] = /\/.*classic.level[^/\n]*\.node$/m.exec(await readFile('/proc/self/maps', 'utf8')) ?? [];
   if (library === undefined) return;

@@ -1,5 +1,5 @@
 /**
- * Hands atomic, synced batches to LevelDB, one at a time. A large batch goes in steps.
+ * Hands atomic batches to LevelDB, one at a time. A large batch goes in steps.
  *
  * All of them pass through one native batch. The binding's public forms copy and inspect each row, and only a
  * full collection frees a chained batch. So this calls the methods that abstract-level specifies for its implementations.
@@ -24,7 +24,7 @@ const KEPT_BYTES_MAX = 32 * 1024 * 1024;
 
 const idle = new WeakMap<Database, NativeBatch>();
 
-export async function write(database: Database, writes: readonly Write[]): Promise<void> {
+export async function write(database: Database, writes: readonly Write[], sync: boolean): Promise<void> {
   // The types of the binding leave these methods out. Its version is pinned, and every test of the engine calls them.
   const batch = idle.get(database) ?? (database.batch() as unknown as NativeBatch);
   idle.delete(database);
@@ -37,7 +37,7 @@ export async function write(database: Database, writes: readonly Write[]): Promi
     if (++rows % STEP_WRITES === 0 && rows < writes.length) await nextTurn();
   }
   assert(database.status === 'open', 'write to a closed database');
-  await batch._write({ sync: true });
+  await batch._write({ sync });
   if (bytes > KEPT_BYTES_MAX) return batch.close();
   batch._clear();
   idle.set(database, batch);

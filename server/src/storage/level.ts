@@ -1,5 +1,5 @@
 /**
- * The embedded storage engine: LevelDB in a folder of its own, every commit one synced batch.
+ * LevelDB in a folder of its own: as an engine, where every commit is one synced batch, or as a table behind a WAL.
  *
  * LevelDB allows one process per folder; within it a fence says who writes. A commit that failed leaves open
  * what is on the disk, so nothing is committed any more until the folder is opened again. For want of room, the engine
@@ -31,6 +31,7 @@ import {
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine';
+import type { Table } from '@holdfast/core/storage/volume';
 import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';
@@ -60,11 +61,6 @@ const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 /** Behind every key. */
 const LAST_KEY = '\u{10ffff}';
 
-export interface EmbeddedEngine extends StorageEngine {
-  /** Removes deleted rows from the files, and gives their disk space back. */
-  compact(): Promise<void>;
-}
-
 type LevelOptions = {
   /** The name that the engine reports. */
   readonly type: string;
@@ -75,15 +71,46 @@ type LevelOptions = {
  * Opens the engine in the folder `path`, made when it is missing, for this process alone. Throws Fault when another
  * process has it open or it cannot be read.
  */
-export async function openLevelEngine(path: string, options: LevelOptions): Promise<EmbeddedEngine> {
-  await prepareFolder(path);
-  const folder = { path, sizes: sizesFor(await diskBytes(path)) };
-  const room = new Room(path, folder.sizes);
-  const database = await openDatabase(folder, room);
-  return new LevelEngine(folder, room, database, options);
+export function openLevelEngine(path: string, options: LevelOptions): Promise<LevelEngine> {
+  return open({ path, isSmall: true, isSynced: true }, options);
 }
 
-class LevelEngine implements EmbeddedEngine {
+/** The same for a table of the embedded store. */
+export async function openLevelTable(
+  path: string,
+  { isSmall }: { readonly isSmall: boolean },
+): Promise<Table> {
+  const engine = await open({ path, isSmall, isSynced: false }, { type: 'file' });
+  const fence = await engine.acquire();
+  return {
+    limits: engine.limits,
+    get: (key) => engine.get(key),
+    range: (range) => engine.range(range),
+    takes: (bytes, need) => engine.takes(bytes, need),
+    // The WAL has had the room for it.
+    write: (writes) => engine.commit(writes, fence, 'urgent'),
+    flush: () => engine.flush(),
+    compact: () => engine.compact(),
+    close: () => engine.close(),
+  };
+}
+
+async function open(
+  {
+    path,
+    isSmall,
+    isSynced,
+  }: { readonly path: string; readonly isSmall: boolean; readonly isSynced: boolean },
+  options: LevelOptions,
+): Promise<LevelEngine> {
+  await prepareFolder(path);
+  const sizes = sizesFor(await diskBytes(path));
+  const folder = { path, isSynced, sizes: isSmall ? { ...sizes, table: sizesFor(0).table } : sizes };
+  const room = new Room(path, folder.sizes);
+  return new LevelEngine(folder, room, await openDatabase(folder, room), options);
+}
+
+class LevelEngine implements StorageEngine {
   readonly type: string;
   readonly limits: EngineLimits = LIMITS;
   readonly #folder: DatabaseFolder;
@@ -113,6 +140,9 @@ class LevelEngine implements EmbeddedEngine {
   #idle: (() => void) | undefined;
   #changing: Promise<void> | undefined;
   #unflushed = 0;
+  /** Of commits without a sync. */
+  #isFlushed = true;
+  #lastWrite: readonly Write[] = [];
 
   constructor(folder: DatabaseFolder, room: Room, database: Database, options: LevelOptions) {
     this.#folder = folder;
@@ -154,12 +184,33 @@ class LevelEngine implements EmbeddedEngine {
   async commit(writes: readonly Write[], fence: FencingToken, need: Need = 'ordinary'): Promise<void> {
     assert(!this.#closed, 'commit to a closed engine');
     assertBatch(writes, this.limits);
-    const done = this.#commits.run(() => this.#commit(writes, fence, need));
+    const done = this.#commits.run(() => this.#commit(writes, fence, need, this.#folder.isSynced));
     // The caller does not wait for the flush, but the next commit does.
     this.#commits.run(() => done.then(() => this.#flushWhenShort())).catch(() => undefined);
     return done;
   }
 
+  takes(bytes: number, need: Need): Promise<boolean> {
+    return this.#room.takes(bytes, need, () =>
+      this.#read((database) => database.approximateSize('', LAST_KEY)),
+    );
+  }
+
+  /** Makes every earlier commit durable, in tables. LevelDB syncs none of its logs but the newest. */
+  async flush(): Promise<void> {
+    if (this.#isFlushed) return;
+    this.#isFlushed = true;
+    try {
+      await this.#read((database) => database.compactRange('', ''));
+      // LevelDB reports a failed flush only to the next write. Any other row would make this table overlap older ones.
+      await this.#commits.run(() => this.#commit(this.#lastWrite, { token: this.#fence }, 'urgent', true));
+    } catch (error) {
+      this.#isFlushed = false;
+      throw error;
+    }
+  }
+
+  /** Removes deleted rows from the files, and gives their disk space back. */
   async compact(): Promise<void> {
     // The first table of a new database goes straight to the lowest level, with all the deleted rows that were in the log.
     // LevelDB rewrites it only when a newer table overlaps it, and deleting a key that is not there makes one.
@@ -180,19 +231,17 @@ class LevelEngine implements EmbeddedEngine {
     await this.#database.close();
   }
 
-  async #commit(writes: readonly Write[], fence: FencingToken, need: Need): Promise<void> {
+  async #commit(writes: readonly Write[], fence: FencingToken, need: Need, sync: boolean): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (fence.token !== this.#fence) throw new FencedError('another writer has taken over the storage');
     const bytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
-    const tableBytes = () => this.#database.approximateSize('', LAST_KEY);
-    const roomy = await this.#room.takes(bytes, need, tableBytes);
+    const roomy = await this.takes(bytes, need);
     if (this.#room.isShort()) await this.#held?.release();
     else this.#held?.hold();
     if (this.#torn !== undefined) await this.#renew(this.#torn, roomy);
-    if (!roomy && !(await this.#room.takes(bytes, need, tableBytes)))
-      throw this.#stop('no space left on device');
+    if (!roomy && !(await this.takes(bytes, need))) throw this.#stop('no space left on device');
     try {
-      await write(this.#database, writes);
+      await write(this.#database, writes, sync);
     } catch (error) {
       throw this.#explain(error, writes);
     }
@@ -200,6 +249,9 @@ class LevelEngine implements EmbeddedEngine {
     this.#stopped = undefined;
     this.#pause = RETRY_MS_MIN;
     this.#unflushed += bytes;
+    if (sync) return;
+    this.#isFlushed = false;
+    this.#lastWrite = writes.slice(-1);
   }
 
   /** Says that no write is taken now, in the log only once. */
@@ -253,7 +305,7 @@ class LevelEngine implements EmbeddedEngine {
       }
       await this.#database.close();
       this.#database = await openDatabase(this.#folder, this.#room);
-      await write(this.#database, before);
+      await write(this.#database, before, true);
       this.#torn = undefined;
     } catch (error) {
       this.#failure = new Fault(

@@ -1,5 +1,4 @@
 /** Opens the storage that a configuration names. */
-import { join } from 'node:path';
 import type { Env, Log } from '@holdfast/core/base/env';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import { memoryEngine } from '@holdfast/core/storage/memory';
@@ -7,16 +6,14 @@ import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import type { SharedStorage } from '../open-node.ts';
-import { openLevelEngine } from './level.ts';
+import { openEmbeddedStore } from './embedded.ts';
 
-/** The engine has a folder of its own within the storage folder, which has room for other files of this node. */
-export const DATABASE_FOLDER = 'db';
-/** The files of a Raft member, beside it. */
+/** The files of a Raft member, beside those of the embedded store. */
 export const MEMBER_FOLDER = 'raft';
 
 export type StorageOptions = {
   readonly log: Log;
-  /** Told when the start has to wait for a database. */
+  /** Told when the start has to wait for a database, or for a conversion. */
   readonly waiting?: () => void;
   /** Told when a shared storage lacks what this engine wrote: it went back to an older state. */
   readonly lost?: (reason: string) => void;
@@ -30,7 +27,7 @@ export async function openStorage(
     case 'memory':
       return memoryEngine(storage.type);
     case 'embedded':
-      return openLevelEngine(join(storage.path, DATABASE_FOLDER), { type: storage.type, log: options.log });
+      return openEmbeddedStore(storage.path, { ...options, type: storage.type });
     case 'postgresql': {
       // Not a static import: other servers start without loading the driver.
       const { openPostgresqlEngine } = await import('./postgresql/open.ts');

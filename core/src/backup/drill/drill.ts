@@ -106,7 +106,6 @@ export class Drill {
   async #rehearse(): Promise<void> {
     const { env, barrier } = this.#deps;
     await this.#noteVerdict();
-    await barrier.ledger.indexed();
     const bytes = entriesIn(barrier.ledger) * ENTRY_BYTES;
     const blocked = () => {
       this.#found.blocked_calls += 1;

@@ -23,7 +23,6 @@ export async function open(
 ): Promise<Opened> {
   const engine = wrap(memoryEngine('inmem', disk));
   const ledger = await openLedger(engine, await engine.acquire(), env);
-  await ledger.indexed();
   return { ledger, engine, disk, env };
 }
 

@@ -23,7 +23,6 @@ const READ_AHEAD_KEYS = 16;
 
 export async function serveSyncRequest(ledger: Ledger, request: SyncRequest, send: Send): Promise<void> {
   const { id } = request;
-  await ledger.indexed();
   switch (request.kind) {
     case 'head-request':
       return send({ kind: 'head-answer', id, head: ledger.head(), oldest: ledger.oldest() });

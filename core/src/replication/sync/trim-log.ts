@@ -20,10 +20,7 @@ export async function trimLog(
   const sampled = await ledger.read(Math.max(oldest, head - SAMPLE_RECORDS), SHIP_BYTES_MAX);
   const bytes = sampled.reduce((sum, record) => sum + record.bytes.length, 0);
   const recordBytes = sampled.length === 0 ? 0 : bytes / sampled.length;
-  // The next start of this process replays the log from its checkpoint.
-  const needs = ledger.checkpoint();
-  const readers = needs === undefined ? followers : [...followers, { needs, silentMs: 0 }];
-  const from = retainFrom({ oldest, head, recordBytes }, readers, bytesMax);
+  const from = retainFrom({ oldest, head, recordBytes }, followers, bytesMax);
   assert(
     from >= oldest && from <= head + 1,
     'the log is truncated only from the front, and not past its head',

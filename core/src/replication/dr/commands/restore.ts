@@ -228,10 +228,7 @@ async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise
   const { set, before } = await keepStranded(barrier, ledger, { ...facts, cause: 'restore' });
   if (isEmpty(set)) return;
   dr.stranded.add(set, before);
-  if (!set.complete) {
-    await Promise.all([ledger.indexed(), staged.ledger.indexed()]);
-    await keepDifferences(barrier, staged.ledger, set.id);
-  }
+  if (!set.complete) await keepDifferences(barrier, staged.ledger, set.id);
   dr.log.write(
     set.complete ? 'info' : 'warn',
     'the snapshot lacks some writes of this cluster; they are kept as a stranded set',

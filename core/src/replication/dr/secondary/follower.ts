@@ -6,7 +6,7 @@ import { messageOf } from '@holdfast/api/values';
 import { AssertionError } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
-import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/scope.ts';
+import { createScope, type Scope, ScopeEnded } from '../../../base/scope.ts';
 import { Divergence } from '../../../ledger/ledger.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { dialPrimary, RefusedByPrimary } from '../protocol/dial.ts';
@@ -67,8 +67,6 @@ export class Follower {
   async #connect(signal: Signal): Promise<void> {
     const { env, barrier, network, identity, link, tracker } = this.#context;
     tracker.connecting();
-    // Until the sync index is loaded, the head has the stored Merkle roots, which prove nothing about the data on disk.
-    await orAborted(barrier.ledger.indexed(), signal);
     const hello = proven(barrier, helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger));
     const helloMonotonic = env.clock.monotonic();
     const dialled = await dialPrimary(env, network, link.current, hello, signal);

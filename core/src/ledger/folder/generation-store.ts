@@ -1,0 +1,395 @@
+/**
+ * The rows of one generation, in its folder. A commit is a frame of the WAL. Log rows stay there, the head row is in memory, and
+ * entries follow into two tables, so that the one with the replicated entries can be sent to a secondary.
+ *
+ * Invariant: `state` describes a position of the WAL, the tables hold at least every commit before it, and the WAL has every
+ * commit behind it. Writing a commit into the tables again changes nothing.
+ */
+import { assert } from '../../base/assert.ts';
+import { type Bytes, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
+import type { Log } from '../../base/env.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { Fault } from '../../base/refusal.ts';
+import {
+  type Entry,
+  isWithin,
+  type Key,
+  type Need,
+  NoRoom,
+  type Range,
+  type Write,
+} from '../../storage/engine.ts';
+import { compareKeys } from '../../storage/key-order.ts';
+import type { GenerationFolder, Table, Volume, WalPosition } from '../../storage/volume.ts';
+import { RowKeys } from '../rows.ts';
+import { BufferedTable } from './buffered-table.ts';
+import { readChecked, writeChecked } from './checked-file.ts';
+import { decodeFrame, encodeFrame, type Frame, HEAD, rowsIn } from './frame.ts';
+import {
+  advanced,
+  changeOf,
+  type LogBounds,
+  type LogWrite,
+  logRows,
+  NO_LOG,
+  segmentNeeded,
+} from './log-rows.ts';
+import { rangeOver, type Section } from './sections.ts';
+import { Segments, WAL_START } from './segments.ts';
+
+export const GENERATIONS_FOLDER = 'generations';
+
+/** `head` is the head row in base64. */
+type State = { readonly position: WalPosition; readonly head: string | undefined; readonly log: LogBounds };
+
+/** With more rows waiting for the tables, commits wait too. */
+const BUFFERED_BYTES_MAX: number = 8 * 1024 * 1024;
+const MOVED_FRAME_BYTES: number = 128 * 1024;
+
+export class GenerationStore implements GenerationFolder {
+  readonly volume: Volume;
+  readonly path: string;
+  readonly #rows: RowKeys;
+  readonly #logger: Log;
+  readonly #data: BufferedTable;
+  readonly #own: BufferedTable;
+  readonly #sections: readonly Section[];
+  readonly #commits = new Mutex();
+  readonly #checkpoints = new Mutex();
+  /** Set by `#recover`. */
+  #segments!: Segments;
+  #head: Bytes | undefined;
+  #log: LogBounds;
+  #stored: State;
+  #retained = Number.POSITIVE_INFINITY;
+  /** Work behind the commits: whether it runs, and why it failed last. */
+  #isDraining = false;
+  #isCheckpointing = false;
+  #trouble: unknown;
+  #isClosed = false;
+
+  private constructor(
+    volume: Volume,
+    generation: number,
+    logger: Log,
+    state: State,
+    [data, own]: [Table, Table],
+  ) {
+    this.volume = volume;
+    this.path = pathOf(generation);
+    this.#rows = new RowKeys(generation);
+    this.#logger = logger;
+    this.#data = new BufferedTable(data);
+    this.#own = new BufferedTable(own);
+    this.#stored = state;
+    this.#head = state.head === undefined ? undefined : fromBase64(state.head);
+    this.#log = state.log;
+    this.#sections = [
+      this.#entriesBelow('local/'),
+      this.#entriesBelow('own/'),
+      this.#entriesBelow('shared/'),
+      { prefix: this.#rows.head, read: async (range) => this.#headIn(range) },
+      { prefix: this.#rows.log, read: (range) => this.#logIn(range) },
+    ];
+  }
+
+  /** An empty generation, in the place of whatever its folder holds. */
+  static async create(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
+    const path = pathOf(generation);
+    await volume.remove(path);
+    await volume.makeFolder(path);
+    const state = { position: WAL_START, head: undefined, log: NO_LOG };
+    const store = await GenerationStore.#over(volume, generation, log, state, true);
+    await store.#orClosed(() => writeChecked(volume, `${path}/state`, state));
+    return store;
+  }
+
+  /** Undefined when the folder is missing, or its creation has not ended. */
+  static async open(volume: Volume, generation: number, log: Log): Promise<GenerationStore | undefined> {
+    const state = await readChecked<State>(volume, `${pathOf(generation)}/state`);
+    return state && GenerationStore.#over(volume, generation, log, state, false);
+  }
+
+  static async #over(volume: Volume, generation: number, log: Log, state: State, create: boolean) {
+    const path = pathOf(generation);
+    const data = await volume.table(`${path}/data`, { create, isSmall: false });
+    const own = await volume.table(`${path}/own`, { create, isSmall: true }).catch(async (error: unknown) => {
+      await data.close();
+      throw error;
+    });
+    const store = new GenerationStore(volume, generation, log, state, [data, own]);
+    await store.#orClosed(() => store.#recover());
+    return store;
+  }
+
+  async #orClosed(work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      await this.close({ checkpoint: false });
+      throw error;
+    }
+  }
+
+  async #recover(): Promise<void> {
+    this.#segments = await Segments.open(this.volume, this.path, this.#stored.position, async (stored) => {
+      const frame = decodeFrame(stored.payload);
+      this.#take(frame, rowsIn(frame), stored.position);
+      if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoRoom);
+    });
+  }
+
+  async get(row: Key): Promise<Bytes | undefined> {
+    const rows = this.#rows;
+    if (row.startsWith(rows.data)) {
+      const key = row.slice(rows.data.length);
+      return await this.#tableOf(key).get(key);
+    }
+    if (row === rows.head) return this.#head?.slice();
+    return (await this.range({ from: row, to: `${row}\0`, limit: 1 }))[0]?.value;
+  }
+
+  range(range: Range): Promise<readonly Entry[]> {
+    return rangeOver(this.#sections, range);
+  }
+
+  /** As `StorageEngine.commit`. The store keeps the values. */
+  commit(writes: readonly Write[], need: Need): Promise<void> {
+    return this.#commits.run(async () => {
+      const { data, log, head } = this.#rows;
+      const logWrites: LogWrite[] = [];
+      const all: Write[] = [];
+      const framed: Write[] = [];
+      for (const { key: row, value, isInRecord } of writes) {
+        if (row.startsWith(log)) {
+          logWrites.push({ index: this.#rows.indexOfLogRow(row), value });
+          continue;
+        }
+        assert(
+          row === head || row.startsWith(data),
+          'the embedded store has a head row, log rows and data rows',
+        );
+        const write = { key: row === head ? HEAD : row.slice(data.length), value };
+        all.push(write);
+        if (!isInRecord) framed.push(write);
+      }
+      const kind = framed.length < all.length ? 'records' : 'rows';
+      const frame: Frame = { kind, ...changeOf(this.#log, logWrites), rows: framed };
+      const bytes = encodeFrame(frame);
+      if (this.#trouble !== undefined || this.#isOverfull())
+        await this.#drain().catch(need === 'urgent' ? unlessNoRoom : undefined);
+      if (!(await this.#data.table.takes(2 * bytes.length, need)))
+        throw new NoRoom('no space left on device');
+      const { oldest } = this.#log;
+      this.#take(frame, all, await this.#segments.append(bytes));
+      this.#workBehind(oldest !== this.#log.oldest);
+    });
+  }
+
+  position(): WalPosition {
+    return this.#segments.end;
+  }
+
+  changesSince(from: WalPosition): AsyncIterable<readonly Write[]> | undefined {
+    return from.segment < this.#segments.oldest ? undefined : this.#changesSince(from);
+  }
+
+  async *#changesSince(from: WalPosition): AsyncGenerator<readonly Write[]> {
+    for await (const { payload } of this.#segments.since(from))
+      yield rowsIn(decodeFrame(payload)).filter(({ key }) => key !== HEAD && !key.startsWith('own/'));
+  }
+
+  retain(from: WalPosition): void {
+    this.#retained = from.segment;
+  }
+
+  hasRoom(bytes: number): Promise<boolean> {
+    return this.#data.table.takes(bytes, 'ordinary');
+  }
+
+  /** Makes the tables durable up to the last commit, and removes the segments that nothing needs. */
+  checkpoint(): Promise<void> {
+    return this.#checkpoints.run(async () => {
+      const state = await this.#commits.run(async () => {
+        return { position: this.#segments.end, head: this.#head && toBase64(this.#head), log: this.#log };
+      });
+      if (state.position !== this.#stored.position) {
+        await this.#drain();
+        await this.#data.table.flush();
+        await this.#own.table.flush();
+        await writeChecked(this.volume, `${this.path}/state`, state);
+        this.#stored = state;
+      }
+      await this.#segments.removeBefore(this.#segmentNeeded(state));
+    });
+  }
+
+  rotate(): Promise<void> {
+    return this.#commits.run(() => this.#segments.rotate());
+  }
+
+  /** Removes deleted rows from the tables, and truncated records from the WAL as far as `retain` allows. */
+  async compact(): Promise<void> {
+    await this.#commits.run(() => this.#moveOldestRecords());
+    await this.checkpoint();
+    await this.#data.table.compact();
+    await this.#own.table.compact();
+  }
+
+  /** A checkpoint spares the next start the WAL. */
+  async close({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
+    if (checkpoint) await this.checkpoint().catch((error: unknown) => this.#checkpointFailed(error));
+    this.#isClosed = true;
+    await this.#commits.idle();
+    await this.#checkpoints.idle();
+    await Promise.all([this.#data.table.close(), this.#own.table.close(), this.#segments?.close()]);
+  }
+
+  #take(frame: Frame, rows: readonly Write[], position: WalPosition): void {
+    for (const { key, value } of rows) {
+      if (key === HEAD) this.#head = value?.slice();
+      else this.#tableOf(key).set(key, value);
+    }
+    this.#log = advanced(this.#log, frame, position);
+  }
+
+  #workBehind(hasTruncated: boolean): void {
+    if (!this.#isDraining && (this.#data.isDue || this.#own.isDue)) {
+      this.#isDraining = true;
+      // The next commit hears of a failure.
+      void this.#drain()
+        .catch(() => undefined)
+        .then(() => {
+          this.#isDraining = false;
+        });
+    }
+    const now = { position: this.#segments.end, log: this.#log };
+    const frees = hasTruncated && this.#segmentNeeded(now) > this.#segments.oldest;
+    const isDue = now.position.segment > this.#stored.position.segment || frees;
+    if (this.#isCheckpointing || !isDue || this.#trouble !== undefined) return;
+    this.#isCheckpointing = true;
+    void this.checkpoint()
+      .catch((error: unknown) => this.#checkpointFailed(error))
+      .then(() => {
+        this.#isCheckpointing = false;
+      });
+  }
+
+  #checkpointFailed(error: unknown): void {
+    if (this.#isClosed) return;
+    const level = error instanceof NoRoom ? 'debug' : 'warn';
+    this.#logger.write(level, 'could not write a checkpoint; the next start takes longer', {
+      error: String(error),
+    });
+    if (!(error instanceof NoRoom)) this.#trouble = error;
+  }
+
+  async #drain(): Promise<void> {
+    if (this.#trouble !== undefined && !(this.#trouble instanceof NoRoom)) throw this.#trouble;
+    try {
+      if (this.#isClosed) throw new Fault('the storage is closed');
+      await Promise.all([this.#data.drain(), this.#own.drain()]);
+      this.#trouble = undefined;
+    } catch (error) {
+      this.#trouble = error;
+      throw error;
+    }
+  }
+
+  #isOverfull(): boolean {
+    return this.#data.bytes + this.#own.bytes > BUFFERED_BYTES_MAX;
+  }
+
+  #segmentNeeded({ position, log }: Pick<State, 'position' | 'log'>): number {
+    return Math.min(position.segment, segmentNeeded(log), this.#retained);
+  }
+
+  /** Copies the records that share a segment with truncated ones, so that the segment can go. */
+  async #moveOldestRecords(): Promise<void> {
+    await this.#segments.rotate();
+    const log = this.#log;
+    const last = Math.max(
+      ...log.runs.filter(({ index }) => index <= log.oldest).map(({ segment }) => segment),
+    );
+    const kept = log.runs.slice(log.runs.findLastIndex(({ segment }) => segment <= last) + 1);
+    const end = kept[0]?.index ?? log.next;
+    const runs = [];
+    let [records, bytes, index] = [[] as Bytes[], 0, log.oldest];
+    for await (const row of logRows(this.#segments, log, log.oldest, end)) {
+      bytes += row.length;
+      if (index + records.push(row) < end && bytes < MOVED_FRAME_BYTES) continue;
+      const frame = encodeFrame({ kind: 'moved', oldest: log.oldest, first: index, records, rows: [] });
+      runs.push({ index, ...(await this.#segments.append(frame)) });
+      [records, bytes, index] = [[], 0, index + records.length];
+    }
+    this.#log = { ...log, runs: [...runs, ...kept] };
+  }
+
+  #tableOf(key: Key): BufferedTable {
+    return key.startsWith('own/') ? this.#own : this.#data;
+  }
+
+  #entriesBelow(keyClass: Key): Section {
+    const { data } = this.#rows;
+    const table = this.#tableOf(keyClass);
+    return {
+      prefix: data + keyClass,
+      read: async (range) => {
+        const page = await table.range({
+          ...range,
+          from: range.from.slice(data.length),
+          to: range.to.slice(data.length),
+        });
+        return page.map(({ key, value }) => ({ key: data + key, value }));
+      },
+    };
+  }
+
+  #headIn(range: Range): readonly Entry[] {
+    const key = this.#rows.head;
+    if (this.#head === undefined || !isWithin(key, range)) return [];
+    return [{ key, value: range.keysOnly === true ? EMPTY : this.#head.slice() }];
+  }
+
+  async #logIn(range: Range & { readonly to: Key }): Promise<readonly Entry[]> {
+    const { limit, reverse, keysOnly, bytesMax = Number.POSITIVE_INFINITY } = range;
+    const log = this.#log;
+    const [lowest, end] = [this.#indexFrom(range.from), this.#indexFrom(range.to)];
+    const from = reverse === true ? Math.max(lowest, end - limit) : lowest;
+    const to = Math.min(end, from + limit);
+    const entryOf = (value: Bytes, at: number) => ({ key: this.#rows.logRow(from + at), value });
+    const values: Bytes[] = keysOnly === true ? new Array(to - from).fill(EMPTY) : [];
+    let bytes = 0;
+    try {
+      for await (const row of keysOnly === true ? [] : logRows(this.#segments, log, from, to)) {
+        values.push(row);
+        bytes += row.length;
+        if (reverse !== true && bytes >= bytesMax) break;
+      }
+    } catch (error) {
+      // The segment was removed meanwhile.
+      if (segmentNeeded(log) < this.#segments.oldest) return this.#logIn(range);
+      throw error;
+    }
+    return reverse === true ? values.map(entryOf).reverse() : values.map(entryOf);
+  }
+
+  /** The first index of the log whose row is not before `row`. */
+  #indexFrom(row: Key): number {
+    let { oldest: low, next: high } = this.#log;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (compareKeys(this.#rows.logRow(middle), row) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+export function pathOf(generation: number): string {
+  return `${GENERATIONS_FOLDER}/${generation}`;
+}
+
+function unlessNoRoom(error: unknown): void {
+  if (!(error instanceof NoRoom)) throw error;
+}

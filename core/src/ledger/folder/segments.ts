@@ -1,0 +1,243 @@
+/**
+ * The files of a generation's WAL. A commit is one frame, and the sync of that frame.
+ *
+ *   frame   4 bytes length | 4 bytes checksum of the payload | 4 bytes checksum of these 8 and the frame's offset | payload
+ *
+ * An empty frame ends a segment. Frames are synced one by one, so only the last can be torn: damage before a whole frame is
+ * a loss of commits, and is refused.
+ */
+import { assert } from '../../base/assert.ts';
+import { brief } from '../../base/brief.ts';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import { Fault } from '../../base/refusal.ts';
+import { NoRoom } from '../../storage/engine.ts';
+import type { Volume, VolumeFile, WalPosition } from '../../storage/volume.ts';
+
+export type StoredFrame = { readonly position: WalPosition; readonly payload: Bytes; readonly end: number };
+
+export const WAL_START: WalPosition = { segment: 1, offset: 0 };
+export const FRAME_HEADER_BYTES = 12;
+
+const READ_BYTES: number = 256 * 1024;
+/** Zeros are written ahead, for this part of a segment: a sync that changes no file size spares the file system's own journal. */
+const AHEAD_PART = 1 / 64;
+const SEGMENT_NAME = /^wal-(\d+)$/;
+
+export class Segments {
+  readonly #volume: Volume;
+  readonly #folder: string;
+  #oldest: number;
+  #end: WalPosition;
+  /** The segment of `#end`, once it is open, and its size. */
+  #file: VolumeFile | undefined;
+  #size = 0;
+
+  private constructor(volume: Volume, folder: string, oldest: number, end: WalPosition) {
+    this.#volume = volume;
+    this.#folder = folder;
+    this.#oldest = oldest;
+    this.#end = end;
+  }
+
+  /** Gives `redo` every commit behind `from`, and cuts a torn one off. */
+  static async open(
+    volume: Volume,
+    folder: string,
+    from: WalPosition,
+    redo: (frame: StoredFrame) => Promise<void>,
+  ): Promise<Segments> {
+    const numbers = (await volume.list(folder))
+      .flatMap((name) => SEGMENT_NAME.exec(name)?.[1] ?? [])
+      .map(Number);
+    let oldest = from.segment;
+    while (numbers.includes(oldest - 1)) oldest -= 1;
+    const segments = new Segments(volume, folder, oldest, from);
+    // A crash may have kept the removal of a later segment, and lost that of an earlier one.
+    for (const stray of numbers) if (stray < oldest) await volume.remove(segments.#pathOf(stray));
+    for await (const frame of segments.#frames(from)) {
+      const { segment } = frame.position;
+      if (frame.payload.length > 0) await redo(frame);
+      segments.#end =
+        frame.payload.length > 0 ? { segment, offset: frame.end } : { segment: segment + 1, offset: 0 };
+    }
+    if (numbers.some((number) => number > segments.#end.segment)) throw segments.#damaged(segments.#end);
+    await segments.#cutTornFrame();
+    return segments;
+  }
+
+  get end(): WalPosition {
+    return this.#end;
+  }
+
+  get oldest(): number {
+    return this.#oldest;
+  }
+
+  /** `frame` begins with FRAME_HEADER_BYTES of room. Gives its position once it is durable. After NoRoom nothing of it is stored. */
+  async append(frame: Bytes): Promise<WalPosition> {
+    if (this.#end.offset >= this.#volume.segmentBytes) await this.rotate();
+    const position = this.#end;
+    await this.#write(frame);
+    this.#end = { segment: position.segment, offset: position.offset + frame.length };
+    return position;
+  }
+
+  /** The next frame begins a segment. */
+  async rotate(): Promise<void> {
+    if (this.#end.offset === 0) return;
+    await this.#write(brief(FRAME_HEADER_BYTES));
+    this.#end = { segment: this.#end.segment + 1, offset: 0 };
+    await this.close();
+  }
+
+  /** The commits from `from` on that were durable at the call. Fault at damage, and at a segment that was removed. */
+  async *since(from: WalPosition): AsyncGenerator<StoredFrame> {
+    const until = this.#end;
+    let reached = from;
+    if (!isBefore(reached, until)) return;
+    for await (const frame of this.#frames(from)) {
+      const { segment } = frame.position;
+      if (frame.payload.length > 0) yield frame;
+      reached =
+        frame.payload.length > 0 ? { segment, offset: frame.end } : { segment: segment + 1, offset: 0 };
+      if (!isBefore(reached, until)) return;
+    }
+    throw this.#damaged(reached);
+  }
+
+  async removeBefore(segment: number): Promise<void> {
+    assert(segment <= this.#end.segment, 'the segment that is being written stays');
+    while (this.#oldest < segment) await this.#volume.remove(this.#pathOf(this.#oldest++));
+  }
+
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
+  }
+
+  async #write(frame: Bytes): Promise<void> {
+    const { segment, offset } = this.#end;
+    const header = new DataView(frame.buffer, frame.byteOffset, FRAME_HEADER_BYTES);
+    header.setUint32(0, frame.length - FRAME_HEADER_BYTES);
+    header.setUint32(4, this.#volume.checksum(frame.subarray(FRAME_HEADER_BYTES)));
+    header.setUint32(8, this.#volume.checksum(frame.subarray(0, 8), offset));
+    if (this.#file === undefined) {
+      assert(offset === 0, 'a segment with frames is open');
+      this.#file = await this.#volume.create(this.#pathOf(segment));
+      this.#size = 0;
+    }
+    const file = this.#file;
+    const end = offset + frame.length;
+    try {
+      await file.write(offset, frame);
+      if (end > this.#size) await this.#writeAhead(file, end, frame.length);
+      await file.sync();
+    } catch (error) {
+      if (!(error instanceof NoRoom)) throw error;
+      await this.#cut(file).catch((cause: unknown) => {
+        throw new Fault('a failed write could not be removed from the WAL, restart is needed', cause);
+      });
+      throw error;
+    }
+  }
+
+  async #writeAhead(file: VolumeFile, end: number, frameBytes: number): Promise<void> {
+    this.#size = end;
+    const ahead = Math.floor(this.#volume.segmentBytes * AHEAD_PART);
+    if (4 * frameBytes > ahead || end >= this.#volume.segmentBytes) return;
+    try {
+      await file.write(end, new Uint8Array(ahead));
+      this.#size += ahead;
+    } catch (error) {
+      if (!(error instanceof NoRoom)) throw error;
+    }
+  }
+
+  async #cut(file: VolumeFile): Promise<void> {
+    await file.truncate(this.#end.offset);
+    this.#size = this.#end.offset;
+    await file.sync();
+  }
+
+  /** Also syncs the last frame, which the last process may have only written. */
+  async #cutTornFrame(): Promise<void> {
+    const { segment, offset } = this.#end;
+    const file = await this.#volume.open(this.#pathOf(segment));
+    if (file === undefined && offset === 0) return;
+    this.#file = file;
+    try {
+      const size = (await file?.size()) ?? 0;
+      if (file === undefined || size < offset) throw this.#damaged(this.#end);
+      const rest = await file.read(offset, size - offset);
+      // No header is all zeros.
+      for (let at = rest.findLastIndex((byte) => byte !== 0); at > 0; at--) {
+        if (uint32At(rest, at) <= rest.length && this.#payloadAt(rest, at, offset + at))
+          throw this.#damaged(this.#end);
+      }
+      await this.#cut(file);
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  /** Up to the first frame that is not whole. */
+  async *#frames(from: WalPosition): AsyncGenerator<StoredFrame> {
+    for (let { segment, offset } = from; ; segment++, offset = 0) {
+      const file = await this.#volume.open(this.#pathOf(segment));
+      if (file === undefined) return;
+      try {
+        let chunk = EMPTY;
+        for (let at = 0, isLast = false; !isLast; ) {
+          if (at + FRAME_HEADER_BYTES > chunk.length) [chunk, at] = [await file.read(offset, READ_BYTES), 0];
+          if (!this.#isHeader(chunk, at, offset)) return;
+          const length = FRAME_HEADER_BYTES + uint32At(chunk, at);
+          if (at + length > chunk.length)
+            [chunk, at] = [await file.read(offset, Math.max(length, READ_BYTES)), 0];
+          const payload = this.#payloadAt(chunk, at, offset);
+          if (payload === undefined) return;
+          yield { position: { segment, offset }, payload, end: offset + length };
+          isLast = payload.length === 0;
+          at += length;
+          offset += length;
+        }
+      } finally {
+        await file.close();
+      }
+    }
+  }
+
+  #isHeader(bytes: Bytes, at: number, offset: number): boolean {
+    if (at + FRAME_HEADER_BYTES > bytes.length) return false;
+    return this.#volume.checksum(bytes.subarray(at, at + 8), offset) === uint32At(bytes, at + 8);
+  }
+
+  #payloadAt(bytes: Bytes, at: number, offset: number): Bytes | undefined {
+    if (!this.#isHeader(bytes, at, offset)) return undefined;
+    const length = uint32At(bytes, at);
+    const payload = bytes.subarray(at + FRAME_HEADER_BYTES, at + FRAME_HEADER_BYTES + length);
+    const isWhole = payload.length === length && this.#volume.checksum(payload) === uint32At(bytes, at + 4);
+    return isWhole ? payload : undefined;
+  }
+
+  #pathOf(segment: number): string {
+    return `${this.#folder}/wal-${String(segment).padStart(8, '0')}`;
+  }
+
+  #damaged({ segment, offset }: WalPosition): Fault {
+    return new Fault(
+      `the storage file ${this.#pathOf(segment)} is damaged at byte ${offset}, before intact commits: promote ` +
+        'a DR secondary, or restore a backup',
+    );
+  }
+}
+
+function isBefore(a: WalPosition, b: WalPosition): boolean {
+  return a.segment < b.segment || (a.segment === b.segment && a.offset < b.offset);
+}
+
+function uint32At(bytes: Bytes, at: number): number {
+  const byte = (i: number) => bytes[at + i] ?? 0;
+  return ((byte(0) << 24) | (byte(1) << 16) | (byte(2) << 8) | byte(3)) >>> 0;
+}

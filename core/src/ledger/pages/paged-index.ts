@@ -1,0 +1,327 @@
+/**
+ * The Merkle index of a generation in the embedded store. A checkpoint appends the changed pages to the file of each key class,
+ * and then replaces the file `index`, which has the directories and the WAL position that they describe. Pages that a crash has
+ * torn are therefore in no directory. Changes since the checkpoint are in the trie's memory, and in the WAL.
+ */
+import { briefUtf8 } from '../../base/brief.ts';
+import { type Bytes, text, toHex } from '../../base/bytes.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
+import { Fault } from '../../base/refusal.ts';
+import { type Key, NoRoom } from '../../storage/engine.ts';
+import type { GenerationFolder, WalPosition } from '../../storage/volume.ts';
+import { readChecked, writeChecked } from '../folder/checked-file.ts';
+import { WAL_START } from '../folder/segments.ts';
+import type { LedgerEnv } from '../journal.ts';
+import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../scan.ts';
+import { EMPTY_TRIE, ENTRY_BYTES, HASH_BYTES, position, storedTrie, type Trie, TrieEdit } from '../trie.ts';
+import { DEPTH_MAX, Directory } from './directory.ts';
+import { type KeySource, type PageFile, type PageWork, PageWriter } from './page-writer.ts';
+import { DamagedPage, Pages } from './pages.ts';
+
+export type PagedClass = { readonly pages: Pages; readonly file: PageFile };
+export type PagedClasses = Readonly<Record<ReplicatedClass, PagedClass>>;
+
+type IndexDocument = { readonly position: WalPosition } & Readonly<
+  Record<ReplicatedClass, { readonly file: string; readonly size: number; readonly depth: number }>
+>;
+
+/** Each takes up to 3 kB of memory until the checkpoint, and some 50 µs of a start after a crash. */
+const CHANGES_MAX = 16_384;
+const SEGMENTS_MAX = 4;
+/** A file is rewritten when more than this, and more than half of it, is of no page. */
+const GARBAGE_BYTES_MIN: number = 16 * 1024 * 1024;
+const PAGE_FILE = /^pages-[a-z]+-(\d+)$/;
+
+export class PagedIndex {
+  /** Told when a page turns out to be damaged. */
+  onDamage: (() => void) | undefined;
+  /** One checkpoint or rebuild at a time. */
+  readonly turns = new Mutex();
+  readonly #folder: GenerationFolder;
+  readonly #env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>;
+  readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
+  readonly #checksum = (bytes: Bytes): number => this.#folder.volume.checksum(bytes);
+  /** Undefined before the first checkpoint. */
+  #stored: PagedClasses | undefined;
+  #position = WAL_START;
+  /** The keys that no page has, by their hash in hex. A checkpoint that begins adds a map, and one that ends drops those before. */
+  #newKeys: Map<string, Key>[] = [new Map()];
+  #changes = 0;
+  readonly #mustRewrite = new Set<ReplicatedClass>();
+  #lastFile = 0;
+  #isClosed = false;
+
+  constructor(folder: GenerationFolder, env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>) {
+    this.#folder = folder;
+    this.#env = env;
+    folder.retain(WAL_START);
+  }
+
+  get stored(): PagedClasses | undefined {
+    return this.#stored;
+  }
+
+  /** Entries written since the last checkpoint began. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  get isDue(): boolean {
+    return (
+      this.#changes >= CHANGES_MAX || this.#folder.position().segment - this.#position.segment >= SEGMENTS_MAX
+    );
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** The tries behind the last commit. Undefined when the WAL does not lead there; Fault when a file is damaged. */
+  async load(): Promise<Tries | undefined> {
+    const names = await this.#folder.volume.list(this.#folder.path);
+    this.#lastFile = Math.max(0, ...names.map((name) => Number(PAGE_FILE.exec(name)?.[1] ?? 0)));
+    await this.#loadCheckpoint();
+    const changes = this.#folder.changesSince(this.#position);
+    if (changes === undefined) return undefined;
+    const { shared, local } = triesOf(this.#stored);
+    const edits = { shared: new TrieEdit(shared, this.#sha256), local: new TrieEdit(local, this.#sha256) };
+    const pace = paceOf(this.#env);
+    for await (const writes of changes) {
+      for (const { key, value } of writes) {
+        const edit = edits[key.startsWith('shared/') ? 'shared' : 'local'];
+        const keyHash = this.#sha256(briefUtf8(key));
+        if (value !== undefined && edit.get(keyHash) === undefined) this.noteKey(keyHash, key);
+        if (value === undefined) edit.delete(keyHash);
+        else edit.set(keyHash, this.#sha256(value));
+      }
+      this.noteChanges(writes.length);
+      await pace();
+    }
+    await this.removeOldFiles();
+    return { shared: edits.shared.finish(), local: edits.local.finish() };
+  }
+
+  /** A key that is entered into a trie. */
+  noteKey(keyHash: Bytes, key: Key): void {
+    this.#newKeys.at(-1)?.set(toHex(keyHash), key);
+  }
+
+  noteChanges(count: number): void {
+    this.#changes += count;
+  }
+
+  /** Undefined only for a key that is not in the index. */
+  async keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined> {
+    const known = this.#newKey(keyHash);
+    if (known?.startsWith(keyClass)) return known;
+    const key = await this.#stored?.[keyClass].pages.keyOf(keyHash);
+    return key && text(key);
+  }
+
+  /** Between two commits. The function that it gives writes `tries`, the index of that moment, as pages. */
+  beginCheckpoint(tries: Tries): { position: WalPosition; write(pace: Pace): Promise<PagedClasses> } {
+    const changes = this.#changes;
+    this.#changes = 0;
+    this.#newKeys.push(new Map());
+    return {
+      position: this.#folder.position(),
+      write: async (pace) => ({
+        shared: await this.#writeChanges('shared', tries.shared, changes, pace),
+        local: await this.#writeChanges('local', tries.local, changes, pace),
+      }),
+    };
+  }
+
+  /** Writes a trie that has no stored parts into a new file. */
+  async build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keysOf: KeySource): Promise<PagedClass> {
+    const depth = Directory.depthFor(trie.count);
+    return this.#write({
+      trie,
+      depth,
+      target: await this.#newFile(keyClass),
+      before: undefined,
+      keysOf,
+      pace,
+    });
+  }
+
+  /** Makes `classes` the checkpoint of the next start. They are the index at `position`. */
+  async save(classes: PagedClasses, position: WalPosition, pace: Pace): Promise<void> {
+    const described = ({ file, pages }: PagedClass) => ({
+      file: file.name,
+      size: file.size,
+      depth: pages.depth,
+    });
+    const document: IndexDocument = {
+      position,
+      shared: described(classes.shared),
+      local: described(classes.local),
+    };
+    const parts = REPLICATED_CLASSES.map((keyClass) => classes[keyClass].pages.directory.bytes);
+    await writeChecked(this.#folder.volume, this.#pathOf('index'), document, parts, pace);
+    this.#position = position;
+    this.#folder.retain(position);
+  }
+
+  /** From now on the ledger's tries are of `classes`, which have every key that was noted before their checkpoint began. */
+  use(classes: PagedClasses, newKeys: 'written' | 'kept' = 'written'): void {
+    this.#stored = classes;
+    if (newKeys === 'written') this.#newKeys = this.#newKeys.slice(-1);
+  }
+
+  /** `save` and `use` for pages that are the index of this moment. Nobody may commit meanwhile. */
+  async install(classes: PagedClasses, pace: Pace): Promise<void> {
+    this.#newKeys.push(new Map());
+    this.#changes = 0;
+    this.use(classes);
+    await this.save(classes, this.#folder.position(), pace);
+    await this.removeOldFiles();
+  }
+
+  /** The index is about to be built anew, and needs nothing of the WAL so far. */
+  releaseWal(): void {
+    this.#folder.retain({ segment: Number.POSITIVE_INFINITY, offset: 0 });
+  }
+
+  /** After the next checkpoint, neither the pages nor the WAL that they need hold the key of an entry that is deleted by now. */
+  async rewriteNext(): Promise<void> {
+    await this.#folder.rotate();
+    for (const keyClass of REPLICATED_CLASSES) this.#mustRewrite.add(keyClass);
+  }
+
+  /** Tries that still refer to them go on reading them. */
+  async removeOldFiles(): Promise<void> {
+    const { volume, path } = this.#folder;
+    const used = REPLICATED_CLASSES.map((keyClass) => this.#stored?.[keyClass].file.name);
+    for (const name of await volume.list(path)) {
+      if (PAGE_FILE.test(name) && !used.includes(name)) await volume.remove(this.#pathOf(name));
+    }
+  }
+
+  /** The paths of the pages that differ from their checksums, or whose keys are not those of their entries. */
+  async damagedPaths(pace: Pace): Promise<readonly string[]> {
+    const paths: string[] = [];
+    for (const keyClass of REPLICATED_CLASSES) {
+      const pages = this.#stored?.[keyClass].pages;
+      for (let slot = 0; pages !== undefined && slot < pages.directory.slots; slot++) {
+        const page = await pages.page(slot).catch(unlessDamaged);
+        const fits = (key: Bytes, at: number) => page && position(page.entries, this.#sha256(key)) === at;
+        if (!page?.keys.every(fits))
+          paths.push(
+            `${keyClass}/${slot
+              .toString(16)
+              .padStart(DEPTH_MAX, '0')
+              .slice(DEPTH_MAX - pages.depth)}`,
+          );
+        await pace();
+      }
+    }
+    return paths;
+  }
+
+  /** Ends a checkpoint at its next step. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.turns.idle();
+    for (const keyClass of REPLICATED_CLASSES) await this.#stored?.[keyClass].file.file.close();
+  }
+
+  async #loadCheckpoint(): Promise<void> {
+    const { volume } = this.#folder;
+    const directories: Directory[] = [];
+    const document = await readChecked<IndexDocument>(volume, this.#pathOf('index'), (read) => {
+      for (const keyClass of REPLICATED_CLASSES)
+        directories.push(new Directory(Math.min(read[keyClass].depth, DEPTH_MAX)));
+      return directories.map(({ bytes }) => bytes);
+    });
+    const [shared, local] = directories;
+    if (document === undefined || shared === undefined || local === undefined) return;
+    const opened = async (keyClass: ReplicatedClass, directory: Directory): Promise<PagedClass> => {
+      const { file: name, size } = document[keyClass];
+      const file = PAGE_FILE.test(name) ? await volume.open(this.#pathOf(name)) : undefined;
+      if (file === undefined || (await file.size()) < size) throw new DamagedPage();
+      return this.#over({ name, file, size }, directory);
+    };
+    this.#stored = { shared: await opened('shared', shared), local: await opened('local', local) };
+    this.#position = document.position;
+    this.#folder.retain(document.position);
+  }
+
+  async #writeChanges(
+    keyClass: ReplicatedClass,
+    trie: Trie,
+    changes: number,
+    pace: Pace,
+  ): Promise<PagedClass> {
+    const before = this.#stored?.[keyClass];
+    const keysOf = this.#keysFrom(before?.pages);
+    if (before === undefined) return this.build(keyClass, trie, pace, keysOf);
+    const { pages, file } = before;
+    const mustRewrite = this.#mustRewrite.delete(keyClass);
+    if (!mustRewrite && toHex(trie.root) === toHex(pages.hashes(0, 0))) return before;
+    const { lengths, slots } = pages.directory;
+    let liveBytes = 0;
+    for (let slot = 0; slot < slots; slot++) liveBytes += lengths[slot] as number;
+    const wanted = Directory.depthFor(trie.count, pages.depth);
+    const isWorthIt =
+      wanted !== pages.depth || file.size - liveBytes > Math.max(liveBytes, GARBAGE_BYTES_MIN);
+    const rewrites = mustRewrite || (isWorthIt && (await this.#folder.hasRoom(liveBytes)));
+    if (!rewrites && !(await this.#folder.hasRoom(liveBytes * Math.min(1, changes / slots))))
+      throw new NoRoom('no space left on device');
+    const target = rewrites ? await this.#newFile(keyClass) : file;
+    const depth = rewrites ? wanted : pages.depth;
+    return this.#write({ trie, depth, target, before: { pages, isInTarget: !rewrites }, keysOf, pace });
+  }
+
+  async #write(work: Omit<PageWork, 'sha256' | 'checksum'>): Promise<PagedClass> {
+    const writer = new PageWriter({ ...work, sha256: this.#sha256, checksum: this.#checksum });
+    return this.#over(work.target, await writer.write());
+  }
+
+  /** Each key is in the old page of its entry, or new. */
+  #keysFrom(old: Pages | undefined): KeySource {
+    let page: (Awaited<ReturnType<Pages['page']>> & { readonly slot: number }) | undefined;
+    return async (entries) => {
+      const keys: Bytes[] = [];
+      for (let at = 0; at < entries.length; at += ENTRY_BYTES) {
+        const keyHash = entries.subarray(at, at + HASH_BYTES);
+        const slot = old?.directory.slotOf(keyHash) ?? 0;
+        if (old !== undefined && page?.slot !== slot) page = { slot, ...(await old.page(slot)) };
+        const key = page?.keys[position(page.entries, keyHash)] ?? this.#newKey(keyHash);
+        if (key === undefined) throw new Fault('the Merkle tree has an entry without a key');
+        keys.push(typeof key === 'string' ? briefUtf8(key) : key);
+      }
+      return keys;
+    };
+  }
+
+  #newKey(keyHash: Bytes): Key | undefined {
+    const hex = toHex(keyHash);
+    return this.#newKeys.find((keys) => keys.has(hex))?.get(hex);
+  }
+
+  #over(file: PageFile, directory: Directory): PagedClass {
+    const onDamage = () => this.#isClosed || this.onDamage?.();
+    return { file, pages: new Pages({ directory, file: file.file, checksum: this.#checksum, onDamage }) };
+  }
+
+  async #newFile(keyClass: ReplicatedClass): Promise<PageFile> {
+    const name = `pages-${keyClass}-${++this.#lastFile}`;
+    return { name, file: await this.#folder.volume.create(this.#pathOf(name)), size: 0 };
+  }
+
+  #pathOf(name: string): string {
+    return `${this.#folder.path}/${name}`;
+  }
+}
+
+export function triesOf(classes: PagedClasses | undefined): Tries {
+  if (classes === undefined) return { shared: EMPTY_TRIE, local: EMPTY_TRIE };
+  return { shared: storedTrie(classes.shared.pages), local: storedTrie(classes.local.pages) };
+}
+
+function unlessDamaged(error: unknown): undefined {
+  if (error instanceof DamagedPage) return undefined;
+  throw error;
+}

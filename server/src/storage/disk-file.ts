@@ -1,0 +1,138 @@
+/** A file of the embedded store. */
+import { close, fdatasync, fstat, ftruncate, read, readSync, write, writeSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { messageOf } from '@holdfast/api/values';
+import { brief } from '@holdfast/core/base/brief';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
+import { NoRoom } from '@holdfast/core/storage/engine';
+import type { VolumeFile } from '@holdfast/core/storage/volume';
+import type { DirectReads } from './direct-reads.ts';
+import { passingProblem } from './room.ts';
+
+/** So much is copied to or from the kernel's cache sooner than a trip to the thread pool takes. */
+const DIRECT_BYTES_MAX: number = 64 * 1024;
+
+const abandoned = new FinalizationRegistry<number>((descriptor) => close(descriptor, () => undefined));
+
+export class DiskFile implements VolumeFile {
+  readonly descriptor: number;
+  readonly #path: string;
+  readonly #direct: DirectReads;
+  /** The descriptor must not be given to another file while the thread pool uses it. */
+  readonly #running = new Set<Promise<unknown>>();
+  #isClosed = false;
+
+  constructor(descriptor: number, path: string, direct: DirectReads) {
+    this.descriptor = descriptor;
+    this.#path = path;
+    this.#direct = direct;
+    abandoned.register(this, descriptor, this);
+  }
+
+  async size(): Promise<number> {
+    return (await this.#pooled(() => promisify(fstat)(this.descriptor), unreadable)).size;
+  }
+
+  read(offset: number, length: number): Promise<Bytes> {
+    const pooled = () => this.#pooled(() => this.#readAll(offset, length), unreadable);
+    return length > DIRECT_BYTES_MAX
+      ? pooled()
+      : this.#direct.read(() => this.readNow(offset, length), pooled);
+  }
+
+  readNow(offset: number, length: number): Bytes {
+    const bytes = brief(length);
+    try {
+      this.#assertOpen();
+      for (let at = 0, count = -1; at < length; at += count) {
+        count = readSync(this.descriptor, bytes, at, length - at, offset + at);
+        if (count === 0) return bytes.subarray(0, at);
+      }
+      return bytes;
+    } catch (error) {
+      throw unreadable(error, this.#path);
+    }
+  }
+
+  async write(offset: number, bytes: Bytes): Promise<void> {
+    const pooled = (at: number) =>
+      this.#pooled(
+        () => promisify(write)(this.descriptor, bytes, at, bytes.length - at, offset + at),
+        unwritable,
+      );
+    for (let at = 0; at < bytes.length; )
+      at +=
+        bytes.length > DIRECT_BYTES_MAX
+          ? (await pooled(at)).bytesWritten
+          : this.#writeNow(offset + at, bytes.subarray(at));
+  }
+
+  truncate(length: number): Promise<void> {
+    return this.#pooled(() => promisify(ftruncate)(this.descriptor, length), unwritable);
+  }
+
+  sync(): Promise<void> {
+    return this.#pooled(() => syncData(this.descriptor), unwritable);
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    abandoned.unregister(this);
+    await Promise.allSettled(this.#running);
+    // What must be durable was synced.
+    await promisify(close)(this.descriptor).catch(() => undefined);
+  }
+
+  async #readAll(offset: number, length: number): Promise<Bytes> {
+    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+    for (let at = 0; at < length; ) {
+      const { bytesRead } = await readPart(this.descriptor, bytes, at, length - at, offset + at);
+      if (bytesRead === 0) return bytes.subarray(0, at);
+      at += bytesRead;
+    }
+    return bytes;
+  }
+
+  #writeNow(offset: number, bytes: Bytes): number {
+    try {
+      this.#assertOpen();
+      return writeSync(this.descriptor, bytes, 0, bytes.length, offset);
+    } catch (error) {
+      throw unwritable(error, this.#path);
+    }
+  }
+
+  async #pooled<T>(call: () => Promise<T>, explain: (error: unknown, path: string) => Error): Promise<T> {
+    this.#assertOpen();
+    const running = call();
+    this.#running.add(running);
+    try {
+      return await running;
+    } catch (error) {
+      throw explain(error, this.#path);
+    } finally {
+      this.#running.delete(running);
+    }
+  }
+
+  #assertOpen(): void {
+    if (this.#isClosed) throw new Fault(`the storage file ${this.#path} is closed`);
+  }
+}
+
+const syncData = promisify(fdatasync);
+const readPart = promisify(read);
+
+/** The disk may take the next write, or nobody knows what is on it. */
+export function unwritable(error: unknown, path: string): Error {
+  if (error instanceof NoRoom || error instanceof Fault) return error;
+  const reason = passingProblem(messageOf(error));
+  if (reason !== undefined) return new NoRoom(reason);
+  return new Fault(`writing the storage failed, restart is needed: ${messageOf(error)} (${path})`, error);
+}
+
+export function unreadable(error: unknown, path: string): Fault {
+  return new Fault(`reading the storage failed: ${messageOf(error)} (${path})`, error);
+}

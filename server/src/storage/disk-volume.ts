@@ -1,0 +1,118 @@
+/** The volume of the embedded store: a folder of this machine, with LevelDB for the tables. */
+import { open as openDescriptor } from 'node:fs';
+import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { crc32 } from 'node:zlib';
+import { messageOf } from '@holdfast/api/values';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
+import { NoRoom } from '@holdfast/core/storage/engine';
+import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/volume';
+import { DirectReads } from './direct-reads.ts';
+import { DiskFile, unreadable, unwritable } from './disk-file.ts';
+import { openLevelTable } from './level.ts';
+import { codeOf, syncPath } from './level-files.ts';
+import { diskBytes, passingProblem, sizesFor } from './room.ts';
+
+export async function openDiskVolume(location: string): Promise<Volume> {
+  return new DiskVolume(location, sizesFor(await diskBytes(location)).table);
+}
+
+class DiskVolume implements Volume {
+  readonly location: string;
+  readonly segmentBytes: number;
+  readonly #direct = new DirectReads(() => performance.now());
+
+  constructor(location: string, segmentBytes: number) {
+    this.location = location;
+    this.segmentBytes = segmentBytes;
+  }
+
+  /** zlib begins anew at an array without memory. */
+  checksum(bytes: Bytes, previous = 0): number {
+    return bytes.length === 0 ? previous : crc32(bytes, previous);
+  }
+
+  async list(folder: string): Promise<readonly string[]> {
+    return (await this.#unlessMissing(folder, (path) => readdir(path))) ?? [];
+  }
+
+  makeFolder(folder: string): Promise<void> {
+    return this.#change(folder, async (path) => {
+      if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined) await syncPath(dirname(path));
+    });
+  }
+
+  open(file: string): Promise<VolumeFile | undefined> {
+    return this.#unlessMissing(file, (path) => this.#open(path, 'r+'));
+  }
+
+  create(file: string): Promise<VolumeFile> {
+    return this.#change(file, async (path) => {
+      // Somebody may still read the earlier one.
+      await rm(path, { force: true });
+      const created = await this.#open(path, 'wx+');
+      await syncPath(dirname(path));
+      return created;
+    });
+  }
+
+  replace(file: string, parts: readonly Bytes[]): Promise<void> {
+    return this.#change(file, async (path) => {
+      const next = await this.#open(`${path}.next`, 'w');
+      try {
+        let offset = 0;
+        for (const part of parts) {
+          await next.write(offset, part);
+          offset += part.length;
+        }
+        await next.sync();
+      } catch (error) {
+        await rm(`${path}.next`, { force: true });
+        throw error;
+      } finally {
+        await next.close();
+      }
+      await rename(`${path}.next`, path);
+      await syncPath(dirname(path));
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#change(name, (path) => rm(path, { recursive: true, force: true }));
+  }
+
+  async table(folder: string, options: Parameters<Volume['table']>[1]): Promise<Table> {
+    const path = join(this.location, folder);
+    if (!options.create && !(await this.list(folder)).includes('CURRENT'))
+      throw new Fault(`the storage file ${join(path, 'CURRENT')} is missing`);
+    return openLevelTable(path, options).catch((error: unknown) => {
+      const reason = options.create ? passingProblem(messageOf(error)) : undefined;
+      throw reason === undefined ? error : new NoRoom(reason);
+    });
+  }
+
+  async #open(path: string, flags: string): Promise<VolumeFile> {
+    return new DiskFile(await promisify(openDescriptor)(path, flags, 0o600), path, this.#direct);
+  }
+
+  async #unlessMissing<T>(name: string, work: (path: string) => Promise<T>): Promise<T | undefined> {
+    const path = join(this.location, name);
+    try {
+      return await work(path);
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT') return undefined;
+      throw unreadable(error, path);
+    }
+  }
+
+  async #change<T>(name: string, work: (path: string) => Promise<T>): Promise<T> {
+    const path = join(this.location, name);
+    try {
+      return await work(path);
+    } catch (error) {
+      throw unwritable(error, path);
+    }
+  }
+}

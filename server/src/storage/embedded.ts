@@ -1,0 +1,77 @@
+/** Opens the embedded store in a folder of this machine, and converts one that an earlier version wrote. */
+import { existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Log } from '@holdfast/core/base/env';
+import { convertStore, hasOldRows } from '@holdfast/core/ledger/folder/conversion';
+import { FolderEngine } from '@holdfast/core/ledger/folder/engine';
+import { GENERATIONS_FOLDER } from '@holdfast/core/ledger/folder/generation-store';
+import { formatMarker, ROOT_PREFIX } from '@holdfast/core/ledger/folder/root-rows';
+import { prefixEnd, type StorageEngine } from '@holdfast/core/storage/engine';
+import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { systemClock } from '../process/world.ts';
+import { openDiskVolume } from './disk-volume.ts';
+import { openLevelEngine } from './level.ts';
+import { syncPath } from './level-files.ts';
+import { decideMapping } from './level-mapping.ts';
+
+/** The root of the store, whose lock keeps other processes out. The folder has room for other files of this node. */
+export const DATABASE_FOLDER = 'db';
+export const STORE_FOLDERS: readonly string[] = [DATABASE_FOLDER, GENERATIONS_FOLDER];
+
+export type EmbeddedOptions = {
+  /** The name that the engine reports. */
+  readonly type: string;
+  readonly log: Log;
+  /** Told when the start has to wait for a conversion. */
+  readonly waiting?: (() => void) | undefined;
+};
+
+/** Makes what is missing. Throws Fault when another process has the store open, or it cannot be read. */
+export async function openEmbeddedStore(path: string, options: EmbeddedOptions): Promise<FolderEngine> {
+  const env = { log: options.log, crypto: nodeCrypto(), clock: systemClock() };
+  const folder = join(path, DATABASE_FOLDER);
+  const [next, old] = [`${folder}.next`, `${folder}.old`];
+  if (!existsSync(folder) && existsSync(old)) await rename(next, folder);
+  await decideMapping(...STORE_FOLDERS.map((name) => join(path, name)));
+  let root = await openLevelEngine(folder, options);
+  try {
+    const volume = await openDiskVolume(path);
+    const isOld = await hasOldRows(root);
+    if (isOld) options.waiting?.();
+    await convertStore(root, volume, env);
+    if (isOld) {
+      // LevelDB would take minutes to delete millions of rows, so a new root takes the place of this one.
+      await copyRoot(root, next, env.crypto.sha256);
+      await root.close();
+      await rename(folder, old);
+      await rename(next, folder);
+      await syncPath(path);
+      root = await openLevelEngine(folder, options);
+    }
+    await rm(old, { recursive: true, force: true });
+    return await FolderEngine.open(root, volume, env);
+  } catch (error) {
+    await root.close();
+    throw error;
+  }
+}
+
+async function copyRoot(
+  root: StorageEngine,
+  path: string,
+  sha256: Parameters<typeof formatMarker>[0],
+): Promise<void> {
+  await rm(path, { recursive: true, force: true });
+  const rows = await root.range({
+    from: ROOT_PREFIX,
+    to: prefixEnd(ROOT_PREFIX),
+    limit: root.limits.rangeEntriesMax,
+  });
+  const copy = await openLevelEngine(path, { type: root.type });
+  try {
+    await copy.commit([...rows, formatMarker(sha256)], await copy.acquire(), 'urgent');
+  } finally {
+    await copy.close();
+  }
+}
