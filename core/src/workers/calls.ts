@@ -21,8 +21,6 @@ export type SessionFacts = {
   readonly start: RingMark;
   readonly config: CoreConfig;
   readonly entryBytesMax: number | undefined;
-  /** The writer's wall clock minus the monotonic clock, ms. */
-  readonly clockOffsetMs: number;
   readonly identity: ReturnType<Core['identity']>;
   readonly head: Head;
   readonly epochs: readonly EpochStart[];

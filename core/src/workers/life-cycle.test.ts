@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { termOf } from '../barrier/envelope.ts';
-import { untilIdle } from '../base/testing/env.ts';
+import { seededEntropy, untilIdle } from '../base/testing/env.ts';
 import { WorkerDied } from '../testing/workers.ts';
 import { tokenKey } from '../tokens/keys.ts';
 import { GRANT_RENEW_MS } from './publisher.ts';
@@ -107,6 +107,48 @@ test('a worker that dies takes no acknowledged write with it, and holds up no se
   await untilIdle();
   assert.equal(await successor.get('x'), 2);
   await site.write('sys/seal');
+});
+
+test('after a suspension of the machine, workers wait for the writer to renew their grant', async () => {
+  const { one, clock } = await servedSite();
+  await one.put('x', 1);
+  const { served } = one.worker;
+  clock.setNow(clock.now() + 60_000);
+  assert.equal((await one.try('read', 'kv/data/x')).status, 200);
+  assert.equal(one.worker.served, served);
+  await clock.advance(GRANT_RENEW_MS);
+  assert.equal(await one.get('x'), 1);
+});
+
+test('with slow messages, laps, rotations and deaths, no read is older than an acknowledged write', async () => {
+  const entropy = seededEntropy('workers');
+  const random = (below: number) => (entropy.bytes(1)[0] ?? 0) % below;
+  const world = { isSlow: false, acknowledged: 0 };
+  const latencyMs = () => (world.isSlow ? random(12) : 0);
+  const { sites, site } = await servedSite({ count: 3, ringUnits: 4096, latencyMs });
+  const { workers } = site;
+  assert.ok(workers);
+  world.isSlow = true;
+  async function step(n: number): Promise<void> {
+    const known = world.acknowledged;
+    const answer = await (n % 3 === 0 ? site.write('kv/data/x', { data: {} }) : site.read('kv/data/x'));
+    const version = Number(answer.at('data.version') ?? answer.at('data.metadata.version') ?? 0);
+    assert.ok(version >= known, `version ${version} after ${known}`);
+    world.acknowledged = Math.max(world.acknowledged, version);
+    await site.write('auth/token/create');
+  }
+  async function client(first: number): Promise<void> {
+    for (let n = first; n < first + 25; n++) {
+      await step(n).catch((failure: unknown) => assert.ok(failure instanceof WorkerDied, String(failure)));
+      await sites.env.timers.sleep(random(20));
+      if (n === 10) await site.write('sys/rotate');
+      if (n !== 110) continue;
+      workers?.all[0]?.kill();
+      workers?.add();
+    }
+  }
+  await sites.settle(Promise.all([0, 100, 200, 300].map(client)));
+  assert.ok(workers.served > 50, `${workers.served} requests on workers`);
 });
 
 test('workers serve the next vault of their process', async () => {

@@ -107,7 +107,7 @@ async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {
   const answer = hasConsistencyHeaders(core)
     ? await withIndexHeader(pass, plain, () => deps.writer.call('indexHeader'))
     : plain;
-  if (deps.state.isGranted(clock.monotonic())) return answer;
+  if (deps.state.isGranted(clock)) return answer;
   await deps.writer
     .call('confirmServing', request.path, pass.phase === 'committed')
     .catch((failure: unknown) => {

@@ -41,7 +41,8 @@ export class Publisher {
   readonly #unwatch: readonly (() => void)[];
   /** Every key before this position is durable. Undefined while a commit from before the watch may be in progress. */
   #start: RingMark | undefined;
-  /** Number of the last commit that has changed the facts of a session. */
+  /** Numbers of the last commit in the ring, and of the last that has changed the facts of a session. */
+  #lastInRing = 0;
   #factsChangedIn = 0;
   #rootKey: Bytes | undefined;
 
@@ -105,15 +106,13 @@ export class Publisher {
     const { env, barrier, replication } = core;
     const { state } = this.#memory;
     const start = this.#start;
-    if (start === undefined || session !== state.get('session') || !state.isGranted(env.clock.monotonic()))
-      needsWriter();
+    if (start === undefined || session !== state.get('session') || !state.isGranted(env.clock)) needsWriter();
     this.#rootKey ??= inSharedMemory(barrier.rootKey());
     return {
       rootKey: this.#rootKey,
       start,
       config: { ...core.config, sanitized: {} },
       entryBytesMax: env.entryBytesMax,
-      clockOffsetMs: env.clock.now() - env.clock.monotonic(),
       identity: core.identity(),
       head: barrier.ledger.head(),
       epochs: core.epochs(),
@@ -129,20 +128,26 @@ export class Publisher {
       this.#factsChangedIn = sequence;
       this.#endSession();
     }
+    this.#lastInRing = sequence;
     this.#memory.ring.append(sequence, key);
   }
 
   #committed(): void {
-    this.#start = { position: this.#memory.ring.position(), sequence: this.access.sequence() };
+    const sequence = this.access.sequence();
+    if (sequence >= this.#lastInRing) this.#start = { position: this.#memory.ring.position(), sequence };
     this.publish();
   }
 
   #renew(): void {
     if (this.#start === undefined || this.#granting.signal.aborted) return;
-    const now = this.#node.core.env.clock.monotonic();
+    const { state } = this.#memory;
+    const { clock } = this.#node.core.env;
+    const [wall, monotonic] = [clock.now(), clock.monotonic()];
     const ms = this.#grantMs();
     this.publish();
-    this.#memory.state.set('grantedUntil', ms > 0 ? now + ms : 0);
+    state.set('clockOffset', wall - monotonic);
+    state.set('grantedUntilWall', wall + ms);
+    state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);
   }
 
   #grantMs(): number {

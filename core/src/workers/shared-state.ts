@@ -1,9 +1,14 @@
 /** What the writer tells its workers without a message, and the one thing that they tell it. */
+import type { Clock } from '../base/env.ts';
 
 /** The slots, of 8 bytes each. Workers write only the last, which has a cache line of its own. */
 const SLOTS = {
   /** Workers serve until this time of the monotonic clock, which all threads share. */
   grantedUntil: 0,
+  /** The same on the wall clock, because the monotonic clock stops while the machine is suspended. */
+  grantedUntilWall: 4,
+  /** The writer's wall clock, which never goes back, minus the monotonic clock. */
+  clockOffset: 5,
   /** Raised whenever the keys or the facts of a session may have changed. */
   session: 1,
   /** 1 while there is key material that the DR secondaries have not confirmed. */
@@ -33,8 +38,8 @@ export class SharedState {
     Atomics.store(this.#slots, SLOTS[slot], BigInt(Math.floor(value)));
   }
 
-  isGranted(now: number): boolean {
-    return now < this.get('grantedUntil');
+  isGranted(clock: Clock): boolean {
+    return clock.monotonic() < this.get('grantedUntil') && clock.now() < this.get('grantedUntilWall');
   }
 
   countEncryption(): void {

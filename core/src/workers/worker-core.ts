@@ -73,8 +73,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
       return deps.mounts();
     },
     ha: partOf<Core['ha']>({
-      confirmLease: () =>
-        state.isGranted(env.clock.monotonic()) ? undefined : writer.call('confirmServing', '', true),
+      confirmLease: () => (state.isGranted(env.clock) ? undefined : writer.call('confirmServing', '', true)),
       commitFailure: (failure) => (facts.hasLeaderLease ? new NotActive() : failure),
     }),
     epochs: () => facts.epochs,
@@ -93,11 +92,11 @@ export function partOf<T extends object>(members: Partial<T>): T {
   return Object.setPrototypeOf(members, others);
 }
 
-/** A new worker does not believe a system time that was set back before it started (R26). */
-function envOf({ env, facts }: WorkerCoreDeps): Env {
+/** Its wall clock is never behind the writer's, so a system time that is set back revives no token here either (R26). */
+function envOf({ env, facts, state }: WorkerCoreDeps): Env {
   const { clock } = env;
-  const { entryBytesMax, clockOffsetMs } = facts;
-  const now = () => Math.max(clock.now(), Math.floor(clock.monotonic() + clockOffsetMs));
+  const { entryBytesMax } = facts;
+  const now = () => Math.max(clock.now(), Math.floor(clock.monotonic() + state.get('clockOffset')));
   return {
     ...env,
     clock: steadyClock({ now, monotonic: () => clock.monotonic() }),

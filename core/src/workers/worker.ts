@@ -65,10 +65,7 @@ class Worker implements RequestWorker {
   }
 
   tries(path: string): boolean {
-    return (
-      !path.startsWith('sys/') &&
-      this.#attached?.deps.state.isGranted(this.#deps.env.clock.monotonic()) === true
-    );
+    return !path.startsWith('sys/') && this.#attached?.deps.state.isGranted(this.#deps.env.clock) === true;
   }
 
   async handle(request: Request): Promise<WorkerAnswer> {
