@@ -6,9 +6,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
-import type { Script } from 'node:vm';
+import { Script } from 'node:vm';
+import { compiledFile } from '@holdfast/server/threads/programs';
 import { type Main, rehearse } from './rehearsal.ts';
 
 type Launcher = {
@@ -37,6 +38,9 @@ const scripts = Object.keys(parts).map((name) => ({
   name,
   script: loaded.get(name)?.script ?? compile(name),
 }));
+// A request worker starts under load, and several at once.
+const workerFile = join(dirname(PARTS), 'requests.thread');
+const worker = new Script(readFileSync(workerFile, 'latin1'));
 
 // V8 takes compiled code only under the flags that it was written under.
 for (const flag of ['--lazy', '--hash-seed=0', '--random-seed=0']) setFlagsFromString(flag);
@@ -48,5 +52,6 @@ const codes = scripts.map(({ name, script }) => {
   return code;
 });
 writeFileSync(COMPILED, Buffer.concat(codes));
+writeFileSync(compiledFile(workerFile), worker.createCachedData());
 writeFileSync(PARTS, JSON.stringify(parts));
 process.exit(0);

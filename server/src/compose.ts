@@ -49,6 +49,7 @@ export async function openVault(options: {
   readonly registry: MetricsRegistry;
   readonly release: Release;
   readonly edges: VaultEdges;
+  readonly workers?: VaultDeps['workers'];
   readonly storageFailed: (reason: string) => void;
   /** Told when the start has to wait for a database. */
   readonly waiting?: () => void;
@@ -61,6 +62,7 @@ export async function openVault(options: {
     config: coreConfig(options.current, options.release),
     ...edges,
     loadRegex,
+    ...(options.workers && { workers: options.workers }),
     ...(log !== undefined && {
       loggers: log,
       mustLog: (...line) => log.mustWrite('audit', ...line),

@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import type { Env } from '@holdfast/core/base/env';
-import { SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
+import { HTTP_REQUESTS_IN_FLIGHT_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
 import { gaugeState } from '@holdfast/core/system/state-gauges';
@@ -16,15 +16,17 @@ import type { RegistrationConfig } from './config/registration-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { nodeCrypto } from './crypto/node-crypto.ts';
 import type { Edges } from './edges.ts';
+import { bodiesBytesMaxFor } from './http/body.ts';
+import { Budget, type SharedBudget, sharedBudget } from './http/budget.ts';
 import { ConnectionPool } from './http/connection-pool.ts';
 import { forwardedRequests, predecessorRequests } from './http/forwarded.ts';
-import { createFront, type Front } from './http/front.ts';
+import { createFront, type Front, type FrontDeps } from './http/front.ts';
 import { type Listener, openListener } from './http/listener.ts';
 import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, type UiFiles } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
-import { descriptorLimit, lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
+import { lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
 import { createMetrics, type MetricsRegistry } from './process/metrics.ts';
@@ -34,6 +36,8 @@ import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
 import { Seals } from './seal/seals.ts';
 import { openThreadPrograms } from './threads/programs.ts';
+import { planWorkers, thisMachine } from './workers/plan.ts';
+import { RequestWorkers } from './workers/request-workers.ts';
 
 export type RunningServer = {
   readonly vault: Vault;
@@ -77,13 +81,38 @@ export async function startServer(options: {
   };
   let handler: Vault | undefined;
   const start = Promise.withResolvers<void>();
-  const front = openFront(config, env, registry, { handler: () => handler, started: start.promise });
-  const limit = descriptorLimit();
-  const shares = shareDescriptors(limit, config.listeners.length);
+  const machine = thisMachine();
+  const plan = planWorkers(config.requestWorkers, machine);
+  const budgets: Budgets = {
+    requestsInFlight: sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX, 1 + plan.workersMax),
+    bodyBytes: sharedBudget(bodiesBytesMaxFor(process.constrainedMemory()), 1 + plan.workersMax),
+  };
+  const nodeHeaders = nodeHeadersOf(config, () => handler);
+  const front = openFront(config, env, budgets, {
+    handler: () => handler,
+    started: start.promise,
+    nodeHeaders,
+  });
+  registry.onRead(() => registry.gauge('vault.core.in_flight_requests', front.inFlight()));
+  const limit = machine.descriptors;
+  const shares = shareDescriptors(limit, config.listeners.length, plan.workersMax);
   const lowLimit = lowLimitWarning(limit, shares);
   if (lowLimit !== undefined) log.write('warn', lowLimit);
-  const pool = new ConnectionPool(shares.connections, log.named('http'), clock);
+  const pool = new ConnectionPool(
+    shares.connections,
+    log.named('http'),
+    clock,
+    () => workers?.connections() ?? 0,
+  );
   const listeners: Listener[] = [];
+  const workers: RequestWorkers | undefined =
+    plan.workersMax === 0
+      ? undefined
+      : new RequestWorkers(plan, {
+          ...{ env, registry, front, pool, listeners, nodeHeaders, ...budgets },
+          connectionsMax: shares.connections,
+          requestMsMax: config.defaultMaxRequestMs,
+        });
   const seals = new Seals(config.seals, log.named('seal'));
   const versions = new VersionClient(log.named('core'));
   let open: OpenVault | undefined;
@@ -104,9 +133,13 @@ export async function startServer(options: {
     start.resolve();
     const deregistered = registration?.stop();
     front.closeConnections();
-    await Promise.all(listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)));
+    await Promise.all([
+      ...listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)),
+      workers?.drain(SHUTDOWN_MS_MAX),
+    ]);
     await open?.close();
     await versions.close();
+    await workers?.close();
     seals.close();
     // Last: until another node is active, standbys are told that their requests did nothing here.
     await forwarded?.close();
@@ -115,8 +148,9 @@ export async function startServer(options: {
     for (const file of files) file.close();
   };
   try {
-    for (const listener of config.listeners) {
-      listeners.push(await openListener(listener, { front, log: log.named('http'), clock, pool }));
+    for (const [index, listener] of config.listeners.entries()) {
+      const deps = { front, log: log.named('http'), clock, pool, ...workers?.forListener(index) };
+      listeners.push(await openListener(listener, deps));
     }
     await register(config.registration);
     if (config.telemetry.collectors.length > 0) {
@@ -136,6 +170,7 @@ export async function startServer(options: {
       registry,
       release: options.release,
       edges: { ...edges, seals: () => seals.current() },
+      workers: workers?.writer,
       storageFailed: options.storageFailed,
       waiting: () => gate.open(),
       clustering: { port: clusterPort, forStandbys, askVersion: versions.ask },
@@ -146,6 +181,7 @@ export async function startServer(options: {
     if (open.vault.forwardedBy !== undefined && config.storage.type !== 'raft') {
       forwarded = await clusterPort?.serve(forStandbys);
     }
+    await workers?.start();
   } catch (error) {
     gate.open();
     await closeAll();
@@ -163,6 +199,7 @@ export async function startServer(options: {
     async reload(next) {
       if (next !== undefined) {
         reloadListeners(listeners, next, log);
+        workers?.reload();
         log.setLevel(next.log.level);
         config = { ...config, ...reloadable(next) };
         seals.reload(next.seals);
@@ -223,32 +260,36 @@ function openMetrics(config: ServerConfig, clock: Env['clock']): MetricsRegistry
   return registry;
 }
 
+type Budgets = { readonly requestsInFlight: SharedBudget; readonly bodyBytes: SharedBudget };
+
 function openFront(
   config: ServerConfig,
   env: Env,
-  registry: MetricsRegistry,
-  start: { handler(): Vault | undefined; readonly started: Promise<void> },
+  budgets: Budgets,
+  node: Pick<FrontDeps, 'started' | 'nodeHeaders'> & { handler(): Vault | undefined },
 ): Front {
-  const { handler } = start;
-  const named = { ...(config.responseHeaderHostname && { 'x-vault-hostname': hostname() }) };
-  const tellsId = config.responseHeaderRaftNodeId && config.storage.type === 'raft';
-  const front = createFront({
+  return createFront({
     entropy: env.entropy,
     log: env.log.named('http'),
     metrics: env.metrics,
     pace: () => paceOf(env),
-    ...start,
-    ui: config.ui ? openUi(handler, env) : undefined,
-    nodeHeaders: () => {
-      const vault = tellsId ? handler() : undefined;
-      return vault === undefined ? named : { ...named, 'x-vault-raft-node-id': thisNode(vault.core).id };
-    },
+    ...node,
+    requestsInFlight: new Budget(budgets.requestsInFlight),
+    bodyBytes: new Budget(budgets.bodyBytes),
+    ui: config.ui ? openUi(node.handler, env) : undefined,
     requestMsMax: config.defaultMaxRequestMs,
     forwards: !config.disableClustering,
     ...(config.storage.kind === 'embedded' && { scratchFolder: config.storage.path }),
   });
-  registry.onRead(() => registry.gauge('vault.core.in_flight_requests', front.inFlight()));
-  return front;
+}
+
+function nodeHeadersOf(config: ServerConfig, handler: () => Vault | undefined): FrontDeps['nodeHeaders'] {
+  const named = { ...(config.responseHeaderHostname && { 'x-vault-hostname': hostname() }) };
+  const tellsId = config.responseHeaderRaftNodeId && config.storage.type === 'raft';
+  return () => {
+    const vault = tellsId ? handler() : undefined;
+    return vault === undefined ? named : { ...named, 'x-vault-raft-node-id': thisNode(vault.core).id };
+  };
 }
 
 /** The built web interface, or the plain status page while there is none. */

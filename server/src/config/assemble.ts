@@ -16,7 +16,7 @@ import { REPLICATION_DEFAULTS, withFence } from './replication-stanza.ts';
 import { sanitizedState } from './sanitized.ts';
 import { sealsOf } from './seal-stanza.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
-import { type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
+import { REQUEST_WORKERS_MAX, type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
 import type { StorageConfig, StorageStanza } from './storage-stanza.ts';
 import { TELEMETRY_DEFAULTS } from './telemetry-stanza.ts';
 
@@ -72,6 +72,7 @@ export function assemble(
   const lockoutDisabled = booleanFrom('VAULT_DISABLE_USER_LOCKOUT', environment, findings);
   const ui = booleanFrom('VAULT_UI', environment, findings) ?? settings.ui?.value ?? false;
   const seals = sealsOf(settings.seals ?? [], settings.multiseal?.value ?? false, environment, findings);
+  const requestWorkers = requestWorkersFrom(environment, findings) ?? settings.requestWorkers?.value ?? 0;
   checkVariables(environment, findings);
   findings.stopOnProblems();
   if (storage === undefined) throw new Error('a storage stanza without findings gave no storage');
@@ -87,6 +88,7 @@ export function assemble(
     defaultLeaseTtlMs,
     maxLeaseTtlMs,
     defaultMaxRequestMs: settings.defaultMaxRequestMs?.value || REQUEST_MS_MAX,
+    ...(requestWorkers > 0 && { requestWorkers }),
     log,
     pidFile: settings.pidFile?.value || undefined,
     disableClustering,
@@ -316,6 +318,16 @@ function logOf(settings: Settings, environment: Environment, findings: Findings)
     rotateMs: settings.logRotateMs?.value ?? LOG_ROTATE_MS,
     maxFiles: settings.logRotateMaxFiles?.value ?? 0,
   };
+}
+
+function requestWorkersFrom(environment: Environment, findings: Findings): number | undefined {
+  const text = environment['VAULT_REQUEST_WORKERS']?.trim() ?? '';
+  if (text === '') return undefined;
+  if (/^\d+$/.test(text) && Number(text) <= REQUEST_WORKERS_MAX) return Number(text);
+  findings.outsideProblem(
+    `HOLDFAST_REQUEST_WORKERS must be a whole number from 0 to ${REQUEST_WORKERS_MAX}, not "${text}"`,
+  );
+  return undefined;
 }
 
 function booleanFrom(name: string, environment: Environment, findings: Findings): boolean | undefined {

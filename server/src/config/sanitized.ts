@@ -35,6 +35,7 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
     pid_file: config.pidFile ?? '',
     plugin_directory: '',
     raw_storage_endpoint: config.rawStorageEndpoint,
+    ...(config.requestWorkers !== undefined && { request_workers: config.requestWorkers }),
     ...(config.strictParsing && { strict_parsing: true }),
     ...(config.seals.multiseal && { enable_multiseal: true }),
     seals: sanitizedSeals(config.seals),

@@ -36,6 +36,8 @@ export type ServerConfig = {
   readonly defaultLeaseTtlMs: number;
   readonly maxLeaseTtlMs: number;
   readonly defaultMaxRequestMs: number;
+  /** Absent for the default, which follows the machine. */
+  readonly requestWorkers?: number;
   readonly log: LogConfig;
   readonly pidFile: string | undefined;
   readonly disableClustering: boolean;

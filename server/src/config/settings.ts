@@ -23,6 +23,9 @@ import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
 export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-operation-token'] as const;
 
+/** One writer cannot keep more of them busy. */
+export const REQUEST_WORKERS_MAX = 64;
+
 /** Every member that is undefined was not set. */
 export type Settings = {
   readonly storage?: StorageStanza | undefined;
@@ -36,6 +39,7 @@ export type Settings = {
   readonly defaultLeaseTtlMs?: Placed<number> | undefined;
   readonly maxLeaseTtlMs?: Placed<number> | undefined;
   readonly defaultMaxRequestMs?: Placed<number> | undefined;
+  readonly requestWorkers?: Placed<number> | undefined;
   readonly logLevel?: Placed<LogLevel> | undefined;
   readonly logFormat?: Placed<LogFormat> | undefined;
   readonly logFile?: Placed<string> | undefined;
@@ -133,6 +137,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     defaultLeaseTtlMs: reader.duration('default_lease_ttl'),
     maxLeaseTtlMs: reader.duration('max_lease_ttl'),
     defaultMaxRequestMs: reader.duration('default_max_request_duration'),
+    requestWorkers: reader.int('request_workers', 0, REQUEST_WORKERS_MAX),
     logLevel: parsed(reader.string('log_level'), parseLogLevel, 'log_level', LEVELS, findings),
     logFormat: parsed(reader.string('log_format'), parseLogFormat, 'log_format', FORMATS, findings),
     logFile: reader.string('log_file'),

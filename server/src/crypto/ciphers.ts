@@ -15,10 +15,10 @@ const WRAP = 'id-aes256-wrap-pad';
 
 const operations = cipherOperations(crypto);
 
-export function threadCiphers(): Ciphers {
+export function threadCiphers(run: typeof onThread = onThread): Ciphers {
   return {
     ...directCiphers(),
-    run: async (tasks) => (isSmall(tasks) ? operations : onThreads).ciphers(tasks),
+    run: async (tasks) => (isSmall(tasks) ? operations.ciphers(tasks) : run('ciphers', [tasks])),
   };
 }
 
@@ -26,8 +26,6 @@ export function threadCiphers(): Ciphers {
 export function directCiphers(): Ciphers {
   return { run: async (tasks) => operations.ciphers(tasks), wrapKey, unwrapKey };
 }
-
-const onThreads = { ciphers: (tasks: readonly CipherTask[]) => onThread('ciphers', [tasks]) };
 
 function isSmall(tasks: readonly CipherTask[]): boolean {
   const bytes = tasks.reduce((sum, { message }) => sum + message.length, 0);

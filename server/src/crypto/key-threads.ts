@@ -116,7 +116,7 @@ export function keyOf([first]: readonly unknown[]): string {
 }
 
 /** Parts of larger memory, such as a request's body, would be sent as the whole of it. */
-function copied(part: unknown): unknown {
+export function copied(part: unknown): unknown {
   if (part instanceof Uint8Array) return part.length === part.buffer.byteLength ? part : new Uint8Array(part);
   if (Array.isArray(part)) return part.map(copied);
   if (typeof part !== 'object' || part === null || part instanceof KeyObject) return part;

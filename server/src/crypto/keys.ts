@@ -18,8 +18,8 @@ type Run = <Name extends keyof KeyOperations>(
 ) => Promise<ReturnType<KeyOperations[Name]>>;
 
 /** Keys of a server: nothing long happens on the main thread. */
-export function threadKeys(): Keys {
-  return keysBy(onThread);
+export function threadKeys(run: Run = onThread): Keys {
+  return keysBy(run);
 }
 
 /** Keys of tests and of the simulation: every call is answered before anything else happens. */

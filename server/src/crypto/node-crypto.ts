@@ -12,16 +12,20 @@ import {
   x25519Generate,
   x25519Shared,
 } from './curves.ts';
+import { onThread } from './key-threads.ts';
 import { spkiFingerprint, threadKeys } from './keys.ts';
 import { passwordHash, passwordMatches } from './password.ts';
 import { aeadKey, crc32, digest, hkdf, longTextMac, macKey, sha256, textMac } from './symmetric.ts';
 
 /** Stateless but for the queues of password computations and of work with keys, which all share. */
-export function nodeCrypto(libraries: CryptoLibraries = threadLibraries): Crypto {
+export function nodeCrypto(
+  libraries: CryptoLibraries = threadLibraries,
+  run: typeof onThread = onThread,
+): Crypto {
   const { createAuthority, createLeaf, pgpEncrypt, pgpFingerprint } = libraries;
   return {
-    keys: threadKeys(),
-    ciphers: threadCiphers(),
+    keys: threadKeys(run),
+    ciphers: threadCiphers(run),
     sha256,
     crc32,
     digest,

@@ -1,20 +1,21 @@
 /** A request of the API, from its body to its answer by this node or the active one. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, joined } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
-import type { Request } from '@holdfast/core/logical/request';
+import type { HandedOver, Request } from '@holdfast/core/logical/request';
 import { archiveFile } from '../snapshot/open.ts';
 import { uploadOf } from '../snapshot/upload.ts';
-import { type BodyBudget, readBody, release } from './body.ts';
+import { readBody, release } from './body.ts';
+import type { Budget } from './budget.ts';
 import { certificatesInHeader, type Shown } from './client-certificates.ts';
 import { createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
 import { MISDIRECTED, ORIGIN_HEADER, type Rules, type Way, writeOrigin } from './forward-protocol.ts';
 import type { ClientAddress } from './forwarded-for.ts';
+import type { HttpRequest, HttpResponse } from './messages.ts';
 import type { RequestTarget } from './path.ts';
 import type { Peer } from './proxy-header.ts';
 import { API_PREFIX, type Incoming, readRequest, takesBody } from './read-request.ts';
@@ -26,16 +27,26 @@ import { type Relayed, runRequest } from './run-request.ts';
 export type Client = Peer & ClientAddress;
 
 export type ApiCall = {
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
+  readonly request: HttpRequest;
+  readonly response: HttpResponse;
   readonly target: RequestTarget;
   readonly way: Way;
   readonly client: Client;
   readonly rules: Rules;
-  readonly handler: RequestHandler;
+  readonly handler: Handler;
 };
 
-export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed>;
+/** With `handedOver` a request worker has not served the request. */
+type Answer = HttpAnswer & { readonly handedOver?: HandedOver };
+
+export type Handler = Omit<RequestHandler, 'handle'> & { handle(request: Request): Promise<Answer> };
+
+/** A request that a worker leaves to the main thread; the body is absent while it has not been read. */
+export type Declined = {
+  readonly declined: { readonly body?: Uint8Array; readonly handedOver?: HandedOver };
+};
+
+export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed | Declined>;
 
 /** Their bodies and answers are files, and take as long as these are large. */
 const SNAPSHOTS = /^\/v1\/sys\/storage\/raft\/snapshot(?:-force)?$/;
@@ -49,7 +60,7 @@ const SMALL_BODY_BYTES_MAX = 64 * 1024;
 export function createApiCalls(deps: {
   readonly entropy: Entropy;
   readonly pace: () => Pace;
-  readonly budget: BodyBudget;
+  readonly budget: Budget;
   readonly forwarder: Forwarder;
   /** To the cluster that this one has handed over to. */
   readonly toSuccessor: Forwarder;
@@ -70,7 +81,7 @@ export function createApiCalls(deps: {
       held ??= await readBody(request, rules.requestBytesMax, budget, pace);
       return held;
     };
-    const here = async (): Promise<HttpAnswer> => {
+    const here = async (): Promise<Answer> => {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
       await joinCohort();
       const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
@@ -79,11 +90,12 @@ export function createApiCalls(deps: {
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       if (ofAnySize) return await handler.handle({ ...parsed, upload: archiveFile(uploadOf(request)) });
       if (target.path === RESTORE) return await handler.handle(parsed);
-      return await handleInTime(handler, parsed, rules.requestMsMax ?? deps.requestMsMax);
+      const { handedOver } = call.way;
+      const resumed = handedOver === undefined ? parsed : { ...parsed, id: handedOver.id, handedOver };
+      return await handleInTime(handler, resumed, rules.requestMsMax ?? deps.requestMsMax);
     };
     const outgoing = async (isCurrent: Outgoing['isCurrent']): Promise<Outgoing> => {
-      const { 'content-length': length = '0', 'transfer-encoding': coding } = request.headers;
-      const isHeld = !ofAnySize && coding === undefined && Number(length) <= HELD_BYTES_MAX;
+      const isHeld = !ofAnySize && hasSmallBody(request);
       const way = { ...call.way, client: call.client, believed: call.client.forwarded, certificates };
       const origin = writeOrigin({ method, way, rules });
       // The other node may answer before it has all of the body, and this one releases a large body then.
@@ -92,7 +104,7 @@ export function createApiCalls(deps: {
     };
     const noForwarding = !deps.forwards || (request.headers['x-vault-no-request-forwarding'] ?? '') !== '';
     const url = request.url ?? '';
-    const inCluster = (): Promise<HttpAnswer | Relayed> => {
+    const inCluster = (): Promise<Answer | Relayed> => {
       if (handler.elsewhere === undefined) return here();
       if (call.way.believed !== undefined) return here().then(orMisdirected);
       const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding };
@@ -100,7 +112,9 @@ export function createApiCalls(deps: {
     };
     try {
       const answer = await inCluster();
-      if ('relayed' in answer || answer.successor === undefined) return answer;
+      if ('relayed' in answer) return answer;
+      if (answer.handedOver) return { declined: { body: held ?? EMPTY, handedOver: answer.handedOver } };
+      if (answer.successor === undefined) return answer;
       if (call.way.fromPredecessor) return { ...answer, status: MISDIRECTED };
       const msMax = rules.requestMsMax ?? deps.requestMsMax;
       return await runAtSuccessor(answer, {
@@ -116,6 +130,13 @@ export function createApiCalls(deps: {
       if (held !== undefined && held.length > HELD_BYTES_MAX) void inTurns(release(held), pace);
     }
   };
+}
+
+/** Whether the head declares a body that can be held whole, or none. */
+export function hasSmallBody({ headers }: HttpRequest): boolean {
+  return (
+    headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= HELD_BYTES_MAX
+  );
 }
 
 function orMisdirected(answer: HttpAnswer): HttpAnswer {
@@ -167,7 +188,7 @@ function certificatesOf({ request, way, client, rules }: ApiCall): Shown | undef
 }
 
 /** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */
-function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpAnswer> {
+function handleInTime(handler: Handler, request: Request, msMax: number): Promise<Answer> {
   return new Promise((resolve, reject) => {
     // Go's words for it. The connection keeps the process alive; Node keeps the list of such a timer for the next one.
     const timer = setTimeout(() => reject(new Refusal(500, 'context deadline exceeded')), msMax).unref();

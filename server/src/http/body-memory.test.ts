@@ -4,7 +4,8 @@ import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { HTTP_BODIES_BYTES_MAX } from '@holdfast/core/base/limits';
 import { atOnce, UNPACED } from '@holdfast/core/base/pace';
-import { bodiesBytesMaxFor, bodyBudget, readBody, release } from './body.ts';
+import { bodiesBytesMaxFor, readBody, release } from './body.ts';
+import { Budget, sharedBudget } from './budget.ts';
 
 const MIB = 1024 * 1024;
 
@@ -25,7 +26,7 @@ test('a large body gives its memory back when it is released, and a small one st
     const request = new IncomingMessage(new Socket());
     for (let n = 0; n < chunks; n++) request.push(Buffer.alloc(65_536, n));
     request.push(null);
-    const body = await readBody(request, 0, bodyBudget(8 * MIB), UNPACED);
+    const body = await readBody(request, 0, new Budget(sharedBudget(8 * MIB)), UNPACED);
     assert.deepEqual([body.length, body.at(-1)], [chunks * 65_536, chunks - 1]);
     atOnce(release(body));
     assert.equal(body.buffer.byteLength, left);
@@ -38,7 +39,7 @@ test('a body for which the system has no memory is refused, and leaves the budge
   });
   const request = new IncomingMessage(new Socket());
   for (let n = 0; n < 50; n++) request.push(Buffer.alloc(65_536));
-  const budget = bodyBudget(8 * MIB);
+  const budget = new Budget(sharedBudget(8 * MIB));
   await assert.rejects(readBody(request, 0, budget, UNPACED), { status: 503 });
   assert.deepEqual([budget.take(8 * MIB), budget.take(1)], [true, false]);
 });

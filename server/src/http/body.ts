@@ -1,5 +1,4 @@
 /** Request bodies: read under limits, then parsed as JSON or as a form. */
-import type { IncomingMessage } from 'node:http';
 import { isObject } from '@holdfast/api/values';
 import { concat, toBase64 } from '@holdfast/core/base/bytes';
 import {
@@ -19,13 +18,8 @@ import {
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/logical/request';
-
-/** Counts the bytes of all bodies that are held, over all listeners. */
-export type BodyBudget = {
-  /** Takes `bytes`; false when there is no room. */
-  take(bytes: number): boolean;
-  give(bytes: number): void;
-};
+import type { Budget } from './budget.ts';
+import type { HttpRequest } from './messages.ts';
 
 /** Memory that a byte of a body costs while it is handled (text, values, records), and a share for all else. */
 const MEMORY_PER_BODY_BYTE = 32;
@@ -37,20 +31,6 @@ export function bodiesBytesMaxFor(memoryBytes: number): number {
   if (memoryBytes <= 0) return HTTP_BODIES_BYTES_MAX;
   const share = Math.floor(memoryBytes / MEMORY_PER_BODY_BYTE);
   return Math.min(HTTP_BODIES_BYTES_MAX, Math.max(BODIES_BYTES_MIN, share));
-}
-
-export function bodyBudget(bytesMax: number): BodyBudget {
-  let held = 0;
-  return {
-    take(bytes) {
-      if (held + bytes > bytesMax) return false;
-      held += bytes;
-      return true;
-    },
-    give(bytes) {
-      held -= bytes;
-    },
-  };
 }
 
 /** Go's text, which clients know. */
@@ -136,9 +116,9 @@ const TURN_BYTES: number = 256 * 1024;
  * The caller gives the body's length back to `budget` when it is done with it, and releases it.
  */
 export function readBody(
-  request: IncomingMessage,
+  request: HttpRequest,
   bytesMax: number,
-  budget: BodyBudget,
+  budget: Budget,
   pace: Pace,
 ): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {

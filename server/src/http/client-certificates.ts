@@ -13,24 +13,47 @@ export type ClientCertificates = {
   shownBy(socket: object): Shown | undefined;
 };
 
+/** A resumed session brings only the client's own certificate back, so those above it are remembered. */
+export interface Chains {
+  remember(chain: Shown): void;
+  find(own: Uint8Array): Shown | undefined;
+}
+
 /** Chains of clients that may come back, per listener. */
 const CHAINS_MAX = 4096;
 
-/** A resumed session brings only the client's own certificate back, so those above it are remembered. */
-export function clientCertificates(): ClientCertificates {
-  const connections = new WeakMap<object, Shown>();
-  const chains = new Map<string, Shown>();
+export class RecentChains implements Chains {
+  readonly #chains = new Map<string, Shown>();
 
-  function complete([own, ...above]: Shown, isResumed: boolean): Shown {
-    if (own === undefined) return [];
-    const key = Buffer.from(own).toString('latin1');
-    const known = isResumed && above.length === 0 ? chains.get(key) : undefined;
-    const chain = known ?? [own, ...above];
-    if (chain.length === 1) return chain;
-    chains.delete(key);
-    chains.set(key, chain);
-    const [oldest] = chains.keys();
-    if (chains.size > CHAINS_MAX && oldest !== undefined) chains.delete(oldest);
+  remember(chain: Shown): void {
+    const key = keyOf(chain[0]);
+    this.#chains.delete(key);
+    this.#chains.set(key, chain);
+    const [oldest] = this.#chains.keys();
+    if (this.#chains.size > CHAINS_MAX && oldest !== undefined) this.#chains.delete(oldest);
+  }
+
+  find(own: Uint8Array): Shown | undefined {
+    return this.#chains.get(keyOf(own));
+  }
+
+  all(): readonly Shown[] {
+    return [...this.#chains.values()];
+  }
+}
+
+function keyOf(certificate: Uint8Array | undefined): string {
+  return Buffer.from(certificate ?? []).toString('latin1');
+}
+
+export function clientCertificates(chains: Chains): ClientCertificates {
+  const connections = new WeakMap<object, Shown>();
+
+  function complete(shown: Shown, isResumed: boolean): Shown {
+    const [own] = shown;
+    if (own === undefined) return shown;
+    const chain = (isResumed && shown.length === 1 ? chains.find(own) : undefined) ?? shown;
+    if (chain.length > 1) chains.remember(chain);
     return chain;
   }
 

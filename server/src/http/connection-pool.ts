@@ -20,17 +20,20 @@ export class ConnectionPool {
   readonly #silent = new Set<Socket>();
   /** Between two requests, the longest first, with the monotonic time of the last one. */
   readonly #idle = new Map<Socket, number>();
+  readonly #onOtherThreads: () => number;
+  #moves = 0;
   #told = Number.NEGATIVE_INFINITY;
 
-  constructor(max: number, log: Log, clock: Clock) {
+  constructor(max: number, log: Log, clock: Clock, onOtherThreads: () => number = () => 0) {
     this.#max = max;
     this.#log = log;
     this.#clock = clock;
+    this.#onOtherThreads = onOtherThreads;
   }
 
   /** Takes a new connection in, or ends it when every other one is in use. */
   enter(socket: Socket): void {
-    if (this.#open.size >= this.#max) {
+    if (this.isFull()) {
       this.#tell();
       const [longest = this.#longIdle()] = this.#silent;
       if (longest === undefined) {
@@ -58,6 +61,47 @@ export class ConnectionPool {
     if (this.#open.has(socket)) this.#idle.set(socket, this.#clock.monotonic());
   }
 
+  /** On this thread. */
+  size(): number {
+    return this.#open.size;
+  }
+
+  isFull(): boolean {
+    return this.#open.size + this.#onOtherThreads() >= this.#max;
+  }
+
+  /** The connections that carry a request, or have within the last `ms`. */
+  activeWithin(ms: number): number {
+    const since = this.#clock.monotonic() - ms;
+    let active = this.#open.size - this.#silent.size;
+    for (const lastUsed of this.#idle.values()) {
+      if (lastUsed >= since) break;
+      active -= 1;
+    }
+    return active;
+  }
+
+  /** Closes up to `count` connections that have been idle for long, to make room on another thread. */
+  closeIdle(count: number): void {
+    for (let closed = 0; closed < count; closed++) {
+      const socket = this.#longIdle();
+      if (socket === undefined) return;
+      this.#leave(socket);
+      socket.destroy();
+    }
+  }
+
+  /** The next `count` responses close their connections, so that the clients connect again and reach another thread. */
+  move(count: number): void {
+    this.#moves = count;
+  }
+
+  takeMove(): boolean {
+    if (this.#moves === 0) return false;
+    this.#moves -= 1;
+    return true;
+  }
+
   #longIdle(): Socket | undefined {
     const [first] = this.#idle;
     return first !== undefined && this.#clock.monotonic() - first[1] >= IDLE_MS ? first[0] : undefined;
@@ -79,7 +123,7 @@ export class ConnectionPool {
     if (now - this.#told < TELL_MS) return;
     this.#told = now;
     this.#log.write('warn', 'too many connections are open: closing idle ones to accept new ones', {
-      open: this.#open.size,
+      open: this.#open.size + this.#onOtherThreads(),
     });
   }
 }

@@ -7,10 +7,12 @@ import type { Server, Socket } from 'node:net';
 import type { ConnectionPool } from './connection-pool.ts';
 
 export type Connections = {
+  /** To be called first, before the PROXY header and the handshake. */
+  accepted(socket: Socket): void;
   /** Tells that `socket` carries a request until `response` is closed. */
   busy(socket: Socket, response: ServerResponse): void;
-  /** From now on a connection ends as soon as it carries no request. */
-  endIdle(): void;
+  /** From now on a connection ends as soon as it carries no request. Resolves when all have ended. */
+  end(): Promise<void>;
   /** The TCP connection below `secured`, whose handshake is not done; undefined when there is none. */
   beforeHandshake(secured: Socket): Socket | undefined;
   /** Ends all. */
@@ -18,6 +20,8 @@ export type Connections = {
 };
 
 export function trackConnections(server: Server, secure: boolean, pool: ConnectionPool): Connections {
+  const accepted = new Set<Socket>();
+  const ended = Promise.withResolvers<void>();
   const open = new Map<Socket, number>();
   const shaking = new Map<string, Socket>();
   let ending = false;
@@ -47,9 +51,18 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
   }
 
   return {
+    accepted(socket) {
+      accepted.add(socket);
+      socket.once('close', () => {
+        accepted.delete(socket);
+        if (ending && accepted.size === 0) ended.resolve();
+      });
+    },
     busy(socket, response) {
-      open.set(socket, (open.get(socket) ?? 0) + 1);
+      const earlier = open.get(socket) ?? 0;
+      open.set(socket, earlier + 1);
       pool.busy(socket);
+      if (earlier === 0 && pool.takeMove()) response.shouldKeepAlive = false;
       response.on('close', () => {
         const requests = (open.get(socket) ?? 1) - 1;
         if (open.has(socket)) open.set(socket, requests);
@@ -57,14 +70,16 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
         if (ending && requests === 0) socket.destroySoon();
       });
     },
-    endIdle() {
+    end() {
       ending = true;
       for (const socket of shaking.values()) socket.destroy();
       for (const [socket, requests] of open) if (requests === 0) socket.destroySoon();
+      if (accepted.size === 0) ended.resolve();
+      return ended.promise;
     },
     beforeHandshake: (secured) => shaking.get(key(secured)),
     cut() {
-      for (const socket of [...shaking.values(), ...open.keys()]) socket.destroy();
+      for (const socket of [...open.keys(), ...accepted]) socket.destroy();
     },
   };
 }

@@ -9,6 +9,7 @@ import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { slicesOf } from '@holdfast/core/base/pace';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import type { Feed } from '@holdfast/core/logical/request';
+import { Budget, sharedBudget } from './budget.ts';
 import { exchange, OK, openEdge, RawClient } from './testing/edge.ts';
 
 /** A promise that a test settles. */
@@ -183,7 +184,7 @@ test('a body of megabytes arrives whole, with a length or in chunks', async () =
 });
 
 test('all bodies together have a limit too', async () => {
-  await using edge = await openEdge({ front: { bodiesBytesMax: 1000 } });
+  await using edge = await openEdge({ front: { bodyBytes: new Budget(sharedBudget(1000)) } });
   const big = JSON.stringify({ a: 'x'.repeat(1000) });
   const got = await exchange(edge.port, 'POST', '/v1/a', { body: big });
   assert.equal(got?.status, 503);
@@ -286,7 +287,7 @@ test('pipelined requests are answered in their order', async () => {
 });
 
 test('a client that goes away in the middle of its body harms nobody', async () => {
-  await using edge = await openEdge({ front: { bodiesBytesMax: 1000 } });
+  await using edge = await openEdge({ front: { bodyBytes: new Budget(sharedBudget(1000)) } });
   for (let i = 0; i < 10; i++) {
     using client = new RawClient(edge.port);
     client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Content-Length: 900', ''], 'x'.repeat(500));
@@ -302,7 +303,7 @@ test('a client that goes away while its request is handled frees its place', asy
   const arrived = gate();
   const finish = gate();
   await using edge = await openEdge({
-    front: { requestsInFlightMax: 1 },
+    front: { requestsInFlight: new Budget(sharedBudget(1)) },
     handle: async (request) => {
       if (request.path !== 'slow') return OK;
       arrived.open();

@@ -3,6 +3,7 @@
  * who sent the request and under which rules it came in (docs/formats/forwarding.md).
  */
 import { HTTP_HEAD_BYTES_MAX } from '@holdfast/core/base/limits';
+import type { HandedOver } from '@holdfast/core/logical/request';
 import type { ListenerConfig, RequestLimits } from '../config/listener-stanza.ts';
 import type { Shown } from './client-certificates.ts';
 import type { Peer } from './proxy-header.ts';
@@ -45,6 +46,8 @@ export type Way = {
   readonly connectedMs?: number | undefined;
   /** Another cluster has forwarded the request: it goes no further. */
   readonly fromPredecessor?: boolean;
+  /** A request worker of this process has begun the request. It is never read from the network. */
+  readonly handedOver?: HandedOver | undefined;
   /** What the client showed in the handshake; undefined without TLS. */
   readonly certificates: Shown | undefined;
   /** Of the client's verified certificate, decimal. */

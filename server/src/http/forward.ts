@@ -7,7 +7,7 @@
  *   -    A large body is sent only after the active node asked for it (`100 Continue`).
  */
 import { createHash, X509Certificate } from 'node:crypto';
-import type { ClientRequest, IncomingMessage, ServerResponse } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent, request as open } from 'node:https';
 import { createSecureContext, type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
@@ -23,6 +23,7 @@ import {
   ORIGIN_HEADER,
   SUCCESSOR_REQUESTS_NAME,
 } from './forward-protocol.ts';
+import type { HttpRequest, HttpResponse } from './messages.ts';
 import { Reachability } from './reachability.ts';
 import { takesBody } from './read-request.ts';
 
@@ -32,9 +33,9 @@ export type Place = Extract<Elsewhere, { readonly kind: 'forward' }> & {
 };
 
 export type Outgoing = {
-  readonly request: IncomingMessage;
+  readonly request: HttpRequest;
   /** Ends what was sent when the client goes away. */
-  readonly response: ServerResponse;
+  readonly response: HttpResponse;
   /** Of `writeOrigin`. */
   readonly origin: string;
   /** Undefined for a body that is passed on as it comes. */
@@ -265,19 +266,21 @@ function headersOf({ request, origin, body }: Outgoing): string[] {
 /** Sends on what the active node answers, as fast as the client takes it. `custom`: what this node's listener adds. */
 export async function relay(
   answer: IncomingMessage,
-  response: ServerResponse,
+  response: HttpResponse,
   custom: ResponseHeaders,
   close: boolean,
 ): Promise<void> {
   const { rawHeaders, statusCode = 502 } = answer;
-  response.statusCode = statusCode;
+  const own = new Map(headersFor(custom, statusCode));
+  if (close) own.set('Connection', 'close');
+  const headers: string[] = [];
   for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
     const [name = '', value = ''] = rawHeaders.slice(at, at + 2);
     const lower = name.toLowerCase();
-    if (lower === 'content-length' || !NOT_PASSED_ON.has(lower)) response.appendHeader(name, value);
+    if (own.has(lower)) continue;
+    if (lower === 'content-length' || !NOT_PASSED_ON.has(lower)) headers.push(name, value);
   }
-  for (const [name, value] of headersFor(custom, statusCode)) response.setHeader(name, value);
-  if (close) response.setHeader('Connection', 'close');
+  response.writeHead(statusCode, undefined, [...headers, ...[...own].flat()]);
   // What has no length may be a log that is silent for long: its reader wants to know that it listens.
   if (answer.headers['content-length'] === undefined) response.flushHeaders();
   await new Promise<void>((resolve) => {

@@ -1,19 +1,26 @@
 /** From an HTTP request to an HTTP answer: the cheapest check comes first, so that a flood costs little. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Archive } from '@holdfast/core/archive/archive';
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
-import { HTTP_REQUESTS_IN_FLIGHT_MAX } from '@holdfast/core/base/limits';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
+import type { HttpAnswer } from '@holdfast/core/kernel/answer';
 import { packSnapshot } from '../snapshot/pack.ts';
-import { type ApiCall, type ApiCalls, type Client, createApiCalls } from './api-call.ts';
-import { BodyAborted, bodiesBytesMaxFor, bodyBudget } from './body.ts';
+import {
+  type ApiCall,
+  type ApiCalls,
+  type Client,
+  createApiCalls,
+  type Declined,
+  type Handler,
+} from './api-call.ts';
+import { BodyAborted } from './body.ts';
+import type { Budget } from './budget.ts';
 import { decideCors } from './cors.ts';
 import { createForwarder, relay } from './forward.ts';
 import type { Rules, Way } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
+import type { HttpRequest, HttpResponse } from './messages.ts';
 import { readTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
 import type { Relayed } from './run-request.ts';
@@ -33,7 +40,7 @@ export type FrontDeps = {
   /** Turns for others during the long work of one request. */
   pace(): Pace;
   /** undefined while the server starts: API requests wait for `started` then, and get 503 when that takes long. */
-  handler(): RequestHandler | undefined;
+  handler(): Handler | undefined;
   /** Ends when the start does, well or not. */
   readonly started: Promise<void>;
   /** undefined when the web interface is off. */
@@ -46,9 +53,16 @@ export type FrontDeps = {
   readonly forwards?: boolean;
   /** Where a snapshot waits for its client; absent takes the system's folder for temporary files. */
   readonly scratchFolder?: string;
-  readonly requestsInFlightMax?: number;
   readonly startMsMax?: number;
-  readonly bodiesBytesMax?: number;
+  readonly requestsInFlight: Budget;
+  /** Of all bodies that are held. */
+  readonly bodyBytes: Budget;
+  /** Present on a request worker. */
+  readonly worker?: {
+    /** False leaves the request to the main thread before its body is read. `path` is canonical. */
+    tries(request: HttpRequest, path: string): boolean;
+    handOver(request: HttpRequest, response: HttpResponse, way: Way, body: Uint8Array | undefined): void;
+  };
 };
 
 /**
@@ -59,30 +73,30 @@ const START_MS_MAX = 2000;
 
 export type Front = {
   /** Answers; never throws or rejects. */
-  serve(request: IncomingMessage, response: ServerResponse, rules: Rules, way: Way): void;
+  serve(request: HttpRequest, response: HttpResponse, rules: Rules, way: Way): void;
   /** From now on every answer ends its connection. */
   closeConnections(): void;
+  /** On all threads. */
   inFlight(): number;
 };
 
 export function createFront(deps: FrontDeps): Front {
-  const inFlightMax = deps.requestsInFlightMax ?? HTTP_REQUESTS_IN_FLIGHT_MAX;
+  const { requestsInFlight } = deps;
   const api = createApiCalls({
     entropy: deps.entropy,
     pace: deps.pace,
     requestMsMax: deps.requestMsMax,
-    budget: bodyBudget(deps.bodiesBytesMax ?? bodiesBytesMaxFor(process.constrainedMemory())),
+    budget: deps.bodyBytes,
     forwarder: createForwarder(deps.log),
     toSuccessor: createForwarder(deps.log),
     forwards: deps.forwards ?? true,
   });
-  let inFlight = 0;
   let closing = false;
   /** Answers that never come to their end by themselves. */
-  const following = new Set<ServerResponse>();
+  const following = new Set<HttpResponse>();
 
   const sendFile = async (
-    response: ServerResponse,
+    response: HttpResponse,
     answer: HttpAnswer,
     archive: Archive,
     context: AnswerContext,
@@ -95,8 +109,16 @@ export function createFront(deps: FrontDeps): Front {
   const serve: Front['serve'] = (request, response, rules, way) => {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
     const mistake = hostMistake(request);
-    const send = (answer: HttpAnswer | Relayed): Promise<void> | void => {
+    const leave = (): void => requestsInFlight.give(1);
+    const send = (answer: HttpAnswer | Relayed | Declined): Promise<void> | void => {
       if (response.destroyed) return;
+      if ('declined' in answer) {
+        // The main thread counts it from here on.
+        response.off('close', leave);
+        leave();
+        const { body, handedOver } = answer.declined;
+        return deps.worker?.handOver(request, response, { ...way, handedOver }, body);
+      }
       // An unread rest of the body would be taken for the next request's head, so such a connection ends.
       // A standby goes on until this node is no longer the active one.
       const close = (closing && way.believed === undefined) || mistake !== undefined || !request.complete;
@@ -120,20 +142,17 @@ export function createFront(deps: FrontDeps): Front {
       const answer = failureAnswer(error, request, deps.log);
       if (answer !== undefined) send(answer);
     };
-    if (inFlight >= inFlightMax) {
+    if (!requestsInFlight.take(1)) {
       extra['retry-after'] = '1';
       deps.metrics.increment('vault.core.requests_shed');
       send(refusalAnswer(new Refusal(503, 'too many requests in flight, try again')));
       return;
     }
+    response.on('close', leave);
     if (mistake !== undefined) {
       send(refusalAnswer(badRequest(mistake)));
       return;
     }
-    inFlight += 1;
-    response.on('close', () => {
-      inFlight -= 1;
-    });
     answerTo({ request, response, way, rules, extra }, deps, api)
       .then(send)
       .catch(failed)
@@ -149,7 +168,7 @@ export function createFront(deps: FrontDeps): Front {
       // They would go on for as long as their clients listen.
       for (const response of following) response.end();
     },
-    inFlight: () => inFlight,
+    inFlight: () => requestsInFlight.held(),
   };
 }
 
@@ -158,7 +177,7 @@ type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'way'> & {
   readonly extra: Record<string, string>;
 };
 
-async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Promise<HttpAnswer | Relayed> {
+async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): ReturnType<ApiCalls> {
   const { request, response, way, rules, extra } = exchange;
   const headers = request.headersDistinct;
   // A probe of the server as a whole (RFC 9110, 9.3.7), which Go answers so too.
@@ -168,6 +187,7 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Pro
   const target = readTarget(request.url ?? '/');
   // 307 keeps method and body, so that a write arrives as one.
   if (target.moved !== undefined) return movedTo(target.moved);
+  if (deps.worker?.tries(request, target.path) === false) return { declined: {} };
   const client = clientOf(exchange);
   if (!target.path.startsWith(API_PREFIX)) {
     if (deps.ui === undefined || rules.metrics === 'alone') throw notFound();
@@ -194,7 +214,7 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Pro
   return await api({ request, response, way, rules, target, handler, client });
 }
 
-async function handlerAtStart({ handler, started, startMsMax }: FrontDeps): Promise<RequestHandler> {
+async function handlerAtStart({ handler, started, startMsMax }: FrontDeps): Promise<Handler> {
   const waiting = new AbortController();
   const late = pause(startMsMax ?? START_MS_MAX, undefined, { signal: waiting.signal }).catch(
     () => undefined,
@@ -218,13 +238,13 @@ function movedTo(location: string): HttpAnswer {
 }
 
 /** HTTP/1.1 asks for exactly one (RFC 9112, 3.2). The texts are Go's; like there, such a connection ends. */
-function hostMistake({ httpVersion, headersDistinct }: IncomingMessage): string | undefined {
+function hostMistake({ httpVersion, headersDistinct }: HttpRequest): string | undefined {
   const { host } = headersDistinct;
   if (host === undefined) return httpVersion === '1.1' ? 'missing required Host header' : undefined;
   return host.length > 1 ? 'too many Host headers' : undefined;
 }
 
-function failureAnswer(error: unknown, request: IncomingMessage, log: Log): HttpAnswer | undefined {
+function failureAnswer(error: unknown, request: HttpRequest, log: Log): HttpAnswer | undefined {
   if (error instanceof BodyAborted) {
     request.socket.destroy();
     return undefined;

@@ -1,5 +1,5 @@
 /** Certificates of a listener: read, checked, and made into options for node's TLS. */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import type { SecureContextOptions } from 'node:tls';
 import { certificatesPem, hasDamagedBlock, isCertificate, pem, pemBlocks, pemText } from '@holdfast/api/pem';
@@ -18,6 +18,9 @@ export type LoadedTls = {
 
 /** A certificate that runs out within this time is worth a warning, ms. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
+
+/** As Node takes them: a name, an HMAC key and an AES key. */
+const TICKET_KEYS_BYTES = 48;
 
 /** TLS 1.2 suites with forward secrecy and authenticated encryption, then all of TLS 1.3. */
 const CIPHERS = [
@@ -70,6 +73,9 @@ export function loadTls(config: TlsConfig, now: number): LoadedTls {
       maxVersion: config.maxVersion,
       ciphers: config.ciphers === undefined ? CIPHERS : `${tls13}:${config.ciphers}`,
       honorCipherOrder: true,
+      // Node's defaults differ between threads, and a session must resume on any of them.
+      ticketKeys: randomBytes(TICKET_KEYS_BYTES),
+      sessionIdContext: 'holdfast',
       // Without authorities any certificate may come: the auth method says whom it trusts.
       requestCert: config.asksClients || ca !== undefined,
       rejectUnauthorized: ca !== undefined,

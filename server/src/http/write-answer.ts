@@ -1,5 +1,5 @@
 /** Sends an answer: transport and safety headers added, then the bytes. */
-import { type ServerResponse, STATUS_CODES } from 'node:http';
+import { STATUS_CODES } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
@@ -9,6 +9,7 @@ import type { Feed } from '@holdfast/core/logical/request';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { streamSink } from '../process/log.ts';
 import type { PackedFile } from '../snapshot/pack.ts';
+import type { HttpResponse } from './messages.ts';
 
 /** Vault's value. */
 const STRICT_TRANSPORT_SECURITY = 'max-age=31536000; includeSubDomains';
@@ -47,7 +48,7 @@ const STEP_BYTES: number = 256 * 1024;
 
 /** Ends `response` with `answer`. Headers given later in this list win: defaults, edge, custom, answer. */
 export function writeAnswer(
-  response: ServerResponse,
+  response: HttpResponse,
   answer: HttpAnswer,
   context: AnswerContext,
 ): Promise<void> | void {
@@ -67,20 +68,20 @@ async function* stepsOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
 
 /** Sends a file as fast as the client takes it. One that goes away, or takes nothing for long, ends it. */
 export async function writeFileAnswer(
-  response: ServerResponse,
+  response: HttpResponse,
   answer: HttpAnswer,
   file: PackedFile,
   context: AnswerContext,
 ): Promise<void> {
   writeHead(response, answer, context, file.length);
-  response.setTimeout(FILE_SILENCE_MS_MAX, () => response.destroy());
+  response.setTimeout(FILE_SILENCE_MS_MAX);
   // Half a file is no answer: the connection is cut, and the client sees that something is missing.
   await pipeline(file.bytes, response);
 }
 
 /** Sends lines as they come. The connection ends with them: whoever follows a log does nothing else over it. */
 export function writeFeedAnswer(
-  response: ServerResponse,
+  response: HttpResponse,
   answer: HttpAnswer,
   feed: Feed,
   context: AnswerContext,
@@ -103,7 +104,7 @@ export function writeFeedAnswer(
 
 /** Node takes a list of names and values as it is, where `setHeader` builds a table first. */
 function writeHead(
-  response: ServerResponse,
+  response: HttpResponse,
   answer: HttpAnswer,
   context: AnswerContext,
   length?: number,

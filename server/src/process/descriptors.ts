@@ -14,6 +14,8 @@ export type Shares = {
  * and configuration, certificates and logs are opened anew while the server runs.
  */
 const OWN_MAX = 96;
+/** For the event loop of each request worker. */
+const PER_WORKER = 6;
 /** Of a limit so low that not even that is there. */
 const OWN_PART = 5 / 8;
 /** The cluster port gets twice this part of the rest: for strangers, and for links to secondaries. */
@@ -38,8 +40,8 @@ export function hasDescriptorsForTables(): boolean {
   return descriptorLimit() >= LIMIT_FOR_TABLES_MIN;
 }
 
-export function shareDescriptors(limit: number, listeners: number): Shares {
-  const rest = limit - Math.min(OWN_MAX, Math.ceil(limit * OWN_PART));
+export function shareDescriptors(limit: number, listeners: number, workers = 0): Shares {
+  const rest = limit - Math.min(OWN_MAX + workers * PER_WORKER, Math.ceil(limit * OWN_PART));
   const strangers = Math.max(1, Math.min(HANDSHAKES_MAX, Math.floor(rest * CLUSTER_PART)));
   const links = Math.min(LINKS_MAX, strangers);
   const connections = Math.max(1, Math.min(HTTP_CONNECTIONS_MAX * listeners, rest - strangers - links));

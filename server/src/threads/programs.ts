@@ -1,11 +1,11 @@
 /** The programs of threads and child processes: `NAME-main.ts` in the sources, and one file `NAME.thread` in the built program. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { openSync } from 'node:fs';
+import { existsSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { Worker } from 'node:worker_threads';
+import { type Transferable, Worker } from 'node:worker_threads';
 import { HARDENING_FLAGS } from '../process/hardening.ts';
 
-export const THREAD_NAMES = ['libraries', 'databases', 'hsm'] as const;
+export const THREAD_NAMES = ['libraries', 'databases', 'hsm', 'requests'] as const;
 
 export type ThreadName = (typeof THREAD_NAMES)[number];
 
@@ -15,30 +15,50 @@ declare const HOLDFAST_BUILD: unknown;
 /** Reads from the beginning, since an earlier thread had the same descriptor. */
 const LOADER = `
 const { fstatSync, readSync } = require('node:fs');
-const { descriptor, filename } = require('node:worker_threads').workerData ?? JSON.parse(process.argv[1]);
-const text = Buffer.allocUnsafe(fstatSync(descriptor).size);
-readSync(descriptor, text, 0, text.length, 0);
-const program = require('node:vm').runInThisContext(text.toString('latin1'), { filename });
-program({}, require('node:module').createRequire(filename), {}, filename);
+const { descriptor, code, filename } = require('node:worker_threads').workerData ?? JSON.parse(process.argv[1]);
+const read = (file) => {
+  const bytes = Buffer.allocUnsafe(fstatSync(file).size);
+  readSync(file, bytes, 0, bytes.length, 0);
+  return bytes;
+};
+const { Script } = require('node:vm');
+const script = new Script(read(descriptor).toString('latin1'), { filename, cachedData: code && read(code) });
+script.runInThisContext()({}, require('node:module').createRequire(filename), {}, filename);
 `;
 
-const files = new Map<ThreadName, { readonly descriptor: number; readonly filename: string }>();
+/** `code` is the descriptor of what V8 compiled when the program was built. */
+type ProgramFile = {
+  readonly descriptor: number;
+  readonly code: number | undefined;
+  readonly filename: string;
+};
+
+const files = new Map<ThreadName, ProgramFile>();
+
+/** Compiled code is good for one release of Node.js on one kind of machine. */
+export function compiledFile(programFile: string): string {
+  return `${programFile}.${process.version}-${process.platform}-${process.arch}.code`;
+}
 
 /** An upgrade replaces the files below a running server, so the server opens them at its start. */
 export function openThreadPrograms(): void {
   if (typeof HOLDFAST_BUILD === 'undefined') return;
   for (const name of THREAD_NAMES) {
     const filename = fileURLToPath(new URL(`${name}.thread`, import.meta.url));
-    if (!files.has(name)) files.set(name, { descriptor: openSync(filename, 'r'), filename });
+    if (files.has(name)) continue;
+    const code = existsSync(compiledFile(filename)) ? openSync(compiledFile(filename), 'r') : undefined;
+    files.set(name, { descriptor: openSync(filename, 'r'), code, filename });
   }
 }
 
-export function startWorker(name: ThreadName): Worker {
+/** The thread finds `start` in its `workerData`. It has the V8 flags and the heap limit of the main thread. */
+export function startWorker(name: ThreadName, start?: unknown, transferList: Transferable[] = []): Worker {
   openThreadPrograms();
-  const workerData = files.get(name);
-  return workerData === undefined
-    ? new Worker(new URL(`${name}-main.ts`, import.meta.url), { name })
-    : new Worker(LOADER, { eval: true, name, workerData });
+  const file = files.get(name);
+  const options = { name, workerData: { ...file, start }, transferList };
+  return file === undefined
+    ? new Worker(new URL(`${name}-main.ts`, import.meta.url), options)
+    : new Worker(LOADER, { ...options, eval: true });
 }
 
 /** For code that may crash or hang. It talks over the IPC channel, and what it prints goes to the server's standard error. */
@@ -49,7 +69,7 @@ export function startProcess(name: ThreadName): ChildProcess {
   const program =
     file === undefined
       ? [fileURLToPath(new URL(`${name}-main.ts`, import.meta.url))]
-      : ['--eval', LOADER, JSON.stringify({ ...file, descriptor: stdio.length })];
+      : ['--eval', LOADER, JSON.stringify({ filename: file.filename, descriptor: stdio.length })];
   return spawn(process.execPath, [...HARDENING_FLAGS, '--disable-warning=ExperimentalWarning', ...program], {
     stdio: file === undefined ? [...stdio] : [...stdio, file.descriptor],
     serialization: 'advanced',

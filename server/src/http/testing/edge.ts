@@ -2,12 +2,14 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContextOptions } from 'node:tls';
 import { utf8 } from '@holdfast/core/base/bytes';
+import { HTTP_BODIES_BYTES_MAX, HTTP_REQUESTS_IN_FLIGHT_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import type { CorsRules, HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import type { Request } from '@holdfast/core/logical/request';
 import type { ListenerConfig } from '../../config/listener-stanza.ts';
 import { parseConfig } from '../../config/load.ts';
+import { Budget, sharedBudget } from '../budget.ts';
 import { ConnectionPool } from '../connection-pool.ts';
 import { createFront, type Front, type FrontDeps } from '../front.ts';
 import { type Listener, openListener } from '../listener.ts';
@@ -71,6 +73,8 @@ export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
     ui: undefined,
     nodeHeaders: () => ({}),
     requestMsMax: 60_000,
+    requestsInFlight: new Budget(sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX)),
+    bodyBytes: new Budget(sharedBudget(HTTP_BODIES_BYTES_MAX)),
     ...options.front,
   });
   const listener = await openListener(listenerConfig(options.settings ?? {}), {

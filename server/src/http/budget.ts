@@ -1,0 +1,45 @@
+/** A limit for the whole process, such as that of requests in flight. Each thread counts its own share in shared memory. */
+
+/** What threads pass to each other. */
+export type SharedBudget = { readonly max: number; readonly shares: Int32Array };
+
+export function sharedBudget(max: number, threads = 1): SharedBudget {
+  return { max, shares: new Int32Array(new SharedArrayBuffer(threads * Int32Array.BYTES_PER_ELEMENT)) };
+}
+
+export class Budget {
+  readonly #max: number;
+  readonly #shares: Int32Array;
+  readonly #thread: number;
+
+  /** The main thread is 0. */
+  constructor({ max, shares }: SharedBudget, thread = 0) {
+    this.#max = max;
+    this.#shares = shares;
+    this.#thread = thread;
+  }
+
+  /** False when there is no room. It adds before it checks, so two threads cannot both take the last unit. */
+  take(amount: number): boolean {
+    Atomics.add(this.#shares, this.#thread, amount);
+    if (this.held() <= this.#max) return true;
+    this.give(amount);
+    return false;
+  }
+
+  give(amount: number): void {
+    Atomics.sub(this.#shares, this.#thread, amount);
+  }
+
+  /** By all threads. */
+  held(): number {
+    let sum = 0;
+    for (let thread = 0; thread < this.#shares.length; thread++) sum += Atomics.load(this.#shares, thread);
+    return sum;
+  }
+
+  /** Frees the share of a thread that has exited. */
+  clear(): void {
+    Atomics.store(this.#shares, this.#thread, 0);
+  }
+}

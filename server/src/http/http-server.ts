@@ -1,0 +1,240 @@
+/** TLS and HTTP with their limits, over connections that a listener has accepted. Each thread has one for each listener. */
+import {
+  createServer as createHttp,
+  type IncomingMessage,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+} from 'node:http';
+import { createServer as createHttps, Server as HttpsServer } from 'node:https';
+import type { Socket } from 'node:net';
+import { type PeerCertificate, TLSSocket } from 'node:tls';
+import type { Clock, Log } from '@holdfast/core/base/env';
+import { HTTP_HEAD_BYTES_MAX, HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
+import { Refusal } from '@holdfast/core/base/refusal';
+import type { ListenerConfig } from '../config/listener-stanza.ts';
+import { bringsSnapshot } from '../snapshot/upload.ts';
+import { bodyTooLarge } from './body.ts';
+import { type Chains, clientCertificates, RecentChains } from './client-certificates.ts';
+import type { ConnectionPool } from './connection-pool.ts';
+import { trackConnections } from './connections.ts';
+import type { Front } from './front.ts';
+import { lingerWhenCut } from './linger.ts';
+import { continueWithList, restoreMethod, socketOf } from './list-method.ts';
+import { unwrapProxied } from './proxied-connections.ts';
+import type { LoadedTls } from './tls.ts';
+import { refusalAnswer } from './write-answer.ts';
+
+/** Only the main thread reads files, so all threads serve the same certificate. */
+export type HttpSettings = {
+  readonly config: ListenerConfig;
+  readonly tls: LoadedTls['options'] | undefined;
+};
+
+export type HttpServerDeps = {
+  readonly front: Pick<Front, 'serve'>;
+  readonly log: Log;
+  readonly clock: Clock;
+  readonly pool: ConnectionPool;
+  /** Absent where no other thread serves the listener. */
+  readonly chains?: Chains;
+  readonly handshakeMsMax?: number;
+};
+
+export type HttpServer = {
+  accept(socket: Socket): void;
+  /** Throws Error and changes nothing when TLS refuses the settings. */
+  reload(settings: HttpSettings): void;
+  /** Waits up to `graceMs` for requests in flight, then cuts what is left. */
+  close(graceMs: number): Promise<void>;
+};
+
+/** How often node looks for connections that are too slow, ms. */
+const SLOW_CHECK_MS = 1000;
+const HANDSHAKE_MS_MAX = 10_000;
+/** What a client is told that speaks HTTP to a port of TLS: Go's words, which people search for. */
+const PLAIN_TO_TLS = [
+  'HTTP/1.0 400 Bad Request',
+  'Content-Type: text/plain; charset=utf-8',
+  'Content-Length: 48',
+  'Connection: close',
+  '',
+  'Client sent an HTTP request to an HTTPS server.\n',
+].join('\r\n');
+
+export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): HttpServer {
+  const { config } = settings;
+  const { front, log } = deps;
+  let current = config;
+  const secure = config.tls !== undefined;
+  const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+    restoreMethod(request);
+    connections.busy(request.socket, response);
+    lingerWhenCut(request, response);
+    limitBody(request, response, current.readTimeoutMs, () => {
+      const error = Object.assign(new Error('the request body was sent too slowly'), {
+        code: 'ERR_HTTP_REQUEST_TIMEOUT',
+      });
+      answerClientError(error, request.socket);
+    });
+    const isVerified = config.tls?.clientCaFile !== undefined;
+    front.serve(request, response, current, {
+      secure,
+      client: proxied.client(request.socket),
+      connectedMs: ageOf(socketOf(request)),
+      certificates: certificates.shownBy(socketOf(request)),
+      certificateSerial: isVerified ? certificateSerial(socketOf(request)) : undefined,
+    });
+  };
+  const firstRequests = new WeakMap<Socket, number>();
+  const ageOf = (socket: Socket): number => {
+    const now = deps.clock.monotonic();
+    const first = firstRequests.get(socket);
+    if (first === undefined) firstRequests.set(socket, now);
+    return now - (first ?? now);
+  };
+  const certificates = clientCertificates(deps.chains ?? new RecentChains());
+  const server = createServer(settings, deps, onRequest);
+  const proxied = unwrapProxied(server, () => current.proxyProtocol, deps);
+  const connections = trackConnections(server, secure, deps.pool);
+  server.maxHeadersCount = HTTP_HEADERS_MAX;
+  server.timeout = config.writeTimeoutMs;
+  server.on('checkContinue', (request: IncomingMessage, response: ServerResponse) => {
+    // A client that asks first is spared sending a body that is refused anyway.
+    if (!declaresTooMuch(request, current)) response.writeContinue();
+    onRequest(request, response);
+  });
+  server.on('clientError', (error: ClientError, socket: Socket) => {
+    if (!continueWithList(server, error, socket)) answerClientError(error, socket);
+  });
+  server.on('tlsClientError', (error: Error & { code?: string }, socket: Socket) => {
+    log.write('debug', 'TLS handshake failed', { client: socket.remoteAddress ?? '', error: error.message });
+    const plain = error.code === 'ERR_SSL_HTTP_REQUEST' ? connections.beforeHandshake(socket) : undefined;
+    // Without keys nothing can be sent over TLS: an answer would wait for them for ever, and hold the connection.
+    if (plain === undefined) socket.destroy();
+    else plain.end(PLAIN_TO_TLS, () => plain.destroy());
+  });
+  // Node starts to look for slow connections at this event.
+  server.emit('listening');
+  return {
+    accept(socket) {
+      connections.accepted(socket);
+      server.emit('connection', socket);
+    },
+    reload(next) {
+      if (server instanceof HttpsServer && next.tls !== undefined) server.setSecureContext(next.tls);
+      current = next.config;
+    },
+    async close(graceMs) {
+      const cut = setTimeout(() => connections.cut(), graceMs);
+      server.close();
+      await connections.end();
+      clearTimeout(cut);
+    },
+  };
+}
+
+/** As Node's own HTTP and HTTPS servers create their sockets. */
+export function socketOptions({ tls }: ListenerConfig): { readonly allowHalfOpen: boolean } {
+  return { allowHalfOpen: tls === undefined };
+}
+
+function createServer(
+  { config, tls }: HttpSettings,
+  deps: HttpServerDeps,
+  onRequest: (request: IncomingMessage, response: ServerResponse) => void,
+): Server | HttpsServer {
+  const options: ServerOptions = {
+    maxHeaderSize: HTTP_HEAD_BYTES_MAX,
+    headersTimeout: config.headerTimeoutMs,
+    // Node's knows no exception: `limitBody` keeps the time.
+    requestTimeout: 0,
+    keepAliveTimeout: config.idleTimeoutMs,
+    connectionsCheckingInterval: SLOW_CHECK_MS,
+    insecureHTTPParser: false,
+    // Node's own answer has no body; the front refuses with one that clients can show.
+    requireHostHeader: false,
+  };
+  if (tls === undefined) return createHttp(options, onRequest);
+  const handshakeTimeout = deps.handshakeMsMax ?? HANDSHAKE_MS_MAX;
+  return createHttps({ ...options, ...tls, handshakeTimeout }, onRequest);
+}
+
+/** The handshake refused every certificate that is not of the listener's authority. */
+function certificateSerial(socket: object): string | undefined {
+  if (!(socket instanceof TLSSocket)) return undefined;
+  const { serialNumber }: Partial<PeerCertificate> = socket.getPeerCertificate();
+  return serialNumber === undefined ? undefined : BigInt(`0x${serialNumber}`).toString();
+}
+
+/** Ends a request whose body is not there in time. A snapshot takes as long as it is large. */
+function limitBody(
+  request: IncomingMessage,
+  response: ServerResponse,
+  msMax: number,
+  late: () => void,
+): void {
+  const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
+  if (msMax === 0 || (length === undefined && coding === undefined) || bringsSnapshot(request)) return;
+  const timer = setTimeout(() => {
+    if (!request.complete && !response.headersSent) late();
+  }, msMax).unref();
+  response.on('close', () => clearTimeout(timer));
+}
+
+function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): boolean {
+  if (bringsSnapshot(request)) return false;
+  const declared = Number(request.headers['content-length'] ?? '0');
+  return config.requestBytesMax > 0 && declared > config.requestBytesMax;
+}
+
+type ClientError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
+
+/** What node itself refuses: malformed heads, too many bytes of them, heads and bodies that come too slowly. */
+function answerClientError(error: ClientError, socket: Socket): void {
+  if (error.code === 'ECONNRESET' || !socket.writable) {
+    socket.destroy();
+    return;
+  }
+  const refusal = isUnknownMethod(error)
+    ? new Refusal(405, [])
+    : error.code === 'HPE_HEADER_OVERFLOW'
+      ? new Refusal(431, 'request header fields too large')
+      : error.code === 'ERR_HTTP_REQUEST_TIMEOUT'
+        ? new Refusal(408, 'request came too slowly')
+        : error.code === 'HPE_CHUNK_EXTENSIONS_OVERFLOW'
+          ? bodyTooLarge()
+          : new Refusal(400, 'malformed HTTP request');
+  const { body } = refusalAnswer(refusal);
+  const head = [
+    `HTTP/1.1 ${refusal.status} ${REASON[refusal.status] ?? 'Bad Request'}`,
+    'Content-Type: application/json',
+    'Cache-Control: no-store',
+    `Content-Length: ${body.length}`,
+    'Connection: close',
+  ];
+  const answer = Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`), body]);
+  if (refusal.status !== 408) {
+    socket.end(answer);
+    return;
+  }
+  // This parser has not failed. It would take the rest of the request, and the server would carry out what it has refused.
+  socket.write(answer);
+  socket.destroy();
+}
+
+/** A well-formed request line with a method that no parser knows, such as `get` or `SCAN`. */
+function isUnknownMethod({ code, rawPacket }: ClientError): boolean {
+  return (
+    code === 'HPE_INVALID_METHOD' &&
+    /^[A-Za-z-]+ \/\S* HTTP\/1\.[01]\r?\n/.test(rawPacket?.toString('latin1') ?? '')
+  );
+}
+
+const REASON: Readonly<Record<number, string>> = {
+  400: 'Bad Request',
+  405: 'Method Not Allowed',
+  408: 'Request Timeout',
+  413: 'Payload Too Large',
+  431: 'Request Header Fields Too Large',
+};

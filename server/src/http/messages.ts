@@ -1,0 +1,25 @@
+/** What the front uses of a request and its response. They are Node's own, or stand for those of a request worker. */
+import type { IncomingMessage } from 'node:http';
+import type { Readable, Writable } from 'node:stream';
+
+export type HttpRequest = Readable &
+  Readonly<
+    Pick<
+      IncomingMessage,
+      'method' | 'url' | 'httpVersion' | 'headers' | 'headersDistinct' | 'rawHeaders' | 'complete'
+    >
+  > & { readonly socket: Timed & { destroy(): unknown } };
+
+export type HttpResponse = Writable &
+  Timed & {
+    readonly req: Pick<HttpRequest, 'method'>;
+    readonly headersSent: boolean;
+    /** `headers` alternates names and values. */
+    writeHead(status: number, reason: string | undefined, headers: string[]): unknown;
+    flushHeaders(): void;
+  };
+
+type Timed = {
+  /** Closes the connection once it has been silent for `ms`; 0 is no limit. */
+  setTimeout(ms: number): unknown;
+};

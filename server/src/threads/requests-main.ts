@@ -1,0 +1,5 @@
+/** The program of a request worker. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { WorkerEdge } from '../workers/worker-edge.ts';
+
+if (parentPort !== null) new WorkerEdge(workerData.start, parentPort);

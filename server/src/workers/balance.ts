@@ -1,0 +1,37 @@
+/** Which thread should serve a connection. The load of a thread is the number of its connections that are in use. */
+import type { Plan } from './plan.ts';
+
+export type Loads = { readonly main: number; readonly workers: readonly number[] };
+
+/** With fewer connections, the messages between threads cost more than another core gains. */
+export const CONNECTIONS_PER_THREAD_MIN = 4;
+
+/** The index of the worker for a new connection; undefined keeps it on the main thread. */
+export function placeOf(plan: Plan, { main, workers }: Loads): number | undefined {
+  if (workers.length === 0) return undefined;
+  if (plan.onDemand && main + sum(workers) < CONNECTIONS_PER_THREAD_MIN) return undefined;
+  const least = Math.min(...workers);
+  return plan.mainServes && main <= least ? undefined : workers.indexOf(least);
+}
+
+/** How many connections each thread should close, so that their clients connect again and `placeOf` evens the load. */
+export function movesOf(plan: Plan, { main, workers }: Loads): Loads {
+  const total = main + sum(workers);
+  if (workers.length === 0 || (plan.onDemand && total < 2 * CONNECTIONS_PER_THREAD_MIN)) {
+    return { main: 0, workers: workers.map(() => 0) };
+  }
+  const fair = Math.ceil(total / (workers.length + (plan.mainServes ? 1 : 0)));
+  // A move costs a TLS handshake, and the loads of a pool of clients vary from one moment to the next.
+  const excess = (load: number): number => (load > 1.25 * fair + 1 ? load - fair : 0);
+  return { main: plan.mainServes ? excess(main) : main, workers: workers.map(excess) };
+}
+
+/** How many workers are worth running for this many connections in use. */
+export function workersFor(plan: Plan, { main, workers }: Loads): number {
+  const threads = Math.floor((main + sum(workers)) / CONNECTIONS_PER_THREAD_MIN);
+  return threads < 2 ? 0 : Math.min(plan.workersMax, plan.mainServes ? threads - 1 : threads);
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

@@ -1,0 +1,110 @@
+/**
+ * The worker's side of a request that runs on the main thread. The worker keeps the connection, and passes bytes in both
+ * directions only as fast as they are taken.
+ */
+import { STATUS_CODES } from 'node:http';
+import { EMPTY } from '@holdfast/core/base/bytes';
+import { HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
+import type { Way } from '../http/forward-protocol.ts';
+import type { HttpRequest, HttpResponse } from '../http/messages.ts';
+import type { BodyPart, OfRequest, OfResponse, Outbox } from './protocol.ts';
+
+type Exchange = { readonly request: HttpRequest; readonly response: HttpResponse };
+
+export class HandOver {
+  readonly #outbox: Pick<Outbox<OfRequest>, 'add'>;
+  readonly #open = new Map<number, Exchange>();
+  #lastId = 0;
+
+  constructor(outbox: Pick<Outbox<OfRequest>, 'add'>) {
+    this.#outbox = outbox;
+  }
+
+  /** `body` is undefined while it has not been read. */
+  begin(listener: number, exchange: Exchange, way: Way, body: Uint8Array | undefined): void {
+    if (body !== undefined) {
+      this.#send(listener, exchange, way, { bytes: new Uint8Array(body), isLast: exchange.request.complete });
+      return;
+    }
+    // By then the parser has read the body that came with the head, and one message carries both.
+    setImmediate(() => {
+      if (!exchange.request.destroyed) this.#send(listener, exchange, way, buffered(exchange.request));
+    });
+  }
+
+  receive(message: OfResponse): void {
+    const { id } = message;
+    const exchange = this.#open.get(id);
+    if (exchange === undefined) return;
+    const { request, response } = exchange;
+    switch (message.kind) {
+      case 'read-body':
+        this.#sendBody(id, request);
+        break;
+      case 'head':
+        response.writeHead(message.status, STATUS_CODES[message.status], message.headers);
+        break;
+      case 'flush':
+        response.flushHeaders();
+        break;
+      case 'write':
+        response.write(
+          message.bytes,
+          message.wantsDrained ? () => this.#outbox.add({ kind: 'drained', id }) : undefined,
+        );
+        break;
+      case 'timeout':
+        response.setTimeout(message.ms);
+        break;
+      case 'end':
+        this.#open.delete(id);
+        response.end();
+        // What is left of the body would keep the next request of the connection from being read.
+        request.resume();
+        break;
+      case 'cut':
+        this.#open.delete(id);
+        response.destroy();
+    }
+  }
+
+  #send(listener: number, exchange: Exchange, way: Way, part: BodyPart): void {
+    const { request, response } = exchange;
+    if (response.destroyed) return;
+    const id = ++this.#lastId;
+    this.#open.set(id, exchange);
+    response.once('close', () => {
+      if (this.#open.delete(id)) this.#outbox.add({ kind: 'client-gone', id });
+    });
+    const { method = '', url = '/', httpVersion, headers } = request;
+    const rawHeaders = request.rawHeaders.slice(0, 2 * HTTP_HEADERS_MAX);
+    this.#outbox.add({
+      kind: 'request',
+      id,
+      listener,
+      way,
+      method,
+      url,
+      httpVersion,
+      headers,
+      rawHeaders,
+      ...part,
+    });
+  }
+
+  #sendBody(id: number, request: HttpRequest): void {
+    if (request.destroyed || !this.#open.has(id)) return;
+    const part = buffered(request);
+    if (part.bytes.length > 0 || part.isLast) this.#outbox.add({ kind: 'body', id, ...part });
+    else request.once('readable', () => this.#sendBody(id, request));
+  }
+}
+
+/** Takes what has arrived of the body. The copy leaves behind the larger memory that a buffer may be part of. */
+function buffered(request: HttpRequest): BodyPart {
+  const chunk: Uint8Array | null = request.read();
+  return {
+    bytes: chunk === null ? EMPTY : new Uint8Array(chunk),
+    isLast: request.complete && request.readableLength === 0,
+  };
+}

@@ -1,0 +1,125 @@
+/**
+ * A worker's measurements on their way to the registry of the main thread, through a ring in shared memory.
+ *
+ * Invariants
+ *   -    `drain` gives every measurement that was made before it, exactly once, also after the worker has died.
+ *   -    A worker never waits: what the ring cannot take goes as a message.
+ */
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import type { Labels, Metrics } from '@holdfast/core/base/env';
+import { METRICS_SERIES_MAX } from '../process/metrics.ts';
+
+export type MetricsChannel = {
+  /** Pairs of a series' number and a value. */
+  readonly ring: Float64Array;
+  readonly positions: Int32Array;
+  readonly port: MessagePort;
+};
+
+/** A power of two, so that positions may wrap around. A request makes about ten measurements. */
+const RING_ENTRIES = 16_384;
+/** After this many the worker wakes the main thread. */
+const WAKE_ENTRIES = RING_ENTRIES / 4;
+const WRITTEN = 0;
+const READ = 1;
+
+type Series = {
+  readonly kind: 'increment' | 'sample';
+  readonly name: string;
+  readonly labels: Labels | undefined;
+};
+
+/** With `isNew` the series gets the next number. */
+type Message = Series & { readonly value: number; readonly isNew: boolean };
+
+export class MetricsReader {
+  /** For the worker; its port has to be transferred. */
+  readonly channel: MetricsChannel;
+  readonly #port: MessagePort;
+  readonly #metrics: Metrics;
+  readonly #series: Series[] = [];
+
+  constructor(metrics: Metrics) {
+    const { port1, port2 } = new MessageChannel();
+    this.#port = port1;
+    this.#metrics = metrics;
+    this.channel = {
+      ring: new Float64Array(new SharedArrayBuffer(2 * RING_ENTRIES * Float64Array.BYTES_PER_ELEMENT)),
+      positions: new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT)),
+      port: port2,
+    };
+    port1.on('message', (message: Message) => {
+      this.#receive(message);
+      this.drain();
+    });
+  }
+
+  drain(): void {
+    const { ring, positions } = this.channel;
+    // Before the port: a series is announced there before its number stands in the ring.
+    const written = Atomics.load(positions, WRITTEN);
+    for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port)) {
+      this.#receive(next.message);
+    }
+    for (let read = Atomics.load(positions, READ); read !== written; read = (read + 1) | 0) {
+      const at = 2 * (read & (RING_ENTRIES - 1));
+      const series = this.#series[ring[at] ?? -1];
+      if (series !== undefined) this.#metrics[series.kind](series.name, ring[at + 1] ?? 0, series.labels);
+    }
+    Atomics.store(positions, READ, written);
+  }
+
+  close(): void {
+    this.drain();
+    this.#port.close();
+  }
+
+  #receive(message: Message): void {
+    if (message.isNew) this.#series.push(message);
+    this.#metrics[message.kind](message.name, message.value, message.labels);
+  }
+}
+
+export class MetricsWriter implements Metrics {
+  readonly #channel: MetricsChannel;
+  readonly #numbers = { increment: new Map<string, number>(), sample: new Map<string, number>() };
+  #written = 0;
+  #wakeIn = WAKE_ENTRIES;
+
+  constructor(channel: MetricsChannel) {
+    this.#channel = channel;
+  }
+
+  increment(name: string, by = 1, labels?: Labels): void {
+    this.#record('increment', name, by, labels);
+  }
+
+  sample(name: string, value: number, labels?: Labels): void {
+    this.#record('sample', name, value, labels);
+  }
+
+  gauge(): void {
+    // A gauge describes the whole process, so only the main thread sets it.
+  }
+
+  #record(kind: Series['kind'], name: string, value: number, labels: Labels | undefined): void {
+    const { ring, positions, port } = this.#channel;
+    const key = labels === undefined ? name : name + JSON.stringify(labels);
+    const number = this.#numbers[kind].get(key);
+    const isFull = ((this.#written - Atomics.load(positions, READ)) | 0) === RING_ENTRIES;
+    this.#wakeIn -= 1;
+    if (number === undefined || isFull || this.#wakeIn === 0) {
+      const known = this.#numbers.increment.size + this.#numbers.sample.size;
+      const isNew = number === undefined && known < METRICS_SERIES_MAX;
+      if (isNew) this.#numbers[kind].set(key, known);
+      this.#wakeIn = WAKE_ENTRIES;
+      port.postMessage({ kind, name, labels, value, isNew } satisfies Message);
+      return;
+    }
+    const at = 2 * (this.#written & (RING_ENTRIES - 1));
+    ring[at] = number;
+    ring[at + 1] = value;
+    this.#written = (this.#written + 1) | 0;
+    Atomics.store(positions, WRITTEN, this.#written);
+  }
+}

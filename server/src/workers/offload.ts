@@ -1,0 +1,73 @@
+/**
+ * Work that a worker needs done on the threads for keys and libraries. It goes through the main thread, so that the process
+ * has one set of these threads, and their queues keep their limits.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '@holdfast/core/base/env';
+import { Fault, Refusal } from '@holdfast/core/base/refusal';
+import { copied, onThread } from '../crypto/key-threads.ts';
+import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { librariesOn, threadLibraries } from '../libraries/threaded.ts';
+
+export type Offloaded =
+  | { readonly kind: 'keys'; readonly call: Parameters<typeof onThread> }
+  | { readonly kind: 'libraries'; readonly name: keyof typeof threadLibraries; readonly input: unknown[] };
+
+/** An error loses its class on the way between threads. */
+export type Outcome =
+  | { readonly kind: 'done'; readonly value: unknown }
+  | { readonly kind: 'refusal'; readonly status: number; readonly errors: readonly string[] }
+  | { readonly kind: 'fault' | 'error'; readonly message: string };
+
+/** On the main thread. Never rejects. */
+export async function runOffloaded(work: Offloaded): Promise<Outcome> {
+  try {
+    const running: Promise<unknown> =
+      work.kind === 'keys'
+        ? onThread(...work.call)
+        : Reflect.apply(threadLibraries[work.name], undefined, work.input);
+    return { kind: 'done', value: await running };
+  } catch (error) {
+    if (error instanceof Refusal) return { kind: 'refusal', status: error.status, errors: error.errors };
+    return { kind: error instanceof Fault ? 'fault' : 'error', message: messageOf(error) };
+  }
+}
+
+/** On a worker. */
+export class Offloader {
+  readonly #send: (id: number, work: Offloaded) => void;
+  readonly #waiting = new Map<number, (outcome: Outcome) => void>();
+  #lastId = 0;
+
+  constructor(send: (id: number, work: Offloaded) => void) {
+    this.#send = send;
+  }
+
+  env(): Pick<Env, 'crypto' | 'libraries'> {
+    const libraries = librariesOn({
+      call: (name, ...input) => this.#run({ kind: 'libraries', name, input }),
+    });
+    const crypto = nodeCrypto(libraries, (name, input, asker) =>
+      // A signal cannot be sent, so a cancelled request leaves its job in the queue.
+      this.#run({ kind: 'keys', call: [name, copied(input) as typeof input, asker && { turn: asker.turn }] }),
+    );
+    return { crypto, libraries };
+  }
+
+  settle(id: number, outcome: Outcome): void {
+    this.#waiting.get(id)?.(outcome);
+    this.#waiting.delete(id);
+  }
+
+  async #run<Result>(work: Offloaded): Promise<Result> {
+    const outcome = await new Promise<Outcome>((resolve) => {
+      const id = ++this.#lastId;
+      this.#send(id, work);
+      this.#waiting.set(id, resolve);
+    });
+    // The main thread has run the function of this name.
+    if (outcome.kind === 'done') return outcome.value as Result;
+    if (outcome.kind === 'refusal') throw new Refusal(outcome.status, outcome.errors);
+    throw outcome.kind === 'fault' ? new Fault(outcome.message) : new Error(outcome.message);
+  }
+}

@@ -1,0 +1,43 @@
+/** How many threads serve requests: `request_workers`, or what the machine allows. */
+import { availableParallelism, totalmem } from 'node:os';
+import { descriptorLimit } from '../process/descriptors.ts';
+
+export type Plan = {
+  /** Threads besides the main one, at most; 0 is a server with one thread. */
+  readonly workersMax: number;
+  /** Whether the main thread keeps a share of the connections under load. */
+  readonly mainServes: boolean;
+  /** Whether workers start, and get connections, only under load. */
+  readonly onDemand: boolean;
+};
+
+export type Machine = { readonly cores: number; readonly memoryBytes: number; readonly descriptors: number };
+
+/** Beyond this the one writer limits the gain. */
+const DEFAULT_MAX = 8;
+/** Allowed for each worker, and once for the main thread. A busy worker uses about a third of it. */
+const THREAD_BYTES: number = 256 * 1024 * 1024;
+/** Below this limit clients need the descriptors more. */
+const DESCRIPTORS_MIN = 1024;
+
+export function planWorkers(setting: number | undefined, machine: Machine): Plan {
+  const onDemand = setting === undefined;
+  const threads = setting ?? defaultThreads(machine);
+  // On two cores a third thread would only take turns with the other two.
+  const mainServes = threads < 2 || (onDemand && threads === 2);
+  return { workersMax: mainServes ? threads - 1 : threads, mainServes, onDemand };
+}
+
+function defaultThreads({ cores, memoryBytes, descriptors }: Machine): number {
+  if (descriptors < DESCRIPTORS_MIN) return 1;
+  return Math.max(1, Math.min(DEFAULT_MAX, cores, Math.floor(memoryBytes / THREAD_BYTES) - 1));
+}
+
+/** Node's figures follow the CPU affinity, and the quota and memory limit of the cgroup. */
+export function thisMachine(): Machine {
+  return {
+    cores: availableParallelism(),
+    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
+    descriptors: descriptorLimit(),
+  };
+}

@@ -1,0 +1,129 @@
+/** What the edges of the main thread and a request worker tell each other. Core has a port of its own. */
+import type { IncomingHttpHeaders } from 'node:http';
+import type { MessagePort } from 'node:worker_threads';
+import type { LogLevel } from '@holdfast/core/base/env';
+import type { SharedBudget } from '../http/budget.ts';
+import type { Shown } from '../http/client-certificates.ts';
+import type { Way } from '../http/forward-protocol.ts';
+import type { HttpSettings } from '../http/http-server.ts';
+import type { LogFields } from '../process/log-line.ts';
+import type { MetricsChannel } from './metrics-ring.ts';
+import type { Offloaded, Outcome } from './offload.ts';
+
+export type WorkerStart = {
+  /** Its place in the budgets, from 1. */
+  readonly thread: number;
+  readonly listeners: readonly HttpSettings[];
+  readonly requestMsMax: number;
+  readonly requestsInFlight: SharedBudget;
+  readonly bodyBytes: SharedBudget;
+  /** The worker counts connections here, so that the main thread knows them at any moment, and after its death. */
+  readonly counts: Int32Array;
+  readonly metrics: MetricsChannel;
+  readonly core: MessagePort;
+};
+
+/** Indexes of `counts`. They wrap around, and only differences are used. */
+export const ADOPTED = 0;
+export const CLOSED = 1;
+
+/** The head of a request that is handed over, with the start of its body. */
+export type HandedHead = {
+  readonly listener: number;
+  readonly way: Way;
+  readonly method: string;
+  readonly url: string;
+  readonly httpVersion: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly rawHeaders: string[];
+} & BodyPart;
+
+export type BodyPart = { readonly bytes: Uint8Array; readonly isLast: boolean };
+
+/** About one request that a worker has handed over. */
+export type OfRequest = { readonly id: number } & (
+  | ({ readonly kind: 'request' } & HandedHead)
+  | ({ readonly kind: 'body' } & BodyPart)
+  /** The client has taken the response so far. */
+  | { readonly kind: 'drained' }
+  | { readonly kind: 'client-gone' }
+);
+
+export type OfResponse = { readonly id: number } & (
+  | { readonly kind: 'read-body' }
+  | { readonly kind: 'head'; readonly status: number; readonly headers: string[] }
+  | { readonly kind: 'flush' }
+  | { readonly kind: 'write'; readonly bytes: Uint8Array; readonly wantsDrained: boolean }
+  | { readonly kind: 'end' }
+  | { readonly kind: 'timeout'; readonly ms: number }
+  | { readonly kind: 'cut' }
+);
+
+export type Tick = {
+  readonly nodeHeaders: Readonly<Record<string, string>>;
+  /** Connections to close after their next response. */
+  readonly moves: number;
+  /** The process has reached its connection limit. */
+  readonly isCrowded: boolean;
+};
+
+export type Report = {
+  /** Connections that were in use since the last tick. */
+  readonly active: number;
+  /** `counts[ADOPTED]` at that moment. */
+  readonly adopted: number;
+  /** The part of that time in which the thread was busy. */
+  readonly utilization: number;
+  readonly heapBytes: number;
+};
+
+export type ToWorker =
+  | OfResponse
+  | { readonly kind: 'connection'; readonly listener: number; readonly descriptor: number }
+  | { readonly kind: 'chains'; readonly listener: number; readonly chains: readonly Shown[] }
+  | { readonly kind: 'reload'; readonly listeners: readonly HttpSettings[] }
+  | ({ readonly kind: 'tick' } & Tick)
+  | { readonly kind: 'outcome'; readonly id: number; readonly outcome: Outcome }
+  | { readonly kind: 'drain'; readonly graceMs: number };
+
+export type ToMain =
+  | OfRequest
+  | { readonly kind: 'ready' }
+  | ({ readonly kind: 'report' } & Report)
+  | { readonly kind: 'offload'; readonly id: number; readonly work: Offloaded }
+  | {
+      readonly kind: 'log';
+      readonly subsystem: string;
+      readonly level: LogLevel;
+      readonly message: string;
+      readonly fields: LogFields | undefined;
+    }
+  /** It has no connection left. */
+  | { readonly kind: 'idle' };
+
+/** Sends the messages of one turn of the event loop as one list. */
+export class Outbox<Message> {
+  readonly #port: Pick<MessagePort, 'postMessage'>;
+  #waiting: Message[] = [];
+
+  constructor(port: Pick<MessagePort, 'postMessage'>) {
+    this.#port = port;
+  }
+
+  add(message: Message): void {
+    if (this.#waiting.push(message) === 1) setImmediate(() => this.flush());
+  }
+
+  /** Sends `message` at once, behind those that wait. */
+  send(message: Message): void {
+    this.#waiting.push(message);
+    this.flush();
+  }
+
+  flush(): void {
+    const messages = this.#waiting;
+    if (messages.length === 0) return;
+    this.#waiting = [];
+    this.#port.postMessage(messages);
+  }
+}

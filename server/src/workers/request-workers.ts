@@ -1,0 +1,282 @@
+/**
+ * The request workers of a server: it starts and replaces them, and shares the connections out among the threads
+ * (docs/decisions/0072-request-workers.md). A connection that no worker can take stays on the main thread.
+ */
+import type { Socket } from 'node:net';
+import { messageOf } from '@holdfast/api/values';
+import { assert } from '@holdfast/core/base/assert';
+import type { Env, Log } from '@holdfast/core/base/env';
+import { WorkerPool } from '@holdfast/core/workers/pool';
+import type { ConnectionPool } from '../http/connection-pool.ts';
+import type { Front } from '../http/front.ts';
+import type { Listener } from '../http/listener.ts';
+import type { Duplicate } from '../process/duplicate.ts';
+import type { MetricsRegistry } from '../process/metrics.ts';
+import { CONNECTIONS_PER_THREAD_MIN, type Loads, movesOf, placeOf, workersFor } from './balance.ts';
+import { LoadMeter, TICK_MS } from './load-meter.ts';
+import type { Plan } from './plan.ts';
+import type { Tick, WorkerStart } from './protocol.ts';
+import { SharedChains } from './shared-chains.ts';
+import { WorkerThread } from './worker-thread.ts';
+
+export type RequestWorkersDeps = Pick<WorkerStart, 'requestMsMax' | 'requestsInFlight' | 'bodyBytes'> & {
+  readonly env: Env;
+  readonly registry: MetricsRegistry;
+  readonly front: Front;
+  /** The connections of the main thread, and the limit of the process. */
+  readonly pool: ConnectionPool;
+  readonly connectionsMax: number;
+  /** Complete by the time of `start`. */
+  readonly listeners: readonly Listener[];
+  readonly nodeHeaders: () => Tick['nodeHeaders'];
+};
+
+type State =
+  /** Before the server has started, and from its shutdown on. */
+  | { readonly kind: 'off' }
+  /** No load has asked for a worker yet. */
+  | { readonly kind: 'waiting' }
+  | { readonly kind: 'loading' }
+  | { readonly kind: 'running'; readonly duplicate: Duplicate };
+
+/** Workers are added when a thread is busy for this part of its time, in this many ticks in a row. */
+const SATURATED = 0.7;
+const SATURATED_TICKS = 2;
+/** A worker that has not answered this many ticks gets no connections; after that many it is replaced. */
+const LATE_TICKS = 4;
+const HUNG_TICKS = 30;
+const START_TICKS_MAX = 240;
+/** The pause before a replacement doubles up to this while workers keep exiting, ms. */
+const RESTART_MS_MAX = 30_000;
+/** Workers hold at most this part of the connection limit. With the rest the main thread makes room for new clients. */
+const WORKERS_PART = 3 / 4;
+
+export class RequestWorkers {
+  /** Core's side of them, for the vault. */
+  readonly writer: WorkerPool;
+  readonly #plan: Plan;
+  readonly #deps: RequestWorkersDeps;
+  readonly #log: Log;
+  readonly #meter: LoadMeter;
+  readonly #workers = new Set<WorkerThread>();
+  readonly #chains: SharedChains[] = [];
+  #state: State = { kind: 'off' };
+  #timer: NodeJS.Timeout | undefined;
+  #wanted = 0;
+  #saturatedTicks = 0;
+  #mainLoad = 0;
+  #restart = { atMs: 0, pauseMs: 0 };
+
+  constructor(plan: Plan, deps: RequestWorkersDeps) {
+    this.#plan = plan;
+    this.#deps = deps;
+    this.#log = deps.env.log.named('workers');
+    this.#meter = new LoadMeter(deps.pool);
+    this.writer = new WorkerPool(deps.env);
+    deps.registry.onRead(() => this.#collect());
+  }
+
+  /** What the listener at this index of the configuration needs. */
+  forListener(index: number): { readonly chains: SharedChains; dispatch(socket: Socket): boolean } {
+    const chains = new SharedChains(index);
+    this.#chains[index] = chains;
+    return { chains, dispatch: (socket) => this.#dispatch(index, socket) };
+  }
+
+  /** Resolves when the workers that a setting asks for are running, or have failed. */
+  async start(): Promise<void> {
+    this.#state = { kind: 'waiting' };
+    if (this.#plan.onDemand) return;
+    await this.#want(this.#plan.workersMax);
+    await Promise.all([...this.#workers].map((worker) => worker.started()));
+  }
+
+  connections(): number {
+    let count = 0;
+    for (const worker of this.#workers) count += worker.connections();
+    return count;
+  }
+
+  /** After the listeners have reloaded. Later connections meet the new settings on every thread. */
+  reload(): void {
+    const listeners = this.#deps.listeners.map((listener) => listener.settings());
+    for (const worker of this.#workers) worker.send({ kind: 'reload', listeners });
+  }
+
+  /** Lets the requests on workers finish, for up to `graceMs`. */
+  async drain(graceMs: number): Promise<void> {
+    this.#state = { kind: 'off' };
+    clearInterval(this.#timer);
+    // A worker that hangs cannot cut its connections.
+    const late = setTimeout(() => void this.#terminateAll(), graceMs + TICK_MS);
+    await Promise.all([...this.#workers].map((worker) => worker.isRunning() && worker.drain(graceMs)));
+    clearTimeout(late);
+  }
+
+  /** After `drain`, and after the vault has sealed. */
+  async close(): Promise<void> {
+    await this.#terminateAll();
+    for (const chains of this.#chains) chains.close();
+  }
+
+  #terminateAll(): Promise<unknown> {
+    return Promise.all([...this.#workers].map((worker) => worker.terminate('shutdown')));
+  }
+
+  /** True when a worker has taken the connection, of which nothing has been read yet. */
+  #dispatch(listener: number, socket: Socket): boolean {
+    const state = this.#state;
+    if (state.kind === 'waiting' && this.#deps.pool.size() >= CONNECTIONS_PER_THREAD_MIN) this.#watch();
+    if (state.kind !== 'running') return false;
+    const worker = this.#choose();
+    const descriptor = worker && state.duplicate(socket);
+    if (worker === undefined || descriptor === undefined) {
+      this.#mainLoad += 1;
+      return false;
+    }
+    socket.destroy();
+    worker.give(listener, descriptor);
+    return true;
+  }
+
+  #choose(): WorkerThread | undefined {
+    const { pool, connectionsMax } = this.#deps;
+    if (!this.#areUseful() || pool.isFull() || this.connections() >= WORKERS_PART * connectionsMax)
+      return undefined;
+    const available = this.#available().filter((worker) => worker.hasRoom());
+    return available[placeOf(this.#plan, this.#loadsOf(available)) ?? -1];
+  }
+
+  /** On a node that does not serve, they would only hand every request over. */
+  #areUseful(): boolean {
+    return !this.#plan.onDemand || this.writer.isServing();
+  }
+
+  #available(): readonly WorkerThread[] {
+    return [...this.#workers].filter((worker) => worker.isRunning() && worker.silentTicks() < LATE_TICKS);
+  }
+
+  #loadsOf(workers: readonly WorkerThread[]): Loads {
+    const main = Math.min(this.#mainLoad, this.#deps.pool.size());
+    return { main, workers: workers.map((worker) => worker.load()) };
+  }
+
+  #watch(): void {
+    if (this.#timer !== undefined) return;
+    this.#meter.read();
+    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
+  }
+
+  #tick(): void {
+    const { pool, nodeHeaders } = this.#deps;
+    const own = this.#meter.read();
+    this.#mainLoad = own.active;
+    if (this.#state.kind === 'waiting' && pool.size() < CONNECTIONS_PER_THREAD_MIN) {
+      clearInterval(this.#timer);
+      this.#timer = undefined;
+      return;
+    }
+    const available = this.#available();
+    const loads = this.#loadsOf(available);
+    const moves = this.#areUseful() ? movesOf(this.#plan, loads) : { main: 0, workers: loads.workers };
+    const hasRoom = this.connections() < WORKERS_PART * this.#deps.connectionsMax;
+    pool.move(hasRoom ? moves.main : 0);
+    for (const worker of this.#workers) {
+      worker.drainMetrics();
+      if (worker.silentTicks() >= (worker.isRunning() ? HUNG_TICKS : START_TICKS_MAX)) {
+        void worker.terminate('it stopped responding');
+      }
+      const ofWorker = moves.workers[available.indexOf(worker)] ?? 0;
+      worker.tick({ nodeHeaders: nodeHeaders(), moves: ofWorker, isCrowded: pool.isFull() });
+    }
+    const busiest = Math.max(own.utilization, ...available.map((worker) => worker.report().utilization));
+    this.#saturatedTicks = busiest >= SATURATED && this.#areUseful() ? this.#saturatedTicks + 1 : 0;
+    void this.#want(this.#saturatedTicks >= SATURATED_TICKS ? workersFor(this.#plan, loads) : 0);
+  }
+
+  /** Starts workers until there are `count`, or as many as were wanted before. Never rejects. */
+  async #want(count: number): Promise<void> {
+    this.#wanted = Math.max(this.#wanted, count);
+    if (this.#wanted > 0 && this.#state.kind === 'waiting') await this.#load();
+    if (this.#state.kind !== 'running' || performance.now() < this.#restart.atMs) return;
+    try {
+      while (this.#workers.size < this.#wanted) this.#add();
+    } catch (error) {
+      this.#failed('could not start a request worker', messageOf(error));
+    }
+  }
+
+  async #load(): Promise<void> {
+    const loading: State = { kind: 'loading' };
+    this.#state = loading;
+    try {
+      const duplicate = (await import('../process/duplicate.ts')).openDuplicate();
+      if (this.#state !== loading) return;
+      this.#state = { kind: 'running', duplicate };
+      this.#watch();
+    } catch (error) {
+      this.#state = { kind: 'off' };
+      clearInterval(this.#timer);
+      this.#log.write('warn', 'request workers are not available; one thread serves all requests', {
+        reason: messageOf(error),
+      });
+    }
+  }
+
+  #add(): void {
+    const { env, front, listeners, requestMsMax, requestsInFlight, bodyBytes } = this.#deps;
+    const taken = [...this.#workers].map(({ thread }) => thread);
+    let thread = 1;
+    while (taken.includes(thread)) thread += 1;
+    const settings = listeners.map((listener) => listener.settings());
+    const worker = new WorkerThread(
+      { thread, listeners: settings, requestMsMax, requestsInFlight, bodyBytes },
+      {
+        env,
+        writer: this.writer,
+        serve(request, response, { listener, way }) {
+          const rules = listeners[listener]?.settings().config;
+          assert(rules !== undefined, 'a request of an unknown listener');
+          front.serve(request, response, rules, way);
+        },
+        onReady: (ready) => this.#greet(ready),
+      },
+    );
+    this.#workers.add(worker);
+    void worker.exited.then((cause) => {
+      this.#workers.delete(worker);
+      if (this.#state.kind === 'running') this.#failed('a request worker exited and will be replaced', cause);
+    });
+  }
+
+  #greet(worker: WorkerThread): void {
+    for (const [listener, chains] of this.#chains.entries()) {
+      worker.send({ kind: 'chains', listener, chains: chains.all() });
+    }
+    worker.tick({ nodeHeaders: this.#deps.nodeHeaders(), moves: 0, isCrowded: false });
+    this.#log.write('info', 'request worker started', { worker: worker.thread });
+  }
+
+  #failed(message: string, cause: string): void {
+    const now = performance.now();
+    const isRepeated = now < this.#restart.atMs + RESTART_MS_MAX && this.#restart.pauseMs > 0;
+    const pauseMs = isRepeated ? Math.min(RESTART_MS_MAX, 2 * this.#restart.pauseMs) : TICK_MS / 4;
+    this.#restart = { atMs: now + pauseMs, pauseMs };
+    this.#deps.registry.increment('vault.core.worker.failures');
+    this.#log.write('error', message, { cause });
+  }
+
+  #collect(): void {
+    const { registry } = this.#deps;
+    const running = [...this.#workers].filter((worker) => worker.isRunning());
+    for (const worker of this.#workers) worker.drainMetrics();
+    if (this.#wanted === 0) return;
+    registry.gauge('vault.core.worker.running', running.length);
+    registry.increment('vault.core.worker.failures', 0);
+    for (const worker of running) {
+      const labels = { worker: String(worker.thread) };
+      registry.gauge('vault.core.worker.connections', worker.connections(), labels);
+      registry.gauge('vault.core.worker.heap_bytes', worker.report().heapBytes, labels);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+/** The client certificate chains of one listener, known to every thread: a TLS session may resume on any of them. */
+import { BroadcastChannel, receiveMessageOnPort } from 'node:worker_threads';
+import { RecentChains, type Shown } from '../http/client-certificates.ts';
+
+export class SharedChains extends RecentChains {
+  readonly #channel: BroadcastChannel;
+
+  constructor(listener: number) {
+    super();
+    this.#channel = new BroadcastChannel(`client chains of listener ${listener}`).unref();
+    this.#channel.onmessage = ({ data }) => this.learn(data);
+  }
+
+  override remember(chain: Shown): void {
+    this.learn(chain);
+    this.#channel.postMessage(chain);
+  }
+
+  /** A chain that another thread has seen. */
+  learn(chain: Shown): void {
+    super.remember(chain);
+  }
+
+  override find(own: Uint8Array): Shown | undefined {
+    this.#catchUp();
+    return super.find(own);
+  }
+
+  override all(): readonly Shown[] {
+    this.#catchUp();
+    return super.all();
+  }
+
+  close(): void {
+    this.#channel.close();
+  }
+
+  /** A client can be back before this thread's event loop has delivered the message about its first connection. */
+  #catchUp(): void {
+    for (let next = receiveMessageOnPort(this.#channel); next; next = receiveMessageOnPort(this.#channel)) {
+      this.learn(next.message);
+    }
+  }
+}
