@@ -8,6 +8,8 @@ export type ApiOptions = {
   readonly token?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
+  /** By default each call has a connection of its own. */
+  readonly agent?: Agent;
   /** Address of this machine that the call comes from. */
   readonly localAddress?: string;
   /** PEM of the certificates that the client shows, and of its key. */
@@ -43,7 +45,7 @@ export function callApi(options: ApiOptions, method: string, path: string, body?
       url,
       {
         method,
-        agent: agentFor(options.caFile),
+        agent: options.agent ?? agentFor(options.caFile),
         timeout: options.timeoutMs ?? 60_000,
         ...options.shows,
         ...(options.localAddress !== undefined && { localAddress: options.localAddress }),

@@ -144,6 +144,8 @@ export class RequestWorkers {
     if (!this.#areUseful() || pool.isFull() || this.connections() >= WORKERS_PART * connectionsMax)
       return undefined;
     const available = this.#available().filter((worker) => worker.hasRoom());
+    // Of two with the same load the first is chosen, and idle connections may come back into use.
+    available.sort((a, b) => a.connections() - b.connections());
     return available[placeOf(this.#plan, this.#loadsOf(available)) ?? -1];
   }
 

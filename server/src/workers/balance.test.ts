@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { movesOf, placeOf, workersFor } from './balance.ts';
+import { planWorkers } from './plan.ts';
+
+const MIB = 1024 * 1024;
+const LARGE = { cores: 32, memoryBytes: 65_536 * MIB, descriptors: 65_536 };
+const TWO_CORES = planWorkers(undefined, { ...LARGE, cores: 2 });
+const FOUR_CORES = planWorkers(undefined, { ...LARGE, cores: 4 });
+const SET_TO_TWO = planWorkers(2, LARGE);
+
+test('the default follows cores, memory and descriptors, and a setting overrides them', () => {
+  const workers = (machine: object, setting?: number) =>
+    planWorkers(setting, { ...LARGE, ...machine }).workersMax;
+  assert.deepEqual(
+    [1, 2, 3, 4, 32].map((cores) => workers({ cores })),
+    [0, 1, 3, 4, 8],
+  );
+  assert.deepEqual(
+    [128, 512, 768, 1024, 2048].map((mib) => workers({ memoryBytes: mib * MIB })),
+    [0, 0, 1, 3, 7],
+  );
+  assert.equal(workers({ descriptors: 256 }), 0);
+  assert.deepEqual(
+    [1, 2, 12].map((setting) => workers({ cores: 1 }, setting)),
+    [0, 2, 12],
+  );
+});
+
+test('a new connection goes to the thread with the least load', () => {
+  assert.equal(placeOf(SET_TO_TWO, { main: 0, workers: [1, 0] }), 1);
+  assert.equal(placeOf(FOUR_CORES, { main: 0, workers: [9, 8, 7, 8] }), 2);
+  assert.equal(placeOf(TWO_CORES, { main: 5, workers: [4] }), 0);
+  assert.equal(placeOf(TWO_CORES, { main: 4, workers: [5] }), undefined);
+  assert.equal(placeOf(SET_TO_TWO, { main: 0, workers: [] }), undefined);
+});
+
+test('by default a few connections stay on the main thread, and start no worker', () => {
+  assert.equal(placeOf(FOUR_CORES, { main: 3, workers: [0, 0] }), undefined);
+  assert.deepEqual(movesOf(FOUR_CORES, { main: 7, workers: [0, 0] }), { main: 0, workers: [0, 0] });
+  assert.deepEqual(
+    [7, 8, 12, 99].map((main) => workersFor(FOUR_CORES, { main, workers: [] })),
+    [0, 2, 3, 4],
+  );
+});
+
+test('connections move only when the load is clearly uneven', () => {
+  assert.deepEqual(movesOf(TWO_CORES, { main: 32, workers: [0] }), { main: 16, workers: [0] });
+  assert.deepEqual(movesOf(TWO_CORES, { main: 14, workers: [18] }), { main: 0, workers: [0] });
+  assert.deepEqual(movesOf(FOUR_CORES, { main: 4, workers: [14, 14, 0, 0] }), {
+    main: 4,
+    workers: [6, 6, 0, 0],
+  });
+  assert.deepEqual(movesOf(SET_TO_TWO, { main: 0, workers: [1, 0] }), { main: 0, workers: [0, 0] });
+});
