@@ -1,6 +1,7 @@
 /** Core's port between the writer and a worker, over a `MessageChannel`. */
-import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import type { MessagePort } from 'node:worker_threads';
 import type { Port } from '@holdfast/core/workers/port';
+import { waitingMessages } from './waiting-messages.ts';
 
 export class CorePort implements Port {
   readonly #port: MessagePort;
@@ -23,9 +24,7 @@ export class CorePort implements Port {
 
   /** Delivers what the other side has sent first: the audit lines of a worker that died are still written. */
   close(): void {
-    for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port)) {
-      this.#receive?.(next.message);
-    }
+    for (const message of waitingMessages(this.#port)) this.#receive?.(message);
     this.#port.close();
   }
 }

@@ -5,9 +5,10 @@
  *   -    `drain` gives every measurement that was made before it, exactly once, also after the worker has died.
  *   -    A worker never waits: what the ring cannot take goes as a message.
  */
-import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { Labels, Metrics } from '@holdfast/core/base/env';
 import { METRICS_SERIES_MAX } from '../process/metrics.ts';
+import { waitingMessages } from './waiting-messages.ts';
 
 export type MetricsChannel = {
   /** Pairs of a series' number and a value. */
@@ -58,9 +59,7 @@ export class MetricsReader {
     const { ring, positions } = this.channel;
     // Before the port: a series is announced there before its number stands in the ring.
     const written = Atomics.load(positions, WRITTEN);
-    for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port)) {
-      this.#receive(next.message);
-    }
+    for (const message of waitingMessages<Message>(this.#port)) this.#receive(message);
     for (let read = Atomics.load(positions, READ); read !== written; read = (read + 1) | 0) {
       const at = 2 * (read & (RING_ENTRIES - 1));
       const series = this.#series[ring[at] ?? -1];

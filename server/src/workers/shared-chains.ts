@@ -1,6 +1,7 @@
 /** The client certificate chains of one listener, known to every thread: a TLS session may resume on any of them. */
-import { BroadcastChannel, receiveMessageOnPort } from 'node:worker_threads';
+import { BroadcastChannel } from 'node:worker_threads';
 import { RecentChains, type Shown } from '../http/client-certificates.ts';
+import { waitingMessages } from './waiting-messages.ts';
 
 export class SharedChains extends RecentChains {
   readonly #channel: BroadcastChannel;
@@ -37,8 +38,6 @@ export class SharedChains extends RecentChains {
 
   /** A client can be back before this thread's event loop has delivered the message about its first connection. */
   #catchUp(): void {
-    for (let next = receiveMessageOnPort(this.#channel); next; next = receiveMessageOnPort(this.#channel)) {
-      this.learn(next.message);
-    }
+    for (const chain of waitingMessages<Shown>(this.#channel)) this.learn(chain);
   }
 }

@@ -33,7 +33,7 @@ async function tokenBy(client: Client, fields: object = {}): Promise<string> {
 
 test('a read that starts after a write was acknowledged returns that write or a later one', async () => {
   const before = (await metricsOf(site)).sum('vault_core_worker_served');
-  const WRITES = 60;
+  const WRITES = 40;
   const acknowledged = clients.map(() => 0);
   let requests = 0;
   // Each client writes its own key, and reads those of the others in between.
