@@ -21,10 +21,15 @@ export class Budget {
 
   /** False when there is no room. It adds before it checks, so two threads cannot both take the last unit. */
   take(amount: number): boolean {
-    Atomics.add(this.#shares, this.#thread, amount);
+    this.add(amount);
     if (this.held() <= this.#max) return true;
     this.give(amount);
     return false;
+  }
+
+  /** Takes `amount` even beyond the limit. */
+  add(amount: number): void {
+    Atomics.add(this.#shares, this.#thread, amount);
   }
 
   give(amount: number): void {

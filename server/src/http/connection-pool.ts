@@ -16,8 +16,8 @@ export class ConnectionPool {
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #open = new Set<Socket>();
-  /** Without a request so far, the longest first. */
-  readonly #silent = new Set<Socket>();
+  /** Without a request so far, the longest first, with the monotonic time of their arrival. */
+  readonly #silent = new Map<Socket, number>();
   /** Between two requests, the longest first, with the monotonic time of the last one. */
   readonly #idle = new Map<Socket, number>();
   readonly #onOtherThreads: () => number;
@@ -35,7 +35,7 @@ export class ConnectionPool {
   enter(socket: Socket): void {
     if (this.isFull()) {
       this.#tell();
-      const [longest = this.#longIdle()] = this.#silent;
+      const [longest = this.#longIdle()] = this.#silent.keys();
       if (longest === undefined) {
         socket.destroy();
         return;
@@ -70,15 +70,11 @@ export class ConnectionPool {
     return this.#open.size + this.#onOtherThreads() >= this.#max;
   }
 
-  /** The connections that carry a request, or have within the last `ms`. */
+  /** The connections that carry a request, and those that carried one or were opened within the last `ms`. */
   activeWithin(ms: number): number {
     const since = this.#clock.monotonic() - ms;
-    let active = this.#open.size - this.#silent.size;
-    for (const lastUsed of this.#idle.values()) {
-      if (lastUsed >= since) break;
-      active -= 1;
-    }
-    return active;
+    const before = (times: Map<Socket, number>) => [...times.values()].filter((time) => time < since).length;
+    return this.#open.size - before(this.#silent) - before(this.#idle);
   }
 
   /** Closes up to `count` connections that have been idle for long, to make room on another thread. */
@@ -109,7 +105,7 @@ export class ConnectionPool {
 
   #add(socket: Socket): void {
     this.#open.add(socket);
-    this.#silent.add(socket);
+    this.#silent.set(socket, this.#clock.monotonic());
     socket.once('close', () => this.#leave(socket));
   }
 

@@ -110,15 +110,16 @@ export function createFront(deps: FrontDeps): Front {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
     const mistake = hostMistake(request);
     const leave = (): void => requestsInFlight.give(1);
-    const send = (answer: HttpAnswer | Relayed | Declined): Promise<void> | void => {
+    const handOver = ({ declined: { body, handedOver } }: Declined): void => {
+      deps.worker?.handOver(request, response, { ...way, handedOver }, body);
       if (response.destroyed) return;
-      if ('declined' in answer) {
-        // The main thread counts it from here on.
-        response.off('close', leave);
-        leave();
-        const { body, handedOver } = answer.declined;
-        return deps.worker?.handOver(request, response, { ...way, handedOver }, body);
-      }
+      // The main thread counts it from here on.
+      response.off('close', leave);
+      leave();
+    };
+    const send = (answer: HttpAnswer | Relayed | Declined): Promise<void> | void => {
+      if ('declined' in answer) return handOver(answer);
+      if (response.destroyed) return;
       // An unread rest of the body would be taken for the next request's head, so such a connection ends.
       // A standby goes on until this node is no longer the active one.
       const close = (closing && way.believed === undefined) || mistake !== undefined || !request.complete;
@@ -142,7 +143,9 @@ export function createFront(deps: FrontDeps): Front {
       const answer = failureAnswer(error, request, deps.log);
       if (answer !== undefined) send(answer);
     };
-    if (!requestsInFlight.take(1)) {
+    // A request that a worker has begun may stand in the audit log already, and has to end there.
+    if (way.handedOver !== undefined) requestsInFlight.add(1);
+    else if (!requestsInFlight.take(1)) {
       extra['retry-after'] = '1';
       deps.metrics.increment('vault.core.requests_shed');
       send(refusalAnswer(new Refusal(503, 'too many requests in flight, try again')));

@@ -70,12 +70,8 @@ export class HandOver {
 
   #send(listener: number, exchange: Exchange, way: Way, part: BodyPart): void {
     const { request, response } = exchange;
-    if (response.destroyed) return;
     const id = ++this.#lastId;
     this.#open.set(id, exchange);
-    response.once('close', () => {
-      if (this.#open.delete(id)) this.#outbox.add({ kind: 'client-gone', id });
-    });
     const { method = '', url = '/', httpVersion, headers } = request;
     const rawHeaders = request.rawHeaders.slice(0, 2 * HTTP_HEADERS_MAX);
     this.#outbox.add({
@@ -90,10 +86,20 @@ export class HandOver {
       rawHeaders,
       ...part,
     });
+    const gone = (): void => {
+      if (this.#open.delete(id)) this.#outbox.add({ kind: 'client-gone', id });
+    };
+    // The request runs without its client too, as it would on one thread.
+    if (response.destroyed) gone();
+    else response.once('close', gone);
   }
 
   #sendBody(id: number, request: HttpRequest): void {
-    if (request.destroyed || !this.#open.has(id)) return;
+    if (request.destroyed) return;
+    if (!this.#open.has(id)) {
+      request.resume();
+      return;
+    }
     const part = buffered(request);
     if (part.bytes.length > 0 || part.isLast) this.#outbox.add({ kind: 'body', id, ...part });
     else request.once('readable', () => this.#sendBody(id, request));
