@@ -86,7 +86,7 @@ export class Checkpointer {
         return storedTrie(paged.pages);
       };
       const reread = async (key: string) => {
-        pages.noteKey(journal.sha256(utf8(key)), key);
+        pages.note(journal.sha256(utf8(key)), key);
         return storedHash(journal, key);
       };
       await scanOnline(journal, scan, reread, async (tries, content) => {

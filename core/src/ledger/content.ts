@@ -154,7 +154,7 @@ export class Draft {
     const { rows, pages } = this.#base;
     if (pages === undefined)
       this.row(rows.indexRow(keyClass, toHex(keyHash)), valueHash && encodeIndexRow(keyBytes, valueHash));
-    else if (was === undefined && value !== undefined) pages.noteKey(keyHash, key);
+    else pages.note(keyHash, was === undefined && value !== undefined ? key : undefined);
     if (key === EPOCHS_KEY) this.set({ epochs: value === undefined ? [] : decodeEpochs(value) });
     const features = featuresAfter(this.#state.features, key, value !== undefined);
     if (features !== this.#state.features) this.set({ features });

@@ -1,8 +1,10 @@
 /** What the ledger offers to request workers, whose transactions run on other threads and commit here (`workers/`). */
+import type { Bytes } from '../base/bytes.ts';
 import type { Key } from '../storage/engine.ts';
 import type { Committer } from './committer.ts';
 import type { Journal } from './journal.ts';
 import type { LedgerTransaction } from './ledger.ts';
+import type { SharedIndex } from './pages/shared-index.ts';
 import type { ReadRange } from './recent-writes.ts';
 import { Transaction } from './transaction.ts';
 
@@ -19,6 +21,10 @@ export interface WriterAccess {
   settled(): Promise<void>;
   /** A transaction that has read `keys` and `ranges` as they were after commit number `sequence`. */
   resume(sequence: number, keys: readonly Key[], ranges: readonly ReadRange[]): LedgerTransaction;
+  /** Undefined where the index is not in pages. */
+  sharedIndex(): SharedIndex | undefined;
+  /** For a reader that checks the value against `sharedIndex`. */
+  getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** There is one watcher. Undefined removes it. */
   watch(watcher: WriteWatcher | undefined): void;
 }
@@ -32,6 +38,8 @@ export function writerAccess(journal: Journal, committer: Committer): WriterAcce
       transaction.observeSince(sequence, keys, ranges);
       return transaction;
     },
+    sharedIndex: () => journal.content.pages?.shared(),
+    getUnchecked: (key) => journal.engine.get(journal.content.rows.dataRow(key)),
     watch(watcher) {
       journal.recent.onNote = watcher?.writing;
       committer.onFreeze = watcher?.frozen;

@@ -1,10 +1,12 @@
 /** The request workers of one process, all in this thread: for tests and the simulation. Messages are really cloned. */
+
 import { BACKENDS } from '../backends.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import type { HttpAnswer, RequestHandler } from '../kernel/answer.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Request } from '../logical/request.ts';
+import { memoryFileOf } from '../storage/testing/memory-volume.ts';
 import { WorkerPool } from '../workers/pool.ts';
 import type { Port } from '../workers/port.ts';
 import { createRequestWorker, type RequestWorker } from '../workers/worker.ts';
@@ -68,7 +70,12 @@ export class SimulatedWorker {
       if (!this.isAlive) await new Promise(() => undefined);
     };
     const port = portOf(this.toWriter, this.toWorker);
-    this.#worker = createRequestWorker({ env: { ...env, timers: { sleep } }, port, backends });
+    this.#worker = createRequestWorker({
+      env: { ...env, timers: { sleep } },
+      port,
+      backends,
+      fileOf: memoryFileOf,
+    });
     this.#detach = pool.attach(portOf(this.toWorker, this.toWriter), async () => this.kill());
   }
 

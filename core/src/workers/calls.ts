@@ -4,6 +4,7 @@ import type { Bytes } from '../base/bytes.ts';
 import type { Core, CoreConfig } from '../kernel/core.ts';
 import type { Verdict } from '../kernel/rate-limits.ts';
 import type { Head } from '../ledger/ledger.ts';
+import type { SharedIndex } from '../ledger/pages/shared-index.ts';
 import type { ReadRange } from '../ledger/recent-writes.ts';
 import type { EpochStart } from '../logical/context.ts';
 import type { Json } from '../logical/request.ts';
@@ -38,6 +39,9 @@ export type WriterCalls = {
   /** NeedsWriter unless `session` is the current one. */
   open(session: number): Promise<SessionFacts>;
   get(key: Key): Promise<Bytes | undefined>;
+  /** These two are those of `WriterAccess`. */
+  sharedIndex(): Promise<SharedIndex | undefined>;
+  getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** The keys of `range`, as a transaction with `writes` sees them. */
   keys(range: Range, writes: PackedWrites): Promise<readonly Key[]>;
   /** The reads are valid as of commit number `sequence`. Only a Fault leaves the outcome unknown. */

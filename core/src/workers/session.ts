@@ -2,6 +2,7 @@
  * A period in which a worker serves with one set of keys and facts. It runs a serving scope, as a performance standby does. A
  * new session begins with empty caches, so it is also the remedy for a lapped ring.
  */
+
 import type { AuditBrokerDeps } from '../audit/devices.ts';
 import { wipe } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
@@ -10,6 +11,7 @@ import { Gate } from '../kernel/gate.ts';
 import type { Work } from '../kernel/in-flight.ts';
 import { createRateLimits } from '../kernel/rate-limits.ts';
 import type { Router } from '../kernel/router.ts';
+import type { FileReader } from '../ledger/pages/shared-index.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Request } from '../logical/request.ts';
 import { ServingScope } from '../node/serving-scope.ts';
@@ -24,6 +26,7 @@ export type SessionDeps = SharedMemory & {
   readonly env: Env;
   readonly backends: readonly Backend[];
   readonly loadRegex?: AuditBrokerDeps['loadRegex'];
+  readonly fileOf?: FileReader | undefined;
   readonly router: Router;
   readonly writer: ToWriter;
   logNamespace(request: Request): void;
@@ -95,7 +98,7 @@ export class Session {
   async #open(): Promise<Open> {
     const deps = this.#deps;
     const facts = await deps.writer.call('open', this.#number);
-    const ledger = new WorkerLedger(deps.writer, deps, facts);
+    const ledger = new WorkerLedger(deps, facts);
     let scope: ServingScope | undefined;
     const core = createWorkerCore({ ...deps, facts, ledger, mounts: () => scope?.mounts ?? needsWriter() });
     const rateLimits = createRateLimits(core.env.clock);

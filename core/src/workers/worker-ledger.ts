@@ -1,10 +1,11 @@
 /**
  * The ledger as a request worker sees it. It mirrors the writer's recent writes from the change ring, so it validates reads
- * without a message. The writer reads the storage, validates again and commits.
+ * without a message. The writer fetches rows, validates again and commits.
  *
  * Invariant: the ring is read when a transaction begins, and when it is validated. So it sees every write that was
  * acknowledged before it began.
  */
+
 import { assert } from '../base/assert.ts';
 import { type Bytes, EMPTY } from '../base/bytes.ts';
 import { type CommitResult, Conflict, type Head, type LedgerTransaction } from '../ledger/ledger.ts';
@@ -13,6 +14,7 @@ import type { Entry, Key, Range } from '../storage/engine.ts';
 import { packWrites, type SessionFacts, type ToWriter } from './calls.ts';
 import type { Change } from './change-ring.ts';
 import { needsWriter } from './failures.ts';
+import { PageReads, type PageReadsDeps } from './page-reads.ts';
 import type { SharedMemory } from './publisher.ts';
 
 /** An older transaction runs again. A worker's transactions take milliseconds. */
@@ -22,6 +24,7 @@ export class WorkerLedger {
   readonly writer: ToWriter;
   readonly recent: RecentWrites = new RecentWrites(RECENT_WRITES_MAX);
   readonly #memory: SharedMemory;
+  readonly #reads: PageReads;
   readonly #firstHead: Head;
   readonly #changeListeners = new Set<(keys: readonly Key[], head: Head) => void>();
   readonly #replaceListeners = new Set<(head: Head) => void>();
@@ -31,9 +34,10 @@ export class WorkerLedger {
   #pending: Change[] = [];
   #isLapped = false;
 
-  constructor(writer: ToWriter, memory: SharedMemory, { start, head }: SessionFacts) {
-    this.writer = writer;
-    this.#memory = memory;
+  constructor(deps: SharedMemory & PageReadsDeps, { start, head }: SessionFacts) {
+    this.writer = deps.writer;
+    this.#memory = deps;
+    this.#reads = new PageReads(deps);
     this.#firstHead = head;
     this.#position = start.position;
     this.#sequence = start.sequence;
@@ -83,7 +87,7 @@ export class WorkerLedger {
 
   /** The one way from a worker to a stored value. It is as new as `sequence`, or newer. */
   read(key: Key): Promise<Bytes | undefined> {
-    return this.writer.call('get', key);
+    return this.#reads.read(key);
   }
 
   async validate(transaction: LedgerTransaction): Promise<void> {

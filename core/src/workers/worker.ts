@@ -1,4 +1,5 @@
 /** A request worker: it answers requests on its own thread while the writer grants that, and hands the others over. */
+
 import type { AuditBrokerDeps } from '../audit/devices.ts';
 import type { Env } from '../base/env.ts';
 import { repeat } from '../base/repeat.ts';
@@ -6,6 +7,7 @@ import { createScope, type Scope } from '../base/scope.ts';
 import { createInFlight, type InFlight } from '../kernel/in-flight.ts';
 import { createNamespaceLog } from '../kernel/namespace.ts';
 import { createRouter } from '../kernel/router.ts';
+import type { FileReader } from '../ledger/pages/shared-index.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Request } from '../logical/request.ts';
 import type { WorkerCalls, WriterCalls } from './calls.ts';
@@ -24,6 +26,8 @@ export type RequestWorkerDeps = {
   readonly port: Port;
   readonly backends: readonly Backend[];
   readonly loadRegex?: AuditBrokerDeps['loadRegex'];
+  /** Without it the writer checks every read against the Merkle index. */
+  readonly fileOf?: FileReader;
 };
 
 export interface RequestWorker {
@@ -92,11 +96,12 @@ class Worker implements RequestWorker {
   }
 
   #attach(state: SharedArrayBuffer, ring: SharedArrayBuffer, inFlight: SharedArrayBuffer): void {
-    const { env, backends, loadRegex } = this.#deps;
+    const { env, backends, loadRegex, fileOf } = this.#deps;
     const deps = {
       env,
       backends,
       loadRegex,
+      fileOf,
       router: createRouter(backends.flatMap(({ routes }) => routes)),
       writer: this.#channel,
       state: new SharedState(state),

@@ -1,4 +1,5 @@
 /** What the writer does for its workers. All state that requests share is here, and so behaves as with one thread. */
+import type { Bytes } from '../base/bytes.ts';
 import { Refusal } from '../base/refusal.ts';
 import { admit, admitUnderLease, routingFacts } from '../kernel/admission.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
@@ -19,11 +20,9 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
   return {
     open: async (session) => publisher.factsOf(session),
 
-    async get(key) {
-      const value = await reading(barrier.ledger.begin().get(key));
-      // A view would be cloned with all of its buffer.
-      return value && value.length < value.buffer.byteLength ? new Uint8Array(value) : value;
-    },
+    get: (key) => reading(barrier.ledger.begin().get(key)).then(withOwnBuffer),
+    sharedIndex: async () => access.sharedIndex(),
+    getUnchecked: (key) => reading(access.getUnchecked(key)).then(withOwnBuffer),
 
     async keys(range, writes) {
       const transaction = barrier.ledger.begin();
@@ -69,6 +68,11 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
     beforeUse: (read, demand) => replication.keys.beforeUse(read, demand),
     unprotected: (read) => replication.keys.unprotectedAmong(read),
   };
+}
+
+/** A view would be cloned with all of its buffer. */
+function withOwnBuffer(value: Bytes | undefined): Bytes | undefined {
+  return value && value.length < value.buffer.byteLength ? new Uint8Array(value) : value;
 }
 
 /** The writes of one group commit share a header. */

@@ -42,17 +42,8 @@ export class DiskFile implements VolumeFile {
   }
 
   readNow(offset: number, length: number): Bytes {
-    const bytes = brief(length);
-    try {
-      this.#assertOpen();
-      for (let at = 0, count = -1; at < length; at += count) {
-        count = readSync(this.descriptor, bytes, at, length - at, offset + at);
-        if (count === 0) return bytes.subarray(0, at);
-      }
-      return bytes;
-    } catch (error) {
-      throw unreadable(error, this.#path);
-    }
+    this.#assertOpen();
+    return readNow(this.descriptor, this.#path, offset, length);
   }
 
   async write(offset: number, bytes: Bytes): Promise<void> {
@@ -119,6 +110,26 @@ export class DiskFile implements VolumeFile {
 
   #assertOpen(): void {
     if (this.#isClosed) throw new Fault(`the storage file ${this.#path} is closed`);
+  }
+}
+
+/** For a request worker, which may wait for the disk itself. The descriptor stays the writer's. */
+export function borrowedFile(descriptor: number): Pick<VolumeFile, 'read' | 'readNow'> {
+  const read = (offset: number, length: number) =>
+    readNow(descriptor, 'a file of the writer', offset, length);
+  return { readNow: read, read: async (offset, length) => read(offset, length) };
+}
+
+function readNow(descriptor: number, path: string, offset: number, length: number): Bytes {
+  const bytes = brief(length);
+  try {
+    for (let at = 0, count = -1; at < length; at += count) {
+      count = readSync(descriptor, bytes, at, length - at, offset + at);
+      if (count === 0) return bytes.subarray(0, at);
+    }
+    return bytes;
+  } catch (error) {
+    throw unreadable(error, path);
   }
 }
 

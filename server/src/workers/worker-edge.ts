@@ -1,4 +1,5 @@
 /** The edge of a request worker: it adopts connections, serves what core's worker may, and hands the rest over. */
+
 import { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
 import type { MessagePort } from 'node:worker_threads';
@@ -17,6 +18,7 @@ import { createFront, type Front } from '../http/front.ts';
 import { createHttpServer, type HttpServer, type HttpSettings, socketOptions } from '../http/http-server.ts';
 import { API_PREFIX } from '../http/read-request.ts';
 import { systemClock, systemEntropy, systemTimers } from '../process/world.ts';
+import { borrowedFile } from '../storage/disk-file.ts';
 import { CorePort } from './core-port.ts';
 import { HandOver } from './hand-over.ts';
 import { LoadMeter } from './load-meter.ts';
@@ -74,6 +76,7 @@ export class WorkerEdge {
       port: new CorePort(start.core, (task) => process.nextTick(task)),
       backends: BACKENDS,
       loadRegex,
+      fileOf: borrowedFile,
     });
     this.#listeners = start.listeners.map((settings, listener) => this.#serve(listener, settings, env, core));
     port.on('message', (messages: readonly ToWorker[]) => {

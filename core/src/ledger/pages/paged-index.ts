@@ -18,6 +18,7 @@ import { EMPTY_TRIE, ENTRY_BYTES, HASH_BYTES, position, storedTrie, type Trie, T
 import { DEPTH_MAX, Directory } from './directory.ts';
 import { type KeySource, type PageFile, type PageWork, PageWriter } from './page-writer.ts';
 import { DamagedPage, Pages } from './pages.ts';
+import { Marks, type SharedIndex, sharedClass } from './shared-index.ts';
 
 export type PagedClass = { readonly pages: Pages; readonly file: PageFile };
 export type PagedClasses = Readonly<Record<ReplicatedClass, PagedClass>>;
@@ -47,6 +48,9 @@ export class PagedIndex {
   #position = WAL_START;
   /** The keys that no page has, by their hash in hex. A checkpoint that begins adds a map, and one that ends drops those before. */
   #newKeys: Map<string, Key>[] = [new Map()];
+  /** Of the pages in use, where other threads may read them, and of those that are being written. */
+  #marks: Marks | undefined = new Marks();
+  #nextMarks: Marks | undefined;
   #changes = 0;
   readonly #mustRewrite = new Set<ReplicatedClass>();
   #lastFile = 0;
@@ -91,7 +95,7 @@ export class PagedIndex {
       for (const { key, value } of writes) {
         const edit = edits[key.startsWith('shared/') ? 'shared' : 'local'];
         const keyHash = this.#sha256(briefUtf8(key));
-        if (value !== undefined && edit.get(keyHash) === undefined) this.noteKey(keyHash, key);
+        this.note(keyHash, value !== undefined && edit.get(keyHash) === undefined ? key : undefined);
         if (value === undefined) edit.delete(keyHash);
         else edit.set(keyHash, this.#sha256(value));
       }
@@ -102,9 +106,19 @@ export class PagedIndex {
     return { shared: edits.shared.finish(), local: edits.local.finish() };
   }
 
-  /** A key that is entered into a trie. */
-  noteKey(keyHash: Bytes, key: Key): void {
-    this.#newKeys.at(-1)?.set(toHex(keyHash), key);
+  /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
+  note(keyHash: Bytes, newKey: Key | undefined): void {
+    this.#marks?.mark(keyHash);
+    this.#nextMarks?.mark(keyHash);
+    if (newKey !== undefined) this.#newKeys.at(-1)?.set(toHex(keyHash), newKey);
+  }
+
+  shared(): SharedIndex | undefined {
+    const [stored, marks] = [this.#stored, this.#marks];
+    return (
+      stored &&
+      marks && { marks: marks.bytes, shared: sharedClass(stored.shared), local: sharedClass(stored.local) }
+    );
   }
 
   noteChanges(count: number): void {
@@ -122,8 +136,7 @@ export class PagedIndex {
   /** Between two commits. The function that it gives writes `tries`, the index of that moment, as pages. */
   beginCheckpoint(tries: Tries): { position: WalPosition; write(pace: Pace): Promise<PagedClasses> } {
     const changes = this.#changes;
-    this.#changes = 0;
-    this.#newKeys.push(new Map());
+    this.#beginPeriod();
     return {
       position: this.#folder.position(),
       write: async (pace) => ({
@@ -167,13 +180,15 @@ export class PagedIndex {
   /** From now on the ledger's tries are of `classes`, which have every key that was noted before their checkpoint began. */
   use(classes: PagedClasses, newKeys: 'written' | 'kept' = 'written'): void {
     this.#stored = classes;
+    this.#marks?.supersede();
+    this.#marks = newKeys === 'written' ? this.#nextMarks : undefined;
+    this.#nextMarks = undefined;
     if (newKeys === 'written') this.#newKeys = this.#newKeys.slice(-1);
   }
 
   /** `save` and `use` for pages that are the index of this moment. Nobody may commit meanwhile. */
   async install(classes: PagedClasses, pace: Pace): Promise<void> {
-    this.#newKeys.push(new Map());
-    this.#changes = 0;
+    this.#beginPeriod();
     this.use(classes);
     await this.save(classes, this.#folder.position(), pace);
     await this.removeOldFiles();
@@ -223,8 +238,15 @@ export class PagedIndex {
   /** Ends a checkpoint at its next step. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#marks?.supersede();
     await this.turns.idle();
     for (const keyClass of REPLICATED_CLASSES) await this.#stored?.[keyClass].file.file.close();
+  }
+
+  #beginPeriod(): void {
+    this.#changes = 0;
+    this.#newKeys.push(new Map());
+    this.#nextMarks = new Marks();
   }
 
   async #loadCheckpoint(): Promise<void> {

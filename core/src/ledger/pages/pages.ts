@@ -32,6 +32,8 @@ export class Pages implements StoredLeaves {
   readonly directory: Directory;
   /** One flag for each slot, then the first entries in the order of their slots. Only a set flag makes its entries valid. */
   readonly resident: Bytes;
+  /** V8 does not count shared memory, and would keep that of many old checkpoints. It counts this, whose pages are never touched. */
+  readonly weight: ArrayBuffer;
   readonly #parts: PagesParts;
 
   /** `resident` is that of the same pages in another thread. */
@@ -40,6 +42,7 @@ export class Pages implements StoredLeaves {
     const bytes = Math.min(directory.count(0, 0) * ENTRY_BYTES, RESIDENT_BYTES_MAX);
     this.directory = directory;
     this.resident = resident ?? new Uint8Array(new SharedArrayBuffer(directory.slots + bytes));
+    this.weight = new ArrayBuffer(directory.bytes.length + bytes);
     this.#parts = parts;
   }
 

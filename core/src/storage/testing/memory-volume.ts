@@ -22,6 +22,16 @@ type TableContent = { disk: MemoryDisk; durable: MemoryDisk; unsynced: (readonly
 const SECTOR_BYTES = 512;
 const crc32 = crcOf(0xedb88320);
 
+const descriptors: WeakRef<VolumeFile>[] = [];
+
+/** The file of any volume, as another thread would read it. */
+export function memoryFileOf(descriptor: number): Pick<VolumeFile, 'read' | 'readNow'> {
+  const closed = () => {
+    throw new Fault('the file is closed');
+  };
+  return descriptors[descriptor]?.deref() ?? { readNow: closed, read: async () => closed() };
+}
+
 /** What a machine keeps when its process dies. */
 export class VolumeDisk {
   readonly files = new Map<string, FileContent>();
@@ -78,8 +88,8 @@ export function memoryVolume(
       if (isClosed) throw new Fault('the file is closed');
       return content.bytes.slice(offset, Math.min(content.size, offset + length));
     };
-    return {
-      descriptor: -1,
+    const file: VolumeFile = {
+      descriptor: descriptors.length,
       size: async () => content.size,
       read: async (offset, length) => readNow(offset, length),
       readNow,
@@ -103,6 +113,8 @@ export function memoryVolume(
         isClosed = true;
       },
     };
+    descriptors.push(new WeakRef(file));
+    return file;
   };
   const tableOf = (content: TableContent): Table => {
     const { get, range, limits, close } = bound(content.disk);
