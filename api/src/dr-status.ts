@@ -19,6 +19,9 @@ export const DR_ROLES = [
 ] as const;
 export type DrRole = (typeof DR_ROLES)[number];
 
+/** The state of a cluster from a file copy until it has compared every entry with its Merkle index. */
+export const UNVERIFIED = 'copied, not yet verified';
+
 export type DrStatus = Only<{ readonly mode: 'disabled' }> | Only<PrimaryStatus> | Only<SecondaryStatus>;
 
 /** The fields of other modes are absent. */
@@ -54,6 +57,8 @@ export type CommonStatus = TreeStatus & {
   readonly serving: ServingStatus | null;
   readonly last_promotion: PromotionStatus | null;
   readonly stranded_sets: number;
+  /** Absent once the data is verified. */
+  readonly initial_copy?: InitialCopyStatus;
   readonly commands: readonly CommandStatus[];
   readonly verdict: Readiness;
 };
@@ -119,11 +124,20 @@ export type ReindexStatus = {
   readonly reindex_building_total?: number;
 };
 
+export type InitialCopyStatus = {
+  readonly state: typeof UNVERIFIED;
+  readonly verified_keys: number;
+  /** 0 until the verification starts. */
+  readonly total_keys: number;
+};
+
 /** Present during a Merkle sync. */
 export type SyncStatus = {
   readonly merkle_sync_progress?: { readonly sync_progress: number; readonly sync_total_keys: number };
   readonly sync_round?: number;
   readonly sync_bytes?: number;
+  /** Only during a file copy, whose count of keys is estimated from the bytes. */
+  readonly sync_total_bytes?: number;
   readonly sync_keys_per_second?: number | null;
   readonly sync_seconds_left?: number | null;
 };
@@ -261,4 +275,6 @@ export type SecondaryLink = LinkStatus & {
   readonly cluster_name: string;
   /** When the Merkle roots last matched. */
   readonly equality_proved: string | null;
+  /** Absent once the secondary has verified its data. */
+  readonly initial_copy?: Pick<InitialCopyStatus, 'state'>;
 };

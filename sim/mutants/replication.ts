@@ -315,17 +315,17 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'swapped-before-it-is-whole',
-    file: 'replication/dr/secondary/bootstrap.ts',
-    find: 'await initialSync({ env, barrier, network, syncBytesPerSecond, ...own }, this.#staged, signal);',
+    file: 'replication/dr/secondary/staged-data.ts',
+    find: 'await runSync(this.#env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal);',
     replace:
-      'await Promise.race([initialSync({ env, barrier, network, syncBytesPerSecond, ...own }, this.#staged, signal), env.timers.sleep(30, signal)]);',
+      'await Promise.race([runSync(this.#env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal), this.#env.timers.sleep(30, signal)]);',
     breaks: 'an initial sync replaces the data before it is complete',
   },
   {
     name: 'copied-from-nothing-again',
-    file: 'replication/dr/secondary/bootstrap.ts',
-    find: 'staged ??= await ledger.stage();',
-    replace: 'staged = await ledger.stage();',
+    file: 'replication/dr/secondary/staged-data.ts',
+    find: "if (this.#state.kind === 'empty') this.#state = { kind: 'logical'",
+    replace: "this.#state = { kind: 'logical'",
     breaks: 'an interrupted initial sync restarts instead of resuming',
     profile: 'interrupted-enable',
   },

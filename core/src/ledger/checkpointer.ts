@@ -116,10 +116,20 @@ export class Checkpointer {
   }
 
   async #write(pages: PagedIndex): Promise<void> {
+    await this.writeInTurn(pages, async () => undefined);
+  }
+
+  /** Only within `pages.turns`. `work` runs between the same two commits at which the checkpoint is taken. */
+  async writeInTurn<T>(
+    pages: PagedIndex,
+    work: () => Promise<T>,
+  ): Promise<{ atCut: T; classes: PagedClasses }> {
     const journal = this.#journal;
     const pace = this.#paceFor(pages);
     await pace();
-    const checkpoint = await journal.exclusive(async () => pages.beginCheckpoint(this.#triesOf(pages)));
+    const [atCut, checkpoint] = await journal.exclusive(
+      async () => [await work(), pages.beginCheckpoint(this.#triesOf(pages))] as const,
+    );
     const classes = await checkpoint.write(pace);
     await pages.save(classes, checkpoint.position, pace);
     await journal.exclusive(async () => {
@@ -131,6 +141,7 @@ export class Checkpointer {
       pages.use(classes);
     });
     await pages.removeOldFiles();
+    return { atCut, classes };
   }
 
   #triesOf(pages: PagedIndex): Tries {

@@ -64,7 +64,7 @@ export class Generations {
         throw new Fault('a copy into this storage has not finished: run "operator migrate" again');
       }
       if (this.#last > 0) throw new Fault('the row that names the current generation is missing');
-      const content = this.#empty();
+      const content = this.reserve();
       await this.#commit([this.pointerTo(content), headRow(content, this.#sha256)]);
       return { content: this.#paged(content), staleIndex: false };
     }
@@ -78,9 +78,8 @@ export class Generations {
     await this.#findLast();
   }
 
-  /** A new generation with only its head row. */
-  async create(): Promise<Content> {
-    const content = this.#empty();
+  /** A new generation with only its head row. `content` is what `reserve` gave. */
+  async create(content: Content = this.reserve()): Promise<Content> {
     await this.#commit([headRow(content, this.#sha256)]);
     return this.#paged(content);
   }
@@ -124,7 +123,8 @@ export class Generations {
     return { ...content, pages: folder && new PagedIndex(folder, this.#env) };
   }
 
-  #empty(): Content {
+  /** A new generation that has no rows yet. */
+  reserve(): Content {
     this.#last += 1;
     this.#live.add(this.#last);
     return emptyContent(this.#last, this.#sha256);

@@ -12,6 +12,7 @@ import type { Bytes } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import type { Entry, FencingToken, Key, Range } from '../storage/engine.ts';
 import type { Features } from './features.ts';
+import type { FileCopies } from './file-copy.ts';
 import type { OwnMemory } from './own-memory.ts';
 import type { Seen } from './reader.ts';
 import type { Trie } from './trie.ts';
@@ -134,6 +135,9 @@ export type CheckedPage = {
   readonly checkMs: number;
 };
 
+/** Awaited after each step of a verification, with the entries checked so far. It may throttle, or throw to end it. */
+export type VerifyStep = (checked: number, total: number) => Promise<void>;
+
 export interface Ledger {
   head(): Head;
   /** Reigns, oldest first; the last one is current. Kept in `shared/core/epochs`. */
@@ -191,7 +195,9 @@ export interface Ledger {
    * Recomputes the roots from the data, while writes go on; `corrupted` lists what differs from the sync index
    * or its stored rows, as class and trie path (`shared/3f`).
    */
-  verify(): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
+  verify(
+    step?: VerifyStep,
+  ): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
   /** Rebuilds the sync index from the data, with progress. */
   reindex(progress: (done: number, total: number) => void): Promise<void>;
   /** Drops log records up to `index` (exclusive) to keep retention. */
@@ -220,6 +226,8 @@ export interface Ledger {
 
   /** A second, empty ledger beside this one in the same engine, for a staged enable (R14). */
   stage(): Promise<Ledger>;
+  /** Only of the embedded store. An import gives a staged ledger too. */
+  fileCopies(): FileCopies | undefined;
   /** Makes the staged ledger the current one in one commit and deletes the old generation afterwards. */
   adopt(staged: Ledger): Promise<void>;
   /** Drops a staged ledger. */

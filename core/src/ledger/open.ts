@@ -10,7 +10,11 @@ import { Committer } from './committer.ts';
 import { emptyContent } from './content.ts';
 import type { Features } from './features.ts';
 import { checkedScan, fetchEntries, scanEntries } from './fetch.ts';
+import type { FileCopies } from './file-copy.ts';
 import { BulkFilling } from './filling.ts';
+import { STORE_FORMAT } from './folder/checked-file.ts';
+import { exportFiles } from './folder/export.ts';
+import { importFiles } from './folder/import.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
@@ -26,6 +30,7 @@ import {
   type Ledger,
   type LedgerTransaction,
   type TrieNode,
+  type VerifyStep,
 } from './ledger.ts';
 import type { OwnMemory } from './own-memory.ts';
 import { Reader, type Seen } from './reader.ts';
@@ -277,8 +282,8 @@ class EngineLedger implements FollowingLedger {
     return fetchEntries(this.#journal, keyClass, keyHashes);
   }
 
-  verify(): Promise<Verdict> {
-    return verify(this.#journal);
+  verify(step?: VerifyStep): Promise<Verdict> {
+    return verify(this.#journal, step);
   }
 
   async reindex(progress: (done: number, total: number) => void): Promise<void> {
@@ -337,6 +342,17 @@ class EngineLedger implements FollowingLedger {
     const staged = new EngineLedger(new Journal(engine, fence, env, content), this.#generations);
     staged.#filling = new BulkFilling(staged.#journal);
     return staged;
+  }
+
+  fileCopies(): FileCopies | undefined {
+    const [journal, generations] = [this.#journal, this.#generations];
+    if (journal.engine.folders === undefined) return undefined;
+    const ledgerOver = (staged: Journal) => new EngineLedger(staged, generations);
+    return {
+      format: STORE_FORMAT,
+      export: () => exportFiles(journal, this.#checkpointer),
+      import: (checkpoint) => importFiles({ journal, generations, ledgerOver }, checkpoint),
+    };
   }
 
   async adopt(staged: Ledger): Promise<void> {

@@ -576,7 +576,7 @@ function hashOf(node: TrieTop, sha256: Sha256): Bytes {
   if (node instanceof Stored) return node.pages.hashes(node.depth, node.prefix);
   if (node instanceof Inner) {
     refresh(node, sha256);
-    return tagged(1, node.hashes, sha256);
+    return innerHash(node.hashes, sha256);
   }
   return isTwig(node) ? tagged(1, node.subarray(0, HASHES_BYTES), sha256) : leafHash(node, sha256);
 }
@@ -607,6 +607,11 @@ function leafHash(entries: Bytes, sha256: Sha256): Bytes {
 
 /** Filled anew for each hash: a node's bytes need not be allocated twice. */
 const scratch = new Uint8Array(1 + LEAF_ENTRIES_MAX * ENTRY_BYTES);
+
+/** Of an inner node, from the hashes of its 16 children. */
+export function innerHash(hashes: Bytes, sha256: Sha256): Bytes {
+  return tagged(1, hashes, sha256);
+}
 
 function tagged(tag: number, payload: Bytes, sha256: Sha256): Bytes {
   scratch[0] = tag;

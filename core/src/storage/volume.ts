@@ -5,6 +5,8 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Need, StorageEngine, Write } from './engine.ts';
 
+export type FileSize = { readonly name: string; readonly bytes: number };
+
 /** It stays readable after its name is removed. One that is never closed is closed by the garbage collector. */
 export interface VolumeFile {
   /** By which the other threads of this process read it. */
@@ -29,6 +31,11 @@ export interface Table extends Pick<StorageEngine, 'get' | 'range' | 'limits' | 
   flush(): Promise<void>;
   /** Rewrites its files without the deleted rows. */
   compact(): Promise<void>;
+  /**
+   * Makes the folder `path` with hard links of its files. Cut to the sizes given, they open as a table with every write so far.
+   * Later writes do not change that part of them.
+   */
+  link(path: string): Promise<readonly FileSize[]>;
 }
 
 export interface Volume {
@@ -47,6 +54,8 @@ export interface Volume {
   create(path: string): Promise<VolumeFile>;
   /** Gives the file this content, durably. A crash leaves the old content or the new one. */
   replace(path: string, parts: readonly Bytes[]): Promise<void>;
+  /** Gives a file a second name, which need not survive a crash. */
+  link(from: string, to: string): Promise<void>;
   /** A file, or a folder with all that is in it. */
   remove(path: string): Promise<void>;
   /** Opens the table in the folder `path`. `create` makes a missing one, which is a Fault otherwise. */
@@ -70,11 +79,15 @@ export interface GenerationFolder {
   retain(from: WalPosition): void;
   /** Whether `bytes` more leave the disk's reserve alone. */
   hasRoom(bytes: number): Promise<boolean>;
+  /** Between two commits: `Table.link` for the replicated entries. */
+  linkData(path: string): Promise<readonly FileSize[]>;
 }
 
 export interface GenerationFolders {
   /** Of a generation that has had a commit. */
   of(generation: number): GenerationFolder;
+  /** Opens a new generation whose folder has the table of a file copy. */
+  openReceived(generation: number): Promise<void>;
   /** Deletes a generation whole. */
   drop(generation: number): Promise<void>;
 }

@@ -1,6 +1,6 @@
 /** The volume of the embedded store: a folder of this machine, with LevelDB for the tables. */
 import { open as openDescriptor } from 'node:fs';
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
@@ -12,6 +12,7 @@ import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/volume';
 import { DirectReads } from './direct-reads.ts';
 import { DiskFile, unreadable, unwritable } from './disk-file.ts';
 import { openLevelTable } from './level.ts';
+import { manifestName } from './level-checkpoint.ts';
 import { codeOf, syncPath } from './level-files.ts';
 import { diskBytes, passingProblem, sizesFor } from './room.ts';
 
@@ -79,18 +80,23 @@ class DiskVolume implements Volume {
     });
   }
 
+  link(from: string, to: string): Promise<void> {
+    return link(join(this.location, from), join(this.location, to));
+  }
+
   remove(name: string): Promise<void> {
     return this.#change(name, (path) => rm(path, { recursive: true, force: true }));
   }
 
   async table(folder: string, options: Parameters<Volume['table']>[1]): Promise<Table> {
     const path = join(this.location, folder);
-    if (!options.create && !(await this.list(folder)).includes('CURRENT'))
-      throw new Fault(`the storage file ${join(path, 'CURRENT')} is missing`);
-    return openLevelTable(path, options).catch((error: unknown) => {
+    if ((await this.list(folder)).includes('CURRENT')) await manifestName(path);
+    else if (!options.create) throw new Fault(`the storage file ${join(path, 'CURRENT')} is missing`);
+    const table = await openLevelTable(path, options).catch((error: unknown) => {
       const reason = options.create ? passingProblem(messageOf(error)) : undefined;
       throw reason === undefined ? error : new NoRoom(reason);
     });
+    return { ...table, link: (to) => table.link(join(this.location, to)) };
   }
 
   async #open(path: string, flags: string): Promise<VolumeFile> {

@@ -12,11 +12,11 @@ import { join } from 'node:path';
 import { crcOf } from '@holdfast/core/base/crc';
 import { Fault } from '@holdfast/core/base/refusal';
 
-const BLOCK_BYTES = 32 * 1024;
-const HEADER_BYTES = 7;
-const FULL = 1;
+export const BLOCK_BYTES: number = 32 * 1024;
+export const HEADER_BYTES = 7;
+export const FULL = 1;
 const FIRST = 2;
-const LAST = 4;
+export const LAST = 4;
 const MASK_DELTA = 0xa282ead8;
 /** CRC-32C (Castagnoli), reflected. */
 const crc32c = crcOf(0x82f63b78);

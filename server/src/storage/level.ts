@@ -31,12 +31,13 @@ import {
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine';
-import type { Table } from '@holdfast/core/storage/volume';
+import type { FileSize, Table } from '@holdfast/core/storage/volume';
 import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { HeldFiles } from './held-files.ts';
+import { linkDatabase } from './level-checkpoint.ts';
 import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
 import { rangeOf } from './level-range.ts';
 import { write } from './level-write.ts';
@@ -91,6 +92,7 @@ export async function openLevelTable(
     write: (writes) => engine.commit(writes, fence, 'urgent'),
     flush: () => engine.flush(),
     compact: () => engine.compact(),
+    link: (folder) => engine.link(folder),
     close: () => engine.close(),
   };
 }
@@ -208,6 +210,15 @@ class LevelEngine implements StorageEngine {
       this.#isFlushed = false;
       throw error;
     }
+  }
+
+  /** As `Table.link`, into the absolute `path`. */
+  link(path: string): Promise<readonly FileSize[]> {
+    return this.#commits.run(async () => {
+      if (this.#failure !== undefined || this.#torn !== undefined)
+        throw new Fault('a write to the storage has failed');
+      return linkDatabase(this.#folder.path, path);
+    });
   }
 
   /** Removes deleted rows from the files, and gives their disk space back. */

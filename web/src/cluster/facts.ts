@@ -6,6 +6,7 @@ import {
   type DrRole,
   type EpochStatus,
   type FencedStatus,
+  type InitialCopyStatus,
   type LinkStatus,
   type PromotionStatus,
   type ReindexStatus,
@@ -44,6 +45,8 @@ export type SecondaryRow = {
   readonly roundTripMs: number;
   readonly clockSkewMs: number;
   readonly strandedRecords: number;
+  /** Its data came by a file copy, and is not yet verified. */
+  readonly isUnverified: boolean;
   readonly version: string;
 };
 
@@ -116,6 +119,8 @@ export type DrFacts = {
   readonly primarySealed: boolean;
   readonly sync: SyncProgress | undefined;
   readonly reindex: ReindexProgress | undefined;
+  /** Keys checked so far, while the data of a file copy is not yet verified. */
+  readonly unverified: { readonly done: number; readonly total: number } | undefined;
   readonly epoch: number | undefined;
   readonly fenced: Fence | undefined;
   readonly lastPromotion: Promotion | undefined;
@@ -135,6 +140,8 @@ export type SyncProgress = {
   readonly keysPerSecond: number | undefined;
   readonly secondsLeft: number | undefined;
   readonly bytes: number;
+  /** Only during a file copy. */
+  readonly totalBytes: number | undefined;
 };
 
 export type ReindexProgress = { readonly stage: string; readonly done: number; readonly total: number };
@@ -220,6 +227,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
   const mode = DR_MODES.find((known) => known === json.mode) ?? 'unsupported';
   const progress = object(json.merkle_sync_progress);
   const promotion: Unchecked<PromotionStatus> | undefined = object(json.last_promotion);
+  const copy: Unchecked<InitialCopyStatus> | undefined = object(json.initial_copy);
   const facts: DrFacts = {
     mode,
     role: DR_ROLES.find((known) => known === json.role) ?? roleOf(mode),
@@ -254,8 +262,10 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
             keysPerSecond: number(json.sync_keys_per_second),
             secondsLeft: number(json.sync_seconds_left),
             bytes: number(json.sync_bytes) ?? 0,
+            totalBytes: number(json.sync_total_bytes),
           },
     reindex: reindexOf(json),
+    unverified: copy && { done: number(copy.verified_keys) ?? 0, total: number(copy.total_keys) ?? 0 },
     epoch: number(object(json.epoch)?.['counter']),
     fenced: parseFence(object(json.fenced)),
     lastPromotion:
@@ -327,6 +337,7 @@ function roleOf(mode: DrMode): DrRole {
 function parseSecondary(row: Unchecked<SecondaryLink>): SecondaryRow {
   return {
     id: text(row.node_id),
+    isUnverified: object(row.initial_copy) !== undefined,
     apiAddress: text(row.api_address),
     clusterAddress: text(row.cluster_address),
     connected: row.connection_status === 'connected',

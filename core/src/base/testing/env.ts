@@ -112,7 +112,7 @@ function settableTime(): { clock: TestClock; timers: Timers } {
   const sleeps = new Set<Sleep>();
 
   const clock: TestClock = {
-    now: () => now,
+    now: () => Math.floor(now),
     monotonic: () => monotonic,
     setNow: (ms) => {
       now = ms;

@@ -27,7 +27,7 @@ import type { GenerationFolders, Volume } from '../../storage/volume.ts';
 import { isMovedToRaft, readCurrent } from '../generations.ts';
 import type { LedgerEnv } from '../journal.ts';
 import { GENERATIONS, generationOf, RowKeys } from '../rows.ts';
-import { GENERATIONS_FOLDER, GenerationStore, pathOf } from './generation-store.ts';
+import { EXPORTS_FOLDER, GENERATIONS_FOLDER, GenerationStore, pathOf } from './generation-store.ts';
 import { rootRow } from './root-rows.ts';
 import { rangeOver } from './sections.ts';
 
@@ -38,6 +38,9 @@ export class FolderEngine implements StorageEngine {
   readonly limits: EngineLimits;
   readonly folders: GenerationFolders = {
     of: (generation) => this.storeOf(generation),
+    openReceived: async (generation) => {
+      this.#stores.set(generation, await GenerationStore.around(this.#volume, generation, this.#env.log));
+    },
     drop: (generation) => this.#drop(generation),
   };
   readonly #root: StorageEngine;
@@ -76,6 +79,7 @@ export class FolderEngine implements StorageEngine {
     const isMember = await isMovedToRaft(this, sha256);
     const current = isMember ? undefined : await readCurrent(this, sha256);
     await this.#volume.makeFolder(GENERATIONS_FOLDER);
+    await this.#volume.remove(EXPORTS_FOLDER);
     const names = await this.#volume.list(GENERATIONS_FOLDER);
     if (current !== undefined) {
       const store = await GenerationStore.open(this.#volume, current, this.#env.log);

@@ -20,7 +20,7 @@ import {
   type Write,
 } from '../../storage/engine.ts';
 import { compareKeys } from '../../storage/key-order.ts';
-import type { GenerationFolder, Table, Volume, WalPosition } from '../../storage/volume.ts';
+import type { FileSize, GenerationFolder, Table, Volume, WalPosition } from '../../storage/volume.ts';
 import { RowKeys } from '../rows.ts';
 import { BufferedTable } from './buffered-table.ts';
 import { readChecked, writeChecked } from './checked-file.ts';
@@ -38,6 +38,8 @@ import { rangeOver, type Section } from './sections.ts';
 import { Segments, WAL_START } from './segments.ts';
 
 export const GENERATIONS_FOLDER = 'generations';
+/** Holds the hard links of file copies that are being sent. */
+export const EXPORTS_FOLDER: string = `${GENERATIONS_FOLDER}/exports`;
 
 /** `head` is the head row in base64. */
 type State = { readonly position: WalPosition; readonly head: string | undefined; readonly log: LogBounds };
@@ -98,6 +100,12 @@ export class GenerationStore implements GenerationFolder {
     const path = pathOf(generation);
     await volume.remove(path);
     await volume.makeFolder(path);
+    return GenerationStore.around(volume, generation, log);
+  }
+
+  /** A generation without commits, with the tables that its folder has already. */
+  static async around(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
+    const path = pathOf(generation);
     const state = { position: WAL_START, head: undefined, log: NO_LOG };
     const store = await GenerationStore.#over(volume, generation, log, state, true);
     await store.#orClosed(() => writeChecked(volume, `${path}/state`, state));
@@ -205,6 +213,11 @@ export class GenerationStore implements GenerationFolder {
 
   hasRoom(bytes: number): Promise<boolean> {
     return this.#data.table.takes(bytes, 'ordinary');
+  }
+
+  async linkData(path: string): Promise<readonly FileSize[]> {
+    await this.#drain();
+    return this.#data.table.link(path);
   }
 
   /** Makes the tables durable up to the last commit, and removes the segments that nothing needs. */

@@ -146,6 +146,13 @@ export class PagedIndex {
     };
   }
 
+  /** The pages of `directory`, in the first `size` bytes of the file `name`. */
+  async open(name: string, size: number, directory: Directory): Promise<PagedClass> {
+    const file = PAGE_FILE.test(name) ? await this.#folder.volume.open(this.#pathOf(name)) : undefined;
+    if (file === undefined || (await file.size()) < size) throw new DamagedPage();
+    return this.#over({ name, file, size }, directory);
+  }
+
   /** Writes a trie that has no stored parts into a new file. */
   async build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keysOf: KeySource): Promise<PagedClass> {
     const depth = Directory.depthFor(trie.count);
@@ -259,12 +266,8 @@ export class PagedIndex {
     });
     const [shared, local] = directories;
     if (document === undefined || shared === undefined || local === undefined) return;
-    const opened = async (keyClass: ReplicatedClass, directory: Directory): Promise<PagedClass> => {
-      const { file: name, size } = document[keyClass];
-      const file = PAGE_FILE.test(name) ? await volume.open(this.#pathOf(name)) : undefined;
-      if (file === undefined || (await file.size()) < size) throw new DamagedPage();
-      return this.#over({ name, file, size }, directory);
-    };
+    const opened = (keyClass: ReplicatedClass, directory: Directory) =>
+      this.open(document[keyClass].file, document[keyClass].size, directory);
     this.#stored = { shared: await opened('shared', shared), local: await opened('local', local) };
     this.#position = document.position;
     this.#folder.retain(document.position);

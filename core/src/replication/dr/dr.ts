@@ -12,6 +12,7 @@ import { RoleStore } from './role-store.ts';
 import { LeaseGrantor } from './safety/lease-grantor.ts';
 import { SAFETY_DEFAULTS } from './safety/settings.ts';
 import { WriteGuard } from './safety/write-guard.ts';
+import { UnverifiedCopy } from './secondary/unverified-copy.ts';
 import { StrandedTally } from './stranded/tally.ts';
 
 export type Dr = DrParts & { readonly roles: RoleMachine; readonly observer: ObserverSlot };
@@ -47,6 +48,7 @@ export function createDr(deps: ReplicationDeps): Dr {
     forwarding: new Forwarding({ env, barrier, settings, store, view: () => roles.view() }),
     pause: new PauseDetector(env.clock),
     stranded: new StrandedTally(barrier),
+    copy: new UnverifiedCopy(barrier),
   };
   const roles: RoleMachine = new RoleMachine(parts);
   return { ...parts, state: roles, roles };

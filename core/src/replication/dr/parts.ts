@@ -6,6 +6,7 @@ import type { KeyGuard } from './keys/key-guard.ts';
 import type { RoleStore } from './role-store.ts';
 import type { LeaseGrantor } from './safety/lease-grantor.ts';
 import type { WriteGuard } from './safety/write-guard.ts';
+import type { UnverifiedCopy } from './secondary/unverified-copy.ts';
 import type { StrandedTally } from './stranded/tally.ts';
 
 export type DrParts = DrContext & {
@@ -16,4 +17,5 @@ export type DrParts = DrContext & {
   readonly forwarding: Forwarding;
   readonly pause: PauseDetector;
   readonly stranded: StrandedTally;
+  readonly copy: UnverifiedCopy;
 };

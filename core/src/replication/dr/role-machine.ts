@@ -149,7 +149,7 @@ export class RoleMachine implements DrState {
 
   /** Loads the role and starts it. `takeover`: another node of this cluster was active until a moment ago. */
   start(cause: 'unseal' | 'takeover'): Promise<void> {
-    const { deps, store, grantor, stranded, observer } = this.#parts;
+    const { deps, store, grantor, stranded, copy, observer } = this.#parts;
     return this.#commands.run(async () => {
       assert(this.#current.kind === 'stopped', 'replication starts once for each unseal');
       this.#scope = createScope();
@@ -160,6 +160,7 @@ export class RoleMachine implements DrState {
       const view = await loadView(deps.barrier, deps.env.clock);
       this.#current = { kind: 'stopped', last: { row: this.row(), view } };
       await stranded.recount();
+      await copy.load();
       await loadLastQuorum(deps);
       await observer.started(this.#scope.signal);
       runHousekeeping(this.#parts, this.#scope, async () => (await this.primary()?.followers()) ?? []);

@@ -14,6 +14,7 @@ export const PROMOTION_KEY = 'own/replication/dr/last-promotion';
 export const CONTACT_KEY = 'own/replication/dr/contact';
 export const STRANDED_PREFIX = 'own/replication/dr/stranded/';
 export const CHECK_KEY = 'own/replication/dr/last-check';
+export const UNVERIFIED_KEY = 'own/replication/dr/unverified-copy';
 export const OPERATION_TOKEN_KEY = 'own/core/dr-operation-token';
 
 /** How a DR secondary reaches its primary, and where it finds that primary's successor. */

@@ -11,6 +11,7 @@ import { snapshotOf } from './facts/snapshot.ts';
 import { atStart, changesBetween } from './history/changes.ts';
 import { type ClusterHistory, HistoryRecorder } from './history/history.ts';
 import { observationOf } from './history/observation.ts';
+import { CopyVerifier } from './maintenance/copy-verifier.ts';
 import { MerkleChecker } from './maintenance/merkle-check.ts';
 import { Reindexer } from './maintenance/reindex.ts';
 import { PerformanceMonitor } from './performance/monitor.ts';
@@ -49,6 +50,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const formerPrimary = new FormerPrimaryTracker(dr);
   const reindexer = new Reindexer(dr, performance);
   const merkle = new MerkleChecker(dr, performance);
+  const copyVerifier = new CopyVerifier(dr, merkle);
   const readiness = new ReadinessChecker(dr, { ...deps, performanceListens: () => performance.listens() });
   const gauges = new Gauges(dr, readiness, history);
   const status = new StatusReader(dr, { peers, readiness, reindexer });
@@ -61,6 +63,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     formerPrimary,
     reindexer,
     merkle,
+    copyVerifier,
     readiness,
     gauges,
     monitor,
@@ -78,6 +81,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     roleStarting() {
       history.sample();
       readiness.roleStarting();
+      copyVerifier.roleStarting();
       if (dr.state.row().mode === 'secondary') peers.refresh();
     },
     secondaryConnected() {

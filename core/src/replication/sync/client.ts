@@ -4,6 +4,7 @@
  */
 import { Fault } from '../../base/refusal.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
+import type { FileRequest, FileResponse } from './file-frames.ts';
 import type { SyncRequest, SyncResponse } from './frames.ts';
 
 const RESPONSE_KIND = {
@@ -14,42 +15,46 @@ const RESPONSE_KIND = {
   'scan-request': 'entries-answer',
   'log-request': 'log-answer',
   'hash-request': 'hash-answer',
+  'checkpoint-request': 'checkpoint-answer',
+  'piece-request': 'piece-answer',
 } as const;
 
-type Kind = SyncRequest['kind'];
-type ResponseTo<K extends Kind> = Extract<SyncResponse, { readonly kind: (typeof RESPONSE_KIND)[K] }>;
-type Unnumbered<K extends Kind> = Omit<Extract<SyncRequest, { kind: K }>, 'id'> & { readonly kind: K };
+type Request = SyncRequest | FileRequest;
+type Response = SyncResponse | FileResponse;
+type Kind = Request['kind'];
+type ResponseTo<K extends Kind> = Extract<Response, { readonly kind: (typeof RESPONSE_KIND)[K] }>;
+type Unnumbered<K extends Kind> = Omit<Extract<Request, { kind: K }>, 'id'> & { readonly kind: K };
 
-export interface SyncClient {
+export interface SyncClient<Kinds extends Kind = SyncRequest['kind']> {
   /**
    * Resolves with the response, or with its last part when there are several: `onPart` gets the others. Rejects with
    * Fault when the connection ends.
    */
-  ask<K extends Kind>(
+  ask<K extends Kinds>(
     request: Unnumbered<K>,
     onPart?: (part: ResponseTo<K>) => Promise<void>,
   ): Promise<ResponseTo<K>>;
 }
 
 type Pending = {
-  readonly kind: SyncResponse['kind'];
+  readonly kind: Response['kind'];
   readonly onPart: ((part: never) => Promise<void>) | undefined;
   readonly resolve: (response: never) => void;
   readonly reject: (error: Error) => void;
 };
 
 /** The requests in flight on one connection. */
-export class SyncRequests implements SyncClient {
-  readonly #send: (request: SyncRequest) => Promise<void>;
+export class SyncRequests<R extends Request = SyncRequest> implements SyncClient<R['kind']> {
+  readonly #send: (request: R) => Promise<void>;
   readonly #pending = new Map<number, Pending>();
   #nextId = 1;
   #closedBy: Error | undefined;
 
-  constructor(send: (request: SyncRequest) => Promise<void>) {
+  constructor(send: (request: R) => Promise<void>) {
     this.#send = send;
   }
 
-  ask<K extends Kind>(
+  ask<K extends R['kind']>(
     request: Unnumbered<K>,
     onPart?: (part: ResponseTo<K>) => Promise<void>,
   ): Promise<ResponseTo<K>> {
@@ -58,7 +63,7 @@ export class SyncRequests implements SyncClient {
       const id = this.#nextId++;
       this.#pending.set(id, { kind: RESPONSE_KIND[request.kind], onPart, resolve, reject });
       // The ID is the one field that `Unnumbered` omits.
-      this.#send({ ...request, id } as unknown as SyncRequest).catch((error: unknown) => {
+      this.#send({ ...request, id } as unknown as R).catch((error: unknown) => {
         this.#pending.delete(id);
         reject(error instanceof Error ? error : new Fault('could not send a sync request', error));
       });
@@ -66,7 +71,7 @@ export class SyncRequests implements SyncClient {
   }
 
   /** Throws MalformedFrame for a response that matches no request. */
-  async deliver(response: SyncResponse): Promise<void> {
+  async deliver(response: Response): Promise<void> {
     const pending = this.#pending.get(response.id);
     if (pending?.kind !== response.kind) throw new MalformedFrame(`unsolicited ${response.kind}`);
     // The casts hold because the kinds were compared above.

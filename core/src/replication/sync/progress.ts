@@ -7,6 +7,8 @@ export type SyncProgress = {
   done: number;
   /** Payload received by this sync. */
   bytes: number;
+  /** Size of the files, during a file copy. `done` is then estimated from the bytes. */
+  totalBytes?: number;
   nodesCompared: number;
   /** Monotonic ms at its start. */
   readonly started: number;

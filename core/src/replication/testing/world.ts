@@ -113,7 +113,8 @@ export type ClusterOptions = {
   /** `cluster_addr`, `host:port`; the address at which it listens when absent. */
   readonly advertised?: string;
   readonly logRetainedBytesMax?: number;
-  readonly engine?: (disk: MemoryDisk) => StorageEngine;
+  readonly syncBytesPerSecond?: number;
+  readonly engine?: (disk: MemoryDisk, env: Env) => StorageEngine | Promise<StorageEngine>;
   readonly openAuditDevice?: OpenDevice;
   readonly hostFacts?: () => Promise<HostFacts>;
 };
@@ -171,7 +172,7 @@ export class Cluster {
 
   /** Opens what is on the disk, sealed. */
   async boot(): Promise<void> {
-    const engine = this.#options.engine?.(this.disk) ?? memoryEngine('inmem', this.disk);
+    const engine = (await this.#options.engine?.(this.disk, this.env)) ?? memoryEngine('inmem', this.disk);
     const ledger = await openLedger(engine, await engine.acquire(), this.env);
     const barrier = createBarrier(ledger, this.env);
     const replication = createReplication({
@@ -184,6 +185,7 @@ export class Cluster {
         apiAddress: `https://${this.name}.test:8200`,
         clusterAddress: `https://${this.#options.advertised ?? this.address}`,
         version: '0.1.0',
+        syncBytesPerSecond: this.#options.syncBytesPerSecond ?? 0,
         ...(this.#options.logRetainedBytesMax !== undefined && {
           logRetainedBytesMax: this.#options.logRetainedBytesMax,
         }),

@@ -1,10 +1,11 @@
 /** A volume in memory, for tests and the simulation. What is not synced is lost, kept or torn at a crash. */
 import { assert } from '../../base/assert.ts';
-import { type Bytes, concat } from '../../base/bytes.ts';
+import { BinaryReader, BinaryWriter } from '../../base/binary.ts';
+import { type Bytes, concat, EMPTY } from '../../base/bytes.ts';
 import { crcOf } from '../../base/crc.ts';
 import { Fault } from '../../base/refusal.ts';
 import { NoRoom, type Write } from '../engine.ts';
-import { MemoryDisk, memoryEngine } from '../memory.ts';
+import { entriesIn, MemoryDisk, memoryEngine } from '../memory.ts';
 import type { Table, Volume, VolumeFile } from '../volume.ts';
 
 /** Says which of `count` cases happens. */
@@ -20,6 +21,8 @@ type FileContent = {
 type TableContent = { disk: MemoryDisk; durable: MemoryDisk; unsynced: (readonly Write[])[] };
 
 const SECTOR_BYTES = 512;
+/** A linked table is one file with all its rows. */
+const ROWS_FILE = 'rows';
 const crc32 = crcOf(0xedb88320);
 
 const descriptors: WeakRef<VolumeFile>[] = [];
@@ -127,7 +130,14 @@ export function memoryVolume(
       apply(content.disk, writes);
       content.unsynced.push(writes);
     };
-    return { get, range, limits, close, write, flush, compact: flush, takes: async () => !disk.isFull };
+    const link: Table['link'] = async (path) => {
+      await grow();
+      const file = fileOf(encodeRows(content.disk));
+      disk.folders.add(path);
+      disk.files.set(`${path}/${ROWS_FILE}`, file);
+      return [{ name: ROWS_FILE, bytes: file.size }];
+    };
+    return { get, range, limits, close, write, link, flush, compact: flush, takes: async () => !disk.isFull };
   };
   const paths = () => [...disk.files.keys(), ...disk.tables.keys(), ...disk.folders];
   return {
@@ -158,6 +168,13 @@ export function memoryVolume(
       assertFolder(path);
       disk.files.set(path, fileOf(concat(...parts)));
     },
+    async link(from, to) {
+      await grow();
+      assertFolder(to);
+      const content = disk.files.get(from);
+      if (content === undefined) throw new Fault(`the storage file ${from} is missing`);
+      disk.files.set(to, content);
+    },
     async remove(removed) {
       await beforeEffect();
       for (const path of paths().filter((each) => each === removed || each.startsWith(`${removed}/`)))
@@ -166,7 +183,11 @@ export function memoryVolume(
     async table(path, { create }) {
       if (create && !disk.tables.has(path)) {
         await grow();
-        disk.tables.set(path, { disk: new MemoryDisk(), durable: new MemoryDisk(), unsynced: [] });
+        const copied = `${path}/${ROWS_FILE}`;
+        const rows = decodeRows(disk.files.get(copied)?.durable ?? EMPTY);
+        disk.files.delete(copied);
+        disk.folders.delete(path);
+        disk.tables.set(path, { disk: rows, durable: rows.clone(), unsynced: [] });
       }
       const content = disk.tables.get(path);
       if (content === undefined) throw new Fault(`the storage folder ${path} is missing`);
@@ -183,6 +204,20 @@ function bound(disk: MemoryDisk): Pick<Table, 'get' | 'range' | 'limits' | 'clos
     range: (range) => engine.range(range),
     close: () => engine.close(),
   };
+}
+
+function encodeRows(disk: MemoryDisk): Bytes {
+  const out = new BinaryWriter();
+  for (const { key, value } of entriesIn(disk.rows, { from: '', limit: disk.rows.size }))
+    out.text16(key).bytes32(value);
+  return out.finish();
+}
+
+function decodeRows(bytes: Bytes): MemoryDisk {
+  const disk = new MemoryDisk();
+  for (const input = new BinaryReader(bytes); input.left > 0; )
+    disk.rows.set(input.text16(), input.bytes32().slice());
+  return disk;
 }
 
 function fileOf(bytes: Bytes): FileContent {

@@ -1,5 +1,6 @@
 /** What a DR primary knows about itself and its secondaries. */
 
+import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { rowAgreement } from '../../cluster/agreement.ts';
 import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
@@ -135,7 +136,10 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
               </span>
             )}
           </td>
-          <td>{row === undefined ? '–' : <Agreement dr={dr} row={row} />}</td>
+          <td>
+            {row === undefined ? '–' : <Agreement dr={dr} row={row} />}
+            {row?.isUnverified && <span className="help block">{UNVERIFIED}</span>}
+          </td>
           <td>{row?.lastHeartbeat === undefined ? '–' : agoText(row.lastHeartbeat, now)}</td>
           <td>
             {row === undefined || row.apiAddress === '' ? (

@@ -1,6 +1,7 @@
 /** Facts of a replication set that both roles show. */
+import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { Link } from 'wouter';
-import type { DrStatus, ReindexProgress } from '../../cluster/facts.ts';
+import type { DrStatus, ReindexProgress, SyncProgress } from '../../cluster/facts.ts';
 import { Notice, Progress, type Row, Rows } from '../../components/page.tsx';
 import { bytesText, durationText, numberText } from '../../components/time.ts';
 import { promotionText } from './last-promotion.ts';
@@ -50,17 +51,23 @@ function strandedPlace(dr: DrStatus): string {
   return dr.mode === 'secondary' ? '/dr-secondary/stranded' : '/replication/dr/recovery';
 }
 
-/** A sync or a reindex while it runs. */
+/** A sync, a verification or a reindex while it runs. */
 export function Running({ dr }: { readonly dr: DrStatus }) {
   return (
     <>
       {dr.sync !== undefined && (
         <Progress
-          label={dr.sync.total === 0 ? 'Comparing' : `Sync progress, round ${dr.sync.round}`}
+          label={syncLabel(dr.sync)}
           done={dr.sync.done}
           total={dr.sync.total}
           text={syncText(dr.sync)}
         />
+      )}
+      {dr.unverified !== undefined && (
+        <Notice tone="info" title={`The data is ${UNVERIFIED}`}>
+          <p>Every entry is being compared with the Merkle index. A promotion need not wait for that.</p>
+          <Progress label="Verification" {...dr.unverified} text={entriesText(dr.unverified)} />
+        </Notice>
       )}
       <Reindexing progress={dr.reindex} />
     </>
@@ -72,18 +79,23 @@ export function Reindexing({ progress }: { readonly progress: ReindexProgress | 
   return (
     <Notice tone="info" title={`Re-indexing in progress: ${progress.stage}`}>
       <p>The cluster keeps serving requests.</p>
-      <Progress label="Reindex" done={progress.done} total={progress.total} text={reindexText(progress)} />
+      <Progress label="Reindex" done={progress.done} total={progress.total} text={entriesText(progress)} />
     </Notice>
   );
 }
 
-function reindexText({ done, total }: ReindexProgress): string {
+function entriesText({ done, total }: Pick<ReindexProgress, 'done' | 'total'>): string {
   if (total === 0) return 'counting stored entries';
   return `${Math.floor((100 * done) / total)} % of ${numberText(total)} entries · ${numberText(Math.max(0, total - done))} to go`;
 }
 
+function syncLabel({ total, totalBytes, round }: SyncProgress): string {
+  if (totalBytes !== undefined) return `Copying ${bytesText(totalBytes)} of files`;
+  return total === 0 ? 'Comparing' : `Sync progress, round ${round}`;
+}
+
 /** Percentage, what is left, how fast, and for how long. */
-function syncText(sync: NonNullable<DrStatus['sync']>): string {
+function syncText(sync: SyncProgress): string {
   const bytes = sync.bytes > 0 ? `${bytesText(sync.bytes)} received` : '';
   if (sync.total === 0) return ['comparing both sides', bytes].filter((part) => part !== '').join(' · ');
   const percent = Math.floor((100 * sync.done) / sync.total);

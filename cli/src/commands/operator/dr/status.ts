@@ -124,6 +124,7 @@ function summary(data: ReportedStatus): Rows {
     ...(mode === 'primary' ? primaryRows(data) : secondaryRows(data)),
     ...epochRows(data.epoch),
     ['Merkle Root', textOf(data.merkle_root)],
+    ...initialCopyRows(data),
     ...strandedRows(data),
     ...fenceRows(data.fenced),
     ...given('Last Error', data.last_error),
@@ -238,10 +239,23 @@ function secondaryRows(data: ReportedStatus): Rows {
     ...lagRows(data),
     ...givenTime('Last Contact', data.last_contact),
     ...synchronized,
+    ...given('Copied Bytes', data.sync_total_bytes && `${data.sync_bytes ?? 0}/${data.sync_total_bytes}`),
     ...given('If Promoted', data.if_promoted?.summary),
     ...checksRow(data),
     ...(['idle', 'replaced'].includes(String(data.role)) ? [WITHOUT_PRIMARY] : []),
   ];
+}
+
+/** Of this cluster, and of each of its secondaries. */
+function initialCopyRows({ initial_copy: own, secondaries = [] }: ReportedStatus): Rows {
+  const checked = own?.total_keys ? ` (${own.verified_keys ?? 0}/${own.total_keys} keys checked)` : '';
+  const states = [
+    ...(own ? [textOf(own.state) + checked] : []),
+    ...secondaries.flatMap((row) =>
+      row.initial_copy ? [`${textOf(row.node_id)}: ${textOf(row.initial_copy.state)}`] : [],
+    ),
+  ];
+  return states.map((state) => ['Initial Copy', state]);
 }
 
 function lagRows(data: ReportedStatus): Rows {

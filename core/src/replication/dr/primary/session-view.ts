@@ -25,6 +25,7 @@ export type Heartbeat = {
   readonly strandedRecords: number;
   readonly seal?: SealReport | undefined;
   readonly nodesLack?: readonly string[] | undefined;
+  readonly unverified?: boolean | undefined;
   /** Its head; undefined before the first ping and while it syncs. */
   readonly held: Head | undefined;
   /** Unix time in ms of the last ping whose Merkle root matched the primary's. */

@@ -5,13 +5,21 @@ import { channelOver, decodeFrame, encodeFrame, type Frame } from '../protocol/f
 import { NO_HEAD } from '../protocol/greeting.ts';
 import { Session } from './session.ts';
 
-test('the log is kept from the first request of a sync on, however often the head is requested', async () => {
+for (const first of [
+  { kind: 'head-request', id: 1 },
+  { kind: 'checkpoint-request', id: 1, format: 3 },
+] as const) {
+  test(`the log is kept from a ${first.kind} on, however often the head is requested later`, () =>
+    keepsLog(first));
+}
+
+async function keepsLog(first: Frame): Promise<void> {
   const world = new World();
   const a = await world.cluster('a');
   await a.write('k', 'v');
   const begin = a.ledger.head().index;
   const requests: (() => Promise<Frame | undefined>)[] = [
-    async () => ({ kind: 'head-request', id: 1 }),
+    async () => first,
     async () => {
       await a.write('k', 'w');
       return { kind: 'head-request', id: 2 };
@@ -66,9 +74,9 @@ test('the log is kept from the first request of a sync on, however often the hea
   await session.run();
   assert.deepEqual(
     responses.map((frame) => frame.kind === 'head-answer' && frame.head.index),
-    [begin, begin + 1],
+    [first.kind === 'head-request' && begin, begin + 1],
   );
   assert.equal(session.view().pinned, begin + 1);
   assert.equal(session.view().connected, false);
   await world.close();
-});
+}

@@ -8,12 +8,14 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Log } from '../../../base/env.ts';
 import { DEMOTE_DRAIN_MS_MAX, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { createScope, type Scope } from '../../../base/scope.ts';
+import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import { unsupported } from '../../../ledger/features.ts';
 import type { Head, Ledger } from '../../../ledger/ledger.ts';
 import type { KeyProofs } from '../../../seal/key-proofs.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
+import type { CheckpointRequest } from '../../sync/file-frames.ts';
+import { FileServer } from '../../sync/file-server.ts';
 import { hashAt } from '../../sync/fork.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
 import { serveSyncRequest } from '../../sync/server.ts';
@@ -82,6 +84,7 @@ export class Session {
   >;
   readonly #lease: LeaseRequests;
   readonly #stranded: StrandedRequests;
+  readonly #files: FileServer;
   /** Woken by each acknowledgement, and by the end of the session. */
   readonly #waiters: Waiters;
   #stage: Stage = { kind: 'comparing', pinned: undefined };
@@ -99,6 +102,12 @@ export class Session {
     this.#peer = { id, clusterId, clusterName, instanceId, ...build };
     this.#lease = new LeaseRequests(env.clock, deps.leaseAsked);
     this.#stranded = new StrandedRequests((frame) => this.#send(frame), env.timers, this.#scope.signal);
+    this.#files = new FileServer({
+      clock: env.clock,
+      log: this.#log,
+      copies: deps.ledger.fileCopies(),
+      secondary: id,
+    });
     this.#waiters = new Waiters(env.timers);
     this.#lastHeardMonotonic = env.clock.monotonic();
     const unmeasured = { clockSkewMs: 0, roundTripMs: 0, canaryAgeMs: 0, strandedRecords: 0 };
@@ -142,6 +151,7 @@ export class Session {
       const ending = this.#scope.end();
       this.#waiters.wake();
       await ending;
+      await this.#files.release();
     }
   }
 
@@ -202,6 +212,7 @@ export class Session {
       const received = env.clock.monotonic();
       this.#lastHeardMonotonic = received;
       await this.#dispatch(frame);
+      if (frame.kind === 'ping') await this.#files.releaseIfIdle();
       const metric = METRIC_OF[frame.kind];
       if (metric !== undefined) env.metrics.sample(metric, env.clock.monotonic() - received);
     }
@@ -230,6 +241,10 @@ export class Session {
       case 'log-request':
       case 'hash-request':
         return this.#onSyncRequest(frame);
+      case 'checkpoint-request':
+        return this.#onCheckpointRequest(frame);
+      case 'piece-request':
+        return this.#files.piece(frame).then((response) => this.#send(response));
       default:
         throw new MalformedFrame(`a secondary does not send ${frame.kind}`);
     }
@@ -248,6 +263,7 @@ export class Session {
       ...reported,
       seal: ping.seal,
       nodesLack: ping.nodesLack,
+      unverified: ping.unverified,
       lastHeartbeat: now,
       held,
       provedEqual,
@@ -316,12 +332,26 @@ export class Session {
   }
 
   #onSyncRequest(request: SyncRequest): Promise<void> {
-    const { ledger } = this.#deps;
-    // A sync starts with a head-request, and ends by replaying everything written since.
-    if (request.kind === 'head-request' && this.#stage.kind === 'comparing') {
-      this.#stage = { kind: 'comparing', pinned: this.#stage.pinned ?? ledger.head().index + 1 };
-    }
-    return serveSyncRequest(ledger, request, (response) => this.#send(response));
+    if (request.kind === 'head-request') this.#pinLog();
+    return serveSyncRequest(this.#deps.ledger, request, (response) => this.#send(response));
+  }
+
+  /** Beside the reader, which goes on responding to pings. */
+  #onCheckpointRequest(request: CheckpointRequest): void {
+    this.#pinLog();
+    this.#scope.run(
+      async (signal) => this.#send(await orAborted(this.#files.checkpoint(request), signal)),
+      (error) => {
+        this.#log.write('warn', 'could not send a checkpoint', { secondary: this.id, error: String(error) });
+        this.close();
+      },
+    );
+  }
+
+  /** A sync or a file copy starts now, and is followed by everything that is written from now on. */
+  #pinLog(): void {
+    if (this.#stage.kind !== 'comparing') return;
+    this.#stage = { kind: 'comparing', pinned: this.#stage.pinned ?? this.#deps.ledger.head().index + 1 };
   }
 
   async #onRootKeyRequest(publicKey: Bytes): Promise<void> {

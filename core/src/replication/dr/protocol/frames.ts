@@ -4,6 +4,7 @@ import * as bootstrap from '../../link/frames/bootstrap.ts';
 import { type ChannelEnv, FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import type { Connection } from '../../link/network.ts';
+import { FILE_FRAMES, type FileFrame } from '../../sync/file-frames.ts';
 import { SYNC_FRAMES, type SyncFrame } from '../../sync/frames.ts';
 import * as heartbeat from './heartbeat.ts';
 import { type Hello, readHello, writeHello } from './hello.ts';
@@ -22,6 +23,8 @@ export const PROTOCOL_VERSION_MIN = 1;
 export const SCAN_VERSION = 2;
 /** The first version in which a secondary serves a stranded-request. */
 export const STRANDED_VERSION = 3;
+/** The first version in which a primary serves a checkpoint-request. */
+export const FILE_COPY_VERSION = 4;
 
 export type Frame =
   | Hello
@@ -40,7 +43,8 @@ export type Frame =
   | heartbeat.Grant
   | stranded.StrandedRequest
   | stranded.StrandedAnswer
-  | SyncFrame;
+  | SyncFrame
+  | FileFrame;
 
 export type FrameKind = Frame['kind'];
 export type FrameOf<K extends FrameKind> = Extract<Frame, { readonly kind: K }>;
@@ -76,6 +80,8 @@ export const DR_CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
     read: stranded.readStrandedRequest,
   },
   'stranded-answer': { number: 27, write: stranded.writeStrandedAnswer, read: stranded.readStrandedAnswer },
+  // 28 to 31.
+  ...FILE_FRAMES,
   rpc: { number: 32, write: writeRpc, read: readRpc },
 });
 

@@ -23,15 +23,15 @@ export const NO_HEAD: Head = {
   time: 0,
 };
 
-/** A partially synced ledger sends no history, since its data proves nothing about any lineage. */
+/** A partially synced ledger sends no history, since its data proves nothing about any lineage. Nor does an initial sync. */
 export function helloOf(
   env: Env,
   identity: Identity,
   secondaryId: string,
   purpose: Purpose,
-  ledger: BarrierControl['ledger'],
+  ledger: BarrierControl['ledger'] | undefined,
 ): Hello {
-  const whole = !ledger.repairing();
+  const whole = ledger?.repairing() === false;
   return {
     kind: 'hello',
     version: PROTOCOL_VERSION,

@@ -37,6 +37,8 @@ export type Ping = {
   readonly seal?: SealReport | undefined;
   /** Features that its active node supports and one of its standby nodes does not. */
   readonly nodesLack?: readonly string[] | undefined;
+  /** Its data came by a file copy, and is not yet verified. */
+  readonly unverified?: boolean;
 };
 
 export type Pong = {
@@ -74,7 +76,7 @@ export function writePing(to: FrameWriter, frame: Ping): void {
     .text(frame.apiAddress)
     .list(frame.clusterAddresses, (address) => to.text(address));
   writeSealReport(to, frame.seal);
-  writeNames(to, frame.nodesLack ?? []);
+  writeNames(to, frame.nodesLack ?? []).flag(frame.unverified === true);
 }
 
 export function readPing(from: FrameReader): Ping {
@@ -92,6 +94,7 @@ export function readPing(from: FrameReader): Ping {
     clusterAddresses: from.list(SECONDARY_ADDRESSES_MAX, () => from.text()),
     ...readSealReport(from),
     ...readNodesLack(from),
+    ...(from.more && from.flag() && { unverified: true }),
   };
 }
 

@@ -1,9 +1,8 @@
 /**
- * The initial sync of a new secondary. The primary's data is staged and verified beside this cluster's own, then one commit
+ * The initial sync of a new secondary. The primary's data is staged and checked beside this cluster's own, then one commit
  * swaps them (R14). Until that commit the old data is intact, and giving up only discards what was staged.
  *
- * After a crash it starts again from its role row. Within one run, a broken connection costs only what was not yet
- * fetched (R18).
+ * After a crash it starts again from its role row.
  */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../../base/assert.ts';
@@ -27,6 +26,7 @@ import { TEXT } from '../texts.ts';
 import { carryOwnRows } from './carry-own-rows.ts';
 import { fetchPackage } from './fetch-package.ts';
 import { initialSync } from './initial-sync.ts';
+import { StagedData } from './staged-data.ts';
 import { SecondaryTracker } from './tracker.ts';
 import type { SecondaryView } from './view.ts';
 
@@ -47,7 +47,7 @@ export class Bootstrap {
   /** The primary's root key, until an attempt fails. */
   #rootKey: Uint8Array | undefined;
   /** Kept from one attempt to the next, until it is swapped in or discarded. */
-  #staged: Ledger | undefined;
+  readonly #data: StagedData;
 
   constructor(parts: DrParts, row: BootstrapRow, rootKey: Uint8Array | undefined, command: RunCommand) {
     this.#parts = parts;
@@ -55,6 +55,7 @@ export class Bootstrap {
     this.#link = row.link;
     this.#tracker = new SecondaryTracker(parts.deps.env.clock);
     this.#rootKey = rootKey;
+    this.#data = new StagedData(parts.deps.env, parts.deps.barrier.ledger);
     this.#command = command;
     this.#scope = createScope(parts.state.signal());
   }
@@ -104,15 +105,18 @@ export class Bootstrap {
     const { env, network, barrier, config, seal } = this.#parts.deps;
     const { ledger } = barrier;
     this.#rootKey ??= (await fetchPackage(env, network, this.#identity, this.#link, ledger, signal)).rootKey;
-    this.#staged ??= await ledger.stage();
     const syncBytesPerSecond = config.syncBytesPerSecond ?? 0;
     const own = { identity: this.#identity, link: this.#link, tracker: this.#tracker };
-    await initialSync({ env, barrier, network, syncBytesPerSecond, ...own }, this.#staged, signal);
+    const staged = await initialSync(
+      { env, barrier, network, syncBytesPerSecond, ...own },
+      this.#data,
+      signal,
+    );
     // The key service is called before the role change, which holds all requests.
     const sealRows = await sealRowsFor(seal, this.#rootKey, signal);
-    if (sealRows.length === 0 && (await readSealConfig(this.#staged))?.strict)
+    if (sealRows.length === 0 && (await readSealConfig(staged))?.strict)
       throw new Unopenable(TEXT.strictNeedsAutoSeal);
-    await this.#asCommand((change) => this.#finish(change, sealRows));
+    await this.#asCommand((change) => this.#finish(change, staged, sealRows));
   }
 
   /** The role change stops this role and waits for its task, so the task stops waiting for the change then. */
@@ -124,11 +128,10 @@ export class Bootstrap {
   }
 
   /** Swaps the staged data in, and becomes a secondary in the same commit. */
-  async #finish(change: ChangeRole, sealRows: readonly Entry[]): Promise<void> {
-    const { deps, log, store, stranded } = this.#parts;
-    const { barrier } = deps;
-    const staged = this.#staged;
-    assert(staged !== undefined && this.#rootKey !== undefined, 'a bootstrap finishes with data and its key');
+  async #finish(change: ChangeRole, staged: Ledger, sealRows: readonly Entry[]): Promise<void> {
+    const { deps, log, store, stranded, copy } = this.#parts;
+    const { env, barrier } = deps;
+    assert(this.#rootKey !== undefined, 'a bootstrap finishes with the key of its data');
     // `stop` wipes this role's key before the barrier is reopened.
     const rootKey = Uint8Array.from(this.#rootKey);
     const beside = barrier.over(staged);
@@ -141,6 +144,7 @@ export class Bootstrap {
         await beside.unseal(rootKey);
         await carryOwnRows(barrier, beside);
         if (sealRows.length > 0) await putOwn(staged, sealRows);
+        if (this.#data.isUnverified) await copy.stage(beside, env.clock.now());
         await store.stage(beside, 'finish-bootstrap', {
           mode: 'secondary',
           setId: this.#identity.setId,
@@ -149,15 +153,13 @@ export class Bootstrap {
         beside.seal();
       },
       undo: () => beside.seal(),
-      commit: async () => {
-        await barrier.ledger.adopt(staged);
-        this.#staged = undefined;
-      },
+      commit: () => this.#data.adopt(staged),
       reopen: async () => {
         barrier.seal();
         await barrier.unseal(rootKey);
         await store.load();
         await stranded.recount();
+        await copy.load();
       },
     }).finally(() => wipe(rootKey));
     log.write('info', "initial sync finished; the primary's data has replaced this cluster's own");
@@ -183,10 +185,8 @@ export class Bootstrap {
   }
 
   async #discard(): Promise<void> {
-    const staged = this.#staged;
-    this.#staged = undefined;
     this.#wipeRootKey();
-    if (staged !== undefined) await this.#parts.deps.barrier.ledger.discard(staged);
+    await this.#data.discard();
   }
 
   #wipeRootKey(): void {

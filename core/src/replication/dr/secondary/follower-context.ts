@@ -30,6 +30,7 @@ export type FollowerDeps = {
   readonly nodesLack: () => readonly string[];
   /** Records in the stranded sets that this cluster keeps. */
   readonly strandedRecords: () => number;
+  readonly isUnverified: () => boolean;
   readonly saveLink: (link: Link) => Promise<void>;
   /** Stores the tracker's current contact. */
   readonly saveContact: () => Promise<void>;

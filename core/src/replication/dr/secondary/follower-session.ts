@@ -77,6 +77,7 @@ export class FollowerSession implements FrameHandler {
       clusterAddresses: identity.clusterAddresses,
       seal: sealReport(),
       nodesLack: nodesLack(),
+      unverified: this.#context.isUnverified(),
     };
   }
 

@@ -1,17 +1,15 @@
-/** One connection of a new secondary's initial sync, which fills a staged ledger and leaves the cluster's own data alone. */
+/** One connection of a new secondary's initial sync, which stages the primary's data and leaves the cluster's own data alone. */
 
-import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { runSync } from '../../sync/run.ts';
 import { dialPrimary } from '../protocol/dial.ts';
-import { SCAN_VERSION } from '../protocol/frames.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
 import { keepOwnWrites } from '../stranded/own-writes.ts';
 import { logStranded } from '../stranded/stranded.ts';
 import type { FollowerDeps } from './follower-context.ts';
 import { type FrameHandler, PrimaryConnection } from './primary-connection.ts';
+import type { StagedData } from './staged-data.ts';
 
 export type InitialSyncDeps = Pick<
   FollowerDeps,
@@ -19,14 +17,13 @@ export type InitialSyncDeps = Pick<
 >;
 
 /**
- * Resolves when `staged` matches the primary, and this cluster's writes that the primary lacks are saved as a stranded
- * set. After a failure, another call continues with what `staged` already holds (R18).
+ * Resolves with the staged ledger when it holds a state of the primary, and this cluster's writes that the primary lacks are
+ * saved as a stranded set.
  */
-export async function initialSync(deps: InitialSyncDeps, staged: Ledger, signal: Signal): Promise<void> {
+export async function initialSync(deps: InitialSyncDeps, data: StagedData, signal: Signal): Promise<Ledger> {
   const { env, barrier, network, identity, link, tracker, syncBytesPerSecond: bytesPerSecond } = deps;
-  assert(staged !== barrier.ledger, 'the initial sync never writes to the live ledger');
   tracker.connecting();
-  const hello = helloOf(env, identity, link.secondaryId, 'follow', staged);
+  const hello = helloOf(env, identity, link.secondaryId, 'follow', undefined);
   const { channel, welcome } = await dialPrimary(env, network, link, hello, signal);
   const connection = new PrimaryConnection(env, channel, handlerOf(deps), signal);
   try {
@@ -34,12 +31,8 @@ export async function initialSync(deps: InitialSyncDeps, staged: Ledger, signal:
     tracker.heardWhileBootstrapping(welcome.head);
     connection.start();
     const primary = connection.sync;
-    const scans = welcome.version >= SCAN_VERSION;
-    await runSync(
-      env,
-      { ledger: staged, primary, progress: tracker.syncing(), bytesPerSecond, scans },
-      signal,
-    );
+    const source = { primary, version: welcome.version, progress: tracker.syncing(), bytesPerSecond };
+    const staged = await data.fill(source, signal);
     // This cluster has written nothing since it began to join, so what is saved now is complete.
     const kept = await keepOwnWrites({
       barrier,
@@ -50,6 +43,7 @@ export async function initialSync(deps: InitialSyncDeps, staged: Ledger, signal:
     });
     if (kept !== undefined) logStranded(env.log.named('replication'), kept.set);
     tracker.synced();
+    return staged;
   } finally {
     await connection.close();
   }

@@ -11,6 +11,8 @@ import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { type SyncClient, SyncRequests } from '../../sync/client.ts';
+import type { FileRequest } from '../../sync/file-frames.ts';
+import type { SyncRequest } from '../../sync/frames.ts';
 import { RefusedByPrimary } from '../protocol/dial.ts';
 import type { Channel, Frame, FrameOf } from '../protocol/frames.ts';
 import type { Ping, Pong } from '../protocol/heartbeat.ts';
@@ -46,7 +48,7 @@ export class PrimaryConnection {
   readonly #channel: Channel;
   readonly #handler: FrameHandler;
   readonly #scope: Scope;
-  readonly #syncRequests = new SyncRequests((request) => this.#send(request));
+  readonly #syncRequests = new SyncRequests<SyncRequest | FileRequest>((request) => this.#send(request));
   readonly #awaited = new Map<UnnumberedResponse['kind'], (response: never) => void>();
   /** When each unanswered ping was sent. A pong that is queued behind records may arrive after the next ping. */
   readonly #pings = new Map<number, number>();
@@ -61,7 +63,7 @@ export class PrimaryConnection {
     this.#ended.promise.catch(() => undefined);
   }
 
-  get sync(): SyncClient {
+  get sync(): SyncClient<(SyncRequest | FileRequest)['kind']> {
     return this.#syncRequests;
   }
 
@@ -173,6 +175,8 @@ export class PrimaryConnection {
       case 'entries-answer':
       case 'log-answer':
       case 'hash-answer':
+      case 'checkpoint-answer':
+      case 'piece-answer':
         return this.#syncRequests.deliver(frame);
       case 'refuse':
         throw new RefusedByPrimary(frame.code, frame.text);

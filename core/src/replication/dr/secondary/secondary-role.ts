@@ -121,7 +121,7 @@ export class SecondaryRole {
   }
 
   #createFollower(setId: string, link: Link): Follower {
-    const { deps, self, store, grantor, forwarding, stranded } = this.#parts;
+    const { deps, self, store, grantor, forwarding, stranded, copy } = this.#parts;
     const { env, barrier, network, keyProofs } = deps;
     return new Follower({
       env,
@@ -144,6 +144,7 @@ export class SecondaryRole {
       checkShares: (current, primary) => checkSharesOver(this.#parts, current, primary),
       kept: (set, before) => stranded.add(set, before),
       strandedRecords: () => stranded.records(),
+      isUnverified: () => copy.progress() !== undefined,
     });
   }
 

@@ -5,8 +5,9 @@ import type { Dr } from '../../dr/dr.ts';
 import { type ServingFacts, servingFacts } from '../../dr/facts/serving.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { Role } from '../../dr/role.ts';
+import type { VerifyProgress } from '../../dr/secondary/unverified-copy.ts';
 
-export type SnapshotSource = DrContext & Pick<Dr, 'stranded'>;
+export type SnapshotSource = DrContext & Pick<Dr, 'stranded' | 'copy'>;
 
 export type Snapshot = ServingFacts & {
   readonly role: Role;
@@ -14,6 +15,8 @@ export type Snapshot = ServingFacts & {
   readonly sessions: readonly SessionView[];
   /** What this cluster keeps. */
   readonly stranded: { readonly sets: number; readonly records: number };
+  /** Defined while the data of a file copy is not yet verified. */
+  readonly unverified?: VerifyProgress | undefined;
 };
 
 export function snapshotOf(dr: SnapshotSource): Snapshot {
@@ -23,6 +26,7 @@ export function snapshotOf(dr: SnapshotSource): Snapshot {
     role: state.role(),
     sessions: state.sessions(),
     stranded: { sets: dr.stranded.sets(), records: dr.stranded.records() },
+    unverified: dr.copy.progress(),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Failover readiness: whether this cluster can take over, and up to when its data is complete. One failed check means no. Pure. */
+import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../seal/seal-config.ts';
 import { lagRecords, lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
@@ -54,14 +55,14 @@ const UNKNOWN = {
 } as const;
 
 export function readinessOf(facts: ReadinessFacts): Readiness {
-  const { snapshot, probe, stored } = facts;
-  const { role, self, now } = snapshot;
+  const { snapshot, probe } = facts;
+  const { role, self } = snapshot;
   const serves = role === 'primary' || role === 'disabled';
   const checks = [
     ...facts.otherChecks,
     ...(serves ? primaryChecks(facts) : [...secondaryChecks(snapshot), ...takeOverChecks(facts)]),
     ...(hostChecks(snapshot, probe) ?? []),
-    ...(role === 'bootstrapping' ? [] : [sealCheck(facts), storageCheck(probe, stored, now)]),
+    ...(role === 'bootstrapping' ? [] : [sealCheck(facts), storageCheck(facts)]),
     ...peerSealChecks(snapshot),
   ].toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
   return {
@@ -166,7 +167,7 @@ function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
   );
 }
 
-function storageCheck(probe: ProbeResults | undefined, stored: StoredFacts | undefined, now: number): Check {
+function storageCheck({ probe, stored, snapshot: { now, unverified } }: ReadinessFacts): Check {
   const remedy = 'Check the disk or database, and the server log.';
   if (stored === undefined) return stop('storage', '', 'The storage cannot be read.', remedy);
   if (probe?.commit === 'failed') return stop('storage', '', 'The storage failed a test write.', remedy);
@@ -177,6 +178,10 @@ function storageCheck(probe: ProbeResults | undefined, stored: StoredFacts | und
   }
   const ms = probe?.commit ?? 0;
   if (ms > COMMIT_MS_MAX) return warn('storage', '', `A test write took ${durationText(ms)}.`, remedy);
+  if (unverified !== undefined) {
+    const wait = 'The verification runs in the background. A promotion need not wait for it.';
+    return warn('storage', '', `The data is ${UNVERIFIED}.`, wait);
+  }
   return go('storage', '', `The storage is healthy.${checked ? ` All data was intact at ${checked}.` : ''}`);
 }
 

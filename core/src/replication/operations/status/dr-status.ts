@@ -7,6 +7,7 @@ import type {
   DrStatus,
   EpochStatus,
   FencedStatus,
+  InitialCopyStatus,
   LinkStatus,
   PrimaryStatus,
   PromotionOutlook,
@@ -18,6 +19,7 @@ import type {
   ServingStatus,
   SyncStatus,
 } from '@holdfast/api/dr-status';
+import { UNVERIFIED } from '@holdfast/api/dr-status';
 import type { Readiness } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Epoch } from '../../../ledger/ledger.ts';
@@ -44,6 +46,7 @@ import {
   type PrimaryRow,
   type Promotion,
 } from '../../dr/rows.ts';
+import type { VerifyProgress } from '../../dr/secondary/unverified-copy.ts';
 import type { SecondaryView } from '../../dr/secondary/view.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
@@ -115,6 +118,7 @@ function ownFields(facts: StatusFacts) {
     role: facts.role,
     last_promotion: promotionView(facts.promotion),
     stranded_sets: facts.stranded.sets,
+    ...(facts.unverified && { initial_copy: initialCopyView(facts.unverified) }),
     commands: commandViews(
       facts.role,
       (command) => detailFor(facts, command),
@@ -122,6 +126,10 @@ function ownFields(facts: StatusFacts) {
     ),
     verdict: facts.readiness,
   };
+}
+
+function initialCopyView({ checked, total }: VerifyProgress): InitialCopyStatus {
+  return { state: UNVERIFIED, verified_keys: checked, total_keys: total };
 }
 
 function promotionView(promotion: Promotion | undefined): PromotionStatus | null {
@@ -208,6 +216,7 @@ function secondaryLink(facts: StatusFacts, session: SessionView): SecondaryLink 
     build: session.software,
     cluster_name: session.clusterName ?? '',
     equality_proved: timeOrNull(session.provedEqual),
+    ...(session.unverified && { initial_copy: { state: UNVERIFIED } }),
   };
 }
 
@@ -295,6 +304,7 @@ function progressOf(facts: StatusFacts): SyncStatus {
     }),
     sync_round: progress.round,
     sync_bytes: progress.bytes,
+    ...(progress.totalBytes !== undefined && { sync_total_bytes: progress.totalBytes }),
     sync_keys_per_second: rate === undefined ? null : Math.round(rate.rate),
     sync_seconds_left: rate === undefined ? null : rate.secondsLeft,
   };

@@ -1,0 +1,138 @@
+/**
+ * Makes a staged generation of the files of a primary's checkpoint. It gets a WAL and a table of `own/` of its own, both empty.
+ * Until it is adopted it is not the current generation, so a start after a crash deletes it.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import { inTurns, paceOf } from '../../base/pace.ts';
+import { Fault } from '../../base/refusal.ts';
+import type { GenerationFolders, Volume } from '../../storage/volume.ts';
+import { type Content, Draft } from '../content.ts';
+import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
+import { FEATURES_PREFIX } from '../features.ts';
+import { bytesOf, type Checkpoint, type FileImport } from '../file-copy.ts';
+import type { Generations } from '../generations.ts';
+import { Journal } from '../journal.ts';
+import { Divergence, type Ledger } from '../ledger.ts';
+import { isConsistent } from '../pages/directory-check.ts';
+import { type PagedClass, type PagedIndex, triesOf } from '../pages/paged-index.ts';
+import { settle } from '../repair.ts';
+import { pagesOf, type ReplicatedClass } from '../scan.ts';
+import { type CopyPlan, planOf, receivedPagesName } from './checkpoint-files.ts';
+import { FileReceiver } from './file-receiver.ts';
+import { pathOf } from './generation-store.ts';
+
+const MIB: number = 1024 * 1024;
+
+export type ImportDeps = {
+  /** Of the current generation. */
+  readonly journal: Journal;
+  readonly generations: Generations;
+  readonly ledgerOver: (staged: Journal) => Ledger;
+};
+
+export async function importFiles(deps: ImportDeps, checkpoint: Checkpoint): Promise<FileImport> {
+  const { engine, content } = deps.journal;
+  const { folders } = engine;
+  assert(folders !== undefined, 'only the embedded store has files');
+  const current = folders.of(content.rows.generation);
+  const bytes = bytesOf(checkpoint);
+  if (!(await current.hasRoom(bytes))) {
+    throw new Fault(
+      `the primary's files need ${Math.ceil(bytes / MIB)} MiB, and the disk of ${current.volume.location} does not have that much free above its reserve`,
+    );
+  }
+  const files = new FolderImport(deps, folders, current.volume, checkpoint);
+  await files.begin();
+  return files;
+}
+
+class FolderImport implements FileImport {
+  readonly #deps: ImportDeps;
+  readonly #folders: GenerationFolders;
+  readonly #volume: Volume;
+  readonly #checkpoint: Checkpoint;
+  readonly #plan: CopyPlan;
+  readonly #empty: Content;
+  readonly #receiver: FileReceiver;
+  /** Open from the middle of `finish` on. */
+  #pages: PagedIndex | undefined;
+
+  constructor(deps: ImportDeps, folders: GenerationFolders, volume: Volume, checkpoint: Checkpoint) {
+    this.#deps = deps;
+    this.#folders = folders;
+    this.#volume = volume;
+    this.#checkpoint = checkpoint;
+    this.#plan = planOf(checkpoint.files);
+    this.#empty = deps.generations.reserve();
+    this.#receiver = new FileReceiver(volume, pathOf(this.#generation), this.#plan.targets);
+  }
+
+  async begin(): Promise<void> {
+    try {
+      const path = pathOf(this.#generation);
+      for (const folder of [path, `${path}/data`]) await this.#volume.makeFolder(folder);
+    } catch (error) {
+      await this.discard();
+      throw error;
+    }
+  }
+
+  append(bytes: Bytes): Promise<void> {
+    return this.#receiver.append(bytes);
+  }
+
+  async finish(): Promise<Ledger> {
+    const { journal: current, generations, ledgerOver } = this.#deps;
+    const { engine, fence, env, sha256 } = current;
+    await this.#receiver.finish();
+    await this.#folders.openReceived(this.#generation);
+    const content = await current.exclusive(() => generations.create(this.#empty));
+    const { pages } = content;
+    assert(pages !== undefined, 'a generation in a folder has pages');
+    this.#pages = pages;
+    const classes = {
+      shared: await this.#indexOf('shared', pages),
+      local: await this.#indexOf('local', pages),
+    };
+    await pages.install(classes, paceOf(env));
+    const received = { ...content, ...triesOf(classes), ...(await this.#stateIn(content)), repairing: true };
+    const staged = new Journal(engine, fence, env, received);
+    await staged.exclusive(async () => {
+      await staged.write(new Draft(received, sha256));
+      await settle(staged, this.#checkpoint.head);
+    });
+    return ledgerOver(staged);
+  }
+
+  async discard(): Promise<void> {
+    await this.#receiver.abort();
+    await this.#pages?.close();
+    await this.#folders
+      .drop(this.#generation)
+      .finally(() => this.#deps.generations.abandon(this.#generation));
+  }
+
+  get #generation(): number {
+    return this.#empty.rows.generation;
+  }
+
+  async #indexOf(keyClass: ReplicatedClass, pages: PagedIndex): Promise<PagedClass> {
+    const { env, sha256 } = this.#deps.journal;
+    const { directory, pagesBytes } = this.#plan.index[keyClass];
+    if (!(await inTurns(isConsistent(directory, pagesBytes, sha256), paceOf(env))))
+      throw new Divergence('the copied Merkle index is damaged');
+    return pages.open(receivedPagesName(keyClass), pagesBytes, directory);
+  }
+
+  /** What the ledger derives from entries. */
+  async #stateIn({ rows }: Content): Promise<Pick<Content, 'epochs' | 'features'>> {
+    const { engine } = this.#deps.journal;
+    const epochs = await engine.get(rows.dataRow(EPOCHS_KEY));
+    const features: string[] = [];
+    const prefix = rows.dataRow(FEATURES_PREFIX);
+    for await (const page of pagesOf(engine, prefix, true))
+      features.push(...page.map(({ key }) => key.slice(prefix.length)));
+    return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features };
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The primary's data while a new secondary stages it beside its own. The first attempt copies files where both sides can. If
+ * that fails, later attempts use the logical copy, and each continues with what is already staged (R18).
+ */
+import type { Env, Signal } from '../../../base/env.ts';
+import type { Ledger } from '../../../ledger/ledger.ts';
+import type { SyncClient } from '../../sync/client.ts';
+import { FileCopy } from '../../sync/file-copy.ts';
+import type { FileRequest } from '../../sync/file-frames.ts';
+import type { SyncRequest } from '../../sync/frames.ts';
+import type { SyncProgress } from '../../sync/progress.ts';
+import { runSync } from '../../sync/run.ts';
+import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
+
+type Source = {
+  readonly primary: SyncClient<(SyncRequest | FileRequest)['kind']>;
+  /** Of the protocol on this connection. */
+  readonly version: number;
+  readonly progress: SyncProgress;
+  readonly bytesPerSecond: number;
+};
+
+type State =
+  | { readonly kind: 'empty'; readonly mayCopyFiles: boolean }
+  | { readonly kind: 'files' | 'logical'; readonly staged: Ledger };
+
+const EMPTY: State = { kind: 'empty', mayCopyFiles: false };
+
+export class StagedData {
+  readonly #env: Env;
+  readonly #live: Ledger;
+  #state: State = { kind: 'empty', mayCopyFiles: true };
+
+  constructor(env: Env, live: Ledger) {
+    this.#env = env;
+    this.#live = live;
+  }
+
+  /** Only the index of a file copy has been checked. A later Merkle sync trusts that index, and so changes nothing about this. */
+  get isUnverified(): boolean {
+    return this.#state.kind === 'files';
+  }
+
+  /** Brings the staged ledger to a state of the primary. */
+  async fill({ version, ...source }: Source, signal: Signal): Promise<Ledger> {
+    const copies = this.#live.fileCopies();
+    if (this.#state.kind === 'empty' && this.#state.mayCopyFiles && copies && version >= FILE_COPY_VERSION) {
+      this.#state = EMPTY;
+      const staged = await new FileCopy(this.#env, { ...source, copies }, signal).run();
+      if (staged !== undefined) {
+        this.#state = { kind: 'files', staged };
+        return staged;
+      }
+    }
+    if (this.#state.kind === 'empty') this.#state = { kind: 'logical', staged: await this.#live.stage() };
+    const { staged } = this.#state;
+    await runSync(this.#env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal);
+    return staged;
+  }
+
+  /** Makes `staged`, the result of `fill`, the data of this cluster. */
+  async adopt(staged: Ledger): Promise<void> {
+    await this.#live.adopt(staged);
+    this.#state = EMPTY;
+  }
+
+  async discard(): Promise<void> {
+    const state = this.#state;
+    this.#state = EMPTY;
+    if (state.kind !== 'empty') await this.#live.discard(state.staged);
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. The row is committed
+ * with the data and outlasts restarts and role changes, until a Merkle check has read every entry.
+ */
+import { putJson } from '../../../barrier/json-entry.ts';
+import type { Store, Tx } from '../../../barrier/store.ts';
+import { UNVERIFIED_KEY } from '../rows.ts';
+
+/** In entries. Both are 0 until the verification starts. */
+export type VerifyProgress = { readonly checked: number; readonly total: number };
+
+export class UnverifiedCopy {
+  readonly #store: Store;
+  #progress: VerifyProgress | undefined;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  /** Undefined when there is nothing to verify. */
+  progress(): VerifyProgress | undefined {
+    return this.#progress;
+  }
+
+  /** After an unseal, and after a swap of the data. */
+  async load(): Promise<void> {
+    const row = await this.#store.read((tx) => tx.get(UNVERIFIED_KEY));
+    this.#progress = row && { checked: 0, total: 0 };
+  }
+
+  /** Marks staged data. It takes effect with the swap, which `load` must follow. */
+  async stage(staged: Store, now: number): Promise<void> {
+    await staged.transact(async (tx) => putJson(tx, UNVERIFIED_KEY, { time: now }));
+  }
+
+  report(progress: VerifyProgress): void {
+    this.#progress &&= progress;
+  }
+
+  clear(tx: Tx): void {
+    if (this.#progress === undefined) return;
+    tx.delete(UNVERIFIED_KEY);
+    tx.afterCommit(() => {
+      this.#progress = undefined;
+    });
+  }
+}

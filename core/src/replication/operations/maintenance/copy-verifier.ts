@@ -1,0 +1,90 @@
+/**
+ * Verifies the data of a file copy in the background, in whatever role the cluster has by then. It is a throttled Merkle
+ * check, so a secondary that finds damage repairs itself, and is then verified again.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '../../../base/env.ts';
+import { orAborted } from '../../../base/scope.ts';
+import type { VerifyStep } from '../../../ledger/ledger.ts';
+import type { Dr } from '../../dr/dr.ts';
+import { Tasks } from '../tasks.ts';
+import type { MerkleChecker } from './merkle-check.ts';
+
+/** After working this long it sleeps as long, so it takes at most half of the main thread. */
+const WORK_MS = 20;
+/** The first sleep is longer: the secondary connects and catches up meanwhile. */
+const FIRST_SLEEP_MS = 500;
+const SYNC_POLL_MS = 1000;
+const RETRY_MS = 10_000;
+/** Then only the daily check, a requested one, or the next start of a role tries again. */
+const ATTEMPTS_MAX = 3;
+
+export class CopyVerifier {
+  readonly #dr: Dr;
+  readonly #merkle: MerkleChecker;
+  readonly #tasks: Tasks;
+  #isRunning = false;
+
+  constructor(dr: Dr, merkle: MerkleChecker) {
+    this.#dr = dr;
+    this.#merkle = merkle;
+    this.#tasks = new Tasks(dr.deps.env);
+  }
+
+  start(sealed: Signal): void {
+    this.#tasks.start(sealed);
+  }
+
+  stop(): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  roleStarting(): void {
+    if (this.#isRunning || this.#dr.copy.progress() === undefined) return;
+    this.#tasks.once({
+      failure: ['error', 'stopped verifying the copied data'],
+      run: (signal) => {
+        this.#isRunning = true;
+        return this.#run(signal).finally(() => {
+          this.#isRunning = false;
+        });
+      },
+    });
+  }
+
+  async #run(signal: Signal): Promise<void> {
+    const { deps, log, state, copy } = this.#dr;
+    const { clock, timers } = deps.env;
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+      while (state.role() === 'syncing' || state.role() === 'bootstrapping')
+        await timers.sleep(SYNC_POLL_MS, signal);
+      if (copy.progress() === undefined) return;
+      const started = clock.monotonic();
+      try {
+        // A repair waits for the command lock, which sealing holds while it waits for this task.
+        const { corrupted, repairing } = await orAborted(this.#merkle.run(this.#throttle(signal)), signal);
+        if (!corrupted)
+          log.write('info', 'verified the copied data', { ms: Math.round(clock.monotonic() - started) });
+        if (!repairing) return;
+      } catch (error) {
+        if (signal.aborted) throw signal.reason;
+        log.write('error', 'could not verify the copied data', { attempt, error: messageOf(error) });
+        await timers.sleep(RETRY_MS, signal);
+      }
+    }
+  }
+
+  /** Called after each page of entries. It ends the scan when the node is sealed. */
+  #throttle(signal: Signal): VerifyStep {
+    const { clock, timers } = this.#dr.deps.env;
+    let sleepMs = FIRST_SLEEP_MS;
+    let woken = clock.monotonic();
+    return async (checked, total) => {
+      this.#dr.copy.report({ checked, total });
+      if (clock.monotonic() - woken < WORK_MS) return;
+      await timers.sleep(sleepMs, signal);
+      sleepMs = WORK_MS;
+      woken = clock.monotonic();
+    };
+  }
+}

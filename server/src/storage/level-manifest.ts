@@ -1,0 +1,89 @@
+/**
+ * Reads which files make up a LevelDB database. Its manifest has the format of its log (`level-log.ts`), and each record is a
+ * version edit: fields of a tag and its values (LevelDB, db/version_edit.cc). Checksums are left to whoever opens the database.
+ */
+import { Fault } from '@holdfast/core/base/refusal';
+import { BLOCK_BYTES, FULL, HEADER_BYTES, LAST } from './level-log.ts';
+
+export type Manifest = {
+  /** Up to the end of its last whole record. LevelDB may be appending another. */
+  readonly bytes: number;
+  /** Sizes by file number. */
+  readonly tables: ReadonlyMap<number, number>;
+  /** The logs from this file number on hold writes that are in no table. */
+  readonly firstLog: number;
+};
+
+const LOG_NUMBER = 2;
+const DELETED_FILE = 6;
+const NEW_FILE = 7;
+
+/** The values behind each tag: `n` is a varint, `b` a varint length and as many bytes. */
+const VALUES: ReadonlyMap<number, string> = new Map([
+  [1, 'b'], // Comparator.
+  [LOG_NUMBER, 'n'],
+  [3, 'n'], // Next file number.
+  [4, 'n'], // Last sequence number.
+  [5, 'nb'], // Level, and the key at which its next compaction starts.
+  [DELETED_FILE, 'nn'], // Level, file number.
+  [NEW_FILE, 'nnnbb'], // Level, file number, size, first key, last key.
+  [9, 'n'], // Previous log number, which is always 0.
+]);
+
+/** Throws Fault for a manifest that LevelDB has not written. */
+export function readManifest(content: Buffer): Manifest {
+  const tables = new Map<number, number>();
+  let firstLog = 0;
+  let bytes = 0;
+  for (const { edit, end } of editsIn(content)) {
+    // An edit lists its deleted files first, so a table that only moves to another level stays.
+    for (const [tag, first = 0, file = 0, size = 0] of fieldsIn(edit)) {
+      if (tag === LOG_NUMBER) firstLog = first;
+      if (tag === DELETED_FILE) tables.delete(file);
+      if (tag === NEW_FILE) tables.set(file, size);
+    }
+    bytes = end;
+  }
+  return { bytes, tables, firstLog };
+}
+
+function* editsIn(content: Buffer): Generator<{ readonly edit: Buffer; readonly end: number }> {
+  let fragments: Buffer[] = [];
+  for (let at = 0; at + HEADER_BYTES <= content.length; ) {
+    const type = content.readUInt8(at + 6);
+    const end = at + HEADER_BYTES + content.readUInt16LE(at + 4);
+    if (end > content.length) return;
+    fragments.push(content.subarray(at + HEADER_BYTES, end));
+    if (type === FULL || type === LAST) {
+      yield { edit: Buffer.concat(fragments), end };
+      fragments = [];
+    }
+    const leftInBlock = BLOCK_BYTES - (end % BLOCK_BYTES);
+    at = leftInBlock < HEADER_BYTES ? end + leftInBlock : end;
+  }
+}
+
+/** Each field as its tag and its values. Bytes are given by their length. */
+function* fieldsIn(edit: Buffer): Generator<readonly number[]> {
+  let at = 0;
+  const varint = (): number => {
+    let value = 0;
+    for (let scale = 1; at < edit.length; scale *= 0x80) {
+      const byte = edit.readUInt8(at++);
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) return value;
+    }
+    throw new Fault("LevelDB's manifest ends inside a field");
+  };
+  while (at < edit.length) {
+    const tag = varint();
+    const kinds = VALUES.get(tag);
+    if (kinds === undefined) throw new Fault(`LevelDB's manifest has the unknown field ${tag}`);
+    const values = [...kinds].map((kind) => {
+      const value = varint();
+      if (kind === 'b') at += value;
+      return value;
+    });
+    yield [tag, ...values];
+  }
+}

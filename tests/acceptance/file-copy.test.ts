@@ -1,0 +1,96 @@
+/** The initial sync by files, between real servers with LevelDB. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { createScope } from '../../core/src/base/scope.ts';
+import { testEnv } from '../../core/src/base/testing/env.ts';
+import { STORE_FORMAT } from '../../core/src/ledger/folder/checked-file.ts';
+import { dialPrimary } from '../../core/src/replication/dr/protocol/dial.ts';
+import { helloOf } from '../../core/src/replication/dr/protocol/greeting.ts';
+import { linkOfPayload } from '../../core/src/replication/link/enroll/activation.ts';
+import { expectFrame } from '../../core/src/replication/link/frames/channel.ts';
+import { PIECE_BYTES_MAX } from '../../core/src/replication/sync/file-frames.ts';
+import { clusterPort } from '../../server/src/cluster/port.ts';
+import { tlsNetwork } from '../../server/src/cluster/tls-network.ts';
+import { until } from '../../tools/cluster/node.ts';
+import { activationToken, get, inSync, promote, put, type Site, startSite } from './site.ts';
+
+const SECRETS = 40;
+const ANSWER_MS = 60_000;
+
+function exportedFiles({ node }: Site): readonly string[] {
+  const folder = join(node.dataFolder, 'generations/exports');
+  return existsSync(folder) ? readdirSync(folder) : [];
+}
+
+/** Enrols with `a` as a secondary does, and gives every byte that a file copy receives. */
+async function trafficOf(a: Site): Promise<Buffer> {
+  const env = testEnv('listener');
+  const token = await activationToken(a, 'listener');
+  const { data } = await a.must('POST', 'sys/wrapping/unwrap', {}, { token });
+  const { setId, link } = linkOfPayload(env.crypto, data, env.crypto.x25519Generate());
+  const self = {
+    setId,
+    clusterId: 'listener',
+    instanceId: 'i',
+    software: '',
+    apiAddress: '',
+    clusterAddresses: [],
+  };
+  const hello = helloOf(env, self, link.secondaryId, 'follow', undefined);
+  const { channel } = await dialPrimary(
+    env,
+    tlsNetwork(clusterPort([], env.log)),
+    link,
+    hello,
+    createScope().signal,
+  );
+  await channel.send({ kind: 'checkpoint-request', id: 1, format: STORE_FORMAT });
+  const { checkpoint } = expectFrame(await channel.receiveWithin(ANSWER_MS), 'checkpoint-answer');
+  const received: Uint8Array[] = [Buffer.from(JSON.stringify(checkpoint))];
+  do {
+    await channel.send({ kind: 'piece-request', id: 2, bytes: PIECE_BYTES_MAX });
+    received.push(expectFrame(await channel.receiveWithin(ANSWER_MS), 'piece-answer').piece);
+  } while (received.at(-1)?.length !== 0);
+  channel.close();
+  return Buffer.concat(received);
+}
+
+test('a secondary copies files under writes, verifies them, and takes over; no own entry is sent', async (t) => {
+  const extraConfig = 'replication { sync_bytes_per_second = "1MiB" }';
+  const [a, b] = await Promise.all([startSite(t, 'a'), startSite(t, 'b', { extraConfig })]);
+  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  const large = randomBytes(20_000).toString('hex');
+  for (let n = 0; n < SECRETS; n++) await put(a, `k${n}`, large);
+  // Leaves overwritten and deleted own entries, in the WAL and in LevelDB's files.
+  await activationToken(a, 'revoked');
+  await a.restart();
+  await a.must('POST', 'sys/replication/dr/primary/revoke-secondary', { id: 'revoked' });
+
+  const traffic = await trafficOf(a);
+  const generation = join(a.node.dataFolder, 'generations/1');
+  const wal = readdirSync(generation).filter((name) => name.startsWith('wal-'));
+  assert.ok(wal.some((name) => readFileSync(join(generation, name)).includes('own/replication/')));
+  assert.ok(traffic.includes('shared/core/') && traffic.length > SECRETS * large.length);
+  for (const part of ['own/core', 'own/replication', 'revoked'])
+    assert.equal(traffic.includes(part), false, part);
+
+  const token = await activationToken(a, 'b');
+  await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
+  Object.assign(b, { keys: a.keys, rootToken: a.rootToken });
+  await until('files are being copied', async () => (await b.drStatus()).sync_total_bytes > 0);
+  await put(a, 'k0', 'changed');
+  await inSync(a, b);
+  await until('the copy is verified', async () => (await b.drStatus()).initial_copy === undefined);
+  assert.notEqual((await b.drStatus()).last_corruption_check_epoch, '-62135596800');
+  await until('the links are deleted', async () => exportedFiles(a).length === 0);
+
+  await a.node.stop('SIGKILL');
+  await b.node.stop('SIGKILL');
+  await b.node.start();
+  await b.unseal();
+  await promote(b);
+  assert.deepEqual([await get(b, 'k0'), await get(b, `k${SECRETS - 1}`)], ['changed', large]);
+});
