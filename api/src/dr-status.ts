@@ -83,6 +83,10 @@ export type SecondaryStatus = CommonStatus &
     readonly known_primary_cluster_addrs: readonly string[];
     readonly primaries: readonly LinkStatus[];
     readonly last_remote_wal: number;
+    /** The last WAL entry on this cluster's disk. `last_wal` is the last one that is applied. */
+    readonly last_durable_wal: number;
+    /** The difference between the two. A promotion applies these entries first. */
+    readonly unapplied_records: number;
     readonly last_start?: string;
     readonly primary_build: string | null;
     readonly primary_announced_index: number | null;
@@ -263,6 +267,8 @@ export type LinkStatus = {
 export type SecondaryLink = LinkStatus & {
   readonly node_id: string;
   readonly state: 'compare' | 'backfill' | 'stream';
+  /** The last WAL entry that the secondary has confirmed as on its disk, and the last one that it has applied. */
+  readonly durable_index: number | null;
   readonly applied_index: number | null;
   readonly lag_records: number | null;
   readonly lag_unknown_since: string | null;

@@ -52,7 +52,7 @@ export function sightingOf(
     epoch: numberOrNull(Object(data.epoch).counter),
     last_contact: wordOrNull(data.last_contact),
     contact_address: wordOrNull(data.contact_address) ?? '',
-    last_index: numberOrNull(data.last_wal),
+    last_index: numberOrNull(data.last_durable_wal ?? data.last_wal),
   };
 }
 

@@ -274,8 +274,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'acknowledged-before-the-disk',
     file: 'replication/dr/secondary/primary-connection.ts',
-    find: 'await handler.onRecords(frame);',
-    replace: 'void handler.onRecords(frame).catch(() => undefined);',
+    find: 'const unapplied = await handler.onRecords(frame);',
+    replace: 'const unapplied = 0;\n        void handler.onRecords(frame).catch(() => undefined);',
     breaks: 'a secondary acknowledges WAL entries before they are durable',
   },
   {

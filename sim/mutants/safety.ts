@@ -23,8 +23,8 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'confirmed-one-record-early',
     file: 'replication/dr/safety/quorum.ts',
-    find: 'applied >= index',
-    replace: 'applied >= index - 1',
+    find: 'durable >= index',
+    replace: 'durable >= index - 1',
     breaks: 'the confirmation of the previous WAL entry counts for a write',
     profile: 'synchronous',
   },

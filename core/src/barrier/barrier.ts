@@ -110,7 +110,7 @@ export interface BarrierControl extends Store {
   /** Commits what the barrier of a request worker has encrypted. Fails as `Ledger.commit` does. */
   commitEncrypted(transaction: LedgerTransaction): Promise<void>;
   /**
-   * Whether plaintext may be cached: only on a node that serves. With 'caught-up' only `readCaughtUp` uses the cache, because
+   * Whether plaintext may be cached: only on a node that serves or is a DR secondary. With 'caught-up' only `readCaughtUp` uses the cache, because
    * another node writes. Turning it off empties the cache.
    */
   setCaching(allowed: Caching): void;

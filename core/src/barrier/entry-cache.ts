@@ -1,5 +1,5 @@
 /**
- * Plaintext entries read or found missing, with what was parsed from them. Only a node that serves has one.
+ * Plaintext entries read or found missing, with what was parsed from them. Only a node that serves, or is a DR secondary, has one.
  *
  * Invariant: an entry here is the durable one. The ledger names each key that changes, in the step in which it does.
  */

@@ -84,6 +84,9 @@ export const SECONDARY_ADDRESSES_MAX = 16;
 /** Most records and bytes in one shipped batch; a single larger record travels alone. Each side handles a frame in one step. */
 export const SHIP_RECORDS_MAX = 4096;
 export const SHIP_BYTES_MAX: number = 256 * 1024;
+/** What a DR secondary may have stored and not yet applied: writes of keys, and bytes. A promotion waits for all of it. */
+export const INBOX_OPS_MAX = 400_000;
+export const INBOX_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Most trie nodes in one question of a sync, and most pairs in one leaf. */
 export const TRIE_NODES_MAX = 256;
 export const TRIE_LEAF_MAX = 65_536;

@@ -10,7 +10,7 @@ import { Fault, Refusal } from '../base/refusal.ts';
 import type { Draft } from './content.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from './epochs.ts';
 import type { Journal } from './journal.ts';
-import { type CommitResult, Conflict, type Epoch, type Op } from './ledger.ts';
+import { type CommitResult, Conflict, type Epoch, type Inbox, type Op } from './ledger.ts';
 import { DamagedPage } from './pages/pages.ts';
 import { encodeRecord, opBytesMax } from './record.ts';
 import { keyClassOf } from './rows.ts';
@@ -30,11 +30,13 @@ type Waiting = {
 export class Committer {
   onFreeze: (() => void) | undefined;
   readonly #journal: Journal;
+  readonly #inbox: Inbox | undefined;
   #queue: Waiting[] = [];
   #draining = false;
   #frozen: Error | undefined;
 
-  constructor(journal: Journal) {
+  constructor(journal: Journal, inbox: Inbox | undefined) {
+    this.#inbox = inbox;
     this.#journal = journal;
   }
 
@@ -130,6 +132,8 @@ export class Committer {
     if (replicated.length > 0 || epoch !== undefined) {
       if (this.#frozen !== undefined && epoch === undefined) throw this.#frozen;
       if (journal.content.repairing) throw new Refusal(503, 'the data of this cluster is being synchronized');
+      if (this.#inbox?.lastIndex !== undefined)
+        throw new Refusal(503, 'this cluster has yet to apply WAL entries of its primary');
     }
     if (epoch !== undefined) assertFollows(epoch, draft);
     // A sequence number without an engine commit would make all that is read afterwards count as changed.

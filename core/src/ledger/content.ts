@@ -94,6 +94,8 @@ export class Draft {
   readonly keys: Set<Key> = new Set<Key>();
   /** What is written below own/: no record tells of it. */
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
+  /** Its records were acknowledged, so it may take the reserve of a disk that is nearly full. */
+  isUrgent = false;
   readonly #base: Content;
   readonly #sha256: Sha256;
   readonly #rows = new Map<Key, Bytes | undefined>();

@@ -18,6 +18,7 @@ import {
 } from '../storage/engine.ts';
 import type { HeadDocument } from './content.ts';
 import { deleteGenerations, readCurrent } from './generations.ts';
+import { InboxFiles } from './inbox/files.ts';
 import {
   COPY_ROW,
   CURRENT_ROW,
@@ -67,6 +68,11 @@ export async function copyStorage(
   const headRow = (await source.get(rows.head)) ?? missing('the head row');
   const { head, repairing } = decodeDocument('head', headRow, sha256) as HeadDocument;
   if (repairing) throw new Fault('the source is in the middle of a repair: let its server finish it first');
+  const folder = source.folders?.of(generation);
+  if (folder !== undefined && (await new InboxFiles(() => folder).stored()).length > 0)
+    throw new Fault(
+      'the source has WAL entries that are not applied yet: start its server once, and stop it again',
+    );
   if ((await destination.get(CURRENT_ROW)) !== undefined)
     throw new Fault('the destination already contains data');
   const fence = await destination.acquire();

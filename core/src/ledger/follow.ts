@@ -1,13 +1,22 @@
 /** The follower's side of the log: records of another cluster are checked against everything we have (R4). */
 import { assert } from '../base/assert.ts';
-import { equalConstantTime, fromHex } from '../base/bytes.ts';
-import { inTurns, paceOf, type Steps } from '../base/pace.ts';
+import { equalConstantTime, toHex } from '../base/bytes.ts';
+import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../base/pace.ts';
 import { Draft } from './content.ts';
 import { EPOCHS_KEY, extendsHistory } from './epochs.ts';
 import type { Journal } from './journal.ts';
-import { Divergence, type EncodedRecord, type LogRecord, type Op } from './ledger.ts';
+import { Divergence, type EncodedRecord, type LogRecord, type Op, type Position } from './ledger.ts';
 import { decodeRecord } from './record.ts';
 import { decodeLogRow, keyClassOf } from './rows.ts';
+
+/** A record whose bytes have its hash, and what they say. */
+export type OpenRecord = { readonly encoded: EncodedRecord; readonly record: LogRecord };
+
+/** Hears that a record replaces a value other than ours. */
+type OnMisfit = (misfit: Divergence) => void;
+
+/** Entries that are placed in one step: about half a millisecond. */
+const STEP_OPS = 32;
 
 /**
  * Appends `records`. All are checked before the first is written. Records that we have already are skipped.
@@ -15,39 +24,29 @@ import { decodeLogRow, keyClassOf } from './rows.ts';
  */
 export async function applyRecords(journal: Journal, records: readonly EncodedRecord[]): Promise<void> {
   if (journal.content.repairing) throw new Divergence('a repair is in progress');
-  const drafts: Draft[] = [];
-  const pace = paceOf(journal.env);
-  let draft = journal.draft();
-  for (const encoded of records) {
-    const record = openRecord(journal, encoded);
-    if (record.index <= journal.content.head.index) {
-      await checkSame(journal, encoded);
-      continue;
-    }
-    if (!fits(journal, draft, encoded, record)) {
-      await inTurns(draft.digest(), pace);
-      drafts.push(draft);
-      draft = new Draft(draft.finish().content, journal.sha256);
-    }
-    await inTurns(extend(draft, record, encoded), pace);
-  }
-  drafts.push(draft);
-  for (const each of drafts) {
-    const [first] = each.records;
-    if (first === undefined) continue;
-    assert(first.index === journal.content.head.index + 1, 'apply: a commit continues at the durable head');
-    await journal.write(each);
-    assert(
-      journal.content.head.hash === each.position.hash,
-      'apply: the head is the last record that was written',
-    );
-  }
+  const { head } = journal.content;
+  for (const encoded of records) if (encoded.index <= head.index) await checkSame(journal, encoded);
+  await append(journal, openBehind(journal, records, head.index), (misfit) => {
+    throw misfit;
+  });
+}
+
+/**
+ * Appends records that the primary counts on, even on a disk that is nearly full, and even over other values than they expect:
+ * the chain proves that they are the primary's, so the fault is in our data.
+ */
+export function applyAcknowledged(
+  journal: Journal,
+  records: Iterable<OpenRecord>,
+  onMisfit: OnMisfit,
+): Promise<void> {
+  assert(!journal.content.repairing, 'a repair begins with an empty inbox');
+  return append(journal, records, onMisfit, { isUrgent: true });
 }
 
 /** The record in `encoded`. Throws Divergence when its bytes do not have its hash, Fault when they are none. */
 export function openRecord(journal: Journal, encoded: EncodedRecord): LogRecord {
-  const hash = fromHex(encoded.hash);
-  if (hash === undefined || !equalConstantTime(journal.sha256(encoded.bytes), hash)) {
+  if (toHex(journal.sha256(encoded.bytes)) !== encoded.hash) {
     throw new Divergence(`WAL entry ${encoded.index} does not match its hash`);
   }
   const record = decodeRecord(encoded.bytes);
@@ -65,6 +64,23 @@ export function assertReplicated(key: string): void {
   }
 }
 
+/** Throws Divergence unless `record` is the next one behind `position`. */
+export function assertFollows(record: LogRecord, position: Position): void {
+  if (record.index !== position.index + 1) {
+    throw new Divergence(`WAL entry ${record.index} does not follow entry ${position.index}`);
+  }
+  if (record.previousHash !== position.hash) {
+    throw new Divergence(`WAL entry ${record.index} follows a different entry ${position.index} than ours`);
+  }
+}
+
+/** Throws Divergence unless `record` was written in `epoch`. */
+export function assertInEpoch(record: LogRecord, epoch: Position['epoch'] | undefined): void {
+  if (epoch?.counter !== record.epoch.counter || epoch.id !== record.epoch.id) {
+    throw new Divergence(`WAL entry ${record.index} belongs to another epoch`);
+  }
+}
+
 /** Whether the rows of one more record fit in the same engine commit. */
 export function fits(journal: Journal, draft: Draft, encoded: EncodedRecord, record: LogRecord): boolean {
   const { batchBytesMax, batchWritesMax } = journal.engine.limits;
@@ -73,29 +89,66 @@ export function fits(journal: Journal, draft: Draft, encoded: EncodedRecord, rec
   return bytes + more <= batchBytesMax && rows + 2 * record.ops.length + 8 <= batchWritesMax;
 }
 
-function* extend(draft: Draft, record: LogRecord, encoded: EncodedRecord): Steps<void> {
-  const { position, epochs } = draft;
-  if (record.index !== position.index + 1) {
-    throw new Divergence(`WAL entry ${record.index} does not follow entry ${position.index}`);
+function* openBehind(
+  journal: Journal,
+  records: readonly EncodedRecord[],
+  index: number,
+): Generator<OpenRecord> {
+  for (const encoded of records) {
+    if (encoded.index > index) yield { encoded, record: openRecord(journal, encoded) };
   }
-  if (record.previousHash !== position.hash) {
-    throw new Divergence(`WAL entry ${record.index} follows a different entry ${position.index} than ours`);
+}
+
+async function append(
+  journal: Journal,
+  records: Iterable<OpenRecord>,
+  onMisfit: OnMisfit,
+  { isUrgent } = { isUrgent: false },
+): Promise<void> {
+  for (const draft of await inTurns(draftsOf(journal, records, onMisfit), paceOf(journal.env))) {
+    const [first] = draft.records;
+    if (first === undefined) continue;
+    assert(first.index === journal.content.head.index + 1, 'apply: a commit continues at the durable head');
+    draft.isUrgent = isUrgent;
+    await journal.write(draft);
+    assert(
+      journal.content.head.hash === draft.position.hash,
+      'apply: the head is the last record that was written',
+    );
   }
-  for (const op of record.ops) {
-    if (!sameHash(op, draft.write(op.key, op.value))) {
-      throw new Divergence(`WAL entry ${record.index} replaces a value that we do not have`);
+}
+
+/** One draft for each engine commit, each on top of the one before. */
+function* draftsOf(
+  journal: Journal,
+  records: Iterable<OpenRecord>,
+  onMisfit: OnMisfit,
+): Steps<readonly Draft[]> {
+  const drafts: Draft[] = [];
+  let draft = journal.draft();
+  let placed = 0;
+  for (const { encoded, record } of records) {
+    if (!fits(journal, draft, encoded, record)) {
+      yield* draft.digest();
+      drafts.push(draft);
+      draft = new Draft(draft.finish().content, journal.sha256);
     }
-    yield;
+    const { position, epochs } = draft;
+    assertFollows(record, position);
+    for (const op of record.ops) {
+      if (!sameHash(op, draft.write(op.key, op.value))) {
+        onMisfit(new Divergence(`WAL entry ${record.index} replaces a value that we do not have`));
+      }
+      if (++placed % STEP_OPS === 0 || encoded.bytes.length >= LARGE_BYTES) yield;
+    }
+    const opens = record.ops.some(({ key }) => key === EPOCHS_KEY);
+    if (opens && !extendsHistory(epochs, draft.epochs, position)) {
+      throw new Divergence(`WAL entry ${record.index} opens an epoch that does not follow ours`);
+    }
+    assertInEpoch(record, draft.epochs.at(-1));
+    draft.append(record, encoded.bytes, encoded.hash);
   }
-  const opens = record.ops.some(({ key }) => key === EPOCHS_KEY);
-  if (opens && !extendsHistory(epochs, draft.epochs, position)) {
-    throw new Divergence(`WAL entry ${record.index} opens an epoch that does not follow ours`);
-  }
-  const current = draft.epochs.at(-1);
-  if (current?.counter !== record.epoch.counter || current.id !== record.epoch.id) {
-    throw new Divergence(`WAL entry ${record.index} belongs to another epoch`);
-  }
-  draft.append(record, encoded.bytes, encoded.hash);
+  return [...drafts, draft];
 }
 
 function sameHash(op: Op, found: Op['was']): boolean {
@@ -106,7 +159,7 @@ function sameHash(op: Op, found: Op['was']): boolean {
 /** A record that came again must be the one we have; of a truncated one nothing can be said, and it is old. */
 async function checkSame(journal: Journal, encoded: EncodedRecord): Promise<void> {
   const { head, oldest, rows } = journal.content;
-  assert(encoded.index <= head.index, 'apply: only a record at or before the head is a repeat');
+  openRecord(journal, encoded);
   let ours = head.hash;
   if (encoded.index < head.index) {
     if (encoded.index < oldest) return;

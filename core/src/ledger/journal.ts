@@ -187,7 +187,7 @@ export class Journal {
   /** What only this cluster keeps (its role above all), and a promotion, must get through on a disk that is nearly full. */
   #needOf(draft: Draft): Need {
     const bulk = draft.records.length > 0 || this.#content.repairing;
-    if (!bulk || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
+    if (!bulk || draft.isUrgent || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
     return draft.isDeletion ? 'deletion' : 'ordinary';
   }
 

@@ -4,8 +4,8 @@
  * Invariants
  *   R1  `commit` resolves only after the record and all before it are durable.
  *   R2  one transaction, one record: its data and its log record are one engine commit.
- *   R4  records chain: a record holds the hash of the one before it.
- *   R5  `head().root` equals the root recomputed from the data.
+ *   R4  records chain: a record holds the hash of the one before it, which is checked before it is stored anywhere.
+ *   R5  `head().root` equals the root recomputed from the data. Records in the inbox count for neither until they are applied.
  */
 
 import type { Bytes } from '../base/bytes.ts';
@@ -79,7 +79,7 @@ export class Conflict extends Error {
   override readonly name = 'Conflict';
 }
 
-/** What a follower found when a record did not fit: it must compare tries, never apply (R4). */
+/** What a follower found when a record did not fit: it must compare tries before it streams again (R4). */
 export class Divergence extends Error {
   override readonly name = 'Divergence';
 }
@@ -138,8 +138,26 @@ export type CheckedPage = {
 /** Awaited after each step of a verification, with the entries checked so far. It may throttle, or throw to end it. */
 export type VerifyStep = (checked: number, total: number) => Promise<void>;
 
+/** WAL entries of a primary that are durable on this disk and wait to be applied. */
+export interface Inbox {
+  /** Index of the last record that waits; undefined when none does. */
+  readonly lastIndex: number | undefined;
+  /**
+   * Resolves when `records` are durable. They are applied in the background, whatever the role or the seal does meanwhile.
+   * `head` is the primary's, when the records end there. Throws Divergence unless they continue the chain.
+   */
+  receive(records: readonly EncodedRecord[], head: Head | undefined): Promise<void>;
+  /** Resolves when every record that was received before the call is applied. */
+  drain(): Promise<void>;
+  /** Throws, once, the Divergence that applying has found: the caller must compare the data with the primary's. */
+  throwDivergence(): void;
+}
+
 export interface Ledger {
+  /** The last record that is applied. */
   head(): Head;
+  /** Only on the embedded store. */
+  readonly inbox?: Inbox | undefined;
   /** Reigns, oldest first; the last one is current. Kept in `shared/core/epochs`. */
   epochs(): readonly Epoch[];
   /** The features in use. */
@@ -168,7 +186,7 @@ export interface Ledger {
   resume(): void;
   frozen(): boolean;
 
-  /** Follower side. Appends records that extend the head and fit their `was`; throws Divergence otherwise. */
+  /** Follower side. Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. */
   apply(records: readonly EncodedRecord[]): Promise<void>;
   /** Log records from `index` on, up to `bytesMax` (at least one when there is one). Empty when none. */
   read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]>;

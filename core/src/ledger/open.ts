@@ -17,6 +17,7 @@ import { exportFiles } from './folder/export.ts';
 import { importFiles } from './folder/import.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
+import { FileInbox } from './inbox/file-inbox.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
 import {
   type CheckedPage,
@@ -50,7 +51,7 @@ const READ_ROWS_MAX = 1024;
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
  * `acquire`. Throws Fault when what is stored cannot be trusted: a row that names the rest is damaged or of an
  * unknown format. Damaged data alone does not stop it: the log says so, reads of damaged entries fail, and
- * `verify` names them.
+ * `verify` names them. What waits in the inbox is applied first.
  */
 export async function openLedger(
   engine: StorageEngine,
@@ -61,6 +62,7 @@ export async function openLedger(
   const { content, staleIndex } = await generations.open();
   const ledger = new EngineLedger(new Journal(engine, fence, env, content), generations);
   if (staleIndex) await ledger.reindex(() => undefined);
+  await ledger.inbox?.recover();
   ledger.sweep();
   return ledger;
 }
@@ -83,6 +85,7 @@ export async function followLedger(
 }
 
 class EngineLedger implements FollowingLedger {
+  readonly inbox: FileInbox | undefined;
   readonly #journal: Journal;
   readonly #generations: Generations;
   readonly #committer: Committer;
@@ -98,7 +101,9 @@ class EngineLedger implements FollowingLedger {
   constructor(journal: Journal, generations: Generations, missing?: readonly EncodedRecord[]) {
     this.#journal = journal;
     this.#generations = generations;
-    this.#committer = new Committer(journal);
+    const { folders } = journal.engine;
+    this.inbox = folders && new FileInbox(journal, folders);
+    this.#committer = new Committer(journal, this.inbox);
     this.#checkpointer = new Checkpointer(journal);
     journal.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
@@ -216,7 +221,8 @@ class EngineLedger implements FollowingLedger {
     return this.#committer.frozen();
   }
 
-  apply(records: readonly EncodedRecord[]): Promise<void> {
+  async apply(records: readonly EncodedRecord[]): Promise<void> {
+    if (this.inbox !== undefined) await this.inbox.drain();
     return this.#journal.exclusive(() => applyRecords(this.#journal, records));
   }
 
@@ -309,7 +315,8 @@ class EngineLedger implements FollowingLedger {
     await this.#journal.engine.compact?.();
   }
 
-  beginRepair(): Promise<void> {
+  async beginRepair(): Promise<void> {
+    await this.inbox?.drain();
     return this.#journal.exclusive(() => beginRepair(this.#journal));
   }
 
@@ -357,6 +364,7 @@ class EngineLedger implements FollowingLedger {
 
   async adopt(staged: Ledger): Promise<void> {
     const other = this.#staged(staged);
+    await this.inbox?.drain();
     await other.#checkpointer.stop({ checkpoint: false });
     const replaced = await this.#journal.exclusive(() =>
       other.#journal.exclusive(async () => {
@@ -404,6 +412,7 @@ class EngineLedger implements FollowingLedger {
   async close({ checkpoint = true } = {}): Promise<void> {
     this.#closed = true;
     if (this.#isAdopted) return;
+    await this.inbox?.close();
     while (this.#background.size > 0) await Promise.all(this.#background);
     // A shared store may be out of reach, and its next writer must not wait for that.
     if (this.#journal.catchUp === undefined) await this.#journal.settled();

@@ -194,6 +194,7 @@ export class Lifecycle {
     const stopServing = async () => {
       stop.resume = this.pause.begin();
       stop.rootKey = await lone.node.drainRequests(() => lone.core.seal.retire());
+      await ledger.inbox?.drain();
       const entries = await readSealEntries(ledger);
       await ledger.close({ checkpoint: false });
       if (entries === undefined) throw new Fault('the seal configuration is missing');

@@ -34,6 +34,7 @@ export type SecondaryRow = {
   /** RFC 3339, or nothing before the first. */
   readonly lastHeartbeat: string | undefined;
   readonly state: string;
+  readonly durableIndex: number | undefined;
   readonly appliedIndex: number | undefined;
   readonly lagRecords: number | undefined;
   /** RFC 3339, while it is silent. */
@@ -103,6 +104,8 @@ export type DrFacts = {
   readonly knownSecondaries: readonly string[];
   readonly secondaries: readonly SecondaryRow[];
   readonly lastWal: number | undefined;
+  /** On a secondary: the last WAL entry on its disk, applied or not. */
+  readonly lastDurableWal: number | undefined;
   readonly lastRemoteWal: number | undefined;
   readonly announcedIndex: number | undefined;
   readonly merkleRoot: string;
@@ -241,6 +244,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     knownSecondaries: list(json.known_secondaries).map(text),
     secondaries: list(json.secondaries).map((row) => parseSecondary(object(row) ?? {})),
     lastWal: number(json.last_wal),
+    lastDurableWal: number(json.last_durable_wal ?? json.last_wal),
     lastRemoteWal: number(json.last_remote_wal),
     announcedIndex: number(json.primary_announced_index),
     merkleRoot: text(json.merkle_root),
@@ -343,6 +347,7 @@ function parseSecondary(row: Unchecked<SecondaryLink>): SecondaryRow {
     connected: row.connection_status === 'connected',
     lastHeartbeat: text(row.last_heartbeat) || undefined,
     state: text(row.state),
+    durableIndex: number(row.durable_index),
     appliedIndex: number(row.applied_index),
     lagRecords: number(row.lag_records),
     lagUnknownSince: text(row.lag_unknown_since) || undefined,

@@ -40,6 +40,8 @@ export async function authorizeDrRequest(
   const field = body['dr_operation_token'];
   // A fenced primary accepts its own tokens for leaving that role.
   const leaves = fenced && (path.startsWith(PRIMARY_PATHS) || path === FOLLOW);
+  // A policy that this secondary has acknowledged is in force for the batch token that promotes it.
+  await deps.barrier.ledger.inbox?.drain();
   return authorizeDrOperation(deps.barrier, deps.env, {
     token: typeof field === 'string' && field !== '' ? pastedText(field) : token,
     question: question ?? { operation: 'update', path, body, wrapTtlMs: undefined },

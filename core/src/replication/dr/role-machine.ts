@@ -6,6 +6,7 @@
  *   C14  One command runs at a time, and only that command can change the role.
  *   R10  The ledger is frozen in every role that does not accept writes.
  *   R7   The epoch never decreases, unless the data is replaced by a primary's. A promotion increases it.
+ *   R4   A command and its plan see a head that covers every WAL entry which this cluster has acknowledged.
  *   -    At most one role runs, and no task outlives its role.
  */
 
@@ -49,7 +50,10 @@ export class RoleMachine implements DrState {
 
   /** Runs `work` when no other command runs. It checks and prepares, and then may pass a plan to `change`. */
   command<T>(work: (change: ChangeRole) => Promise<T>): Promise<T> {
-    return this.#commands.run(() => work((plan) => this.#change(plan)));
+    return this.#commands.run(async () => {
+      await this.#parts.deps.barrier.ledger.inbox?.drain();
+      return work((plan) => this.#change(plan));
+    });
   }
 
   async #change<T>(plan: Plan<T>): Promise<T> {
@@ -70,6 +74,8 @@ export class RoleMachine implements DrState {
     let result: T;
     try {
       if (!plan.stopsAfterCommit) await step('stop', () => this.#stopRole());
+      // A secondary acknowledges WAL entries until it has stopped.
+      await deps.barrier.ledger.inbox?.drain();
       if (plan.prepare) await step('prepare', plan.prepare);
       result = await step('commit', () => this.#commit(plan));
     } catch (error) {

@@ -19,6 +19,8 @@ import { TEXT } from './texts.ts';
 export const CLUSTER_KEY = 'own/core/cluster';
 
 export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
+  // The snapshot takes its head after this, and so has every WAL entry that a secondary has acknowledged.
+  await dr.deps.barrier.ledger.inbox?.drain();
   const identity = await dr.deps.barrier.ledger.begin().get(CLUSTER_KEY);
   return [...(identity === undefined ? [] : [{ key: CLUSTER_KEY, value: identity }]), ...(await roleOf(dr))];
 }

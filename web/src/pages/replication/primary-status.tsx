@@ -154,9 +154,13 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
   );
 }
 
-function behindText({ lagRecords, lagUnknownSince }: SecondaryRow, now: number): string {
+function behindText(row: SecondaryRow, now: number): string {
+  const { lagRecords, lagUnknownSince, appliedIndex = 0, durableIndex = appliedIndex } = row;
   if (lagUnknownSince !== undefined) return `unknown since ${clockText(lagUnknownSince, now)}`;
-  return lagRecords === undefined ? '–' : countedText(lagRecords, 'WAL entry', 'WAL entries');
+  if (lagRecords === undefined) return '–';
+  const stored =
+    durableIndex > appliedIndex ? `, ${numberText(durableIndex - appliedIndex)} of them on its disk` : '';
+  return countedText(lagRecords, 'WAL entry', 'WAL entries') + stored;
 }
 
 const PHASE: ReadonlyMap<string, string> = new Map([

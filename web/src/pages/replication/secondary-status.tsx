@@ -138,11 +138,16 @@ function PrimaryCards({ dr }: { readonly dr: DrStatus }) {
               value: dr.primaryMerkleRoot === '' ? 'unknown' : <code>{dr.primaryMerkleRoot}</code>,
             },
             { term: 'Last WAL entry here', value: numberText(dr.lastWal) },
+            {
+              term: 'Last durable WAL entry',
+              value: numberText(dr.lastDurableWal),
+              help: 'On disk here, and safe in a failover. A backlog is stored first and applied afterwards.',
+            },
             { term: 'Last WAL entry of the primary', value: numberText(dr.announcedIndex) },
             {
               term: 'Last Remote WAL entry',
               value: numberText(dr.lastRemoteWal),
-              help: 'The last entry received over the current connection.',
+              help: 'The last entry that was streamed and applied.',
             },
           ]}
         />

@@ -236,6 +236,7 @@ function secondaryRows(data: ReportedStatus): Rows {
     // Of several standbys the one with the highest number has the most.
     ...given('Last WAL', data.last_wal),
     ['Last Remote WAL', String(data.last_remote_wal ?? 0)],
+    ...inboxRows(data),
     ...lagRows(data),
     ...givenTime('Last Contact', data.last_contact),
     ...synchronized,
@@ -256,6 +257,10 @@ function initialCopyRows({ initial_copy: own, secondaries = [] }: ReportedStatus
     ),
   ];
   return states.map((state) => ['Initial Copy', state]);
+}
+
+function inboxRows({ last_durable_wal: durable, unapplied_records: unapplied }: ReportedStatus): Rows {
+  return unapplied ? [['Last Durable WAL', `${String(durable)} (${unapplied} not yet applied)`]] : [];
 }
 
 function lagRows(data: ReportedStatus): Rows {

@@ -1,5 +1,6 @@
 /** What a promotion of this cluster would do now: which cluster it fences, and what would be missing. Pure. */
 
+import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import { decide, isAllowed, type Refused, type Role } from '../role.ts';
 import type { SecondaryView } from '../secondary/view.ts';
@@ -11,7 +12,7 @@ export type Outlook = {
   readonly reason: string | undefined;
   /** The cluster that stops serving as soon as it learns of the promotion. */
   readonly stops: Serving | undefined;
-  /** WAL entries that the primary announced and that are not here. Undefined when unknown. */
+  /** WAL entries that the primary announced and that are not on this disk. Undefined when unknown. */
   readonly missingRecords: number | undefined;
   /** The last contact with a primary that is unreachable now. `missingRecords` is then only a lower bound. */
   readonly unknownSince: string | undefined;
@@ -25,7 +26,7 @@ export type Outlook = {
 
 export type OutlookFacts = {
   readonly role: Role;
-  readonly ledger: Pick<Ledger, 'head'>;
+  readonly ledger: Pick<Ledger, 'head' | 'inbox'>;
   readonly view: SecondaryView;
   readonly serving: Serving | undefined;
   readonly now: number;
@@ -61,14 +62,20 @@ function possibilityOf(refused: Refused | undefined, blocked: string | undefined
 export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role' | 'ledger' | 'view'>) {
   if (role === 'syncing' || role === 'bootstrapping' || role === 'replaced') return undefined;
   const announced = view.contact?.head.index;
-  return announced === undefined ? undefined : Math.max(0, announced - ledger.head().index);
+  return announced === undefined ? undefined : Math.max(0, announced - durableIndex(ledger));
 }
 
 type LagFacts = Pick<OutlookFacts, 'role' | 'ledger' | 'view' | 'now' | 'monotonic'>;
 
-/** The current lag. Also undefined while the primary is unreachable, because it may still be writing. */
+/** The current lag of the applied data. Also undefined while the primary is unreachable, because it may still be writing. */
 export function lagRecords(facts: LagFacts): number | undefined {
-  return lagUnknownSince(facts) === undefined ? missingRecords(facts) : undefined;
+  const missing = lagUnknownSince(facts) === undefined ? missingRecords(facts) : undefined;
+  return missing === undefined ? undefined : missing + unappliedRecords(facts);
+}
+
+/** WAL entries that are on this disk and wait to be applied. A promotion applies them first. */
+export function unappliedRecords({ ledger }: Pick<OutlookFacts, 'ledger'>): number {
+  return durableIndex(ledger) - ledger.head().index;
 }
 
 /** The last contact with a primary that is unreachable now, ms since 1970. A demoted one has reported its last WAL entry. */

@@ -89,7 +89,7 @@ export class PrimarySide {
   async drain(head: Head): Promise<readonly string[]> {
     const known = await this.#knownSecondaries();
     const holds = (id: string) =>
-      this.#sessions.connected(id)?.drain(head) ?? (this.#sessions.view(id)?.applied ?? 0) >= head.index;
+      this.#sessions.connected(id)?.drain(head) ?? (this.#sessions.view(id)?.durable ?? 0) >= head.index;
     const acknowledged = await Promise.all(known.map(({ id }) => holds(id)));
     return known.filter((_, at) => acknowledged[at] !== true).map(({ id }) => id);
   }

@@ -43,6 +43,8 @@ export type SessionView = Heartbeat & {
   readonly connected: boolean;
   readonly lastHeardMonotonic: number;
   /** The secondary holds everything up to this index durably; undefined in the phase `compare`. */
+  readonly durable: number | undefined;
+  /** It has applied everything up to this index, which trails `durable` during a backlog. */
   readonly applied: number | undefined;
   /** In the phase `compare`, the log is retained for it from this index on. */
   readonly pinned: number | undefined;

@@ -23,7 +23,7 @@ import { type Channel, type Frame, type FrameKind, STRANDED_VERSION } from '../p
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { Hello } from '../protocol/hello.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
-import type { Follow } from '../protocol/stream.ts';
+import type { Ack, Follow } from '../protocol/stream.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
 import { Waiters } from '../safety/waiters.ts';
 import { StrandedRequests } from '../stranded/stranded-requests.ts';
@@ -127,7 +127,8 @@ export class Session {
       ...this.#peer,
       ...this.#heartbeat,
       phase: shipper?.phase ?? 'compare',
-      applied: shipper?.acknowledged,
+      durable: shipper?.acknowledged,
+      applied: shipper?.applied,
       pinned: stage.kind === 'comparing' ? stage.pinned : undefined,
       connected: !this.#ended,
       lastHeardMonotonic: this.#lastHeardMonotonic,
@@ -223,7 +224,7 @@ export class Session {
       case 'ping':
         return this.#onPing(frame);
       case 'ack':
-        return this.#onAck(frame.index);
+        return this.#onAck(frame);
       case 'grant':
         this.#lease.granted(frame.sequence);
         return this.#deps.confirmed();
@@ -257,6 +258,7 @@ export class Session {
     const now = env.clock.now();
     const head = ledger.head();
     const held = ping.syncing ? undefined : ping.head;
+    if (held !== undefined && this.#stage.kind === 'shipping') this.#stage.shipper.noteApplied(held.index);
     const provedEqual = held?.root === head.root ? now : this.#heartbeat.provedEqual;
     const reported = { apiAddress, clusterAddresses, clockSkewMs, roundTripMs, canaryAgeMs, strandedRecords };
     this.#heartbeat = {
@@ -285,9 +287,10 @@ export class Session {
     });
   }
 
-  #onAck(index: number): void {
+  #onAck({ index, unapplied = 0 }: Ack): void {
     if (this.#stage.kind !== 'shipping') throw new MalformedFrame('acknowledged what was not sent');
     this.#stage.shipper.acknowledge(index);
+    this.#stage.shipper.noteApplied(index - unapplied);
     this.#acknowledgements += 1;
     this.#deps.confirmed();
     this.#waiters.wake();

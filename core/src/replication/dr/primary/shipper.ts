@@ -2,7 +2,7 @@
  * Streams the log to one secondary, at the pace of its connection. One batch is in memory at a time: a slow secondary
  * lags, and never makes the primary buffer records for it (R20).
  *
- * Invariant: acknowledged ≤ sent ≤ the ledger's durable head, and neither index decreases.
+ * Invariant: applied ≤ acknowledged ≤ sent ≤ the ledger's durable head, and no index decreases.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Metrics, Signal } from '../../../base/env.ts';
@@ -21,6 +21,7 @@ export type ShipperDeps = {
 
 export class Shipper {
   readonly #deps: ShipperDeps;
+  #applied: number;
   #acknowledged: number;
   #sent: number;
   #phase: 'backfill' | 'stream';
@@ -29,9 +30,14 @@ export class Shipper {
   constructor(deps: ShipperDeps, index: number, headIndex: number) {
     assert(index <= headIndex, 'a stream starts at or before the head');
     this.#deps = deps;
+    this.#applied = index;
     this.#acknowledged = index;
     this.#sent = index;
     this.#phase = index === headIndex ? 'stream' : 'backfill';
+  }
+
+  get applied(): number {
+    return this.#applied;
   }
 
   get acknowledged(): number {
@@ -69,5 +75,10 @@ export class Shipper {
     if (index < this.#acknowledged || index > this.#sent)
       throw new MalformedFrame('acknowledged what was not sent');
     this.#acknowledged = index;
+  }
+
+  /** A ping may report a record as applied before its acknowledgement arrives. */
+  noteApplied(index: number): void {
+    this.#applied = Math.max(this.#applied, Math.min(index, this.#acknowledged));
   }
 }

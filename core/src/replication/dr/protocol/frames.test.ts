@@ -96,7 +96,10 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
     { kind: 'records', records: [], head: undefined },
     { kind: 'records', records: [RECORD, RECORD], head: HEAD },
   ],
-  ack: [{ kind: 'ack', index: Number.MAX_SAFE_INTEGER }],
+  ack: [
+    { kind: 'ack', index: Number.MAX_SAFE_INTEGER },
+    { kind: 'ack', index: 900, unapplied: 300 },
+  ],
   grant: [{ kind: 'grant', sequence: 7 }],
   'stranded-request': [{ kind: 'stranded-request', prefix: '9-ab/record/', after: '' }],
   'stranded-answer': [{ kind: 'stranded-answer', rows: [{ key: '9-ab/set', value: new Uint8Array(3) }] }],

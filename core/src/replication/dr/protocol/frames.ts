@@ -25,6 +25,8 @@ export const SCAN_VERSION = 2;
 export const STRANDED_VERSION = 3;
 /** The first version in which a primary serves a checkpoint-request. */
 export const FILE_COPY_VERSION = 4;
+/** The first version in which an ack may cover records that are durable but not yet applied. */
+export const UNAPPLIED_ACK_VERSION = 4;
 
 export type Frame =
   | Hello

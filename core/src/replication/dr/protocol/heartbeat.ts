@@ -22,7 +22,7 @@ export type Ping = {
   readonly kind: 'ping';
   readonly sequence: number;
   readonly time: number;
-  /** What the secondary holds durably, and the root over it. */
+  /** What the secondary has applied, and the root over it. */
   readonly head: Head;
   /** Whether its data is partially synced. */
   readonly syncing: boolean;

@@ -33,8 +33,8 @@ export type Records = {
   readonly head: Head | undefined;
 };
 
-/** The secondary holds everything up to `index` durably. */
-export type Ack = { readonly kind: 'ack'; readonly index: number };
+/** The secondary holds everything up to `index` durably. It has yet to apply the last `unapplied` records. */
+export type Ack = { readonly kind: 'ack'; readonly index: number; readonly unapplied?: number };
 
 /** The primary was demoted: `head` is the last it will ever write in its epoch (R11). */
 export type Sealed = { readonly kind: 'sealed'; readonly head: Head };
@@ -70,10 +70,11 @@ export function readRecords(from: FrameReader): Records {
 
 export function writeAck(to: FrameWriter, frame: Ack): void {
   to.number(frame.index);
+  if (frame.unapplied) to.number(frame.unapplied);
 }
 
 export function readAck(from: FrameReader): Ack {
-  return { kind: 'ack', index: from.number() };
+  return { kind: 'ack', index: from.number(), ...(from.more && { unapplied: from.number() }) };
 }
 
 export function writeSealed(to: FrameWriter, frame: Sealed): void {

@@ -6,7 +6,7 @@ export type LeaseGrant = { readonly id: string; readonly remainingMs: number };
 
 /** The secondaries that have said that record `index` is on their disks. */
 export function holding(sessions: readonly SessionView[], index: number): readonly SessionView[] {
-  return distinct(sessions.filter(({ applied }) => applied !== undefined && applied >= index));
+  return distinct(sessions.filter(({ durable }) => durable !== undefined && durable >= index));
 }
 
 /** The secondaries that take records now. */

@@ -3,8 +3,9 @@
  *
  * A frame may have been in transit for any length of time, so its arrival proves nothing. A response does: the head that it
  * announces is no older than the request. Under constant writes the secondary never holds that head on arrival, so the
- * announcement is queued and counts once the head has been applied.
+ * announcement is queued and counts once the head is durable here.
  */
+import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import type { Freshness } from './view.ts';
 
@@ -29,7 +30,7 @@ export class AnnouncedHeads {
   takeReached(): Freshness | undefined {
     // During a sync the head's index does not describe the data.
     if (this.#ledger.repairing()) return undefined;
-    const { index } = this.#ledger.head();
+    const index = durableIndex(this.#ledger);
     const firstAhead = this.#pending.findIndex((announced) => announced.index > index);
     return this.#pending.splice(0, firstAhead < 0 ? this.#pending.length : firstAhead).at(-1)?.fresh;
   }

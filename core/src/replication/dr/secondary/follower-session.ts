@@ -1,10 +1,13 @@
 /** A secondary's work on one connection: catches up, applies the stream, and checks its Merkle root against the primary's. */
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
+import { GROUP_COMMIT_TRANSACTIONS_MAX } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
+import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import { Divergence, type Head, type Ledger } from '../../../ledger/ledger.ts';
 import { abilitiesOf, softwareOf } from '../../link/program.ts';
 import type { Dialled } from '../protocol/dial.ts';
+import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
 import type { Records } from '../protocol/stream.ts';
@@ -13,6 +16,9 @@ import { AnnouncedHeads } from './announced-heads.ts';
 import { catchUp } from './catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import { type FrameHandler, type PingFacts, PrimaryConnection } from './primary-connection.ts';
+
+/** A secondary that is at most one group commit behind keeps up: it applies what arrives at once, with a single sync. */
+const DIRECT_RECORDS_MAX: number = GROUP_COMMIT_TRANSACTIONS_MAX;
 
 export class FollowerSession implements FrameHandler {
   readonly strandedRows: StrandedRows;
@@ -85,20 +91,23 @@ export class FollowerSession implements FrameHandler {
     this.#context.tracker.received(bytesReceived);
   }
 
-  async onRecords({ records, head }: Records): Promise<void> {
+  async onRecords(frame: Records): Promise<number> {
+    const { records, head } = frame;
     const { env, tracker, keyring } = this.#context;
     const started = env.clock.monotonic();
-    await this.#ledger.apply(records);
-    const { index } = this.#ledger.head();
+    const { inbox } = this.#ledger;
+    await (inbox && this.#appliesLater(frame) ? inbox.receive(records, head) : this.#ledger.apply(records));
+    inbox?.throwDivergence();
+    const index = durableIndex(this.#ledger);
     assert(index >= (records.at(-1)?.index ?? 0), 'a record is durable before it is acknowledged');
-    tracker.applied(index);
+    tracker.streamed(index);
     if (head !== undefined) {
       this.#checkRoot(head);
       this.#noteContact(head);
     }
     env.metrics.sample('vault.replication.rpc.client.stream_wals', env.clock.monotonic() - started);
-    env.metrics.gauge('vault.replication.fsm.last_remote_wal', index);
     if (keyring.isStale) this.#reloadKeyringInBackground();
+    return index - this.#ledger.head().index;
   }
 
   async onPong(pong: Pong, roundTripMs: number): Promise<boolean> {
@@ -109,6 +118,7 @@ export class FollowerSession implements FrameHandler {
       monotonic: env.clock.monotonic() - roundTripMs,
     });
     this.#noteContact(pong.head);
+    this.#ledger.inbox?.throwDivergence();
     this.#checkRoot(pong.head);
     tracker.sealReported(pong.seal);
     if (pong.keyProof !== undefined) keyProofs?.note(pong.keyProof);
@@ -121,6 +131,7 @@ export class FollowerSession implements FrameHandler {
 
   async onSealed(head: Head): Promise<void> {
     const { log, saveContact, grantor } = this.#context;
+    await this.#ledger.inbox?.drain();
     this.#checkRoot(head);
     this.#primaryDemoted = true;
     this.#noteContact(head);
@@ -139,6 +150,14 @@ export class FollowerSession implements FrameHandler {
     log.write('info', 'streaming WAL from the primary', { primary: this.#dialled.address, index });
     await saveContact();
     await this.#connection.ended;
+  }
+
+  /** Whether `records` are part of a backlog, and the primary tells durable records from applied ones. */
+  #appliesLater({ records, head }: Records): boolean {
+    const { welcome } = this.#dialled;
+    if (welcome.version < UNAPPLIED_ACK_VERSION) return false;
+    const wasMissed = records.some(({ index }) => index <= welcome.head.index);
+    return wasMissed || head === undefined || head.index - this.#ledger.head().index > DIRECT_RECORDS_MAX;
   }
 
   /** The reader must not wait for this: the root key may have to arrive over the same connection. */

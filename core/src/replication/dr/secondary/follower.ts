@@ -6,7 +6,7 @@ import { messageOf } from '@holdfast/api/values';
 import { AssertionError } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
-import { createScope, type Scope, ScopeEnded } from '../../../base/scope.ts';
+import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/scope.ts';
 import { Divergence } from '../../../ledger/ledger.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { dialPrimary, RefusedByPrimary } from '../protocol/dial.ts';
@@ -36,6 +36,11 @@ export class Follower {
   }
 
   start(): void {
+    const { env, barrier } = this.#context;
+    const unwatch = barrier.ledger.onChange((_, { index }) =>
+      env.metrics.gauge('vault.replication.fsm.last_remote_wal', index),
+    );
+    this.#scope.signal.addEventListener('abort', unwatch, { once: true });
     this.#scope.run(
       (signal) => this.#loop(signal),
       (error) => this.#halt(error),
@@ -67,10 +72,18 @@ export class Follower {
   async #connect(signal: Signal): Promise<void> {
     const { env, barrier, network, identity, link, tracker } = this.#context;
     tracker.connecting();
+    await orAborted(this.#applyInbox(), signal);
     const hello = proven(barrier, helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger));
     const helloMonotonic = env.clock.monotonic();
     const dialled = await dialPrimary(env, network, link.current, hello, signal);
     await new FollowerSession(this.#context, dialled, signal).run(helloMonotonic);
+  }
+
+  /** The hello names the head, which must cover every record that was acknowledged: it may have to fence the primary (R8). */
+  async #applyInbox(): Promise<void> {
+    const { inbox } = this.#context.barrier.ledger;
+    await inbox?.drain();
+    inbox?.throwDivergence();
   }
 
   #closed(): Next {

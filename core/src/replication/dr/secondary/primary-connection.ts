@@ -33,8 +33,11 @@ export interface FrameHandler {
   onBytes(bytesReceived: number): void;
   /** Resolves with whether the write lease that the pong requests is granted. */
   onPong(pong: Pong, roundTripMs: number): Promise<boolean>;
-  /** Resolves when the records are durable. Since the reader waits, TCP slows the primary down (R20). */
-  onRecords(frame: Records): Promise<void>;
+  /**
+   * Resolves when the records are durable, with the number of records that are not yet applied. Since the reader waits, TCP
+   * slows the primary down (R20).
+   */
+  onRecords(frame: Records): Promise<number>;
   /** The primary was demoted at `head`. Resolves when that is durable. */
   onSealed(head: Head): Promise<void>;
   readonly strandedRows: StrandedRows;
@@ -155,9 +158,10 @@ export class PrimaryConnection {
     switch (frame.kind) {
       case 'pong':
         return this.#onPong(frame);
-      case 'records':
-        await handler.onRecords(frame);
-        return this.#send({ kind: 'ack', index: frame.records.at(-1)?.index ?? 0 });
+      case 'records': {
+        const unapplied = await handler.onRecords(frame);
+        return this.#send({ kind: 'ack', index: frame.records.at(-1)?.index ?? 0, unapplied });
+      }
       case 'sealed':
         await handler.onSealed(frame.head);
         // The primary waits for this ack before it reports its demotion, because a promotion may follow at once.

@@ -48,6 +48,8 @@ export class SecondaryRole {
     const { deps, keys } = this.#parts;
     const { timers } = deps.env;
     await deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
+    // Monitors poll the status, which reads and decrypts some twenty entries each time.
+    deps.barrier.setCaching(true);
     await keys.begin();
     if (this.#follower === undefined) return;
     this.#follower.start();
@@ -67,6 +69,7 @@ export class SecondaryRole {
   }
 
   async stop(): Promise<void> {
+    this.#parts.deps.barrier.setCaching(false);
     await this.#follower?.stop();
     await this.#scope.end();
   }

@@ -107,12 +107,12 @@ export class SecondaryTracker {
     this.#enter({ kind: 'shutdown' });
   }
 
-  /** Records were applied up to `index`. */
-  applied(index: number): void {
+  /** The stream is durable up to `index`. */
+  streamed(index: number): void {
     const streaming = this.#phase.kind === 'streaming';
     assert(
       !streaming || index >= this.#observed.lastRemoteWal,
-      'the applied index never decreases within a stream',
+      'the durable index never decreases within a stream',
     );
     this.#observe({ lastRemoteWal: index });
   }

@@ -37,7 +37,7 @@ export type SecondaryView = {
   readonly primaryClusterName: string | undefined;
   readonly primaryAbilities: Abilities | undefined;
   readonly primarySeal: SealReport | undefined;
-  /** The last index that was streamed; 0 before the first stream. */
+  /** The last index that was streamed, applied or not; 0 before the first stream. */
   readonly lastRemoteWal: number;
   /** Over the latest connection. */
   readonly bytesReceived: number;

@@ -32,6 +32,7 @@ function sessionAt(changes: Partial<SessionView> = {}): SessionView {
     connected: true,
     apiAddress: '',
     clusterAddresses: [],
+    durable: 100,
     applied: 100,
     pinned: undefined,
     lastHeartbeat: 100 * SECOND_MS,
@@ -69,6 +70,11 @@ test('a secondary that hangs protects nothing that it has not confirmed, long be
     '1 secondary is connected, and still catching up: the last 3 WAL entries are not confirmed.',
   );
   assert.equal(shownAt(104, 100, sessionAt())['protected'], true, 'it has everything');
+});
+
+test('WAL entries protect once they are on the disk of a secondary, applied or not', () => {
+  const stored = shownAt(200, 900, sessionAt({ durable: 900, lastHeardMonotonic: 200 * SECOND_MS }));
+  assert.deepEqual([stored['protected'], stored['unconfirmed_records']], [true, 0]);
 });
 
 test('what a secondary lacks is counted when its link is lost, too', () => {

@@ -28,8 +28,8 @@ export function protectionOf(
   const connected = sessions.filter(
     (session) => session.connected && monotonic - session.lastHeardMonotonic <= LINK_SILENCE_MS_MAX,
   );
-  const lags = sessions.flatMap(({ applied }) =>
-    applied === undefined ? [] : [Math.max(0, head.index - applied)],
+  const lags = sessions.flatMap(({ durable }) =>
+    durable === undefined ? [] : [Math.max(0, head.index - durable)],
   );
   return {
     known: knownSecondaries.length,
@@ -40,8 +40,8 @@ export function protectionOf(
 }
 
 function isCaughtUp(session: SessionView, head: Head, monotonic: number): boolean {
-  if (session.applied === undefined) return false;
-  if (session.applied >= head.index) return true;
+  if (session.durable === undefined) return false;
+  if (session.durable >= head.index) return true;
   const { held } = session;
   if (held === undefined || monotonic - session.lastHeardMonotonic > SILENT_MS_MAX) return false;
   // Both times are by the primary's clock. After a long idle period, the first write is far from the previous one.

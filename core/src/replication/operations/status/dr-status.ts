@@ -22,6 +22,7 @@ import type {
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import type { Readiness } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
+import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import type { Epoch } from '../../../ledger/ledger.ts';
 import { detailFor } from '../../dr/facts/detail.ts';
 import {
@@ -31,6 +32,7 @@ import {
   type Outlook,
   outlookOf,
   summaryOf,
+  unappliedRecords,
 } from '../../dr/facts/outlook.ts';
 import { labelOf, type Serving, SILENT_MS_MAX, servingOf, silentMs } from '../../dr/facts/serving.ts';
 import { timeOrNull } from '../../dr/facts/words.ts';
@@ -205,6 +207,7 @@ function secondaryLink(facts: StatusFacts, session: SessionView): SecondaryLink 
     last_heartbeat_duration_ms: String(Math.round(session.roundTripMs)),
     replication_primary_canary_age_ms: String(session.canaryAgeMs),
     state: session.phase,
+    durable_index: session.durable ?? null,
     applied_index: session.applied ?? null,
     lag_records: session.applied === undefined ? null : Math.max(0, head.index - session.applied),
     lag_unknown_since: session.connected && silentMs <= SILENT_MS_MAX ? null : rfc3339(facts.now - silentMs),
@@ -235,6 +238,8 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     primaries: link === undefined ? [] : [primaryLink(facts, link)],
     last_remote_wal: lastRemoteWal(facts),
     last_wal: head.index,
+    last_durable_wal: durableIndex(ledger),
+    unapplied_records: unappliedRecords(facts),
     ...(view.streamStarted !== undefined && { last_start: rfc3339(view.streamStarted) }),
     ...vaultFields(facts),
     ...progressOf(facts),
@@ -261,10 +266,11 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
   };
 }
 
-/** After a restart a secondary reports what it received earlier, even if its primary is down. */
+/** The last streamed WAL entry that is applied. After a restart a secondary reports what it received earlier, even if its primary is down. */
 function lastRemoteWal({ view, ledger, role }: StatusFacts): number {
   const followed = view.contact?.complete !== undefined && role !== 'syncing';
-  return view.lastRemoteWal || (followed ? ledger.head().index : 0);
+  const { index } = ledger.head();
+  return Math.min(view.lastRemoteWal, index) || (followed ? index : 0);
 }
 
 /** Why every request would fail after a promotion, according to the last probe. */

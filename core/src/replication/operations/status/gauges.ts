@@ -1,8 +1,9 @@
 /** Publishes the replication gauges that the alert rules read, and records an event when failover readiness changes. */
 import { CHECK_NAMES, type CheckState, type Readiness } from '@holdfast/api/failover';
 import type { Metrics, Signal } from '../../../base/env.ts';
+import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { lagRecords } from '../../dr/facts/outlook.ts';
+import { lagRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import { silentMs } from '../../dr/facts/serving.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { knownLost, type Promotion } from '../../dr/rows.ts';
@@ -127,6 +128,8 @@ function ofSecondary(snapshot: Snapshot, probe: ProbeResults | undefined) {
     seconds_since_contact: shownSeconds(silentMs(snapshot)),
     lag_records: lagRecords(snapshot),
     lag_seconds: lagSeconds(snapshot),
+    last_durable_wal: durableIndex(snapshot.ledger),
+    unapplied_records: unappliedRecords(snapshot),
     checks_warn: count('warn'),
     checks_stop: count('stop'),
   };
@@ -137,6 +140,8 @@ const NOT_A_SECONDARY: { readonly [name in keyof ReturnType<typeof ofSecondary>]
   seconds_since_contact: undefined,
   lag_records: undefined,
   lag_seconds: undefined,
+  last_durable_wal: undefined,
+  unapplied_records: undefined,
   checks_warn: undefined,
   checks_stop: undefined,
 };

@@ -131,6 +131,8 @@ async function joinStep({ dr }: StepContext, { link }: Progress): StepResult {
 async function catchUpStep({ dr, signal }: StepContext, { run }: Progress): StepResult {
   if (await isMidSwitchover(dr, run.workflow)) return {};
   if (await pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, () => isCaughtUp(dr), signal)) {
+    // In a switchover this would otherwise be part of the outage.
+    await dr.deps.barrier.ledger.inbox?.drain();
     const stranded = (await dr.deps.barrier.read(listStranded))
       .filter(({ kept }) => kept >= run.started)
       .map(({ id, from, to, records, complete }) => ({ id, from, to, records, complete }));
