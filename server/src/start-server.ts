@@ -35,6 +35,7 @@ import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
 import { Seals } from './seal/seals.ts';
+import { sumThread } from './snapshot/sum-thread.ts';
 import { openThreadPrograms } from './threads/programs.ts';
 import { planWorkers, thisMachine } from './workers/plan.ts';
 import { RequestWorkers } from './workers/request-workers.ts';
@@ -74,6 +75,7 @@ export async function startServer(options: {
     entropy: systemEntropy(),
     timers: systemTimers(),
     crypto: nodeCrypto(),
+    ...sumThread(),
     libraries: threadLibraries,
     log,
     metrics: registry,

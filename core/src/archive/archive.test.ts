@@ -5,9 +5,11 @@ import { Refusal } from '../base/refusal.ts';
 import { testEnv } from '../base/testing/env.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
+import type { StorageEngine } from '../storage/engine.ts';
 import { memoryEngine } from '../storage/memory.ts';
 import { encodeMessages as joined, type Message, messagesIn } from './message.ts';
 import { readState } from './read.ts';
+import { sumOfPiece } from './scan-check.ts';
 import { writeState } from './write.ts';
 
 const env = testEnv('archive');
@@ -43,7 +45,7 @@ async function filled(count: number): Promise<Ledger> {
   return ledger;
 }
 
-const facts = { software: '0.1.0', own: async () => OWN, ended: () => undefined };
+const facts = { env, software: '0.1.0', own: async () => OWN, ended: () => undefined };
 
 async function saved(ledger: Ledger, between: () => Promise<void> = async () => undefined): Promise<Bytes> {
   const pieces: Bytes[] = [];
@@ -96,7 +98,7 @@ test('a state that was saved comes back with the same head, however the bytes ar
 
 test('what is written while a snapshot is taken is in it, up to its head', async () => {
   const ledger = await filled(3000);
-  // Pieces of 256 KiB would leave no room between: the values fill some.
+  // Whole pieces would leave no room between: the values fill some.
   for (let i = 0; i < 40; i++) await put(ledger, `shared/large/${i}`, 'x'.repeat(30_000));
   let round = 0;
   const bytes = await saved(ledger, async () => {
@@ -162,15 +164,94 @@ test('no change of a single byte of a state brings other data', async () => {
   }
 });
 
-test('a damaged entry ends the snapshot: no file is made that could not be restored', async () => {
+/** A ledger whose storage the test can reach, and which runs `reading` around each read of a page of entries. */
+async function exposed(reading: (read: () => Promise<void>) => Promise<void> = (read) => read()) {
   const engine = memoryEngine();
   const fence = await engine.acquire();
-  const ledger = await openLedger(engine, fence, env);
-  await put(ledger, 'shared/k/1', 'value');
-  await engine.commit([{ key: 'g/1/data/shared/k/1', value: utf8('rotten') }], fence);
-  await assert.rejects(saved(ledger), /damaged/);
-  await engine.commit([{ key: 'g/1/data/shared/k/1', value: undefined }], fence);
-  await assert.rejects(saved(ledger), /damaged: 1 entries of the Merkle tree are missing/);
+  const watched: StorageEngine = {
+    type: engine.type,
+    limits: { ...engine.limits, rangeEntriesMax: 16 },
+    get: (key) => engine.get(key),
+    acquire: () => engine.acquire(),
+    commit: (...input) => engine.commit(...input),
+    close: () => engine.close(),
+    async range(range) {
+      if (!range.from.includes('/data/shared/')) return engine.range(range);
+      let rows: Awaited<ReturnType<StorageEngine['range']>> = [];
+      await reading(async () => {
+        rows = await engine.range(range);
+      });
+      return rows;
+    },
+  };
+  const store = (key: string, value: string | undefined) =>
+    engine.commit([{ key: `g/1/data/${key}`, value: value === undefined ? undefined : utf8(value) }], fence);
+  return { ledger: await openLedger(watched, fence, env), store };
+}
+
+test('a damaged, missing, stray or misplaced entry ends the snapshot: no file is made that could not be restored', async () => {
+  const damages: readonly [Readonly<Record<string, string | undefined>>, RegExp][] = [
+    [{ 'shared/a': 'rotten' }, /damaged: it differs/],
+    [{ 'shared/a': undefined }, /damaged: 1 entries of the Merkle tree are missing/],
+    [{ 'shared/c': 'stray' }, /damaged: it differs/],
+    [{ 'shared/a': undefined, 'shared/c': 'A' }, /damaged: it differs/],
+    [{ 'shared/a': 'B', 'shared/b': 'A' }, /damaged: it differs/],
+  ];
+  for (const [rows, cause] of damages) {
+    const { ledger, store } = await exposed();
+    await put(ledger, 'shared/a', 'A');
+    await put(ledger, 'shared/b', 'B');
+    for (const [key, value] of Object.entries(rows)) await store(key, value);
+    await assert.rejects(saved(ledger), cause);
+    assert.equal(ledger.logReaders.size, 0);
+  }
+});
+
+test('commits go on while a page is read, and the snapshot is exact whichever value the page has', async () => {
+  let writes = 0;
+  const write = async () => {
+    for (const end = writes + 20; writes < end; writes++)
+      await put(ledger, `shared/k/${(writes * 37) % 101}`, writes % 4 === 0 ? undefined : `${writes}`);
+  };
+  const { ledger } = await exposed(async (read) => {
+    await write();
+    await read();
+    await write();
+  });
+  for (let i = 0; i < 80; i++) await put(ledger, `shared/k/${i}`, i % 7 === 0 ? '' : 'first');
+  const { staged } = await restored(await saved(ledger));
+  assert.ok(writes >= 200, `${writes} writes`);
+  assert.deepEqual(staged.head(), ledger.head());
+});
+
+test('a snapshot tells retention which WAL entries it still needs', async () => {
+  const ledger = await filled(5);
+  const needs = new Set<number>();
+  await saved(ledger, async () => {
+    for (const reader of ledger.logReaders) needs.add(reader.needs);
+  });
+  assert.deepEqual([[...needs], ledger.logReaders.size], [[ledger.head().index + 1], 0]);
+});
+
+test('the entries of a large snapshot are hashed on the thread, whose sums and failures count', async () => {
+  const ledger = await newLedger();
+  for (let first = 0; first < 10_000; first += 500) {
+    const transaction = ledger.begin();
+    for (let i = first; i < first + 500; i++) transaction.put(`shared/k/${i}`, utf8('value'));
+    await ledger.commit(transaction);
+  }
+  const save = async (sumOnThread: (piece: Bytes) => Promise<Int32Array>) => {
+    for await (const _ of writeState(ledger, { ...facts, env: { ...env, sumOnThread } }));
+  };
+  await save(async (piece) => sumOfPiece(piece, sha256));
+  await assert.rejects(
+    save(async () => sumOfPiece(new Uint8Array(0), sha256)),
+    /10001 entries .* are missing/,
+  );
+  await assert.rejects(
+    save(() => Promise.reject(new Error('the thread exited'))),
+    /the thread exited/,
+  );
 });
 
 test('no snapshot is taken of data that a repair is replacing', async () => {

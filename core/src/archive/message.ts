@@ -20,20 +20,31 @@ const VARINT_BYTES_MAX = 5;
 
 /** The messages behind each other, in one allocation. */
 export function encodeMessages(messages: readonly Message[]): Bytes {
-  const framing = 2 + 3 * VARINT_BYTES_MAX;
-  const bytesMax = messages.reduce(
-    (sum, { name, value }) => sum + framing + 3 * name.length + value.length,
-    0,
+  const names = messages.map(({ name }) => briefUtf8(name));
+  const sizes = messages.map(
+    ({ value }, n) => fieldBytes(names[n] ?? EMPTY) + (value.length === 0 ? 0 : fieldBytes(value)),
   );
-  const out = new Uint8Array(bytesMax);
+  const out = new Uint8Array(sizes.reduce((sum, size) => sum + varintBytes(size) + size, 0));
   let at = 0;
-  for (const { name, value } of messages) {
-    const nameBytes = briefUtf8(name);
-    at = putVarint(out, at, fieldBytes(nameBytes) + (value.length === 0 ? 0 : fieldBytes(value)));
-    at = putField(out, at, NAME_TAG, nameBytes);
+  for (const [n, { value }] of messages.entries()) {
+    at = putVarint(out, at, sizes[n] ?? 0);
+    at = putField(out, at, NAME_TAG, names[n] ?? EMPTY);
     if (value.length > 0) at = putField(out, at, VALUE_TAG, value);
   }
-  return out.subarray(0, at);
+  return out;
+}
+
+/** Gives name and value of each message that `encodeMessages` made into `piece`, both as views of it. */
+export function forEachEncoded(piece: Bytes, take: (name: Bytes, value: Bytes) => void): void {
+  for (let at = 0; at < piece.length; ) {
+    const size = varintAt(piece, at);
+    const name = size && varintAt(piece, size.next + 1);
+    if (size === undefined || name === undefined) throw malformed();
+    const nameEnd = name.next + name.value;
+    at = size.next + size.value;
+    const value = nameEnd < at ? varintAt(piece, nameEnd + 1) : undefined;
+    take(piece.subarray(name.next, nameEnd), piece.subarray(value?.next ?? at, at));
+  }
 }
 
 /** The messages in `chunks`, however these are cut. Refusal 400 for anything else, or for a message that is cut off. */
@@ -106,8 +117,12 @@ function malformed(): Error {
 }
 
 function fieldBytes({ length }: Bytes): number {
-  let bytes = 2 + length;
-  for (let rest = length; rest > 0x7f; rest >>>= 7) bytes += 1;
+  return 1 + varintBytes(length) + length;
+}
+
+function varintBytes(value: number): number {
+  let bytes = 1;
+  for (let rest = value; rest > 0x7f; rest >>>= 7) bytes += 1;
   return bytes;
 }
 

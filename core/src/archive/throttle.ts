@@ -4,8 +4,8 @@ import { paceOf } from '../base/pace.ts';
 
 /** From this many records a second on, the load counts as full. */
 const FULL_LOAD_PER_SECOND = 500;
-/** Under full load the work gets a fortieth of the time. `npm run bench -- snapshot` shows what that costs. */
-const REST_PER_WORK = 39;
+/** Under full load the work gets a twelfth of the time. `npm run bench -- snapshot` shows what that costs. */
+const REST_PER_WORK = 11;
 /** The load is measured over at least this time, which is longer than a slow sync of the disk. */
 const WINDOW_MS = 100;
 /** Shorter rests are added up. */
@@ -29,6 +29,7 @@ export function throttleOf(
   let load = 0;
   let owedMs = 0;
   let workedMs = 0;
+  let stepBegun = before.time;
   return async (workMs) => {
     if (signal?.aborted) throw signal.reason;
     const now = look();
@@ -38,10 +39,15 @@ export function throttleOf(
       before = now;
     }
     workedMs += workMs;
-    if (workedMs > urgentMs) owedMs += load * workMs * REST_PER_WORK;
-    if (owedMs < REST_MS_MIN) return pace();
-    const restMs = Math.min(owedMs, REST_MS_MAX);
-    owedMs = 0;
-    await env.timers.sleep(restMs, signal);
+    // What the step spent waiting for its turns was a rest already.
+    const waitedMs = Math.max(0, now.time - stepBegun - workMs);
+    if (workedMs > urgentMs) owedMs = Math.max(0, owedMs + load * workMs * REST_PER_WORK - waitedMs);
+    if (owedMs < REST_MS_MIN) await pace();
+    else {
+      const restMs = Math.min(owedMs, REST_MS_MAX);
+      owedMs = 0;
+      await env.timers.sleep(restMs, signal);
+    }
+    stepBegun = env.clock.monotonic();
   };
 }

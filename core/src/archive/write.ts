@@ -1,7 +1,7 @@
 /**
- * Writes the state of a ledger while everybody goes on writing to it. One page is in memory.
+ * Writes the state of a ledger while everybody goes on writing to it. It holds no lock, and two pages in memory.
  *
- *   1  every entry in key order, as it is when its turn comes
+ *   1  every entry in key order, as it is when its turn comes, except those that are written at that very moment
  *   2  in between and at the end, every record that was written since the begin
  *   3  the head behind the last of these records
  *
@@ -10,13 +10,14 @@
  */
 
 import { type Bytes, toBase64, utf8 } from '../base/bytes.ts';
+import type { Env } from '../base/env.ts';
+import { inTurns, mapInTurns, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
+import { sumOfTries } from '../ledger/entry-sum.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
 import type { EncodedRecord, Head, Ledger } from '../ledger/ledger.ts';
-import { decodeRecord } from '../ledger/record.ts';
 import { REPLICATED_CLASSES } from '../ledger/scan.ts';
-import type { Entry, Key } from '../storage/engine.ts';
-import { compareKeys } from '../storage/key-order.ts';
+import type { Entry } from '../storage/engine.ts';
 import {
   ARCHIVE_FORMAT,
   type ArchiveBegin,
@@ -30,16 +31,24 @@ import {
   STRICT_ARCHIVE_FORMAT,
 } from './archive.ts';
 import { encodeMessages, type Message } from './message.ts';
+import { ScanCheck } from './scan-check.ts';
 
-/** Messages are handed on in pieces of about this many bytes. */
-const PIECE_BYTES = 256 * 1024;
+/** Messages are handed on in pieces of about this many bytes: requests wait a few milliseconds for each. */
+const PIECE_BYTES = 192 * 1024;
 const INDEX_DIGITS = 16;
-/** Entries and records are read in pages of this size: requests wait a few milliseconds for each. */
-const PAGE_BYTES = 128 * 1024;
-/** To read, check, pack and store a page costs about this many times its check, which alone can be timed. */
-const WORK_PER_CHECK = 3;
+/** Pages are large, because under load each read waits for some turns of the event loop. */
+const PAGE_BYTES = 1024 * 1024;
+const LOG_PAGE_BYTES = 512 * 1024;
+/**
+ * What the throttle is told: about the time for which a MB of entries keeps the main thread busy, ms. The work is spread over
+ * engine, core and edge, so no clock here could time it. `npm run bench -- snapshot` shows the effect.
+ */
+const WORK_MS_PER_MB = { withThread: 6.5, alone: 20 };
+/** Besides its key and value, an entry costs as much as this many bytes. */
+const ENTRY_OVERHEAD_BYTES = 200;
 
 export type StateFacts = {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'crypto' | 'sumOnThread'>;
   readonly software: string;
   /** Entries of the cluster's own that belong to it, as they are stored; asked for at the end. */
   readonly own: () => Promise<readonly Entry[]>;
@@ -54,48 +63,59 @@ export type StateFacts = {
 /** Refusal 503 while the data is being replaced by that of a primary, Fault when an entry or the log is damaged. */
 export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGenerator<Bytes> {
   const watch = watchFor(ledger);
-  const pieces = new Pieces();
+  const pace = paceOf(facts.env);
   const first = ledger.head().index;
-  let followed = first;
-  let after: Key = '';
+  const check = new ScanCheck(facts.env, entriesIn(ledger));
+  const tries = REPLICATED_CLASSES.map((keyClass) => ledger.trie(keyClass));
+  const summing = sumOfTries(tries, (message) => facts.env.crypto.sha256(message));
+  const indexed = inBackground(inTurns(summing, () => pace().then(watch.check)));
+  const reader = { needs: first + 1 };
   let entries = 0;
-  /** Entries behind `after` by the sync index. The scan must find as many, or the disk has lost a row. */
-  let left = entriesIn(ledger);
 
-  const follow = async function* (last: number): AsyncGenerator<Bytes> {
-    for await (const page of logPages(ledger, followed, last, watch.check)) {
-      for (const record of page) left += growthBehind(after, record);
-      pieces.add(page.map(recordMessage));
-      yield* pieces.full();
+  const recordsTo = async function* (last: number, page?: readonly Entry[]): AsyncGenerator<Bytes> {
+    for await (const records of logPages(ledger, reader.needs - 1, last, watch.check)) {
+      if (page !== undefined) await mapInTurns(records, pace, (record) => check.follow(record, page));
+      yield encodeMessages(records.map(recordMessage));
+      await pace();
     }
-    followed = last;
+    reader.needs = last + 1;
   };
 
   try {
+    ledger.logReaders.add(reader);
     watch.check();
-    pieces.add([await beginMessage(BEGIN_NAME, ledger.features(), facts)]);
-    for (;;) {
-      const page = await ledger.checkedScan(after, PAGE_BYTES);
+    yield encodeMessages([await beginMessage(BEGIN_NAME, ledger.features(), facts)]);
+    for (let next = ledger.settledScan('', PAGE_BYTES); ; ) {
+      const page = await next;
       watch.check();
-      yield* follow(page.index);
-      if (page.entries.length === 0) break;
-      pieces.add(page.entries.map(entryMessage));
-      after = page.entries.at(-1)?.key ?? after;
-      entries += page.entries.length;
-      left -= page.entries.length;
-      yield* pieces.full();
-      await facts.paged?.(entries / (entries + left), WORK_PER_CHECK * page.checkMs);
+      const last = page.entries.at(-1);
+      if (last !== undefined) next = inBackground(ledger.settledScan(last.key, PAGE_BYTES));
+      yield* recordsTo(page.index, page.entries);
+      if (last === undefined) break;
+      const exact = check.exact(page.entries);
+      let bytes = ENTRY_OVERHEAD_BYTES * exact.length;
+      for (const piece of piecesOf(exact)) {
+        await check.subtract(piece);
+        yield piece;
+        bytes += piece.length;
+        await pace();
+      }
+      entries += exact.length;
+      await facts.paged?.(
+        check.share,
+        (bytes / 1e6) * WORK_MS_PER_MB[check.usesThread ? 'withThread' : 'alone'],
+      );
     }
-    if (left !== 0)
-      throw new Fault(`the stored data is damaged: ${left} entries of the Merkle tree are missing`);
-    pieces.add((await facts.own()).map(entryMessage));
+    await check.finish(await indexed);
+    const own = await facts.own();
     watch.check();
     const head = ledger.head();
     facts.ended(head);
-    yield* follow(head.index);
-    pieces.add([endMessage({ head, entries, records: head.index - first })]);
-    yield* pieces.rest();
+    yield* piecesOf(own);
+    yield* recordsTo(head.index);
+    yield encodeMessages([endMessage({ head, entries, records: head.index - first })]);
   } finally {
+    ledger.logReaders.delete(reader);
     watch.stop();
   }
 }
@@ -108,25 +128,23 @@ export async function* writeIncrement(
   facts: StateFacts,
 ): AsyncGenerator<Bytes> {
   const watch = watchFor(ledger);
-  const pieces = new Pieces();
   let records = 0;
   try {
-    pieces.add([await beginMessage(INCREMENT_NAME, ledger.features(), facts)]);
+    yield encodeMessages([await beginMessage(INCREMENT_NAME, ledger.features(), facts)]);
     for await (const page of logPages(ledger, after, head.index, watch.check)) {
-      pieces.add(page.map(recordMessage));
+      yield encodeMessages(page.map(recordMessage));
       records += page.length;
-      yield* pieces.full();
       await facts.paged?.(records / (head.index - after), 0);
     }
-    pieces.add([...(await facts.own()).map(entryMessage), endMessage({ head, entries: 0, records })]);
+    const own = await facts.own();
     facts.ended(head);
-    yield* pieces.rest();
+    yield encodeMessages([...own.map(entryMessage), endMessage({ head, entries: 0, records })]);
   } finally {
     watch.stop();
   }
 }
 
-/** The number of replicated entries. Only after `indexed`. */
+/** The number of replicated entries. */
 export function entriesIn(ledger: Ledger): number {
   return REPLICATED_CLASSES.reduce((sum, keyClass) => sum + (ledger.node(keyClass, '')?.count ?? 0), 0);
 }
@@ -138,7 +156,7 @@ async function* logPages(
   check: () => void,
 ): AsyncGenerator<readonly EncodedRecord[]> {
   for (let next = after + 1; next <= last; ) {
-    const page = (await ledger.read(next, PAGE_BYTES)).filter(({ index }) => index <= last);
+    const page = (await ledger.read(next, LOG_PAGE_BYTES)).filter(({ index }) => index <= last);
     check();
     if (page.length === 0)
       throw new Fault(`WAL entry ${next} was removed before the snapshot could include it`);
@@ -147,19 +165,16 @@ async function* logPages(
   }
 }
 
-/** Entries that `record` makes behind the key `after`, less those that it deletes there. */
-function growthBehind(after: Key, record: EncodedRecord): number {
-  let growth = 0;
-  for (const { key, value, was } of decodeRecord(record.bytes).ops) {
-    const change = Number(value !== undefined) - Number(was !== undefined);
-    if (change !== 0 && compareKeys(key, after) > 0) growth += change;
-  }
-  return growth;
+/** Its failure is thrown where it is awaited, and is of no interest when the snapshot has ended before. */
+function inBackground<T>(work: Promise<T>): Promise<T> {
+  work.catch(() => undefined);
+  return work;
 }
 
 /** Refuses to go on when data was replaced without records, or uses a feature that the first message does not name. */
 function watchFor(ledger: Ledger): { check(): void; stop(): void } {
   let replaced = ledger.repairing();
+  let isStopped = false;
   const named = ledger.features();
   const stops = [
     ledger.onReplace(() => {
@@ -171,6 +186,7 @@ function watchFor(ledger: Ledger): { check(): void; stop(): void } {
   ];
   return {
     check() {
+      if (isStopped) throw new Fault('the snapshot has ended');
       if (replaced) {
         throw new Refusal(503, "the data is being replaced by the primary's: take the snapshot later");
       }
@@ -178,6 +194,7 @@ function watchFor(ledger: Ledger): { check(): void; stop(): void } {
         throw new Refusal(503, 'the cluster began to use a new feature during the snapshot: take it again');
     },
     stop() {
+      isStopped = true;
       for (const stop of stops) stop();
     },
   };
@@ -206,24 +223,15 @@ function endMessage(end: ArchiveEnd): Message {
   return { name: END_NAME, value: utf8(JSON.stringify(end)) };
 }
 
-/** Joins small messages, so that what follows does not run once for each. */
-class Pieces {
-  #messages: Message[] = [];
-  #length = 0;
-
-  add(messages: readonly Message[]): void {
-    this.#messages.push(...messages);
-    for (const { name, value } of messages) this.#length += name.length + value.length;
+function* piecesOf(entries: readonly Entry[]): Generator<Bytes> {
+  const messages: Message[] = [];
+  let bytes = 0;
+  for (const entry of entries) {
+    messages.push(entryMessage(entry));
+    bytes += entry.key.length + entry.value.length;
+    if (bytes < PIECE_BYTES) continue;
+    yield encodeMessages(messages.splice(0));
+    bytes = 0;
   }
-
-  *full(): Generator<Bytes> {
-    if (this.#length >= PIECE_BYTES) yield* this.rest();
-  }
-
-  *rest(): Generator<Bytes> {
-    const piece = encodeMessages(this.#messages);
-    this.#messages = [];
-    this.#length = 0;
-    yield piece;
-  }
+  if (messages.length > 0) yield encodeMessages(messages);
 }

@@ -8,7 +8,7 @@ import { sealOfSums } from '../replication/dr/snapshot.ts';
 import type { BackupDeps } from './deps.ts';
 
 export function archiveOf(
-  cluster: Pick<BackupDeps, 'barrier' | 'config' | 'replication' | 'identity'>,
+  cluster: Pick<BackupDeps, 'env' | 'barrier' | 'config' | 'replication' | 'identity'>,
   write: (facts: StateFacts) => AsyncIterable<Bytes>,
   hooks: Partial<Pick<StateFacts, 'paged' | 'ended'>>,
 ): Archive {
@@ -17,6 +17,7 @@ export function archiveOf(
   return {
     state: write({
       ...hooks,
+      env: cluster.env,
       software: config.version,
       own: () => cluster.replication.ownEntries(),
       seal: () => archiveSealOf(barrier.ledger),

@@ -56,6 +56,8 @@ export type Env = {
   readonly libraries: Libraries;
   readonly log: Log;
   readonly metrics: Metrics;
+  /** Runs `sumOfPiece` of archive/scan-check.ts on another thread. Absent where there is no core for one. */
+  readonly sumOnThread?: (piece: Bytes) => Promise<Int32Array>;
   /** `max_entry_size` of the storage, where it is set. */
   readonly entryBytesMax?: number;
   /** Only in the isolated copy of a drill or restore test: what is older, in ms since 1970, exists in the original too. */

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { readState } from '../archive/read.ts';
 import { writeState } from '../archive/write.ts';
 import { text } from '../base/bytes.ts';
+import { testEnv } from '../base/testing/env.ts';
 import { memoryEngine } from '../storage/memory.ts';
 import { featureKey } from './features.ts';
 import { readCurrent } from './generations.ts';
@@ -12,7 +13,7 @@ import { type Opened, open, write } from './testing/world.ts';
 
 const KNOWN = featureKey('performance-replication');
 const FORMAT = '1+performance-replication';
-const FACTS = { software: 'test', own: async () => [], ended: () => undefined };
+const FACTS = { env: testEnv(), software: 'test', own: async () => [], ended: () => undefined };
 
 async function storedFormat({ engine, env }: Opened): Promise<unknown> {
   const generation = await readCurrent(engine, (message) => env.crypto.sha256(message));

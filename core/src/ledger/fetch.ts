@@ -1,22 +1,27 @@
 /** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
-import { briefUtf8 } from '../base/brief.ts';
 import { equalConstantTime, fromHex, toHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
-import { paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
-import type { CheckedPage } from './ledger.ts';
+import type { SettledPage } from './ledger.ts';
 import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
-import { find, lookup } from './trie.ts';
+import { find } from './trie.ts';
 
 /** Entries of one page of a scan: a few milliseconds of work for each side. */
 const SCAN_ENTRIES_MAX = 512;
+/** Of a page that its reader takes in several steps. */
+const SETTLED_ENTRIES_MAX = 4096;
 
 /** As `Ledger.scan`. Nothing is checked here: the receiver compares the root of all that it got. */
-export async function scanEntries(journal: Journal, after: Key, bytesMax: number): Promise<readonly Entry[]> {
+export async function scanEntries(
+  journal: Journal,
+  after: Key,
+  bytesMax: number,
+  entriesMax: number = SCAN_ENTRIES_MAX,
+): Promise<readonly Entry[]> {
   const { engine } = journal;
   const { rows } = journal.content;
   // Own entries lie between the two, and never leave this cluster.
@@ -26,7 +31,7 @@ export async function scanEntries(journal: Journal, after: Key, bytesMax: number
     const page = await engine.range({
       from: rows.dataRow(from),
       to: rows.dataRow(prefixEnd(prefix)),
-      limit: Math.min(SCAN_ENTRIES_MAX, engine.limits.rangeEntriesMax),
+      limit: Math.min(entriesMax, engine.limits.rangeEntriesMax),
       bytesMax,
     });
     if (page.length > 0) return page.map(({ key, value }) => ({ key: key.slice(rows.data.length), value }));
@@ -34,24 +39,11 @@ export async function scanEntries(journal: Journal, after: Key, bytesMax: number
   return [];
 }
 
-/** As `Ledger.checkedScan`. Writers wait for the read alone: the tries of that moment never change. */
-export async function checkedScan(journal: Journal, after: Key, bytesMax: number): Promise<CheckedPage> {
-  const pace = paceOf(journal.env);
-  const { entries, content } = await journal.exclusive(async () => ({
-    entries: await scanEntries(journal, after, bytesMax),
-    content: journal.content,
-  }));
-  // Taking the page from the engine costs as much as its check.
-  await pace();
-  const { clock } = journal.env;
-  const begun = clock.monotonic();
-  for (const { key, value } of entries) {
-    const keyHash = journal.sha256(briefUtf8(key));
-    const indexed = lookup(key.startsWith('shared/') ? content.shared : content.local, keyHash);
-    if (indexed === undefined || !equalConstantTime(indexed, journal.sha256(value)))
-      throw damaged(toHex(keyHash));
-  }
-  return { entries, index: content.head.index, checkMs: clock.monotonic() - begun };
+/** As `Ledger.settledScan`. */
+export async function settledScan(journal: Journal, after: Key, bytesMax: number): Promise<SettledPage> {
+  const entries = await scanEntries(journal, after, bytesMax, SETTLED_ENTRIES_MAX);
+  // The engine may show a commit before the head has moved to it.
+  return journal.exclusive(async () => ({ entries, index: journal.content.head.index }));
 }
 
 function damaged(keyHash: string): Fault {

@@ -127,12 +127,10 @@ export interface Filling {
   readonly isFull: boolean;
 }
 
-export type CheckedPage = {
+export type SettledPage = {
   readonly entries: readonly Entry[];
-  /** The entries are as they are behind this record. */
+  /** No entry is older than the call, or newer than this record. */
   readonly index: number;
-  /** How long their check kept the thread busy. */
-  readonly checkMs: number;
 };
 
 /** Awaited after each step of a verification, with the entries checked so far. It may throttle, or throw to end it. */
@@ -192,6 +190,8 @@ export interface Ledger {
   read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]>;
   /** Index of the oldest record that is still kept; head index + 1 when none is. */
   oldest(): number;
+  /** Snapshots under way, each with the first record that it still needs. Retention treats them as followers. */
+  readonly logReaders: Set<{ readonly needs: number }>;
   /** Resolves when the head index is above `index`, or rejects when the signal is aborted. */
   advanced(index: number, signal?: Signal): Promise<void>;
   /** Called after each durable commit or apply with the keys that changed. Returns the way to stop it. */
@@ -201,12 +201,12 @@ export interface Ledger {
 
   /** One page of replicated entries behind the key `after`, in key order, as they are stored. Empty at the end. */
   scan(after: Key, bytesMax: number): Promise<readonly Entry[]>;
-  /** The same page at an exact place in the log. Fault when an entry differs from the sync index. */
-  checkedScan(after: Key, bytesMax: number): Promise<CheckedPage>;
-  /** The node at `path` of a class's trie,; undefined when nothing is there. */
+  /** A larger page, with a bound on its place in the log. It holds up no commit. */
+  settledScan(after: Key, bytesMax: number): Promise<SettledPage>;
+  /** The node at `path` of a class's trie; undefined when nothing is there. */
   node(keyClass: 'shared' | 'local', path: string): TrieNode | undefined;
-  /** The index of the shared entries at `head()`. */
-  sharedTrie(): Trie;
+  /** The index of a class at `head()`. */
+  trie(keyClass: 'shared' | 'local'): Trie;
   /** Entries by hex hash of their key, with the position they are a snapshot of or later. */
   fetch(keyClass: 'shared' | 'local', keyHashes: readonly string[]): Promise<readonly Entry[]>;
   /**

@@ -9,7 +9,7 @@ import { Checkpointer } from './checkpointer.ts';
 import { Committer } from './committer.ts';
 import { emptyContent } from './content.ts';
 import type { Features } from './features.ts';
-import { checkedScan, fetchEntries, scanEntries } from './fetch.ts';
+import { fetchEntries, scanEntries, settledScan } from './fetch.ts';
 import type { FileCopies } from './file-copy.ts';
 import { BulkFilling } from './filling.ts';
 import { STORE_FORMAT } from './folder/checked-file.ts';
@@ -20,7 +20,6 @@ import { Generations } from './generations.ts';
 import { FileInbox } from './inbox/file-inbox.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
 import {
-  type CheckedPage,
   type CommitResult,
   Conflict,
   type EncodedRecord,
@@ -30,6 +29,7 @@ import {
   type Head,
   type Ledger,
   type LedgerTransaction,
+  type SettledPage,
   type TrieNode,
   type VerifyStep,
 } from './ledger.ts';
@@ -86,6 +86,7 @@ export async function followLedger(
 
 class EngineLedger implements FollowingLedger {
   readonly inbox: FileInbox | undefined;
+  readonly logReaders = new Set<{ readonly needs: number }>();
   readonly #journal: Journal;
   readonly #generations: Generations;
   readonly #committer: Committer;
@@ -271,12 +272,12 @@ class EngineLedger implements FollowingLedger {
     return scanEntries(this.#journal, after, bytesMax);
   }
 
-  checkedScan(after: Key, bytesMax: number): Promise<CheckedPage> {
-    return checkedScan(this.#journal, after, bytesMax);
+  settledScan(after: Key, bytesMax: number): Promise<SettledPage> {
+    return settledScan(this.#journal, after, bytesMax);
   }
 
-  sharedTrie(): Trie {
-    return this.#journal.content.shared;
+  trie(keyClass: ReplicatedClass): Trie {
+    return this.#journal.content[keyClass];
   }
 
   node(keyClass: ReplicatedClass, path: string): TrieNode | undefined {

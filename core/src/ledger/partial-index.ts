@@ -84,7 +84,7 @@ export class PartialIndex {
       const edit = this.#trie === undefined ? await this.#derive(pace) : this.#edit(this.#trie);
       const changed = this.#changed;
       if (changed === undefined) continue;
-      const [head, whole] = [this.#ledger.head(), this.#ledger.sharedTrie()];
+      const [head, whole] = [this.#ledger.head(), this.#ledger.trie('shared')];
       const next = new Set<Key>();
       this.#changed = next;
       this.#trie = undefined;
@@ -123,7 +123,7 @@ export class PartialIndex {
   /** The keys that change meanwhile are noted, so the scan needs no snapshot. */
   async #derive(pace: Pace): Promise<TrieEdit> {
     this.#changed = new Set();
-    const edit = this.#edit(this.#ledger.sharedTrie());
+    const edit = this.#edit(this.#ledger.trie('shared'));
     let work = this.#selection.excluded.length;
     for (const { from, to } of this.#selection.excluded) {
       for (let next: Key | undefined = from; next !== undefined; ) {

@@ -7,6 +7,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { liesIn, realBeginning } from '../audit/place.ts';
 import { makeFolder } from '../process/make-folder.ts';
+import { writeInBatches } from '../snapshot/batches.ts';
 
 const PARTIAL = '.holdfast-partial';
 /** A partial file that nobody wrote for this long was left by a crash. */
@@ -46,10 +47,9 @@ export async function folderDestination(
 async function write(path: string, content: Content, signal: Signal): Promise<void> {
   await using file = await open(path, 'wx', 0o600);
   let unsynced = 0;
-  for await (const piece of content.bytes) {
+  for await (const bytes of writeInBatches(file, content.bytes)) {
     if (signal.aborted) throw signal.reason;
-    await file.appendFile(piece);
-    unsynced += piece.length;
+    unsynced += bytes;
     if (unsynced < UNSYNCED_BYTES_MAX) continue;
     await file.datasync();
     unsynced = 0;

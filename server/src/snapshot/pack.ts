@@ -10,15 +10,15 @@ import { createHash, randomUUID } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { createGzip, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import type { Archive, ArchiveSummary } from '@holdfast/core/archive/archive';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { BATCH_BYTES, writeInBatches } from './batches.ts';
+import { storedGzip } from './stored-gzip.ts';
 import { TAR_END, tarHead, tarPadding } from './tar.ts';
 
-const READ_BYTES = 256 * 1024;
-/** Ciphertext does not get smaller, and the attempt would cost more than all the rest of a snapshot. */
-const LEVEL = { level: 0, chunkSize: 2 * READ_BYTES } as const;
+/** Whoever gets the file encrypts or hashes so much in one step. */
+const PIECE_BYTES = 256 * 1024;
 
 export type PackedFile = {
   readonly length: number;
@@ -42,7 +42,8 @@ export async function packSnapshot(archive: Archive, folder: string | undefined)
       }
       yield tarPadding(size);
     };
-    const written = await writeGzip(file, raw());
+    let written = 0;
+    for await (const bytes of writeInBatches(file, storedGzip(raw()))) written += bytes;
     const seconds = Math.floor(Date.now() / 1000);
     const meta = Buffer.from(`${JSON.stringify(metaOf(archive.summary(), size))}\n`);
     const sums = Buffer.from(`${sha256(meta)}  meta.json\n${hash.digest('hex')}  state.bin\n`);
@@ -78,24 +79,6 @@ async function openNameless(folder: string): Promise<FileHandle> {
   return file;
 }
 
-/** Bytes that were written. */
-async function writeGzip(file: FileHandle, raw: AsyncIterable<Uint8Array>): Promise<number> {
-  let written = 0;
-  const source = Readable.from(raw, { objectMode: false });
-  const gzip = createGzip(LEVEL);
-  source.on('error', (error) => gzip.destroy(error));
-  for await (const piece of source.pipe(gzip)) {
-    const bytes = piece as Buffer;
-    let at = 0;
-    while (at < bytes.length) {
-      const { bytesWritten } = await file.write(bytes, at, bytes.length - at, written);
-      at += bytesWritten;
-      written += bytesWritten;
-    }
-  }
-  return written;
-}
-
 async function* joined(
   head: Uint8Array,
   file: FileHandle,
@@ -105,9 +88,11 @@ async function* joined(
   try {
     yield head;
     for (let at = 0; at < length; ) {
-      const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES, at);
+      const batch = Buffer.allocUnsafe(Math.min(BATCH_BYTES, length - at));
+      const { bytesRead } = await file.read(batch, 0, batch.length, at);
       if (bytesRead === 0) throw new Error('a snapshot became shorter while it was sent');
-      yield buffer.subarray(0, Math.min(bytesRead, length - at));
+      for (let from = 0; from < bytesRead; from += PIECE_BYTES)
+        yield batch.subarray(from, Math.min(from + PIECE_BYTES, bytesRead));
       at += bytesRead;
     }
     yield tail;

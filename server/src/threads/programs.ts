@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { type Transferable, Worker } from 'node:worker_threads';
 import { HARDENING_FLAGS } from '../process/hardening.ts';
 
-export const THREAD_NAMES = ['libraries', 'databases', 'hsm', 'requests'] as const;
+export const THREAD_NAMES = ['libraries', 'databases', 'hsm', 'requests', 'sums'] as const;
 
 export type ThreadName = (typeof THREAD_NAMES)[number];
 

@@ -30,10 +30,10 @@ export async function backUp(world: World, machine: Machine): Promise<Backup | u
 }
 
 async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index'>> {
-  const { barrier, replication } = core;
+  const { env, barrier, replication } = core;
   const { index } = barrier.ledger.head();
   const pieces: Bytes[] = [];
-  const facts = { software: '0.1.0', own: () => replication.ownEntries(), ended: () => undefined };
+  const facts = { env, software: '0.1.0', own: () => replication.ownEntries(), ended: () => undefined };
   for await (const piece of writeState(barrier.ledger, facts)) pieces.push(piece);
   const state = concat(...pieces);
   const sealedSums = sealOfSums(barrier, SUMS);

@@ -53,9 +53,12 @@ export class BufferedTable {
     const { limit, bytesMax = Number.POSITIVE_INFINITY } = range;
     const entries: Entry[] = [];
     let bytes = 0;
-    for await (const entry of this.#merged(range, buffered)) {
-      bytes += entry.value.length;
-      if (entries.push(entry) === limit || bytes >= bytesMax) break;
+    for await (const page of this.#merged(range, buffered)) {
+      for (const entry of page) {
+        bytes += entry.value.length;
+        entries.push(buffered.has(entry.key) ? { key: entry.key, value: entry.value.slice() } : entry);
+        if (entries.length === limit || bytes >= bytesMax) return entries;
+      }
     }
     return entries;
   }
@@ -84,28 +87,30 @@ export class BufferedTable {
     this.#olderBytes = 0;
   }
 
-  async *#merged(range: Range, buffered: Rows): AsyncGenerator<Entry> {
+  /** Page by page. The values of buffered rows are not copied yet. */
+  async *#merged(range: Range, buffered: Rows): AsyncGenerator<readonly Entry[]> {
     const sign = range.reverse === true ? -1 : 1;
     const added: Entry[] = [];
     for (const [key, value] of buffered)
       if (value) added.push({ key, value: range.keysOnly ? EMPTY : value });
     // The next one is the last.
     added.sort((a, b) => sign * compareKeys(b.key, a.key));
-    const takeAdded = ({ key, value } = added.pop() as Entry): Entry => ({ key, value: value.slice() });
     const limit = Math.min(range.limit + buffered.size - added.length, this.table.limits.rangeEntriesMax);
     for (let rest: Range | undefined = { ...range, limit }; rest !== undefined; ) {
       const page: readonly Entry[] = await this.table.range(rest);
+      const merged: Entry[] = [];
       let bytes = 0;
       for (const entry of page) {
         while (added.length > 0 && sign * compareKeys((added.at(-1) as Entry).key, entry.key) <= 0)
-          yield takeAdded();
-        if (!buffered.has(entry.key)) yield entry;
+          merged.push(added.pop() as Entry);
+        if (!buffered.has(entry.key)) merged.push(entry);
         bytes += entry.value.length;
       }
+      yield merged;
       const isCut = page.length === limit || bytes >= (range.bytesMax ?? Number.POSITIVE_INFINITY);
       const last = page.at(-1);
       rest = isCut && last !== undefined ? rangeBehind(rest, last.key) : undefined;
     }
-    while (added.length > 0) yield takeAdded();
+    yield added.reverse();
   }
 }

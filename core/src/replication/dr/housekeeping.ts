@@ -35,6 +35,7 @@ export function runHousekeeping(
       await guard.review();
       await keys.sweep();
       const readers = [...(await followers()), ...((await deps.logReaders?.()) ?? [])];
+      for (const { needs } of barrier.ledger.logReaders) readers.push({ needs, silentMs: 0 });
       await trimLog(env, barrier.ledger, readers, config.logRetainedBytesMax ?? LOG_RETAINED_BYTES_MAX);
       if (!isPurging) purge(readers);
       await saveLastQuorum(deps);

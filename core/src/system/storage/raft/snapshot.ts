@@ -7,7 +7,7 @@ import { EMPTY } from '../../../base/bytes.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
-/** Clients wait 60 s by default. So much work saves some 300,000 secrets, and only a larger snapshot rests for writers. */
+/** Clients wait 60 s by default. Only a snapshot that is more work than this rests for writers. */
 const URGENT_MS = 15_000;
 
 export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {

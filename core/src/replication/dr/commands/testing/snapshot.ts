@@ -2,6 +2,7 @@
 import type { ArchiveFile } from '../../../../archive/archive.ts';
 import { writeState } from '../../../../archive/write.ts';
 import { type Bytes, concat, utf8 } from '../../../../base/bytes.ts';
+import type { Env } from '../../../../base/env.ts';
 import type { Cluster } from '../../../testing/world.ts';
 import { archiveSealOf } from '../../archived-seal.ts';
 import { sealOfSums } from '../../snapshot.ts';
@@ -11,12 +12,14 @@ const SUMS = utf8('checksums');
 export type Snapshot = { readonly state: Bytes; readonly sealedSums: Bytes };
 
 export async function snapshotOf(cluster: {
+  readonly env: Env;
   readonly barrier: Cluster['barrier'];
   readonly replication: Pick<Cluster['replication'], 'ownEntries'>;
 }): Promise<Snapshot> {
   const pieces: Bytes[] = [];
   const seal = () => archiveSealOf(cluster.barrier.ledger);
   const facts = {
+    env: cluster.env,
     software: '0.1.0',
     seal,
     own: () => cluster.replication.ownEntries(),
