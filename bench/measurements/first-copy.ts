@@ -1,4 +1,4 @@
-/** From `secondary/enable` until the secondary streams; then the primary dies, and the secondary takes a write. */
+/** From `secondary/enable` until the secondary streams, which protects the site, and until it has verified its copy; then the primary dies, and the secondary takes a write. */
 import type { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import { must, needPostgresql } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
@@ -12,6 +12,7 @@ import {
   freshSecondary,
   invite,
   promote,
+  untilStatus,
 } from '../rig/replication.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
@@ -30,9 +31,10 @@ export const firstCopy = measurement({
     const database = run.alone ? undefined : await databaseWithRows(run, secrets);
     const peer = database && { name: 'PostgreSQL', turn: () => baseBackup(run, database) };
     const tell = await inTurns(run, rounds, () => copy(run, secrets), peer);
-    tell('seconds', 'time', 's');
+    tell('seconds', 'time until protected', 's');
+    tell('verifiedS', 'time until verified', 's');
     tell('mb', 'size', 'MB');
-    tell('mbPerSecond', 'speed', 'MB/s', atLeast(0.5, 'ratio'));
+    tell('mbPerSecond', 'speed until protected', 'MB/s', atLeast(0.5, 'ratio'));
     tell('primaryCpuUs', "primary's CPU for a secret", 'µs');
     tell('secondaryCpuUs', "secondary's CPU for a secret", 'µs');
     tell('rssGrowthMb', "growth of the primary's RSS", 'MB', atMost(64));
@@ -64,6 +66,8 @@ async function copy(run: Run, secrets: number) {
     secondaryRssMb: memoryOf(secondary.pid).rssMb,
   };
   run.say(`copied in ${seconds.toFixed(1)} s`);
+  const verifiedS =
+    seconds + (await secondsOf(() => untilStatus(secondary, (status) => status.initial_copy === undefined)));
   await expectEqual(primary, secondary);
   await primary[Symbol.asyncDispose]();
   const promotionS = await secondsOf(async () => {
@@ -71,7 +75,7 @@ async function copy(run: Run, secrets: number) {
     await secondary.client.call('POST', secretPath(secrets), SECRET_BODY);
   });
   await secondary.client.call('GET', secretPath(secrets - 1));
-  return { seconds, mb, mbPerSecond: mb / seconds, promotionS, ...used };
+  return { seconds, verifiedS, mb, mbPerSecond: mb / seconds, promotionS, ...used };
 }
 
 async function baseBackup(run: Run, primary: PostgresqlServer) {

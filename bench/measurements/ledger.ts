@@ -1,13 +1,14 @@
-/** What the layers below a request cost, on LevelDB beside the engine in memory: the difference is the disk's. */
+/** What the layers below a request cost, on the embedded store beside the engine in memory: the difference is the disk's. */
 import { join } from 'node:path';
 import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { SHIP_BYTES_MAX } from '@holdfast/core/base/limits';
 import type { Ledger } from '@holdfast/core/ledger/ledger';
 import { openLedger } from '@holdfast/core/ledger/open';
+import { RowKeys } from '@holdfast/core/ledger/rows';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import { memoryEngine } from '@holdfast/core/storage/memory';
-import { openLevelEngine } from '@holdfast/server/storage/level';
+import { openEmbeddedStore } from '@holdfast/server/storage/embedded';
 import { measurement } from '../measurement.ts';
 import { env } from '../rig/env.ts';
 import { repeat } from '../rig/in-process.ts';
@@ -28,24 +29,24 @@ const CASES = [
 ] as const;
 
 export const ledger = measurement({
-  about: 'storage engine, ledger and barrier without a server, on LevelDB beside memory',
+  about: 'storage engine, ledger and barrier without a server, on the embedded store beside memory',
   sizes: { seconds: 1, rounds: 1 },
   async measure(run, { seconds, rounds }) {
     let folders = 0;
-    const level = await layersOver(() =>
-      openLevelEngine(join(run.scratch, `${folders++}`), { type: 'file' }),
+    const disk = await layersOver(() =>
+      openEmbeddedStore(join(run.scratch, `${folders++}`), { type: 'file', log: env.log }),
     );
     const memory = await layersOver(async () => memoryEngine());
     for (const [name, sides] of CASES) {
-      for (const { barrier } of [level, memory]) barrier.setCaching(name === 'barrier read from its cache');
+      for (const { barrier } of [disk, memory]) barrier.setCaching(name === 'barrier read from its cache');
       for (const atOnce of sides) {
-        const on = (layers: typeof level) => () => repeat(atOnce, seconds, layers.work[name]);
-        const tell = await inTurns(run, rounds, on(level), { name: 'memory', turn: on(memory) });
+        const on = (layers: typeof disk) => () => repeat(atOnce, seconds, layers.work[name]);
+        const tell = await inTurns(run, rounds, on(disk), { name: 'memory', turn: on(memory) });
         tell('perSecond', `${name}, ${atOnce} at once`, '/s');
         tell('cpuUs', `${name}, ${atOnce} at once: CPU`, 'µs');
       }
     }
-    const tell = await inTurns(run, rounds, level.follow, { name: 'memory', turn: memory.follow });
+    const tell = await inTurns(run, rounds, disk.follow, { name: 'memory', turn: memory.follow });
     tell('applied', 'records that a follower applies', '/s');
     tell('verified', 'entries verified', '/s');
     tell('opened', 'entries opened', '/s');
@@ -62,16 +63,13 @@ async function layersOver(newEngine: () => Promise<StorageEngine>) {
   const source = await ledgerOver(await newEngine());
   const barrier = createBarrier(await ledgerOver(await newEngine()), env);
   await barrier.initialize(env.entropy.bytes(32), async () => undefined);
+  const rows = new RowKeys(1);
   const value = utf8(VALUE);
   const key = (n: number): string => `shared/k/${n % KEYS}`;
   const read = (n: number) => barrier.read((tx) => tx.get(key(n % KEYS_READ)));
   const work: Record<(typeof CASES)[number][0], (n: number) => unknown> = {
-    'engine commit': (n) =>
-      engine.commit(
-        [key(n), `log/${n}`].map((row) => ({ key: row, value })),
-        fence,
-      ),
-    'engine get': (n) => engine.get(key(n % KEYS_READ)),
+    'engine commit': (n) => engine.commit([{ key: rows.dataRow(key(n)), value }], fence),
+    'engine get': (n) => engine.get(rows.dataRow(key(n % KEYS_READ))),
     'ledger commit': (n) => {
       const tx = source.begin();
       tx.put(key(n), env.entropy.bytes(value.length));

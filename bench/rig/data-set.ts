@@ -3,10 +3,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  closeSync,
   copyFileSync,
   existsSync,
+  fsyncSync,
   linkSync,
   mkdirSync,
+  openSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -16,6 +19,8 @@ import {
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { Log } from '@holdfast/core/base/env';
+import { openEmbeddedStore } from '@holdfast/server/storage/embedded';
 import type { Run } from '../measurement.ts';
 import { issueModel, serialOf } from './certificates.ts';
 import { type Layout, secretPath } from './secrets.ts';
@@ -41,9 +46,6 @@ export type Filling = {
 };
 
 const SETTLE_MS_MAX = 600_000;
-/** A server begins a checkpoint up to 5 s after it has read its index. */
-const SETTLED_MS = 6000;
-const LARGE_SECRETS = 5000;
 
 /** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
 export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'folders'): Promise<DataSet> {
@@ -52,6 +54,7 @@ export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'fo
   const set: DataSet = JSON.parse(readFileSync(join(folder, 'set.json'), 'utf8'));
   if (set.commit === run.commit) return set;
   run.say(`opening ${folder} with this version`);
+  await convert(run, join(folder, 'data'));
   await using server = await Server.create({ ...run, profile: undefined }, 'set', {
     cores: run.cores.two,
     dataFolder: join(folder, 'data'),
@@ -63,7 +66,7 @@ export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'fo
       'GET',
       layout === 'certificates' ? `ec/cert/${serialOf(n, secrets)}` : secretPath(n, layout),
     );
-  await atRest(server.pid, SETTLE_MS_MAX, secrets < LARGE_SECRETS ? undefined : SETTLED_MS);
+  await atRest(server.pid, SETTLE_MS_MAX);
   await server.node.stop();
   return describe(folder, { ...set, commit: run.commit });
 }
@@ -87,9 +90,26 @@ export function copyStorage(from: string, to: string): void {
   rmSync(to, { recursive: true, force: true });
   mkdirSync(to, { mode: 0o700 });
   for (const entry of readdirSync(from, { withFileTypes: true })) {
-    const copyFile = entry.name.endsWith('.ldb') ? linkSync : copyFileSync;
+    const copyFile = entry.name.endsWith('.ldb') ? linkSync : copyDurably;
     (entry.isDirectory() ? copyStorage : copyFile)(join(from, entry.name), join(to, entry.name));
   }
+}
+
+/** Otherwise the server's first sync of the file would pay for the copy. */
+function copyDurably(from: string, to: string): void {
+  copyFileSync(from, to);
+  const file = openSync(to, 'r');
+  fsyncSync(file);
+  closeSync(file);
+}
+
+/** Converts a set of an earlier format in place. That may take longer than anybody waits for a server to start. */
+async function convert(run: Run, dataFolder: string): Promise<void> {
+  const log: Log = {
+    write: (_level, message, fields = {}) => run.say([message, ...Object.values(fields)].join(', ')),
+    named: () => log,
+  };
+  await (await openEmbeddedStore(dataFolder, { type: 'raft', log })).close();
 }
 
 /** Writes new secrets into the storage of a stopped server, on two cores. Gives the bytes of a set. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { percentile } from '../results/figure.ts';
 import type { Served } from './load.ts';
 
-/** About what the write of a secret adds to LevelDB's log. */
+/** About what the write of a secret adds to the WAL. */
 const APPEND_BYTES = 2000;
 
 /** Runs `work` again and again from so many sides at once. */

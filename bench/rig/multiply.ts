@@ -1,5 +1,5 @@
 /**
- * Makes many secrets or certificates of one, on the ledger's path for a first copy: a new generation gets values in key order, then index rows
+ * Makes many secrets or certificates of one, on the ledger's path for a first copy: a new generation gets values in key order, then its index
  * in hash order, and no log. LevelDB only appends, so the cost of a secret does not depend on their number.
  */
 import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/barrier/barrier';
