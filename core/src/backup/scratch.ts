@@ -93,6 +93,7 @@ function watched(engine: StorageEngine, uses: (bytes: number) => Promise<void>):
   return {
     type: engine.type,
     limits: engine.limits,
+    folders: engine.folders,
     get: (key) => engine.get(key),
     async range(range) {
       const rows = await engine.range(range);

@@ -7,13 +7,16 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { BackupRow } from '@holdfast/api/backup';
+import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { nobodyOutside } from '@holdfast/core/base/testing/outside';
 import { HANDLERS } from '@holdfast/core/handlers';
+import { openFolderEngine } from '@holdfast/core/ledger/folder/testing/store';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
 import { memoryEngine } from '@holdfast/core/storage/memory';
+import { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
 import { configOf } from '@holdfast/core/testing/stage';
 import { createVault, type VaultDeps } from '@holdfast/core/vault';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
@@ -37,7 +40,14 @@ export function sites(t: TestContext) {
   const clock = { now: () => origin + Math.floor(performance.now()), monotonic: () => performance.now() };
   const env = { ...testEnv(), clock, timers: systemTimers(), entropy: systemEntropy() };
   const network = new MemoryNetwork(env.timers);
-  const edge = backupEdge(env, { kind: 'memory', type: 'inmem' });
+  const edge: BackupEdge = {
+    ...backupEdge(env, { kind: 'memory', type: 'inmem' }),
+    // The embedded store, as in every server with a disk.
+    async scratch() {
+      const engine = await openFolderEngine(new VolumeDisk(), env);
+      return { engine, discard: () => engine.close() };
+    },
+  };
 
   async function start(name: string, more: Partial<VaultDeps> = {}, init = {}) {
     const engine = memoryEngine();
