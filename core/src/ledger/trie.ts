@@ -97,7 +97,7 @@ class Stored {
 }
 
 /** The owner of inner nodes that no edit has made. */
-const NOBODY: object = {};
+const NOBODY: object = Object.freeze({});
 
 /** A leaf is its entries in order. A twig is longer than any leaf: 16 child hashes, then all entries below it. */
 type TrieTop = Inner | Bytes | Stored;
