@@ -10,7 +10,7 @@ import { type Result, runScenario } from './run.ts';
 import { keepSeed, keptSeeds } from './seeds.ts';
 import { shrink } from './shrink.ts';
 import { PROCESSES, runMany } from './workers.ts';
-import type { Scenario } from './world/scenario.ts';
+import { type Scenario, SETUPS } from './world/scenario.ts';
 
 const DEFAULT_SEEDS = '1..200';
 
@@ -23,6 +23,7 @@ Runs the real core in pretended worlds and checks every promise in them. Ends wi
   --minutes M        new worlds until the time is over
   --kept             the kept worlds of sim/seeds instead of drawn ones
   --profile NAME     what happens in them; "--profile list" shows all
+  --setup NAME       rows, folders (the embedded store) or workers (the same with request workers); drawn by default
   --real-crypto      SHA-256 and AES-256-GCM instead of their stand-ins
   --keep             a failing world is made smaller and kept in sim/seeds
   --fail-fast        ends with the first failing world
@@ -59,6 +60,7 @@ function parsedArguments() {
         seeds: { type: 'string' },
         minutes: { type: 'string' },
         profile: { type: 'string', default: 'swarm' },
+        setup: { type: 'string' },
         keep: { type: 'boolean', default: false },
         'real-crypto': { type: 'boolean', default: false },
         kept: { type: 'boolean', default: false },
@@ -90,9 +92,12 @@ if (unknown !== undefined) {
   );
 }
 
+const setup = SETUPS.find((name) => name === values.setup);
+if (setup !== values.setup) wrongArgument(`--setup is one of ${SETUPS.join(', ')}, not ${values.setup}`);
+
 function* scenarios(): Generator<Scenario> {
   const realCrypto = values['real-crypto'];
-  const make = (seed: number): Scenario => ({ ...scenarioOf(seed, values.profile), realCrypto });
+  const make = (seed: number): Scenario => ({ ...scenarioOf(seed, values.profile, setup), realCrypto });
   if (values.kept) {
     for (const { scenario } of keptSeeds()) yield { ...scenario, realCrypto };
   } else if (values.seed !== undefined) {

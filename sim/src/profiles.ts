@@ -27,7 +27,7 @@ import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } f
 import { brokenSwitchover, crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
 import type { Machine } from './world/machine.ts';
 import type { Random } from './world/random.ts';
-import { drawScenario, type Scenario } from './world/scenario.ts';
+import { drawScenario, type Scenario, type Setup, setupOf, withSetup } from './world/scenario.ts';
 import type { World } from './world/world.ts';
 
 export type Actors = { readonly clients: () => void; readonly faults: () => void };
@@ -638,6 +638,20 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
     story: (world) => world.scheduler.sleep(15_000),
   },
+  'torn-writes': {
+    about: 'the power fails again and again while slow disks write commits and checkpoints',
+    scenario: { ...QUIET, clusters: 2, clients: 3, tenants: 0, thinkMs: 80, commitMs: 20 },
+    worlds: FEW_WORLDS,
+    async story(world, random) {
+      for (let i = 0; i < 12; i++) {
+        await world.scheduler.sleep(random.between(100, 1200));
+        const machine = random.pick(world.machines);
+        machine.crash(true);
+        // The next one may come during the recovery.
+        await Promise.race([machine.boot(), world.scheduler.sleep(random.pick([30, 5000]))]);
+      }
+    },
+  },
   contention: {
     about: 'many clients write the same secrets on a slow disk',
     scenario: { ...QUIET, clusters: 2, clients: 5, thinkMs: 20, commitMs: 20, readDelayChance: 0.1 },
@@ -1077,13 +1091,13 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
 };
 
 /** The scenario of `seed` under `profile`. Throws RangeError for an unknown profile. */
-export function scenarioOf(seed: number, profile = 'swarm'): Scenario {
+export function scenarioOf(seed: number, profile = 'swarm', setup: Setup = setupOf(seed)): Scenario {
   const found = PROFILES[profile];
   if (found === undefined) throw new RangeError(`there is no profile ${profile}`);
   const scenario = { ...drawScenario(seed), ...found.scenario, profile };
   // A rollback undoes acknowledged role changes and filters, which the checkers of a performance set rely on.
   const { 'roll-back': _rollBack, ...faults } = scenario.faults;
-  return scenario.regions ? { ...scenario, faults } : scenario;
+  return withSetup(scenario.regions ? { ...scenario, faults } : scenario, setup);
 }
 
 /** Plays the story of the world's profile to its end. */

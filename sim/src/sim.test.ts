@@ -41,7 +41,7 @@ test('the same seed gives the same world, event by event', async () => {
 });
 
 test('a world that somebody looks at shows the stacks of its errors, and has the same trace', async () => {
-  const scenario = scenarioOf(1, 'disk-full-during-promote');
+  const scenario = scenarioOf(1, 'disk-full-during-promote', 'rows');
   const lines: string[] = [];
   const looked = await runScenario(scenario, (line) => lines.push(line));
   assert.match(lines.join('\n'), /request failed .*\n +at .*world\/disk\.ts:\d+/);

@@ -3,9 +3,13 @@ import { toHex } from '@holdfast/core/base/bytes';
 import { CURRENT_ROW, encodeDocument } from '@holdfast/core/ledger/rows';
 import { decodeFrame, encodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
 import { hashOf } from '../world/crypto.ts';
+import type { SimDisk } from '../world/disk.ts';
+import { FolderDisk } from '../world/folder-disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
+
+const ROWS_OF = { data: 'data/shared/logical/', index: 'index/shared/', log: 'log/' } as const;
 
 /**
  * Flips one bit in some rows of the secrets of `machine`, of their places in the index or of the log. Rows by
@@ -14,24 +18,35 @@ import type { World } from '../world/world.ts';
 export function rot(world: World, machine: Machine, random: Random, rows: number): void {
   const generation = world.history.standing(machine.name)?.generation;
   if (generation === undefined) return;
-  const places = [
-    `g/${generation}/data/shared/logical/`,
-    `g/${generation}/data/shared/logical/`,
-    `g/${generation}/index/shared/`,
-    `g/${generation}/log/`,
-  ];
+  const { disk } = machine;
   for (let i = 0; i < rows; i++) {
-    const prefix = random.pick(places);
-    const found = [...machine.disk.rows.entries(prefix, `${prefix}~`)];
-    if (found.length === 0) continue;
-    const [key, value] = random.pick(found);
-    const changed = value.slice();
-    const at = random.below(changed.length);
-    changed[at] = (changed[at] ?? 0) ^ (1 << random.below(8));
-    machine.disk.rows.set(key, changed);
+    const kind = random.pick(['data', 'data', 'index', 'log'] as const);
+    const place =
+      disk instanceof FolderDisk && !disk.hasIndexRows && kind !== 'data'
+        ? rotFile(disk, disk.filesOf(generation, kind), random)
+        : rotRow(disk, `g/${generation}/${ROWS_OF[kind]}`, random);
+    if (place === undefined) continue;
     world.damaged.add(machine.name);
-    world.note('fault', `a bit rots on ${machine.name} in ${key}`);
+    world.note('fault', `a bit rots on ${machine.name} in ${place}`);
   }
+}
+
+function rotRow(disk: SimDisk, prefix: string, random: Random): string | undefined {
+  const found = [...disk.rows.entries(prefix, `${prefix}~`)];
+  if (found.length === 0) return undefined;
+  const [key, value] = random.pick(found);
+  const changed = value.slice();
+  const at = random.below(changed.length);
+  changed[at] = (changed[at] ?? 0) ^ (1 << random.below(8));
+  disk.overwrite(key, changed);
+  return key;
+}
+
+function rotFile(disk: FolderDisk, paths: readonly string[], random: Random): string | undefined {
+  if (paths.length === 0) return undefined;
+  const path = random.pick(paths);
+  disk.flipBit(path, random);
+  return path;
 }
 
 /** Starts `copy` over a copy of the data folder of `machine`: two clusters with one id. */
@@ -57,17 +72,17 @@ export async function clone(world: World, machine: Machine, copy: Machine): Prom
 /** Marks the store of a machine as one of a later release, and tries to start over it. */
 export async function startOverFutureStore(world: World, machine: Machine): Promise<void> {
   machine.crash(false);
-  const { rows } = machine.disk;
-  const row = rows.get(CURRENT_ROW);
+  const { disk } = machine;
+  const row = disk.rows.get(CURRENT_ROW);
   const generation = world.history.standing(machine.name)?.generation;
   if (row === undefined || generation === undefined) return;
   const sha256 = hashOf(world.scenario.realCrypto);
-  rows.set(CURRENT_ROW, encodeDocument({ format: 2, generation }, sha256));
+  disk.overwrite(CURRENT_ROW, encodeDocument({ format: 2, generation }, sha256));
   world.fromTheFuture.add(machine.name);
   await machine.boot();
   world.fromTheFuture.delete(machine.name);
   machine.crash(false);
-  rows.set(CURRENT_ROW, row);
+  disk.overwrite(CURRENT_ROW, row);
   await machine.boot();
 }
 

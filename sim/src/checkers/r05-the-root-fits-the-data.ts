@@ -2,16 +2,30 @@ import { type Bytes, fromHex, toHex, utf8 } from '@holdfast/core/base/bytes';
 import { rootsOf } from '@holdfast/core/ledger/content';
 import { TrieBuilder } from '@holdfast/core/ledger/trie';
 import { hashOf } from '../world/crypto.ts';
+import { FolderDisk } from '../world/folder-disk.ts';
 import type { Commit } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
+
+/** The embedded store rebuilds a wrong index from the data, so only its log shows the fault. */
+const INDEX_TROUBLE =
+  /Merkle tree is damaged|Merkle tree from the data|pages of the Merkle tree|data is damaged/;
 
 export const R5: Invariant = {
   id: 'R5',
   sentence: 'The Merkle root commits with the data, and equals the root recomputed from scratch.',
   watch: (world) => ({
     committed: (commit) => checkIndexRows(world, commit),
+    logged({ name, disk }, _level, message, fields) {
+      if (!(disk instanceof FolderDisk) || disk.hasIndexRows || disk.hasFailed || world.damaged.size > 0)
+        return;
+      if (
+        INDEX_TROUBLE.test(message) &&
+        !/no space left|ledger is closed|was replaced/.test(String(fields['error']))
+      )
+        world.violate('R5', `${name} has an intact disk and logs "${message}"`);
+    },
     phaseEnded() {
       for (const machine of world.machines) recompute(world, machine);
     },
@@ -20,7 +34,7 @@ export const R5: Invariant = {
 
 /** Rows of the sync index come in the commit of the data that they stand for. */
 function checkIndexRows(world: World, { disk, generation, records, writes, after }: Commit): void {
-  if (records.length === 0) return;
+  if (records.length === 0 || !disk.hasIndexRows) return;
   const sha256 = hashOf(world.scenario.realCrypto);
   const written = new Map(writes.map(({ key, value }) => [key, value]));
   const final = new Map<string, Bytes | undefined>();
@@ -63,7 +77,7 @@ export function recompute(world: World, machine: Machine): void {
         return;
       }
     }
-    if (count !== expected.size) {
+    if (count !== expected.size && machine.disk.hasIndexRows) {
       world.violate(
         'R5',
         `${machine.name}: ${expected.size} entries of ${keyClass}, ${count} rows of the index`,

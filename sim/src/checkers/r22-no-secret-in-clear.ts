@@ -1,4 +1,5 @@
 import { CANARY } from '../actors/client.ts';
+import { FolderDisk } from '../world/folder-disk.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
@@ -39,7 +40,9 @@ function checkDisks(world: World): void {
   ]);
   const needles = [Buffer.from(CANARY), ...secrets];
   for (const { name, disk } of world.machines) {
-    for (const [row, value] of disk.rows.entries('', undefined)) {
+    const content = disk instanceof FolderDisk ? disk.folders?.content : undefined;
+    const files = Array.from(content?.files ?? [], ([path, { bytes }]) => [path, bytes] as const);
+    for (const [row, value] of [...disk.rows.entries('', undefined), ...files]) {
       if (needles.some((needle) => contains(value, needle))) {
         world.violate('R22', `the disk of ${name} shows a secret in ${row}`);
         return;

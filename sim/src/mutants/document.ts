@@ -20,9 +20,12 @@ export function documentWithMutants(text: string): string {
 
 function table(): string {
   const kills = knownKills();
-  const rows = MUTANTS.map(({ name, file, breaks, profile = 'swarm', also }) => {
+  const rows = MUTANTS.map(({ name, file, breaks, profile = 'swarm', setup, also }) => {
     const kill = kills[name];
-    const noticed = kill === undefined ? '**survives**' : `${kill.invariant} in ${profile} ${kill.seed}`;
+    const noticed =
+      kill === undefined
+        ? '**survives**'
+        : `${kill.invariant} in ${profile} ${kill.seed}${setup ? ` (${setup})` : ''}`;
     const files = [...new Set([file, ...(also ?? []).map((edit) => edit.file)])];
     return `| ${name} | ${breaks} | ${files.map((each) => `\`${each}\``).join(', ')} | ${noticed} |`;
   });

@@ -36,7 +36,7 @@ export async function killBetween(
   to: number,
   profile: string = mutant.profile ?? 'swarm',
 ): Promise<Kill | undefined> {
-  const seeds = ['--seeds', `${from}..${to}`, '--profile', profile];
+  const seeds = ['--seeds', `${from}..${to}`, '--profile', profile, '--setup', mutant.setup ?? 'rows'];
   const args = ['--import', APPLY, MAIN, '--fail-fast', '--jobs', '1', ...seeds];
   const { code, output } = await run(args, { HOLDFAST_SIM_MUTANT: mutant.name });
   const found = /^seed (\d+) \([^)]*\): (\w+) /m.exec(output);

@@ -1,3 +1,5 @@
+import type { Setup } from '../world/scenario.ts';
+
 /** One place of the source that is changed. */
 export type Edit = {
   /** Below core/src, or from `server/src` on. */
@@ -16,6 +18,8 @@ export type Mutant = Edit & {
   readonly breaks: string;
   /** Worlds in which it is looked for; swarm when absent. */
   readonly profile?: string;
+  /** How their servers run; on rows when absent. */
+  readonly setup?: Setup;
 };
 
 /** From the root of the repository. */

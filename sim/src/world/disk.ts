@@ -8,6 +8,7 @@ import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { FolderEnv } from '@holdfast/core/ledger/folder/engine';
 import {
   assertBatch,
   assertRange,
@@ -22,6 +23,7 @@ import {
 } from '@holdfast/core/storage/engine';
 import { entriesIn } from '@holdfast/core/storage/memory';
 import { SortedMap } from '@holdfast/core/storage/sorted-map';
+import type { FolderImage } from './folder-disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
 
@@ -51,7 +53,7 @@ export const HEALTHY: DiskKnobs = {
 };
 
 /** Longest time of a read that takes a while, ms. */
-const READ_MS_MAX = 2;
+export const READ_MS_MAX = 2;
 
 const LIMITS: EngineLimits = {
   batchWritesMax: 65_536,
@@ -66,6 +68,14 @@ export type DiskWatch = {
   replaced(disk: SimDisk): void;
   /** The engine of a living process has failed for good: the process ends itself. */
   failed(disk: SimDisk, process: Process, why: string): void;
+  /** The embedded store has broken a promise of every engine. */
+  broke(disk: SimDisk, text: string): void;
+};
+
+export type DiskImage = {
+  readonly rows: SortedMap<Bytes>;
+  readonly fence: number;
+  readonly folders?: FolderImage | undefined;
 };
 
 type Pending = { readonly writes: readonly Write[]; readonly process: Process };
@@ -85,8 +95,12 @@ export class SimDisk {
     this.#watch = watch;
   }
 
+  get hasIndexRows(): boolean {
+    return true;
+  }
+
   /** The engine as `process` opens it. */
-  open(process: Process): StorageEngine {
+  async open(process: Process, _env: FolderEnv): Promise<StorageEngine> {
     return new SimEngine(this, process, this.#random);
   }
 
@@ -116,7 +130,7 @@ export class SimDisk {
   }
 
   /** The process is dead: each commit under way is there or not, the later ones never without the earlier. */
-  crash(process: Process): void {
+  crash(process: Process, _powerLoss: boolean): void {
     let kept = true;
     for (const pending of this.#pending.splice(0)) {
       if (pending.process !== process) {
@@ -128,15 +142,23 @@ export class SimDisk {
     }
   }
 
-  snapshot(): { readonly rows: SortedMap<Bytes>; readonly fence: number } {
+  snapshot(): DiskImage {
     return { rows: this.rows.clone(), fence: this.fence };
   }
 
   /** As if the machine had been set back to `snapshot`. */
-  restore(snapshot: { readonly rows: SortedMap<Bytes>; readonly fence: number }): void {
+  restore(snapshot: DiskImage): void {
     this.rows = snapshot.rows.clone();
     this.fence = Math.max(this.fence, snapshot.fence);
     this.#watch.replaced(this);
+  }
+
+  /** Checks that `rows` is what the engine has. Here they are the same thing. */
+  async compare(): Promise<void> {}
+
+  /** Changes a row behind the engine's back. */
+  overwrite(key: Key, value: Bytes): void {
+    this.rows.set(key, value);
   }
 
   /** Makes `writes` durable now. */

@@ -124,7 +124,11 @@ export class History {
     const befores = new Map<number, Standing | undefined>();
     let pointer: number | undefined;
     for (const { key, value } of writes) {
-      if (value === undefined) continue;
+      if (value === undefined) {
+        // The number of a deleted generation may be used again.
+        this.#generations.get(disk.name)?.delete(headRowOf(key) ?? 0);
+        continue;
+      }
       const log = logRowOf(key);
       if (log !== undefined) {
         const { fact, isNew } = this.#take(disk, value);

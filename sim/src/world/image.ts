@@ -77,7 +77,7 @@ async function make(name: string, { realCrypto, audit, tenants, pagedMounts }: I
     opened: nothing,
     closed: nothing,
   });
-  const watch = { committed: nothing, replaced: nothing, failed: nothing };
+  const watch = { committed: nothing, replaced: nothing, failed: nothing, broke: nothing };
   const disk = new SimDisk(name, random, watch);
   let failure: unknown;
   const machine = new Machine({

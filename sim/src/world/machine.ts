@@ -11,6 +11,7 @@ import { openLedger } from '@holdfast/core/ledger/open';
 import type { Json, Request } from '@holdfast/core/logical/request';
 import { SAFETY_DEFAULTS, type SafetySettings } from '@holdfast/core/replication/dr/safety/settings';
 import { UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
+import type { SimulatedWorkers } from '@holdfast/core/testing/workers';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
 import { directLibraries } from '@holdfast/server/libraries/direct';
 import { apiRequest, dataOf, type Reply, replyOf, succeeded } from './api.ts';
@@ -19,6 +20,7 @@ import type { SimDisk } from './disk.ts';
 import { machineOf, type SimNetwork } from './network.ts';
 import { MachineClock, Process, timeOf } from './process.ts';
 import { Random } from './random.ts';
+import { handled, startWorkers, type WorkerParts, type WorkerSettings } from './request-workers.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimSeal } from './seal.ts';
 
@@ -44,6 +46,7 @@ export type MachineOptions = {
   readonly logRetainedBytesMax: number | undefined;
   readonly safety?: Partial<SafetySettings> | undefined;
   readonly seal?: SimSeal | undefined;
+  readonly workers?: (WorkerSettings & Pick<WorkerParts, 'mayDie'>) | undefined;
   readonly watch: MachineWatch;
   readonly peer: (name: string) => Machine | undefined;
   readonly outside: (process: Process) => Outside;
@@ -54,6 +57,8 @@ const CALL_MS_MAX = 10_000;
 
 /** Long enough that requests arrive meanwhile. */
 const AUDIT_OPEN_MS = 30;
+
+const SIM_BACKENDS = [...BACKENDS, accountsBackend];
 
 export class Machine {
   readonly name: string;
@@ -72,6 +77,7 @@ export class Machine {
   auditFails = false;
   #process: Process | undefined;
   #vault: Vault | undefined;
+  #workers: SimulatedWorkers | undefined;
   #requests = 0;
   #died: () => void = () => undefined;
 
@@ -146,7 +152,7 @@ export class Machine {
     this.#process = undefined;
     this.#vault = undefined;
     this.booting = false;
-    this.disk.crash(process);
+    this.disk.crash(process, powerLoss);
     this.options.network.died(process, this.name, powerLoss);
     this.#died();
   }
@@ -212,28 +218,26 @@ export class Machine {
     process.deliver(() => {
       const vault = this.#vault;
       if (vault === undefined) return back({ kind: 'refused' });
-      vault.handle(request).then(
-        (answer) => {
-          const reply = replyOf(answer);
-          this.options.watch.answered(this, request, reply);
-          back(reply);
-        },
-        (error: unknown) => {
-          throw error;
-        },
-      );
+      void handled(vault, this.#workers, request).then((answer) => {
+        if (answer === 'lost') return back({ kind: 'lost' });
+        const reply = replyOf(answer);
+        this.options.watch.answered(this, request, reply);
+        back(reply);
+      });
     });
   }
 
   async #open(process: Process): Promise<Vault> {
     const env = this.envOf(process, this.name);
-    const engine = this.disk.open(process);
+    const engine = await this.disk.open(process, env);
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const settings = this.seal?.settingsOf(process);
+    if (process.alive) this.#workers = this.workersOf(env, this.name);
     return createVault({
       ...this.partsOf(process, this.name),
       env,
       ledger,
+      workers: this.#workers?.pool,
       seals: settings && (() => settings),
     });
   }
@@ -260,7 +264,7 @@ export class Machine {
         });
       },
       outside: this.options.outside(process),
-      handlers: handlersOf([...BACKENDS, accountsBackend]),
+      handlers: handlersOf(SIM_BACKENDS),
       openAuditDevice: async () => {
         await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));
         return {
@@ -281,6 +285,12 @@ export class Machine {
       metrics: () => ({ contentType: 'text/plain', text: `${scheduler.now}` }),
       hostInfo: async () => ({}),
     };
+  }
+
+  protected workersOf(env: Env, host: string): SimulatedWorkers | undefined {
+    const { workers, seed } = this.options;
+    const random = new Random(seed, `${host}/workers/${this.starts}`);
+    return workers && startWorkers(workers, { env, random, backends: SIM_BACKENDS, mayDie: workers.mayDie });
   }
 
   protected async unseal(vault: Vault, options: Json = {}): Promise<void> {

@@ -1,6 +1,7 @@
 /** What a world is made of, as data: drawn from a seed, kept with a failure, made smaller when it is shrunk. */
 import type { SafetySettings } from '@holdfast/core/replication/dr/safety/settings';
 import { Random } from './random.ts';
+import type { WorkerSettings } from './request-workers.ts';
 
 /** Classes of faults; each can be switched off by itself. */
 export const FAULTS = [
@@ -75,6 +76,10 @@ export type Scenario = {
   readonly pagedMounts?: boolean;
   /** Nodes of each cluster, over a database that they share; one on a disk of its own when absent. */
   readonly nodes?: number;
+  /** Whether machines of one node run the embedded store. They have a store of rows otherwise, as on PostgreSQL. */
+  readonly folders?: true;
+  /** The request workers of every process. */
+  readonly workers?: WorkerSettings;
   /** Whether their standby nodes serve reads. */
   readonly standbyReads?: true;
   /** What several nodes share; PostgreSQL when absent. */
@@ -136,6 +141,33 @@ const COMMAND_WEIGHTS: Readonly<Record<CommandKind, number>> = {
   'wrong-token': 1,
   'reuse-token': 1,
 };
+
+/** How servers run: one thread on rows, one thread on the embedded store, or the embedded store with request workers. */
+export const SETUPS = ['rows', 'folders', 'workers'] as const;
+export type Setup = (typeof SETUPS)[number];
+
+/** In turn, so that the first few worlds of a profile have them all. */
+export function setupOf(seed: number): Setup {
+  if (seed % 3 === 1) return 'workers';
+  return seed % 6 === 3 ? 'rows' : 'folders';
+}
+
+/** Several nodes share a store of rows in every setup. */
+export function withSetup(scenario: Scenario, setup: Setup): Scenario {
+  if (setup === 'rows') return scenario;
+  const random = new Random(scenario.seed, 'workers');
+  const workers: WorkerSettings = {
+    count: random.pick([2, 3]),
+    latencyMs: random.pick([0, 0.05, 1]),
+    ringUnits: random.pick([4096, 65_536]),
+    ...(Object.keys(scenario.faults).length > 0 && { deathMs: random.pick([1000, 5000]) }),
+  };
+  return {
+    ...scenario,
+    ...(scenario.nodes === undefined && { folders: true }),
+    ...(setup === 'workers' && { workers }),
+  };
+}
 
 /** The scenario of a seed: a random half of everything, at random rates. */
 export function drawScenario(seed: number): Scenario {

@@ -10,6 +10,7 @@ import {
   createClusterNode,
 } from '@holdfast/core/cluster/cluster-node';
 import type { Request } from '@holdfast/core/logical/request';
+import type { SimulatedWorkers } from '@holdfast/core/testing/workers';
 import type { Vault } from '@holdfast/core/vault';
 import { apiRequest, type Reply, replyOf } from './api.ts';
 import { SimDatabase } from './database.ts';
@@ -17,6 +18,7 @@ import { SimEtcd } from './etcd.ts';
 import { Machine, type MachineOptions } from './machine.ts';
 import { Process, timeOf } from './process.ts';
 import type { Random } from './random.ts';
+import { handled } from './request-workers.ts';
 import type { Scenario } from './scenario.ts';
 
 const METHODS = { read: 'GET', list: 'LIST', update: 'PUT', delete: 'DELETE', patch: 'PATCH' } as const;
@@ -37,6 +39,7 @@ export class Node {
   readonly process: Process;
   readonly start: number;
   vault: ClusterNode | undefined;
+  workers: SimulatedWorkers | undefined;
   /** Of requests that wait for an answer of this node. */
   readonly owed: Set<() => void> = new Set();
 
@@ -193,6 +196,7 @@ export class SeveralNodes extends Machine {
     const vault: ClusterNodeDeps['vault'] = this.partsOf(process, name);
     const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
     const info = { id: name, hostname: name, apiAddress, clusterAddress, version };
+    node.workers = this.workersOf(env, name);
     node.vault = await createClusterNode({
       env: { ...env, log: env.log.named(name) },
       engine,
@@ -201,6 +205,7 @@ export class SeveralNodes extends Machine {
       askVersion: ({ clusterAddress }) => this.#askVersion(node, clusterAddress),
       vault: {
         ...vault,
+        workers: node.workers?.pool,
         config: { ...vault.config, haEnabled: true, performanceStandby: this.#standbyReads },
       },
     });
@@ -251,7 +256,8 @@ export class SeveralNodes extends Machine {
 
   /** What `node` says; undefined when the request did nothing there. */
   async #answer(node: Node, request: Request): Promise<Reply | undefined> {
-    const answer = await node.vault?.handle(request);
+    const answer = node.vault && (await handled(node.vault, node.workers, request));
+    if (answer === 'lost') return { kind: 'lost' };
     if (answer === undefined || answer.misdirected === true) return undefined;
     const reply = replyOf(answer);
     this.options.watch.answered(this, request, reply, node.isActive ? undefined : 'standby');

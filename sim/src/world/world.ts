@@ -7,6 +7,7 @@ import { transmissionOf } from '../checkers/frames.ts';
 import { type Reply, shown, succeeded } from './api.ts';
 import { SimDisk } from './disk.ts';
 import type { Environment, Violation } from './environment.ts';
+import { FolderDisk } from './folder-disk.ts';
 import { type Commit, type Fact, History, type Standing } from './history.ts';
 import { imageOf } from './image.ts';
 import { Machine, type MachineOptions } from './machine.ts';
@@ -178,9 +179,10 @@ export class World {
         pagedMounts: scenario.pagedMounts ?? false,
       });
       const random = this.random(`machine/${name}`);
-      const disk = new SimDisk(name, random, {
+      const disk = new (scenario.folders ? FolderDisk : SimDisk)(name, random, {
         committed: (at, writes) => this.history.committed(at, writes),
         replaced: (at) => this.history.scan(at),
+        broke: (at, text) => this.violate('R1', `${at.name}: ${text}`),
         failed: (at, process, why) => {
           this.note(at.name, `disk: ${why}`);
           // As the server does: what is on the disk is known only to a new start.
@@ -204,6 +206,7 @@ export class World {
         logRetainedBytesMax: scenario.logRetainedBytesMax,
         safety: scenario.safety,
         seal: scenario.seals && new SimSeal(this.random(`seal/${name}`)),
+        workers: scenario.workers && { ...scenario.workers, mayDie: () => this.#killsWorker(name) },
         peer: (other) => this.environment.machines.find((each) => each.name === other),
         outside: (process) => this.accounts.seenFrom(process),
         watch: {
@@ -233,6 +236,13 @@ export class World {
       if (scenario.audit) this.audited.add(name);
       this.history.scan(disk);
     }
+  }
+
+  #killsWorker(name: string): boolean {
+    if (!this.busy) return false;
+    this.note('fault', `a request worker of ${name} dies`);
+    this.count('worker-death');
+    return true;
   }
 
   /** The driver of a database takes time to load: only worlds that need it do. */
@@ -346,6 +356,7 @@ export class World {
 
   /** Runs the checks of the end of a phase. */
   async endPhase(): Promise<void> {
+    for (const { disk } of this.machines) await disk.compare();
     for (const checker of this.#judges) {
       if (this.violations.length > 0) return;
       await checker.phaseEnded?.(this.phase);
