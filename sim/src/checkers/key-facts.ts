@@ -5,6 +5,7 @@ import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Checker } from './checker.ts';
+import { durableHead } from './inbox.ts';
 
 /** The record that last wrote `key` in the data of `machine`; `key` as `History.byKey` names it. */
 export function lastWrite(world: World, machine: Machine, key: string): Fact | undefined {
@@ -26,12 +27,13 @@ export function watchHolders(world: World) {
   const committed: NonNullable<Checker['committed']> = ({ disk, before, after }) => {
     if (after.repairing && before?.repairing === false) left.push({ name: disk.name, head: before.head });
   };
-  const hasHeld = (name: string, fact: Fact) =>
-    [world.history.standing(name), ...left.filter((one) => one.name === name)].some(
-      (one) => one !== undefined && world.history.holds(one.head, fact),
-    );
+  const hasHeld = (machine: Machine, fact: Fact) =>
+    [
+      durableHead(world, machine),
+      ...left.filter(({ name }) => name === machine.name).map(({ head }) => head),
+    ].some((head) => head !== undefined && world.history.holds(head, fact));
   const besides = (machine: Machine, fact: Fact | undefined) =>
-    world.machines.filter((other) => other !== machine && (fact === undefined || hasHeld(other.name, fact)))
+    world.machines.filter((other) => other !== machine && (fact === undefined || hasHeld(other, fact)))
       .length;
   return { committed, besides };
 }

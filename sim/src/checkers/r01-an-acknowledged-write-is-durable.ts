@@ -1,7 +1,10 @@
+import type { Head } from '@holdfast/core/ledger/ledger';
+import type { Fact } from '../world/history.ts';
 import { type Operation, writes } from '../world/operations.ts';
 import type { World } from '../world/world.ts';
-import type { Invariant } from './checker.ts';
+import type { Checker, Invariant } from './checker.ts';
 import { frameIn } from './frames.ts';
+import { durableHead } from './inbox.ts';
 
 /** Frames that tell how far their sender is. */
 const RECORDS = 8;
@@ -12,22 +15,7 @@ export const R1: Invariant = {
   id: 'R1',
   sentence: 'An acknowledged write is durable before its response leaves the process.',
   watch: (world) => ({
-    /** Neither side of a link tells of a record that is not on its disk: to acknowledge it, or as its head. */
-    sent(from, to, _connection, frame) {
-      const kind = frame[0];
-      if (kind !== ACK && kind !== PONG && kind !== RECORDS) return;
-      const decoded = frameIn(frame);
-      const told =
-        decoded?.kind === 'ack'
-          ? decoded.index
-          : decoded !== undefined && 'head' in decoded
-            ? decoded.head?.index
-            : undefined;
-      const stands = world.history.standing(from)?.head.index ?? 0;
-      if (told !== undefined && told > stands) {
-        world.violate('R1', `${from} tells ${to} of record ${told} and stands at ${stands}`);
-      }
-    },
+    ...watchLinks(world),
     answered(machine, request) {
       const operation = world.operations.of(request);
       if (operation?.outcome !== 'acknowledged' || !writes(operation.kind)) return;
@@ -51,6 +39,40 @@ export const R1: Invariant = {
     },
   }),
 };
+
+function watchLinks(world: World): Checker {
+  /** The last record that each secondary has acknowledged, until a repair or other data replaces its history. */
+  const promised = new Map<string, Fact>();
+  const checkKept = (name: string, head: Pick<Head, 'hash'> | undefined, when: string) => {
+    const fact = promised.get(name);
+    if (fact && head && !world.rolledBack.has(name) && !world.history.holds(head, fact))
+      world.violate('R1', `${name} has acknowledged record ${fact.index}, and lacks it ${when}`);
+  };
+  return {
+    /** Neither side of a link tells of a record that is not on its disk: to acknowledge it, or as its head. */
+    sent(from, to, _connection, frame) {
+      const kind = frame[0];
+      if (kind !== ACK && kind !== PONG && kind !== RECORDS) return;
+      const decoded = frameIn(frame);
+      const isAck = decoded?.kind === 'ack';
+      const told = isAck ? decoded.index : decoded && 'head' in decoded ? decoded.head?.index : undefined;
+      if (told === undefined) return;
+      const stands = isAck ? durableHead(world, world.machine(from)) : world.history.standing(from)?.head;
+      if (told > (stands?.index ?? 0))
+        world.violate('R1', `${from} tells ${to} of record ${told} and stands at ${stands?.index ?? 0}`);
+      const fact = isAck && told === stands?.index ? world.history.records.get(stands.hash) : undefined;
+      if (fact !== undefined) promised.set(from, fact);
+    },
+    committed({ disk, before, after, fresh, current }) {
+      if (!current) return;
+      if (after.repairing) promised.delete(disk.name);
+      if (fresh.length > 0) checkKept(disk.name, before?.head, 'after its promotion');
+    },
+    booted: (machine) => checkKept(machine.name, durableHead(world, machine), 'after a start'),
+    switched: ({ name }) => void promised.delete(name),
+    renewed: ({ name }) => void promised.delete(name),
+  };
+}
 
 /** Whether what a deletion names is in the data of its cluster. */
 function isThere(world: World, operation: Operation): boolean {

@@ -3,6 +3,9 @@ import { FolderDisk } from '../world/folder-disk.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
+/** A secondary could decrypt these entries, and with them the link keys of its primary. Files have keys in clear, as frames do. */
+const OWN_KEYS = ['own/core/', 'own/replication/'].map((prefix) => Buffer.from(prefix));
+
 export const R22: Invariant = {
   id: 'R22',
   sentence:
@@ -12,6 +15,8 @@ export const R22: Invariant = {
     return {
       sent(from, to, _connection, frame) {
         if (contains(frame, canary)) world.violate('R22', `a frame from ${from} to ${to} shows a secret`);
+        if (OWN_KEYS.some((prefix) => contains(frame, prefix)))
+          world.violate('R22', `a frame from ${from} to ${to} has an entry of own/`);
       },
       performanceSent({ from, to, bytes, frame }) {
         // A forwarded request and its response are protected by TLS alone, like those of a client.

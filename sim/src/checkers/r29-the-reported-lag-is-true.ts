@@ -1,6 +1,7 @@
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
+import { durableHead } from './inbox.ts';
 
 const LOOK_MS = 1500;
 /** Rounding, ms. */
@@ -120,7 +121,8 @@ function trueLagMs(world: World, primary: Machine, secondary: Machine): number |
   const ours = world.history.standing(secondary.name);
   if (theirs === undefined || ours === undefined || ours.repairing) return undefined;
   const chain = world.history.chain(theirs.head.hash);
-  if (ours.head.index > 0 && chain[ours.head.index - 1] !== ours.head.hash) return undefined;
-  const missing = world.history.records.get(chain[ours.head.index] ?? '');
+  const { index, hash } = durableHead(world, secondary) ?? ours.head;
+  if (index > 0 && chain[index - 1] !== hash) return undefined;
+  const missing = world.history.records.get(chain[index] ?? '');
   return missing === undefined ? 0 : world.now - missing.time;
 }

@@ -56,6 +56,10 @@ export class WatchedEngine implements StorageEngine {
     this.limits = store.limits;
     this.folders = {
       ...store.folders,
+      openReceived: async (generation) => {
+        await store.folders.openReceived(generation);
+        await this.#takeCopy(generation);
+      },
       drop: (generation) => {
         this.#forget((other) => other === generation);
         return store.folders.drop(generation);
@@ -144,6 +148,15 @@ export class WatchedEngine implements StorageEngine {
     } finally {
       volume.isInspected = false;
     }
+  }
+
+  /** The rows of a file copy come in no commit. R5 compares them with the Merkle root, and R16 with the primary's. */
+  async #takeCopy(generation: number): Promise<void> {
+    const { volume, disk, process } = this.#parts;
+    volume.isInspected = true;
+    const copied = await this.#rowsBelow(new RowKeys(generation).data);
+    volume.isInspected = false;
+    for (const [key, value] of copied) if (value && process.alive) disk.rows.set(key, value);
   }
 
   async #rowsBelow(prefix: Key, first = prefix): Promise<readonly (readonly [Key, Bytes | undefined])[]> {
