@@ -38,6 +38,8 @@ export type PackedWrites = readonly [keys: readonly Key[], lengths: readonly num
 export type WriterCalls = {
   /** NeedsWriter unless `session` is the current one. */
   open(session: number): Promise<SessionFacts>;
+  /** Renews the grant, or withdraws it. */
+  renew(): Promise<void>;
   get(key: Key): Promise<Bytes | undefined>;
   /** These two are those of `WriterAccess`. */
   sharedIndex(): Promise<SharedIndex | undefined>;

@@ -112,12 +112,15 @@ test('a worker that dies takes no acknowledged write with it, and holds up no se
 test('after a suspension of the machine, workers wait for the writer to renew their grant', async () => {
   const { one, clock } = await servedSite();
   await one.put('x', 1);
+  await one.get('x');
   const { served } = one.worker;
   clock.setNow(clock.now() + 60_000);
-  assert.equal((await one.try('read', 'kv/data/x')).status, 200);
+  const deliver = one.worker.toWriter.hold();
+  const read = one.get('x');
+  await untilIdle();
   assert.equal(one.worker.served, served);
-  await clock.advance(GRANT_RENEW_MS);
-  assert.equal(await one.get('x'), 1);
+  deliver();
+  assert.equal(await read, 1);
 });
 
 test('with slow messages, laps, rotations and deaths, no read is older than an acknowledged write', async () => {

@@ -65,15 +65,27 @@ export class Publisher {
     void this.access.settled().then(() => {
       if (this.#granting.signal.aborted) return;
       this.#start ??= { position, sequence: this.access.sequence() };
-      this.#renew();
+      this.renew();
     });
     repeat(this.#granting, env.timers, GRANT_RENEW_MS, {
-      run: async () => this.#renew(),
+      run: async () => this.renew(),
       failed: (error) =>
         env.log.named('core').write('error', 'failed to renew the grant of the request workers', {
           reason: String(error),
         }),
     });
+  }
+
+  renew(): void {
+    if (this.#start === undefined || this.#granting.signal.aborted) return;
+    const { state } = this.#memory;
+    const { clock } = this.#node.core.env;
+    const [wall, monotonic] = [clock.now(), clock.monotonic()];
+    const ms = this.#grantMs();
+    this.publish();
+    state.set('clockOffset', wall - monotonic);
+    state.set('grantedUntilWall', wall + ms);
+    state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);
   }
 
   /** For good. The ring is kept up to date for the requests in flight. */
@@ -136,18 +148,6 @@ export class Publisher {
     const sequence = this.access.sequence();
     if (sequence >= this.#lastInRing) this.#start = { position: this.#memory.ring.position(), sequence };
     this.publish();
-  }
-
-  #renew(): void {
-    if (this.#start === undefined || this.#granting.signal.aborted) return;
-    const { state } = this.#memory;
-    const { clock } = this.#node.core.env;
-    const [wall, monotonic] = [clock.now(), clock.monotonic()];
-    const ms = this.#grantMs();
-    this.publish();
-    state.set('clockOffset', wall - monotonic);
-    state.set('grantedUntilWall', wall + ms);
-    state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);
   }
 
   #grantMs(): number {

@@ -3,7 +3,7 @@ import type { Clock } from '../base/env.ts';
 
 /** The slots, of 8 bytes each. Workers write only the last, which has a cache line of its own. */
 const SLOTS = {
-  /** Workers serve until this time of the monotonic clock, which all threads share. */
+  /** Workers serve until this time of the monotonic clock, which all threads share. 0 while the writer grants nothing. */
   grantedUntil: 0,
   /** The same on the wall clock, because the monotonic clock stops while the machine is suspended. */
   grantedUntilWall: 4,
@@ -40,6 +40,11 @@ export class SharedState {
 
   isGranted(clock: Clock): boolean {
     return clock.monotonic() < this.get('grantedUntil') && clock.now() < this.get('grantedUntilWall');
+  }
+
+  /** A grant that is not withdrawn may still have lapsed, because the writer was too busy to renew it. */
+  isWithdrawn(): boolean {
+    return this.get('grantedUntil') === 0;
   }
 
   countEncryption(): void {

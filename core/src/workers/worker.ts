@@ -69,15 +69,12 @@ class Worker implements RequestWorker {
   }
 
   tries(path: string): boolean {
-    return !path.startsWith('sys/') && this.#attached?.deps.state.isGranted(this.#deps.env.clock) === true;
+    return !path.startsWith('sys/') && this.#attached?.deps.state.isWithdrawn() === false;
   }
 
   async handle(request: Request): Promise<WorkerAnswer> {
-    const attached = this.#attached;
-    const answer =
-      attached !== undefined && this.tries(request.path)
-        ? await this.#serve(attached, request)
-        : handOver(request);
+    const attached = this.tries(request.path) ? this.#attached : undefined;
+    const answer = attached === undefined ? handOver(request) : await this.#serve(attached, request);
     this.#deps.env.metrics.increment(
       'handedOver' in answer ? 'vault.core.worker.handed_over' : 'vault.core.worker.served',
     );
@@ -88,6 +85,9 @@ class Worker implements RequestWorker {
     const work = this.#inFlight.enter(request);
     Atomics.add(inFlightCount, 0, 1);
     try {
+      // To hand the request over instead would make a busy writer busier.
+      if (!deps.state.isGranted(deps.env.clock)) await this.#channel.call('renew').catch(() => undefined);
+      if (!deps.state.isGranted(deps.env.clock)) return handOver(request);
       return await this.#session(deps).serve(work);
     } finally {
       this.#inFlight.leave(work);

@@ -19,6 +19,7 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
   const headers = new IndexHeaders(core);
   return {
     open: async (session) => publisher.factsOf(session),
+    renew: async () => publisher.renew(),
 
     get: (key) => reading(barrier.ledger.begin().get(key)).then(withOwnBuffer),
     sharedIndex: async () => access.sharedIndex(),
