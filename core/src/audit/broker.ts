@@ -51,8 +51,8 @@ export interface AuditBroker {
   request(record: AuditRecord): Promise<void>;
   /** Likewise the response line. */
   response(record: AuditRecord): Promise<void>;
-  /** Writes a line that a request worker has built. False when the device is no longer in the table; rejects when it fails. */
-  writeRelayed(deviceUuid: string, line: string): Promise<boolean>;
+  /** Writes lines that a request worker has built. False when the device is no longer in the table; rejects when it fails. */
+  writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<boolean>;
   /**
    * Keeps one line about a DR operation, or `what` it is else, on this node, outside of replicated devices; in the server's log when the
    * record takes none. Throws when that does not either: the operation must not run (R25).

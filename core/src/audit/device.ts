@@ -2,6 +2,8 @@
 export interface AuditDevice {
   /** Where the lines end up, however the device was told of it; undefined when that is nowhere. */
   readonly place?: string | undefined;
+  /** `write` also takes several lines with line breaks between them. */
+  readonly takesBlocks?: boolean;
   /** Takes one line (without its line break). Resolves when the operating system has it; rejects otherwise. */
   write(line: string): Promise<void>;
   /** Closes and opens again, so that log rotation can move a file away. */

@@ -51,6 +51,9 @@ export type MustLog = (
   fields: Readonly<Record<string, string>>,
 ) => Promise<void>;
 
+/** Takes a line to `writeRelayed` of the writer's broker. */
+type Relay = (deviceUuid: string, line: string) => Promise<boolean>;
+
 export type AuditBrokerDeps = {
   readonly env: Env;
   readonly store: Store;
@@ -61,8 +64,8 @@ export type AuditBrokerDeps = {
   readonly loadRegex?: (() => Promise<CompileRegex>) | undefined;
   /** Absent: `env.log` is trusted to take every line. */
   readonly mustLog?: MustLog | undefined;
-  /** In a request worker, in place of `openDevice`: the `writeRelayed` of the writer's broker. */
-  readonly relay?: AuditBroker['writeRelayed'];
+  /** In a request worker, in place of `openDevice`. */
+  readonly relay?: Relay;
 };
 
 /** A stopped broker. */
@@ -167,14 +170,17 @@ class Broker implements AuditBroker {
     return this.#writeAll('response', record);
   }
 
-  async writeRelayed(deviceUuid: string, line: string): Promise<boolean> {
+  async writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<boolean> {
     const loading = this.#settings?.current();
     if (loading !== undefined) await loading;
     if (this.isStopped) throw new Refusal(503, STOPPED);
     for (const opened of this.#opened.values()) {
       if (opened.entry.uuid !== deviceUuid) continue;
       try {
-        await (opened.device ?? (await this.#open(opened))).write(line);
+        const device = opened.device ?? (await this.#open(opened));
+        await (device.takesBlocks
+          ? device.write(lines.join('\n'))
+          : Promise.all(lines.map((line) => device.write(line))));
       } catch (error) {
         const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
         this.#logFailure(opened, 'write', error, hasOther ? '' : NONE_WORKS);
@@ -490,7 +496,7 @@ class Broker implements AuditBroker {
   }
 }
 
-function relayedDevice(deviceUuid: string, relay: AuditBroker['writeRelayed']): AuditDevice {
+function relayedDevice(deviceUuid: string, relay: Relay): AuditDevice {
   return {
     async write(line) {
       if (!(await relay(deviceUuid, line))) throw new DeviceGone('audit device was disabled');

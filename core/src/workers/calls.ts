@@ -60,7 +60,7 @@ export type WriterCalls = {
   /** The value of X-Vault-Index for a write that has ended. */
   indexHeader(): Promise<string | undefined>;
   /** As `AuditBroker.writeRelayed`. */
-  audit(deviceUuid: string, line: string): Promise<boolean>;
+  audit(deviceUuid: string, lines: readonly string[]): Promise<boolean>;
   countRequest(path: string, remoteAddress: string): Promise<Verdict | undefined>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** These two are those of `WriteGuard`. */
@@ -80,7 +80,7 @@ export type WorkerCalls = {
   inFlight(): Promise<Json>;
 };
 
-export type ToWriter = Pick<Channel<WorkerCalls, WriterCalls>, 'call'>;
+export type ToWriter = Pick<Channel<WorkerCalls, WriterCalls>, 'call' | 'nextMessage'>;
 
 export function packWrites(writes: Iterable<readonly [Key, Bytes | undefined]>): PackedWrites {
   const all = [...writes];

@@ -29,6 +29,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
   readonly #pending = new Map<number, Pending>();
   #outgoing: unknown[] = [];
   #lastId = 0;
+  #nextMessage = 0;
   #isClosed = false;
 
   constructor(port: Port, dispatch: Dispatch<Own>) {
@@ -36,6 +37,11 @@ export class Channel<Own extends Calls, Other extends Calls> {
     this.#dispatch = dispatch;
     // Only the Channel of the other side sends on this port.
     port.listen((message) => this.#receive(message as readonly unknown[]));
+  }
+
+  /** Number of the message that a call joins now. Until that changes, the call's arguments are not cloned and may grow. */
+  get nextMessage(): number {
+    return this.#nextMessage;
   }
 
   get isClosed(): boolean {
@@ -69,6 +75,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
   readonly #flush = (): void => {
     const message = this.#outgoing;
     this.#outgoing = [];
+    this.#nextMessage += 1;
     if (!this.#isClosed) this.#port.send(message);
   };
 

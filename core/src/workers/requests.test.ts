@@ -147,6 +147,22 @@ test('no answer leaves before its audit lines, and nothing is stored without the
   assert.equal(await two.get('x'), 1);
 });
 
+test('the lines of a cohort reach a device that takes blocks in few writes, none lost', async () => {
+  const { sites, site, one } = await servedSite();
+  const blocks: string[] = [];
+  const nothing = async () => undefined;
+  const write = async (block: string) => void blocks.push(block);
+  sites.openAuditDevice = async () => ({ takesBlocks: true, write, reopen: nothing, close: nothing });
+  await site.write('sys/audit/log', { type: 'file', options: { file_path: 'log' } });
+  await one.put('x', 1);
+  await one.get('x');
+  blocks.length = 0;
+  await times(8, () => one.try('read', 'kv/data/x'));
+  const types = blocks.flatMap((block) => block.split('\n').map((line) => JSON.parse(line).type));
+  assert.deepEqual(types, [...Array(8).fill('request'), ...Array(8).fill('response')]);
+  assert.ok(blocks.length <= 2, `${blocks.length} writes`);
+});
+
 test('a line whose device is replaced on its way goes to the new one', async () => {
   const { site, one, audit, enableAudit } = await servedSite();
   await one.put('x', 1);

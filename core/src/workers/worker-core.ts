@@ -18,6 +18,7 @@ import type { Ledger } from '../ledger/ledger.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Mounts } from '../logical/instance.ts';
 import { mayBeKeyMaterial } from '../replication/dr/keys/material.ts';
+import { AuditRelay } from './audit-relay.ts';
 import type { SessionFacts, ToWriter } from './calls.ts';
 import { needsWriter } from './failures.ts';
 import type { SharedState } from './shared-state.ts';
@@ -47,17 +48,14 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
   const { backends, writer, state, facts, ledger } = deps;
   const env = envOf(deps);
   const barrier = barrierOf(deps, env);
+  const relay = new AuditRelay(writer, () => ledger.follow());
   const audit = createAuditBroker({
     env: { ...env, log: NO_LOG },
     store: barrier,
     loadRegex: deps.loadRegex,
     openDevice: needsWriter,
     openLocalRecord: undefined,
-    async relay(deviceUuid, line) {
-      const isTaken = await writer.call('audit', deviceUuid, line);
-      if (!isTaken) ledger.follow();
-      return isTaken;
-    },
+    relay: (deviceUuid, line) => relay.write(deviceUuid, line),
   });
   return partOf<Core>({
     env,

@@ -56,7 +56,7 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
     },
 
     indexHeader: () => headers.current(),
-    audit: (deviceUuid, line) => core.audit.writeRelayed(deviceUuid, line),
+    audit: (deviceUuid, lines) => core.audit.writeRelayed(deviceUuid, lines),
 
     async countRequest(path, remoteAddress) {
       await scope.edge.current();

@@ -35,6 +35,7 @@ type Waiting = {
 };
 
 class FileDevice implements AuditDevice {
+  readonly takesBlocks = true;
   readonly #path: string;
   readonly #mode: number | undefined;
   readonly #rules: Rules;

@@ -15,6 +15,7 @@ const READER_MS_MAX = 1000;
  * What the stream has taken already arrives whole when the reader is back.
  */
 class StreamDevice implements AuditDevice {
+  readonly takesBlocks = true;
   readonly place: string;
   readonly #stream: Writable;
   readonly #close: () => void;
