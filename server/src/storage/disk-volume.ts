@@ -14,20 +14,22 @@ import { DiskFile, unreadable, unwritable } from './disk-file.ts';
 import { openLevelTable } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';
 import { codeOf, syncPath } from './level-files.ts';
-import { diskBytes, passingProblem, sizesFor } from './room.ts';
+import { diskBytes, passingProblem, type Spare, sizesFor } from './room.ts';
 
-export async function openDiskVolume(location: string): Promise<Volume> {
-  return new DiskVolume(location, sizesFor(await diskBytes(location)).table);
+export async function openDiskVolume(location: string, spare: Spare): Promise<Volume> {
+  return new DiskVolume(location, sizesFor(await diskBytes(location)).table, spare);
 }
 
 class DiskVolume implements Volume {
   readonly location: string;
   readonly segmentBytes: number;
+  readonly #spare: Spare;
   readonly #direct = new DirectReads(() => performance.now());
 
-  constructor(location: string, segmentBytes: number) {
+  constructor(location: string, segmentBytes: number, spare: Spare) {
     this.location = location;
     this.segmentBytes = segmentBytes;
+    this.#spare = spare;
   }
 
   /** zlib begins anew at an array without memory. */
@@ -41,7 +43,9 @@ class DiskVolume implements Volume {
 
   makeFolder(folder: string): Promise<void> {
     return this.#change(folder, async (path) => {
-      if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined) await syncPath(dirname(path));
+      if ((await mkdir(path, { recursive: true, mode: 0o700 })) === undefined) return;
+      for (let made = folder; made !== '.'; made = dirname(made))
+        await syncPath(join(this.location, dirname(made)));
     });
   }
 
@@ -92,7 +96,7 @@ class DiskVolume implements Volume {
     const path = join(this.location, folder);
     if ((await this.list(folder)).includes('CURRENT')) await manifestName(path);
     else if (!options.create) throw new Fault(`the storage file ${join(path, 'CURRENT')} is missing`);
-    const table = await openLevelTable(path, options).catch((error: unknown) => {
+    const table = await openLevelTable(path, { ...options, spare: this.#spare }).catch((error: unknown) => {
       const reason = options.create ? passingProblem(messageOf(error)) : undefined;
       throw reason === undefined ? error : new NoRoom(reason);
     });

@@ -1,8 +1,9 @@
 /** Opens the embedded store in a folder of this machine, and converts one that an earlier version wrote. */
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Log } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
 import { convertStore, hasOldRows } from '@holdfast/core/ledger/folder/conversion';
 import { FolderEngine } from '@holdfast/core/ledger/folder/engine';
 import { GENERATIONS_FOLDER } from '@holdfast/core/ledger/folder/generation-store';
@@ -14,6 +15,7 @@ import { openDiskVolume } from './disk-volume.ts';
 import { openLevelEngine } from './level.ts';
 import { syncPath } from './level-files.ts';
 import { decideMapping } from './level-mapping.ts';
+import { Spare } from './room.ts';
 
 /** The root of the store, whose lock keeps other processes out. The folder has room for other files of this node. */
 export const DATABASE_FOLDER = 'db';
@@ -32,22 +34,24 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   const env = { log: options.log, crypto: nodeCrypto(), clock: systemClock() };
   const folder = join(path, DATABASE_FOLDER);
   const [next, old] = [`${folder}.next`, `${folder}.old`];
-  if (!existsSync(folder) && existsSync(old)) await rename(next, folder);
+  if (existsSync(next) && existsSync(old)) await finishSwap(next, folder);
+  const spare = new Spare(folder);
   await decideMapping(...STORE_FOLDERS.map((name) => join(path, name)));
-  let root = await openLevelEngine(folder, options);
+  let root = await openLevelEngine(folder, { ...options, spare });
   try {
-    const volume = await openDiskVolume(path);
+    const volume = await openDiskVolume(path, spare);
     const isOld = await hasOldRows(root);
     if (isOld) options.waiting?.();
     await convertStore(root, volume, env);
     if (isOld) {
       // LevelDB would take minutes to delete millions of rows, so a new root takes the place of this one.
+      await spare.use();
+      await rm(old, { recursive: true, force: true });
       await copyRoot(root, next, env.crypto.sha256);
       await root.close();
       await rename(folder, old);
-      await rename(next, folder);
-      await syncPath(path);
-      root = await openLevelEngine(folder, options);
+      await finishSwap(next, folder);
+      root = await openLevelEngine(folder, { ...options, spare });
     }
     await rm(old, { recursive: true, force: true });
     return await FolderEngine.open(root, volume, env);
@@ -55,6 +59,16 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
     await root.close();
     throw error;
   }
+}
+
+/** A server of an earlier version that starts between the two renames finds no root, and makes an empty one. */
+async function finishSwap(next: string, folder: string): Promise<void> {
+  if (existsSync(folder))
+    throw new Fault(
+      `an earlier version created ${folder} while the conversion of the storage was interrupted: move it away, and start again`,
+    );
+  await rename(next, folder);
+  await syncPath(dirname(folder));
 }
 
 async function copyRoot(

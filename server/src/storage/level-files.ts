@@ -7,7 +7,7 @@ import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
 import { checkLevelLogs } from './level-log.ts';
 import { decideMapping } from './level-mapping.ts';
-import { logBytes, passingProblem, type Room, type Sizes, sizesFor } from './room.ts';
+import { logBytes, passingProblem, type Room, type Sizes, type Spare, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
 /** Small: the kernel caches the files, and the barrier the entries in use. */
@@ -16,8 +16,13 @@ const BLOCK_CACHE_BYTES = 4 * MIB;
 const BLOCK_BYTES = 16 * 1024;
 
 export type Database = ClassicLevel<string, Uint8Array>;
-/** The log of one that is not synced may have holes after a power cut. A WAL has what they lack. */
-export type DatabaseFolder = { readonly path: string; readonly sizes: Sizes; readonly isSynced: boolean };
+export type DatabaseFolder = {
+  readonly path: string;
+  readonly sizes: Sizes;
+  /** The log of one that is not synced may have holes after a power cut. A WAL has what they lack. */
+  readonly isSynced: boolean;
+  readonly spare: Spare;
+};
 
 /** Makes the folder with an empty database when it is missing. */
 export async function prepareFolder(path: string): Promise<void> {
@@ -38,7 +43,7 @@ export async function prepareFolder(path: string): Promise<void> {
 
 /** Opens the database. On a full disk it takes the room that was laid aside for this. */
 export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<Database> {
-  const { path, sizes } = folder;
+  const { path, sizes, spare } = folder;
   await (folder.isSynced ? checkLevelLogs(path) : readdir(path)).catch(async (error: unknown) => {
     if (error instanceof Fault) throw error;
     throw new Fault(
@@ -50,7 +55,7 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
   try {
     await database.open();
   } catch (error) {
-    if (passingProblem(messageOf(causeOf(error))) === undefined || !(await room.useSpare())) {
+    if (passingProblem(messageOf(causeOf(error))) === undefined || !(await spare.use())) {
       throw new Fault(await openingProblem(path, causeOf(error)), error);
     }
     database = databaseIn(path, sizes);
@@ -60,7 +65,7 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
   }
   await keepFilesToUser(path);
   await room.takes(0, 'ordinary');
-  if (room.isShort()) await room.laySpare();
+  if (room.isShort()) await spare.lay();
   return database;
 }
 

@@ -17,7 +17,7 @@ test('a large batch gives others turns, shows whole or not at all, and is synced
   const written = t.mock.method(batch, '_write');
   const put = t.mock.method(batch, '_put');
   const puts = Array.from({ length: 5000 }, (_, n) => ({ key: `k${n}`, value }));
-  const writing = write(database, [{ key: 'old', value: undefined }, ...puts]);
+  const writing = write(database, [{ key: 'old', value: undefined }, ...puts], true);
   await new Promise(setImmediate);
   assert.ok(put.mock.callCount() > 0 && put.mock.callCount() < puts.length);
   assert.equal(database.getSync('k0'), undefined);
@@ -33,8 +33,8 @@ test('a batch holds nothing of the one before it', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));
   await using database: Database = new ClassicLevel(folder.path, { valueEncoding: 'view' });
   await database.open();
-  await write(database, [{ key: 'first', value: Uint8Array.of(1) }]);
+  await write(database, [{ key: 'first', value: Uint8Array.of(1) }], true);
   await database.del('first');
-  await write(database, [{ key: 'second', value: Uint8Array.of(2) }]);
+  await write(database, [{ key: 'second', value: Uint8Array.of(2) }], true);
   assert.deepEqual(await database.keys().all(), ['second']);
 });

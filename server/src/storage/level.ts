@@ -41,7 +41,7 @@ import { linkDatabase } from './level-checkpoint.ts';
 import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
 import { rangeOf } from './level-range.ts';
 import { write } from './level-write.ts';
-import { diskBytes, passingProblem, Room, sizesFor } from './room.ts';
+import { diskBytes, passingProblem, Room, Spare, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
 
@@ -66,6 +66,8 @@ type LevelOptions = {
   /** The name that the engine reports. */
   readonly type: string;
   readonly log?: Log;
+  /** One in its own folder by default. */
+  readonly spare?: Spare;
 };
 
 /**
@@ -79,9 +81,9 @@ export function openLevelEngine(path: string, options: LevelOptions): Promise<Le
 /** The same for a table of the embedded store. */
 export async function openLevelTable(
   path: string,
-  { isSmall }: { readonly isSmall: boolean },
+  { isSmall, spare }: { readonly isSmall: boolean; readonly spare: Spare },
 ): Promise<Table> {
-  const engine = await open({ path, isSmall, isSynced: false }, { type: 'file' });
+  const engine = await open({ path, isSmall, isSynced: false }, { type: 'file', spare });
   const fence = await engine.acquire();
   return {
     limits: engine.limits,
@@ -107,7 +109,8 @@ async function open(
 ): Promise<LevelEngine> {
   await prepareFolder(path);
   const sizes = sizesFor(await diskBytes(path));
-  const folder = { path, isSynced, sizes: isSmall ? { ...sizes, table: sizesFor(0).table } : sizes };
+  const { spare = new Spare(path) } = options;
+  const folder = { path, isSynced, spare, sizes: isSmall ? { ...sizes, table: sizesFor(0).table } : sizes };
   const room = new Room(path, folder.sizes);
   return new LevelEngine(folder, room, await openDatabase(folder, room), options);
 }
@@ -192,10 +195,12 @@ class LevelEngine implements StorageEngine {
     return done;
   }
 
-  takes(bytes: number, need: Need): Promise<boolean> {
-    return this.#room.takes(bytes, need, () =>
+  async takes(bytes: number, need: Need): Promise<boolean> {
+    const fits = await this.#room.takes(bytes, need, () =>
       this.#read((database) => database.approximateSize('', LAST_KEY)),
     );
+    if (fits && this.#room.isShort()) await this.#folder.spare.lay();
+    return fits;
   }
 
   /** Makes every earlier commit durable, in tables. LevelDB syncs none of its logs but the newest. */
@@ -300,7 +305,7 @@ class LevelEngine implements StorageEngine {
     this.#renewed = performance.now();
     this.#pause = Math.min(2 * this.#pause, RETRY_MS_MAX);
     if (!(await this.#room.takesStart())) {
-      if (!(await this.#room.useSpare()) || !(await this.#room.takesStart())) throw this.#stop(reason);
+      if (!(await this.#folder.spare.use()) || !(await this.#room.takesStart())) throw this.#stop(reason);
     }
     const values = await this.#database.getMany([...torn]);
     const before = torn.map((key, index): Write => ({ key, value: values[index] }));
@@ -332,9 +337,7 @@ class LevelEngine implements StorageEngine {
 
   /** A start has to write down what stands in LevelDB's log only. While room is short, that is kept little. */
   async #flushWhenShort(): Promise<void> {
-    if (this.#torn !== undefined || !this.#room.isShort()) return;
-    await this.#room.laySpare();
-    await this.#flush();
+    if (this.#torn === undefined && this.#room.isShort()) await this.#flush();
   }
 
   async #flush(): Promise<void> {

@@ -3,7 +3,7 @@ import { existsSync, mkdtempDisposableSync, readdirSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { keptFree, passingProblem, Room, sizesFor } from './room.ts';
+import { diskBytes, keptFree, passingProblem, Room, Spare, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
 
@@ -35,12 +35,12 @@ test('clients stop at the reserve, the role of the cluster may use three quarter
 
 test('what a start takes is laid aside once, and free when it is needed', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-room-'));
-  const room = new Room(folder.path, { table: MIB, reserve: MIB });
-  assert.equal(await room.useSpare(), false);
-  await room.laySpare();
+  const spare = new Spare(folder.path);
+  assert.equal(await spare.use(), false);
+  await spare.lay();
   const [name = ''] = readdirSync(folder.path);
-  assert.equal(statSync(join(folder.path, name)).size, 2 * MIB);
-  assert.equal(await room.useSpare(), true);
+  assert.equal(statSync(join(folder.path, name)).size, 2 * sizesFor(await diskBytes(folder.path)).table);
+  assert.equal(await spare.use(), true);
   assert.deepEqual(readdirSync(folder.path), []);
 });
 

@@ -47,6 +47,30 @@ export async function diskBytes(folder: string): Promise<number> {
   return facts === undefined || facts.blocks === 0 ? Number.POSITIVE_INFINITY : facts.blocks * facts.bsize;
 }
 
+/** A file that holds the room of a start on a full disk. The databases of a store open one by one, so they share it. */
+export class Spare {
+  readonly #folder: string;
+  #isLaid = false;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** On a disk that is full already, it takes as much as there is. */
+  async lay(): Promise<void> {
+    if (this.#isLaid) return;
+    this.#isLaid = true;
+    const { table } = sizesFor(await diskBytes(this.#folder));
+    await fill(join(this.#folder, SPARE_FILE), 2 * table).catch(() => undefined);
+  }
+
+  /** Frees its room. Whether there was any. */
+  use(): Promise<boolean> {
+    this.#isLaid = false;
+    return removed(join(this.#folder, SPARE_FILE));
+  }
+}
+
 export class Room {
   readonly #folder: string;
   readonly #sizes: Sizes;
@@ -54,7 +78,6 @@ export class Room {
   /** What has to stay free when clients write: the reserve, or the room of a merge where that is more. */
   #kept: number;
   #asked = Number.NEGATIVE_INFINITY;
-  #spare = false;
 
   constructor(folder: string, sizes: Sizes) {
     this.#folder = folder;
@@ -76,19 +99,6 @@ export class Room {
   /** Whether so little is left that the folder should be ready for a start without room. */
   isShort(): boolean {
     return this.#free < 2 * this.#kept;
-  }
-
-  /** Lays aside what a start takes. On a disk that is full already, as much as there is. */
-  async laySpare(): Promise<void> {
-    if (this.#spare) return;
-    this.#spare = true;
-    await fill(join(this.#folder, SPARE_FILE), 2 * this.#sizes.table).catch(() => undefined);
-  }
-
-  /** Frees what was laid aside. Whether there was any. */
-  async useSpare(): Promise<boolean> {
-    this.#spare = false;
-    return removed(join(this.#folder, SPARE_FILE));
   }
 
   /** Whether the folder could be opened again now. Only a write finds out about quotas. */

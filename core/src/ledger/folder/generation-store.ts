@@ -41,8 +41,14 @@ export const GENERATIONS_FOLDER = 'generations';
 /** Holds the hard links of file copies that are being sent. */
 export const EXPORTS_FOLDER: string = `${GENERATIONS_FOLDER}/exports`;
 
-/** `head` is the head row in base64. */
-type State = { readonly position: WalPosition; readonly head: string | undefined; readonly log: LogBounds };
+type State = {
+  readonly position: WalPosition;
+  /** The head row in base64. */
+  readonly head: string | undefined;
+  readonly log: LogBounds;
+  /** Counts the checkpoints. */
+  readonly number: number;
+};
 
 /** With more rows waiting for the tables, commits wait too. */
 const BUFFERED_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -106,7 +112,7 @@ export class GenerationStore implements GenerationFolder {
   /** A generation without commits, with the tables that its folder has already. */
   static async around(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
     const path = pathOf(generation);
-    const state = { position: WAL_START, head: undefined, log: NO_LOG };
+    const state = { position: WAL_START, head: undefined, log: NO_LOG, number: 0 };
     const store = await GenerationStore.#over(volume, generation, log, state, true);
     await store.#orClosed(() => writeChecked(volume, `${path}/state`, state));
     return store;
@@ -140,6 +146,11 @@ export class GenerationStore implements GenerationFolder {
   }
 
   async #recover(): Promise<void> {
+    const { number } = this.#stored;
+    if (number > 0 && (await this.#own.get(checkpointMark(number))) === undefined)
+      throw new Fault(
+        `the storage folder ${this.path}/own has lost files: promote a DR secondary, or restore a backup`,
+      );
     this.#segments = await Segments.open(this.volume, this.path, this.#stored.position, async (stored) => {
       const frame = decodeFrame(stored.payload);
       this.#take(frame, rowsIn(frame), stored.position);
@@ -224,11 +235,21 @@ export class GenerationStore implements GenerationFolder {
   checkpoint(): Promise<void> {
     return this.#checkpoints.run(async () => {
       const state = await this.#commits.run(async () => {
-        return { position: this.#segments.end, head: this.#head && toBase64(this.#head), log: this.#log };
+        const number = this.#stored.number + 1;
+        return {
+          position: this.#segments.end,
+          head: this.#head && toBase64(this.#head),
+          log: this.#log,
+          number,
+        };
       });
       if (state.position !== this.#stored.position) {
         await this.#drain();
         await this.#data.table.flush();
+        await this.#own.table.write([
+          { key: checkpointMark(state.number), value: EMPTY },
+          { key: checkpointMark(state.number - 2), value: undefined },
+        ]);
         await this.#own.table.flush();
         await writeChecked(this.volume, `${this.path}/state`, state);
         this.#stored = state;
@@ -401,6 +422,11 @@ export class GenerationStore implements GenerationFolder {
 
 export function pathOf(generation: number): string {
   return `${GENERATIONS_FOLDER}/${generation}`;
+}
+
+/** A row of the table `own`. No Merkle index covers that table, so only this shows that it went back to an older state. */
+function checkpointMark(number: number): Key {
+  return `checkpoint/${number}`;
 }
 
 function unlessNoRoom(error: unknown): void {

@@ -61,6 +61,9 @@ export class Segments {
         frame.payload.length > 0 ? { segment, offset: frame.end } : { segment: segment + 1, offset: 0 };
     }
     if (numbers.some((number) => number > segments.#end.segment)) throw segments.#damaged(segments.#end);
+    // The last process may have only written the frame that ends a segment.
+    if (segments.#end.offset === 0 && segments.#end.segment > from.segment)
+      await segments.#sync(segments.#end.segment - 1);
     await segments.#cutTornFrame();
     return segments;
   }
@@ -158,6 +161,11 @@ export class Segments {
     await file.truncate(this.#end.offset);
     this.#size = this.#end.offset;
     await file.sync();
+  }
+
+  async #sync(segment: number): Promise<void> {
+    const file = await this.#volume.open(this.#pathOf(segment));
+    await file?.sync().finally(() => file.close());
   }
 
   /** Also syncs the last frame, which the last process may have only written. */

@@ -6,11 +6,12 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { openLedger } from '@holdfast/core/ledger/open';
-import { openLevelEngine } from '../level.ts';
+import { openEmbeddedStore } from '../embedded.ts';
 
 const [path = '', writers = '8'] = process.argv.slice(2);
-const engine = await openLevelEngine(path, { type: 'file' });
-const ledger = await openLedger(engine, await engine.acquire(), testEnv(String(process.pid)));
+const env = testEnv(String(process.pid));
+const engine = await openEmbeddedStore(path, { type: 'file', log: env.log });
+const ledger = await openLedger(engine, await engine.acquire(), env);
 let next = ledger.head().index * 1000;
 
 async function write(): Promise<void> {

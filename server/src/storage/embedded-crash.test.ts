@@ -10,14 +10,15 @@ import { it } from 'node:test';
 import { text } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { openLedger } from '@holdfast/core/ledger/open';
-import { openLevelEngine } from './level.ts';
+import { openEmbeddedStore } from './embedded.ts';
 
 const WRITER = join(import.meta.dirname, 'testing', 'writer.ts');
 
 /** Opens what a dead process left and checks that every number of `acknowledged` is there and all is whole. */
 async function check(path: string, acknowledged: readonly number[]): Promise<number> {
-  const engine = await openLevelEngine(path, { type: 'file' });
-  const ledger = await openLedger(engine, await engine.acquire(), testEnv());
+  const env = testEnv();
+  const engine = await openEmbeddedStore(path, { type: 'file', log: env.log });
+  const ledger = await openLedger(engine, await engine.acquire(), env);
   const tx = ledger.begin();
   for (const number of acknowledged) {
     const value = await tx.get(`local/${number}`);
