@@ -83,6 +83,7 @@ export async function startServer(options: {
   };
   let handler: Vault | undefined;
   const start = Promise.withResolvers<void>();
+  let isConverting = false;
   const machine = thisMachine();
   const plan = planWorkers(config.requestWorkers, machine);
   const budgets: Budgets = {
@@ -93,6 +94,7 @@ export async function startServer(options: {
   const front = openFront(config, env, budgets, {
     handler: () => handler,
     started: start.promise,
+    isConverting: () => isConverting,
     nodeHeaders,
   });
   registry.onRead(() => registry.gauge('vault.core.in_flight_requests', front.inFlight()));
@@ -174,7 +176,10 @@ export async function startServer(options: {
       edges: { ...edges, seals: () => seals.current() },
       workers: workers?.writer,
       storageFailed: options.storageFailed,
-      waiting: () => gate.open(),
+      waiting() {
+        isConverting = config.storage.kind === 'embedded';
+        gate.open();
+      },
       clustering: { port: clusterPort, forStandbys, askVersion: versions.ask },
     });
     if (config.unobeyed !== undefined && open.vault.core.nodeState() === 'uninitialized') {
@@ -268,7 +273,7 @@ function openFront(
   config: ServerConfig,
   env: Env,
   budgets: Budgets,
-  node: Pick<FrontDeps, 'started' | 'nodeHeaders'> & { handler(): Vault | undefined },
+  node: Pick<FrontDeps, 'started' | 'isConverting' | 'nodeHeaders'> & { handler(): Vault | undefined },
 ): Front {
   return createFront({
     entropy: env.entropy,

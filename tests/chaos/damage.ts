@@ -3,41 +3,48 @@ import {
   closeSync,
   openSync,
   readdirSync,
+  readFileSync,
   readSync,
   rmSync,
   statSync,
   truncateSync,
   writeSync,
 } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import type { Random } from './random.ts';
 
 export type Damage = 'flip' | 'truncate' | 'delete' | 'zero';
-/** Kinds of files of the engine: its log, its tables, its list of tables. */
-export type FileKind = 'log' | 'ldb' | 'manifest' | 'current';
+/** The files of a generation, and those of LevelDB: its log, its tables, its list of tables. */
+export type FileKind = 'wal' | 'state' | 'index' | 'pages' | 'log' | 'ldb' | 'manifest' | 'current';
 
 const PATTERNS: Readonly<Record<FileKind, RegExp>> = {
+  wal: /^wal-\d+$/,
+  state: /^state$/,
+  index: /^index$/,
+  pages: /^pages-/,
   log: /^\d+\.log$/,
   ldb: /^\d+\.ldb$/,
   manifest: /^MANIFEST-\d+$/,
   current: /^CURRENT$/,
 };
 
-/** Files of one kind with something in them, largest first. */
+/** Files of one kind with something in them. */
 function filesOf(folder: string, kind: FileKind): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => PATTERNS[kind].test(basename(path)))
     .map((path) => join(folder, path))
     .filter((path) => statSync(path).size > 0)
-    .sort((one, two) => statSync(two).size - statSync(one).size);
+    .sort();
 }
 
 /** Does it; says what was done, or undefined when there is no such file. */
 export function damage(folder: string, kind: FileKind, how: Damage, random: Random): string | undefined {
-  const [path] = filesOf(folder, kind);
-  if (path === undefined) return undefined;
-  const { size } = statSync(path);
-  const at = random.between(0, size - 1);
+  const files = filesOf(folder, kind);
+  if (files.length === 0) return undefined;
+  const path = random.pick(files);
+  // A segment of the WAL ends with zeros that were written ahead.
+  const size = readFileSync(path).findLastIndex((byte) => byte !== 0) + 1;
+  const at = random.between(0, Math.max(0, size - 1));
   if (how === 'delete') rmSync(path);
   else if (how === 'truncate') truncateSync(path, at);
   else {
@@ -50,5 +57,5 @@ export function damage(folder: string, kind: FileKind, how: Damage, random: Rand
     writeSync(file, bytes, 0, length, at);
     closeSync(file);
   }
-  return `${how} ${kind} at ${at} of ${size}`;
+  return `${how} ${relative(folder, path)} at ${at} of ${size}`;
 }

@@ -1,5 +1,5 @@
 /** A small file system that a scenario can fill. */
-import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { appendFileSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
 import type { Site } from '../acceptance/site.ts';
@@ -23,7 +23,7 @@ const ballast = ({ node }: Site): string => join(node.dataFolder, '..', 'ballast
 export function fill(site: Site, leave: number): void {
   const { bavail, bsize } = statfsSync(join(site.node.dataFolder, '..'));
   try {
-    writeFileSync(ballast(site), Buffer.alloc(Math.max(0, bavail * bsize - leave)));
+    appendFileSync(ballast(site), Buffer.alloc(Math.max(0, bavail * bsize - leave)));
   } catch (error) {
     // The server took some of the room meanwhile.
     if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;

@@ -413,6 +413,17 @@ test('a request gets 503 when the server did not start, and when that takes long
   }
 });
 
+test('during a conversion of the storage a probe finds a sealed node', async () => {
+  const start = { started: new Promise<void>(() => undefined), startMsMax: 1, isConverting: () => true };
+  await using edge = await openEdge({ front: { handler: () => undefined, ...start } });
+  const get = (path: string) => exchange(edge.port, 'GET', `/v1/sys/${path}`);
+  const live = await get('health?sealedcode=200');
+  assert.equal(live?.status, 200);
+  assert.partialDeepStrictEqual(JSON.parse(String(live?.body)), { initialized: true, sealed: true });
+  for (const path of ['health', 'health?sealedcode=x', 'seal-status?sealedcode=200'])
+    assert.equal((await get(path))?.status, 503, path);
+});
+
 test('require_request_header refuses requests without it', async () => {
   await using edge = await openEdge({ settings: { require_request_header: true } });
   const got = await exchange(edge.port, 'GET', '/v1/a');

@@ -1,5 +1,4 @@
 /** From an HTTP request to an HTTP answer: the cheapest check comes first, so that a flood costs little. */
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Archive } from '@holdfast/core/archive/archive';
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
@@ -24,6 +23,7 @@ import type { HttpRequest, HttpResponse } from './messages.ts';
 import { readTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
 import type { Relayed } from './run-request.ts';
+import { awaitStart, type Start } from './starting.ts';
 import type { Ui } from './ui.ts';
 import {
   type AnswerContext,
@@ -33,7 +33,7 @@ import {
   writeFileAnswer,
 } from './write-answer.ts';
 
-export type FrontDeps = {
+export type FrontDeps = Start & {
   readonly entropy: Entropy;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -41,8 +41,6 @@ export type FrontDeps = {
   pace(): Pace;
   /** undefined while the server starts: API requests wait for `started` then, and get 503 when that takes long. */
   handler(): Handler | undefined;
-  /** Ends when the start does, well or not. */
-  readonly started: Promise<void>;
   /** undefined when the web interface is off. */
   readonly ui: Ui | undefined;
   /** What each answer tells of this node, as the configuration wishes; names in lower case. */
@@ -53,7 +51,6 @@ export type FrontDeps = {
   readonly forwards?: boolean;
   /** Where a snapshot waits for its client; absent takes the system's folder for temporary files. */
   readonly scratchFolder?: string;
-  readonly startMsMax?: number;
   readonly requestsInFlight: Budget;
   /** Of all bodies that are held. */
   readonly bodyBytes: Budget;
@@ -64,12 +61,6 @@ export type FrontDeps = {
     handOver(request: HttpRequest, response: HttpResponse, way: Way, body: Uint8Array | undefined): void;
   };
 };
-
-/**
- * How long an API request waits for a server that starts, ms. Scripts send the first one as soon as the port is open; the
- * storage is open some 100 ms later, and a probe should hear soon that it is not.
- */
-const START_MS_MAX = 2000;
 
 export type Front = {
   /** Answers; never throws or rejects. */
@@ -198,7 +189,11 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   }
   const namespace = request.headers['x-vault-namespace'];
   if (typeof namespace === 'string') extra['x-vault-namespace'] = namespace;
-  const handler = deps.handler() ?? (await handlerAtStart(deps));
+  const handler = deps.handler();
+  if (handler === undefined) {
+    const late = await awaitStart(deps, target);
+    return deps.handler() === undefined ? late : answerTo(exchange, deps, api);
+  }
   if (headers['origin'] !== undefined) await handler.refreshHeaders?.();
   const cors = decideCors(
     handler.cors?.(),
@@ -215,18 +210,6 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   if (rules.metrics === (ofMetrics ? 'hidden' : 'alone')) throw notFound();
   if (target.path === API_PREFIX) throw notFound();
   return await api({ request, response, way, rules, target, handler, client });
-}
-
-async function handlerAtStart({ handler, started, startMsMax }: FrontDeps): Promise<Handler> {
-  const waiting = new AbortController();
-  const late = pause(startMsMax ?? START_MS_MAX, undefined, { signal: waiting.signal }).catch(
-    () => undefined,
-  );
-  await Promise.race([started, late]);
-  waiting.abort();
-  const found = handler();
-  if (found === undefined) throw new Refusal(503, 'server is starting, try again');
-  return found;
 }
 
 function clientOf({ request, way, rules }: Exchange): Client {

@@ -11,7 +11,18 @@ import type { Scenario } from '../scenario.ts';
 import { Wire } from '../wire.ts';
 import type { Place, World } from '../world.ts';
 
-const KINDS: readonly FileKind[] = ['log', 'ldb', 'log', 'ldb', 'manifest', 'current'];
+const KINDS: readonly FileKind[] = [
+  'wal',
+  'wal',
+  'state',
+  'index',
+  'pages',
+  'log',
+  'ldb',
+  'ldb',
+  'manifest',
+  'current',
+];
 const WAYS: readonly Damage[] = ['flip', 'flip', 'zero', 'truncate', 'delete'];
 
 /**
@@ -71,9 +82,19 @@ function damageSome(world: World, folder: string): string {
   }
 }
 
-async function prepare(world: World, a: Place, b: Place, history: History, name: string): Promise<void> {
+/** So many writes that a stop leaves pages of the Merkle index. */
+const WRITES_FOR_PAGES = 300;
+
+async function prepare(
+  world: World,
+  a: Place,
+  b: Place,
+  history: History,
+  name: string,
+  writes = 60,
+): Promise<void> {
   const load = new Load(world, a, history, world.seed, { name, clients: 4 }).start();
-  await load.reach(60);
+  await load.reach(writes);
   await load.stop();
   await inSync(a.site, b.site);
 }
@@ -86,8 +107,8 @@ export const rotPrimaryScenario: Scenario = {
   async run(world, rounds) {
     const { a, b } = await world.pair();
     const history = world.history();
-    await prepare(world, a, b, history, `rot-${world.seed}`);
-    // A start moves the log into tables.
+    await prepare(world, a, b, history, `rot-${world.seed}`, WRITES_FOR_PAGES);
+    // A stop writes the tables and the pages.
     await a.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
     await a.site.node.stop('SIGKILL');
@@ -124,7 +145,7 @@ export const rotSecondaryScenario: Scenario = {
   async run(world, rounds) {
     const { a, b } = await world.pair();
     const history = world.history();
-    await prepare(world, a, b, history, `rot-${world.seed}`);
+    await prepare(world, a, b, history, `rot-${world.seed}`, WRITES_FOR_PAGES);
     await b.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
     const { dataFolder } = b.site.node;

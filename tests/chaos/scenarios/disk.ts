@@ -90,7 +90,7 @@ export const diskFullScenario: Scenario = {
   name: 'disk-full',
   covers: 'C5 R1 R9',
   about:
-    'no space in steady state and at enable, promote, demote, rejoin: wholly before or wholly after (root)',
+    'no space in steady state, at a start, and at enable, promote, demote, rejoin: wholly before or wholly after (root)',
   rounds: 1,
   async run(world) {
     const { a, b } = await placesOnSmallDisks(world);
@@ -145,10 +145,20 @@ export const diskFullScenario: Scenario = {
     // Steady state: the primary runs out of space under a writer.
     fill(a.site, 20_000_000);
     const status = await writeUntilRefused(a, `full-${world.seed}`, history);
-    empty(a.site);
     if (status !== 500 || !a.site.node.running) demand(['a full disk ended the server']);
-    const read = await a.site.call('GET', `secret/data/full-${world.seed}/0`);
-    if (read.status !== 200) demand([`a full disk was read with ${read.status}`]);
+    await checkNothingLost(world, a.site, history);
+    // Others take the rest of the disk, and the server has to start there.
+    for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+      await a.site.node.stop(signal);
+      fill(a.site, 0);
+      await a.site.node.start();
+      await a.site.unseal();
+      await checkNothingLost(world, a.site, history);
+      const late = await put(a.site, 'late', 1);
+      if (late.status !== 500) demand([`a write to a full disk was answered with ${late.status}`]);
+    }
+    empty(a.site);
+    await until('writes resume', async () => (await put(a.site, 'late', 2)).status === 200);
     await keeper.inSync(a, b);
     world.tally.cycles += 1;
     story.push(`steady state: answered ${status}`);

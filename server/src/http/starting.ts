@@ -1,0 +1,51 @@
+/** Answers to API requests that arrive before the storage is open. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { utf8 } from '@holdfast/core/base/bytes';
+import { Refusal } from '@holdfast/core/base/refusal';
+import type { HttpAnswer } from '@holdfast/core/kernel/answer';
+import type { RequestTarget } from './path.ts';
+import { API_PREFIX } from './read-request.ts';
+import { refusalAnswer } from './write-answer.ts';
+
+export type Start = {
+  /** Ends when the start does, well or not. */
+  readonly started: Promise<void>;
+  readonly startMsMax?: number;
+  /** Whether the start converts the storage of an earlier version, which can take minutes. */
+  isConverting?(): boolean;
+};
+
+/**
+ * How long an API request waits for a server that starts, ms. Scripts send the first one as soon as the port is open; the
+ * storage is open some 100 ms later, and a probe should hear soon that it is not.
+ */
+const START_MS_MAX = 2000;
+/** The same for `sys/health` during a conversion. A probe of Kubernetes gives up after a second. */
+const PROBE_MS_MAX = 500;
+
+/** Waits for the start for a while. Gives the answer for the case that it has not ended well by then. */
+export async function awaitStart(start: Start, { path, query }: RequestTarget): Promise<HttpAnswer> {
+  const isProbe = path === `${API_PREFIX}sys/health` && start.isConverting?.() === true;
+  const waiting = new AbortController();
+  const ms = start.startMsMax ?? (isProbe ? PROBE_MS_MAX : START_MS_MAX);
+  await Promise.race([
+    start.started,
+    pause(ms, undefined, { signal: waiting.signal }).catch(() => undefined),
+  ]);
+  waiting.abort();
+  return isProbe
+    ? sealedHealth(query['sealedcode']?.[0] ?? '')
+    : refusalAnswer(new Refusal(503, 'server is starting, try again'));
+}
+
+/** A liveness probe accepts a sealed node, so it does not end the conversion. */
+function sealedHealth(code: string): HttpAnswer {
+  const health = {
+    initialized: true,
+    sealed: true,
+    standby: true,
+    storage_problem: 'the storage is being converted to a new format',
+  };
+  const status = /^[2-5]\d\d$/.test(code) ? Number(code) : 503;
+  return { status, headers: {}, body: utf8(`${JSON.stringify(health)}\n`) };
+}
