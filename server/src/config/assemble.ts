@@ -325,7 +325,7 @@ function requestWorkersFrom(environment: Environment, findings: Findings): numbe
   if (text === '') return undefined;
   if (/^\d+$/.test(text) && Number(text) <= REQUEST_WORKERS_MAX) return Number(text);
   findings.outsideProblem(
-    `HOLDFAST_REQUEST_WORKERS must be a whole number from 0 to ${REQUEST_WORKERS_MAX}, not "${text}"`,
+    `VAULT_REQUEST_WORKERS must be a whole number from 0 to ${REQUEST_WORKERS_MAX}, not "${text}"`,
   );
   return undefined;
 }

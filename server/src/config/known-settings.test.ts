@@ -103,6 +103,8 @@ test('every setting at the top of the file is taken', () => {
     ['log_rotate_max_files = -1', (c) => c.log.maxFiles, -1],
     ['pid_file = "/run/holdfast.pid"', (c) => c.pidFile, '/run/holdfast.pid'],
     ['disable_clustering = true', (c) => c.disableClustering, true],
+    ['request_workers = "4"', (c) => [c.requestWorkers, c.sanitized['request_workers']], [4, 4]],
+    ['request_workers = 0', (c) => c.requestWorkers, undefined],
     ['strict_parsing = true', (c) => c.strictParsing, true],
     ['disable_performance_standby = false', (c) => c.sanitized['disable_performance_standby'], false],
     ['disable_performance_standby = false\ndisable_standby_reads = true', (c) => c.performanceStandby, false],

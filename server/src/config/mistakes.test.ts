@@ -371,6 +371,9 @@ test('a mistake in the environment names the variable', () => {
   assert.deepEqual(problems(BASE, { VAULT_API_ADDR: 'vault:8200' }), [
     'VAULT_API_ADDR must be a URL such as "https://vault.example.com:8200", not "vault:8200"',
   ]);
+  assert.deepEqual(problems(BASE, { VAULT_REQUEST_WORKERS: 'all' }), [
+    'VAULT_REQUEST_WORKERS must be a whole number from 0 to 64, not "all"',
+  ]);
   assert.deepEqual(problems(BASE, { VAULT_UI: 'on' }), ['VAULT_UI must be true or false, not "on"']);
   assert.deepEqual(problems(BASE, { VAULT_LOG_LEVEL: 'debgu' }), [
     'VAULT_LOG_LEVEL must be one of trace, debug, info, warn, error, not "debgu"; did you mean "debug"?',

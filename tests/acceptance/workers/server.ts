@@ -19,7 +19,14 @@ export async function startWithWorkers(t: Cleanup, options: SiteOptions = {}): P
   const site = await startSite(t, 'workers', {
     ...options,
     launch: {
-      prefix: [process.execPath, ...HARDENING_FLAGS, ...V8_FLAGS, '--require', faults],
+      prefix: [
+        ...(options.launch?.prefix ?? []),
+        process.execPath,
+        ...HARDENING_FLAGS,
+        ...V8_FLAGS,
+        '--require',
+        faults,
+      ],
       program: join(ROOT, 'bin', 'holdfast.cjs'),
       env: { HOLDFAST_REQUEST_WORKERS: String(WORKERS) },
     },

@@ -1,0 +1,55 @@
+/** When request workers start by default, and the connection limit of a process that has them. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { Agent } from 'node:https';
+import { connect } from 'node:net';
+import { test } from 'node:test';
+import { planWorkers, thisMachine } from '../../../server/src/workers/plan.ts';
+import { until } from '../../../tools/cluster/node.ts';
+import { get, put, startSite } from '../site.ts';
+import { metricsOf, startWithWorkers } from './server.ts';
+
+test('by default a worker starts only under load, and clients move to it without a failed request', async (t) => {
+  assert.ok(planWorkers(undefined, thisMachine()).workersMax > 0, 'this test needs two cores and 768 MiB');
+  const site = await startSite(t, 'default', { launch: { env: { HOLDFAST_REQUEST_WORKERS: '' } } });
+  await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await put(
+    site,
+    'a',
+    Array.from({ length: 500 }, (_, at) => `value ${at}`),
+  );
+  assert.deepEqual((await metricsOf(site)).values('vault_core_worker_running'), []);
+  // Hashing this secret for the audit log costs the server more than reading it costs a client.
+  await site.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: 'discard' } });
+  const agent = new Agent({ ca: readFileSync(site.node.tls.caFile), keepAlive: true });
+  t.after(() => agent.destroy());
+  let isServed = false;
+  const clients = Array.from({ length: 16 }, async () => {
+    while (!isServed) await site.must('GET', 'secret/data/a', undefined, { agent });
+  });
+  const watching = until(
+    'a worker serves',
+    async () => (await metricsOf(site)).sum('vault_core_worker_served') > 16,
+  );
+  await Promise.all([
+    ...clients,
+    watching.finally(() => {
+      isServed = true;
+    }),
+  ]);
+});
+
+test('silent connections on all threads keep no client out, and leave descriptors for the storage', async (t) => {
+  const FILES = 256;
+  const site = await startWithWorkers(t, { launch: { prefix: ['prlimit', `--nofile=${FILES}`] } });
+  for (let opened = 0; opened < 2 * FILES; opened++) {
+    const socket = connect(site.node.apiPort, site.node.host).on('error', () => undefined);
+    t.after(() => socket.destroy());
+    await once(socket, 'connect');
+  }
+  assert.equal((await put(site, 'a', 1)).status, 200);
+  assert.equal(await get(site, 'a'), 1);
+  assert.ok((await metricsOf(site)).sum('vault_core_worker_connections') > 0);
+  assert.ok(readdirSync(`/proc/${site.node.pid}/fd`).length < FILES - 48);
+});
