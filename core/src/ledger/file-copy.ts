@@ -18,14 +18,14 @@ export type Checkpoint = {
 /** Reads the files of a checkpoint once, in their order. Until it is released it keeps their disk space. */
 export interface FileExport {
   readonly checkpoint: Checkpoint;
-  /** The next `bytesMax` bytes, or fewer at the end of a file. Empty after the last file. */
+  /** The next `bytesMax` bytes, or fewer at the end of a file. Empty after the last file. Valid until the next call. */
   next(bytesMax: number): Promise<Bytes>;
   release(): Promise<void>;
 }
 
 /** Writes the files of a checkpoint, in their order, into a staged generation. Calls do not overlap. */
 export interface FileImport {
-  /** The next bytes. They never extend past the end of a file. */
+  /** The next bytes. They never extend past the end of a file, and are not kept after the call. */
   append(bytes: Bytes): Promise<void>;
   /**
    * Makes the files durable, and gives the staged ledger at the checkpoint's head. Throws Divergence unless the index has the

@@ -12,8 +12,8 @@ export interface VolumeFile {
   /** By which the other threads of this process read it. */
   readonly descriptor: number;
   size(): Promise<number>;
-  /** Fewer bytes at the end of the file. */
-  read(offset: number, length: number): Promise<Bytes>;
+  /** Fewer bytes at the end of the file. The result may be a view of `room`, which has at least `length` bytes. */
+  read(offset: number, length: number, room?: Bytes): Promise<Bytes>;
   /** The same on this thread. */
   readNow(offset: number, length: number): Bytes;
   /** After a crash any part of it may be there, until `sync` resolves. */

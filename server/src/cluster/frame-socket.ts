@@ -1,27 +1,27 @@
 /**
- * Frames on a TLS socket: four bytes of length, most significant first, then as many bytes. A length over
- * the bound ends the connection before anything is set aside for it. Both directions push back: `send`
- * waits for room, and no more than a little is read ahead of `receive`.
+ * Frames on a TLS socket. A length over the bound ends the connection before anything is set aside for it. Both directions push
+ * back: `send` waits for room, and no more than a little is read ahead of `receive`.
  */
 import type { TLSSocket } from 'node:tls';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { FRAME_BYTES_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Connection } from '@holdfast/core/replication/link/network';
+import type { Connection, FrameBuffers } from '@holdfast/core/replication/link/network';
+import { FrameAssembler, LENGTH_BYTES } from './frame-assembler.ts';
+import { FramePool } from './frame-pool.ts';
 
-const LENGTH_BYTES = 4;
+const SMALL_FRAME_BYTES = 128 * 1024;
 /** Bytes read ahead of `receive` before the socket is paused. */
-const READ_AHEAD_BYTES = 1024 * 1024;
+const READ_AHEAD_BYTES = 2 * 1024 * 1024;
 /** A dead path is noticed by the kernel too, when nothing is sent for this long, ms. */
 const KEEP_ALIVE_MS = 10_000;
 
 export class FrameSocket implements Connection {
   readonly remoteAddress: string;
   readonly peerCertificate: Bytes;
+  readonly buffers: FrameBuffers = new FramePool();
   readonly #socket: TLSSocket;
-  readonly #receiveBytesMax: number;
-  #chunks: Buffer[] = [];
-  #buffered = 0;
+  readonly #frames: FrameAssembler;
   #sent = 0;
   #received = 0;
   #failure: Fault | undefined;
@@ -37,18 +37,12 @@ export class FrameSocket implements Connection {
     receiveBytesMax: number = FRAME_BYTES_MAX,
   ) {
     this.#socket = socket;
-    this.#receiveBytesMax = receiveBytesMax;
+    this.#frames = new FrameAssembler(receiveBytesMax, this.buffers);
     this.remoteAddress = remoteAddress;
     this.peerCertificate = peerCertificate;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
-    socket.on('data', (chunk: Buffer) => {
-      this.#chunks.push(chunk);
-      this.#buffered += chunk.length;
-      this.#received += chunk.length;
-      if (this.#buffered > READ_AHEAD_BYTES) socket.pause();
-      this.#changed();
-    });
+    socket.on('data', (chunk: Buffer) => this.feed(chunk));
     socket.on('drain', () => this.#changed());
     socket.on('end', () => this.#end());
     socket.on('close', () => this.#end());
@@ -66,16 +60,30 @@ export class FrameSocket implements Connection {
     return this.#received;
   }
 
+  /** Takes bytes that the socket has read, and keeps no reference to them. */
+  feed(chunk: Bytes): void {
+    this.#received += chunk.length;
+    const tooLong = this.#frames.push(chunk);
+    if (tooLong !== undefined) {
+      this.#failure ??= new Fault(`${this.remoteAddress} sent a frame of ${tooLong} bytes`);
+      this.close();
+    }
+    if (this.#frames.waitingBytes > READ_AHEAD_BYTES) this.#socket.pause();
+    if (this.hasFrame()) this.#changed();
+  }
+
   async send(frame: Bytes): Promise<void> {
     if (frame.length > FRAME_BYTES_MAX)
       throw new Fault(`a frame of ${frame.length} bytes is too large to send`);
     if (this.#ended || this.#socket.destroyed) throw this.#over();
     const length = Buffer.allocUnsafe(LENGTH_BYTES);
     length.writeUInt32BE(frame.length);
-    this.#socket.cork();
+    // TLS would copy corked buffers into one, which pays only for a small frame.
+    const isSmall = frame.length <= SMALL_FRAME_BYTES;
+    if (isSmall) this.#socket.cork();
     this.#socket.write(length);
-    this.#socket.write(Buffer.from(frame.buffer, frame.byteOffset, frame.length));
-    this.#socket.uncork();
+    this.#socket.write(frame, isSmall ? undefined : () => this.buffers.recycle(frame));
+    if (isSmall) this.#socket.uncork();
     this.#sent += LENGTH_BYTES + frame.length;
     while (this.#socket.writableNeedDrain) {
       if (this.#ended || this.#socket.destroyed) throw this.#over();
@@ -85,7 +93,7 @@ export class FrameSocket implements Connection {
 
   async receive(): Promise<Bytes | undefined> {
     for (;;) {
-      const frame = this.#next();
+      const frame = this.#frames.take();
       if (frame !== undefined) return frame;
       if (this.#ended) {
         if (this.#failure !== undefined) throw this.#failure;
@@ -97,50 +105,12 @@ export class FrameSocket implements Connection {
   }
 
   hasFrame(): boolean {
-    return this.#buffered >= LENGTH_BYTES && this.#buffered >= LENGTH_BYTES + this.#peekLength();
+    return this.#frames.waitingBytes > 0;
   }
 
   close(): void {
     this.#end();
     this.#socket.destroy();
-  }
-
-  /** The first whole frame that was read. Throws Fault for a length that no frame has. */
-  #next(): Bytes | undefined {
-    if (this.#buffered < LENGTH_BYTES) return undefined;
-    const length = this.#peekLength();
-    if (length > this.#receiveBytesMax) {
-      this.close();
-      throw new Fault(`${this.remoteAddress} sent a frame of ${length} bytes`);
-    }
-    if (this.#buffered < LENGTH_BYTES + length) return undefined;
-    this.#take(new Uint8Array(LENGTH_BYTES));
-    const frame = new Uint8Array(length);
-    this.#take(frame);
-    return frame;
-  }
-
-  #peekLength(): number {
-    const [first] = this.#chunks;
-    if (first !== undefined && first.length >= LENGTH_BYTES) return first.readUInt32BE(0);
-    this.#chunks = [Buffer.concat(this.#chunks)];
-    return this.#chunks[0]?.readUInt32BE(0) ?? 0;
-  }
-
-  /** Moves the next bytes into `target`, which is not longer than what is buffered. */
-  #take(target: Uint8Array): void {
-    let at = 0;
-    let used = 0;
-    while (at < target.length) {
-      const chunk = this.#chunks[used] as Buffer;
-      const part = chunk.subarray(0, target.length - at);
-      target.set(part, at);
-      at += part.length;
-      if (part.length === chunk.length) used += 1;
-      else this.#chunks[used] = chunk.subarray(part.length);
-    }
-    this.#chunks.splice(0, used);
-    this.#buffered -= target.length;
   }
 
   #over(): Fault {

@@ -2,6 +2,7 @@
  * The replication network over TCP and mutual TLS 1.3. Certificates carry keys and nothing else: each side accepts
  * what the set's one authority signed, and core decides by the pinned public key.
  */
+import type { OnReadOpts } from 'node:net';
 import { connect } from 'node:tls';
 import type { Signal } from '@holdfast/core/base/env';
 import { REQUEST_FRAME_BYTES_MAX } from '@holdfast/core/base/limits';
@@ -20,6 +21,7 @@ import type { ClusterPort, Service } from './port.ts';
 export const PRIMARY_NAME = 'primary.replication.holdfast.internal';
 const SUCCESSOR_NAME = 'successor.replication.holdfast.internal';
 const PERFORMANCE_NAME = 'performance.replication.holdfast.internal';
+const TLS_RECORD_BYTES = 16 * 1024;
 
 export function serverNameOf(alpn: string): string {
   return alpn === PERFORMANCE_ALPN ? PERFORMANCE_NAME : PRIMARY_NAME;
@@ -64,6 +66,7 @@ export function dial(
 ): Promise<Connection> {
   const { host, port } = splitAddress(address);
   return new Promise((resolve, reject) => {
+    let connection: FrameSocket | undefined;
     const socket = connect({
       host,
       port,
@@ -74,6 +77,7 @@ export function dial(
       rejectUnauthorized: true,
       // The name in the certificate means nothing: core pins the key.
       checkServerIdentity: () => undefined,
+      ...readsInto((chunk) => connection?.feed(chunk)),
     });
     const timer = setTimeout(() => fail(new Fault(`dial ${address}: timed out`)), options.timeoutMs);
     const abort = () => fail(new Fault(`dial ${address}: cancelled`));
@@ -96,10 +100,20 @@ export function dial(
       }
       settle();
       socket.removeAllListeners('error');
-      resolve(new FrameSocket(socket, address, new Uint8Array(certificate)));
+      connection = new FrameSocket(socket, address, new Uint8Array(certificate));
+      resolve(connection);
     });
     if (signal.aborted) abort();
   });
+}
+
+/** The side that dials receives the bulk, and a stream would allocate a buffer for each TLS record. */
+function readsInto(feed: (chunk: Uint8Array) => void): { readonly onread: OnReadOpts } {
+  const callback = (length: number, buffer: Uint8Array) => {
+    feed(buffer.subarray(0, length));
+    return true;
+  };
+  return { onread: { buffer: new Uint8Array(TLS_RECORD_BYTES), callback } };
 }
 
 export function splitAddress(address: string): { host: string; port: number } {

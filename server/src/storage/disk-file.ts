@@ -34,8 +34,8 @@ export class DiskFile implements VolumeFile {
     return (await this.#pooled(() => promisify(fstat)(this.descriptor), unreadable)).size;
   }
 
-  read(offset: number, length: number): Promise<Bytes> {
-    const pooled = () => this.#pooled(() => this.#readAll(offset, length), unreadable);
+  read(offset: number, length: number, room?: Bytes): Promise<Bytes> {
+    const pooled = () => this.#pooled(() => this.#readAll(offset, length, room), unreadable);
     return length > DIRECT_BYTES_MAX
       ? pooled()
       : this.#direct.read(() => this.readNow(offset, length), pooled);
@@ -76,8 +76,8 @@ export class DiskFile implements VolumeFile {
     await promisify(close)(this.descriptor).catch(() => undefined);
   }
 
-  async #readAll(offset: number, length: number): Promise<Bytes> {
-    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  async #readAll(offset: number, length: number, room: Bytes | undefined): Promise<Bytes> {
+    const bytes = room?.subarray(0, length) ?? new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
     for (let at = 0; at < length; ) {
       const { bytesRead } = await readPart(this.descriptor, bytes, at, length - at, offset + at);
       if (bytesRead === 0) return bytes.subarray(0, at);

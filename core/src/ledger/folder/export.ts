@@ -83,6 +83,8 @@ class FolderExport implements FileExport {
   readonly #unread: Source[];
   #offset = 0;
   #file: VolumeFile | undefined;
+  /** For each piece in turn. */
+  #room = EMPTY;
 
   constructor(folder: GenerationFolder, path: string, checkpoint: Checkpoint, sources: readonly Source[]) {
     this.checkpoint = checkpoint;
@@ -111,7 +113,8 @@ class FolderExport implements FileExport {
   async #read(source: Source, length: number): Promise<Bytes> {
     if ('memory' in source) return source.memory.subarray(this.#offset, this.#offset + length);
     this.#file ??= await this.#folder.volume.open(source.link);
-    const piece = await this.#file?.read(this.#offset, length);
+    if (this.#room.length < length) this.#room = new Uint8Array(length);
+    const piece = await this.#file?.read(this.#offset, length, this.#room);
     if (piece?.length !== length) throw new Fault(`the storage file ${source.link} is missing or too short`);
     return piece;
   }

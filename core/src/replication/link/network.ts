@@ -16,11 +16,20 @@ export type TlsMaterial = {
   readonly authority: Bytes;
 };
 
+/** Memory that a connection reuses for large frames. A frame that is sent from it is recycled by the connection. */
+export interface FrameBuffers {
+  /** With any content. Undefined for a length that is not worth it. */
+  take(length: number): Bytes | undefined;
+  /** Nobody reads the received frame that `part` is of any more. Other memory is ignored. */
+  recycle(part: Bytes): void;
+}
+
 export interface Connection {
   /** `host:port` of the peer. */
   readonly remoteAddress: string;
   /** DER of the peer's leaf certificate. */
   readonly peerCertificate: Bytes;
+  readonly buffers?: FrameBuffers;
   /** Resolves when the frame is queued and there is room for another; rejects with Fault once closed. */
   send(frame: Bytes): Promise<void>;
   /** The next frame, or undefined when the connection has ended. One caller at a time. */

@@ -9,6 +9,7 @@ import { Fault } from '../../base/refusal.ts';
 import { bytesOf, type Checkpoint, type FileCopies, type FileImport } from '../../ledger/file-copy.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
+import type { FrameBuffers } from '../link/network.ts';
 import type { SyncClient } from './client.ts';
 import { type FileRequest, PIECE_BYTES_MAX } from './file-frames.ts';
 import type { SyncProgress } from './progress.ts';
@@ -19,6 +20,8 @@ const PIECES_IN_FLIGHT_MAX = 16;
 export type FileCopyOptions = {
   readonly copies: FileCopies;
   readonly primary: SyncClient<FileRequest['kind']>;
+  /** Of the connection to the primary. */
+  readonly buffers: FrameBuffers | undefined;
   readonly progress: SyncProgress;
   /** The throttle; 0 is unlimited. */
   readonly bytesPerSecond: number;
@@ -53,7 +56,7 @@ export class FileCopy {
   }
 
   async #transfer(checkpoint: Checkpoint, files: FileImport): Promise<void> {
-    const { progress, bytesPerSecond } = this.#options;
+    const { buffers, progress, bytesPerSecond } = this.#options;
     const totalBytes = bytesOf(checkpoint);
     Object.assign(progress, { phase: 'sync', total: checkpoint.entries, totalBytes });
     const inFlight: Promise<Bytes>[] = [];
@@ -61,6 +64,7 @@ export class FileCopy {
       for (const requested of pieces) {
         const piece = await requested;
         await files.append(piece);
+        buffers?.recycle(piece);
         progress.bytes += piece.length;
         progress.done = Math.floor(checkpoint.entries * (progress.bytes / totalBytes));
       }

@@ -31,7 +31,14 @@ export async function initialSync(deps: InitialSyncDeps, data: StagedData, signa
     tracker.heardWhileBootstrapping(welcome.head);
     connection.start();
     const primary = connection.sync;
-    const source = { primary, version: welcome.version, progress: tracker.syncing(), bytesPerSecond };
+    const { buffers } = channel.connection;
+    const source = {
+      primary,
+      buffers,
+      version: welcome.version,
+      progress: tracker.syncing(),
+      bytesPerSecond,
+    };
     const staged = await data.fill(source, signal);
     // This cluster has written nothing since it began to join, so what is saved now is complete.
     const kept = await keepOwnWrites({

@@ -5,19 +5,14 @@
 import type { Env, Signal } from '../../../base/env.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
-import { FileCopy } from '../../sync/file-copy.ts';
-import type { FileRequest } from '../../sync/file-frames.ts';
-import type { SyncRequest } from '../../sync/frames.ts';
-import type { SyncProgress } from '../../sync/progress.ts';
+import { FileCopy, type FileCopyOptions } from '../../sync/file-copy.ts';
 import { runSync } from '../../sync/run.ts';
 import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
 
-type Source = {
-  readonly primary: SyncClient<(SyncRequest | FileRequest)['kind']>;
+type Source = Omit<FileCopyOptions, 'copies'> & {
+  readonly primary: SyncClient;
   /** Of the protocol on this connection. */
   readonly version: number;
-  readonly progress: SyncProgress;
-  readonly bytesPerSecond: number;
 };
 
 type State =

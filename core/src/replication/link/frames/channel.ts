@@ -24,7 +24,7 @@ export class FrameChannel<F extends AnyFrame> {
 
   /** Resolves when there is room for another frame. */
   send(frame: F): Promise<void> {
-    return this.connection.send(this.#codec.encode(frame, this.#crc32));
+    return this.connection.send(this.#codec.encode(frame, this.#crc32, this.connection.buffers));
   }
 
   /** Like `send`, but closes the connection and throws Fault when the peer does not read for `ms`. */

@@ -6,6 +6,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
+import type { FrameBuffers } from '../network.ts';
 import { type Crc32, SUM_BYTES, setChecksum, withoutChecksum } from './checksum.ts';
 import { FrameReader, FrameWriter, MalformedFrame } from './wire.ts';
 
@@ -39,12 +40,12 @@ export class FrameCodec<F extends AnyFrame> {
     }
   }
 
-  encode(frame: F, crc32?: Crc32): Bytes {
+  encode(frame: F, crc32?: Crc32, buffers?: FrameBuffers): Bytes {
     const format = this.#byKind.get(frame.kind);
     assert(format !== undefined, 'a frame to send is in the frame table');
     const writer = new FrameWriter().number(format.number);
     format.write(writer, frame);
-    return setChecksum(writer.finish(SUM_BYTES), crc32);
+    return setChecksum(writer.finish(SUM_BYTES, buffers), crc32);
   }
 
   /** Throws MalformedFrame unless `bytes` are a frame of this protocol. */

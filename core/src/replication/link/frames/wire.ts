@@ -8,6 +8,7 @@ import { brief, briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, EMPTY, fromHex, text, toHex } from '../../../base/bytes.ts';
 import { FRAME_TEXT_BYTES_MAX, SHIP_RECORDS_MAX } from '../../../base/limits.ts';
 import type { EncodedRecord, Epoch, Head } from '../../../ledger/ledger.ts';
+import type { FrameBuffers } from '../network.ts';
 
 /** A frame that does not decode, or violates the protocol. Its connection is closed. */
 export class MalformedFrame extends Error {
@@ -67,11 +68,11 @@ export class FrameWriter {
     return this;
   }
 
-  /** The fields, followed by `spareBytes` zeros. */
-  finish(spareBytes = 0): Bytes {
+  /** The fields, followed by room for `spareBytes`. */
+  finish(spareBytes = 0, buffers?: FrameBuffers): Bytes {
     let length = spareBytes;
     for (const part of this.#parts) length += typeof part === 'number' ? 1 : part.length;
-    const frame = brief(length);
+    const frame = buffers?.take(length) ?? brief(length);
     let at = 0;
     for (const part of this.#parts) {
       if (typeof part === 'number') frame[at] = part;

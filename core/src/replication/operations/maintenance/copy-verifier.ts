@@ -12,7 +12,8 @@ import type { MerkleChecker } from './merkle-check.ts';
 
 /** After working this long it sleeps as long, so it takes at most half of the main thread. */
 const WORK_MS = 20;
-/** The first sleep is longer: the secondary connects and catches up meanwhile. */
+/** With more entries than this it sleeps first, so that the secondary connects and catches up before. */
+const SMALL_ENTRIES_MAX = 2000;
 const FIRST_SLEEP_MS = 500;
 const SYNC_POLL_MS = 1000;
 const RETRY_MS = 10_000;
@@ -77,13 +78,12 @@ export class CopyVerifier {
   /** Called after each page of entries. It ends the scan when the node is sealed. */
   #throttle(signal: Signal): VerifyStep {
     const { clock, timers } = this.#dr.deps.env;
-    let sleepMs = FIRST_SLEEP_MS;
-    let woken = clock.monotonic();
+    let woken: number | undefined;
     return async (checked, total) => {
       this.#dr.copy.report({ checked, total });
-      if (clock.monotonic() - woken < WORK_MS) return;
-      await timers.sleep(sleepMs, signal);
-      sleepMs = WORK_MS;
+      if (woken !== undefined && clock.monotonic() - woken < WORK_MS) return;
+      if (woken !== undefined) await timers.sleep(WORK_MS, signal);
+      else if (total > SMALL_ENTRIES_MAX) await timers.sleep(FIRST_SLEEP_MS, signal);
       woken = clock.monotonic();
     };
   }

@@ -1,0 +1,55 @@
+/** Cuts a stream of bytes into frames: four bytes of length, most significant first, then as many bytes. */
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { FrameBuffers } from '@holdfast/core/replication/link/network';
+
+export const LENGTH_BYTES = 4;
+/** What an array costs besides its content, so that a flood of empty frames counts too. */
+const OVERHEAD_BYTES = 256;
+
+export class FrameAssembler {
+  readonly #bytesMax: number;
+  readonly #buffers: FrameBuffers;
+  readonly #length = Buffer.alloc(LENGTH_BYTES);
+  readonly #whole: Bytes[] = [];
+  #wholeBytes = 0;
+  /** Is being filled: the length, or the frame behind it. */
+  #target: Bytes = this.#length;
+  #filled = 0;
+
+  constructor(bytesMax: number, buffers: FrameBuffers) {
+    this.#bytesMax = bytesMax;
+    this.#buffers = buffers;
+  }
+
+  /** Memory of the frames that wait for `take`; 0 when there is none. */
+  get waitingBytes(): number {
+    return this.#wholeBytes;
+  }
+
+  /** Copies `chunk`. Gives a length that is over the bound, for which nothing is allocated; the stream ends there. */
+  push(chunk: Bytes): number | undefined {
+    for (let at = 0; ; ) {
+      const part = chunk.subarray(at, at + this.#target.length - this.#filled);
+      this.#target.set(part, this.#filled);
+      this.#filled += part.length;
+      at += part.length;
+      if (this.#filled < this.#target.length) return undefined;
+      if (this.#target === this.#length) {
+        const length = this.#length.readUInt32BE(0);
+        if (length > this.#bytesMax) return length;
+        this.#target = this.#buffers.take(length) ?? new Uint8Array(length);
+      } else {
+        this.#whole.push(this.#target);
+        this.#wholeBytes += OVERHEAD_BYTES + this.#target.length;
+        this.#target = this.#length;
+      }
+      this.#filled = 0;
+    }
+  }
+
+  take(): Bytes | undefined {
+    const frame = this.#whole.shift();
+    if (frame !== undefined) this.#wholeBytes -= OVERHEAD_BYTES + frame.length;
+    return frame;
+  }
+}

@@ -1,0 +1,27 @@
+/**
+ * Reuses the memory of one connection's largest frames. A file copy moves hundreds of them a second, and fresh memory for each
+ * costs more in page faults and garbage collection than its encryption does.
+ */
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { FrameBuffers } from '@holdfast/core/replication/link/network';
+import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
+
+/** A piece, and the other fields of its frame. */
+const BUFFER_BYTES: number = PIECE_BYTES_MAX + 64;
+const IDLE_MAX = 16;
+
+export class FramePool implements FrameBuffers {
+  readonly #lent = new WeakSet<ArrayBufferLike>();
+  readonly #idle: ArrayBufferLike[] = [];
+
+  take(length: number): Bytes | undefined {
+    if (length < PIECE_BYTES_MAX || length > BUFFER_BYTES) return undefined;
+    const buffer = this.#idle.pop() ?? new ArrayBuffer(BUFFER_BYTES);
+    this.#lent.add(buffer);
+    return new Uint8Array(buffer, 0, length);
+  }
+
+  recycle({ buffer }: Bytes): void {
+    if (this.#lent.delete(buffer) && this.#idle.length < IDLE_MAX) this.#idle.push(buffer);
+  }
+}
