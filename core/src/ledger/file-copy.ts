@@ -29,7 +29,7 @@ export interface FileImport {
   append(bytes: Bytes): Promise<void>;
   /**
    * Makes the files durable, and gives the staged ledger at the checkpoint's head. Throws Divergence unless the index has the
-   * Merkle roots of that head. The entries are not yet compared with the index: `Ledger.verify` does that.
+   * Merkle roots of that head. The entries are not yet compared with the index: `Ledger.isIntact` does that.
    */
   finish(): Promise<Ledger>;
   /** Deletes the files of an import that did not finish. */

@@ -133,8 +133,8 @@ export type SettledPage = {
   readonly index: number;
 };
 
-/** Awaited after each step of a verification, with the entries checked so far. It may throttle, or throw to end it. */
-export type VerifyStep = (checked: number, total: number) => Promise<void>;
+/** Awaited after each step of a check, with the entries checked so far. It may throttle, or throw to end it. */
+export type CheckStep = (checked: number, total: number) => Promise<void>;
 
 /** WAL entries of a primary that are durable on this disk and wait to be applied. */
 export interface Inbox {
@@ -213,9 +213,9 @@ export interface Ledger {
    * Recomputes the roots from the data, while writes go on; `corrupted` lists what differs from the sync index
    * or its stored rows, as class and trie path (`shared/3f`).
    */
-  verify(
-    step?: VerifyStep,
-  ): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
+  verify(): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
+  /** Whether `verify` would find nothing. It needs little memory however large the data is. */
+  isIntact(step: CheckStep): Promise<boolean>;
   /** Rebuilds the sync index from the data, with progress. */
   reindex(progress: (done: number, total: number) => void): Promise<void>;
   /** Drops log records up to `index` (exclusive) to keep retention. */

@@ -20,6 +20,7 @@ import { Generations } from './generations.ts';
 import { FileInbox } from './inbox/file-inbox.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
 import {
+  type CheckStep,
   type CommitResult,
   Conflict,
   type EncodedRecord,
@@ -31,13 +32,13 @@ import {
   type LedgerTransaction,
   type SettledPage,
   type TrieNode,
-  type VerifyStep,
 } from './ledger.ts';
 import type { OwnMemory } from './own-memory.ts';
 import { Reader, type Seen } from './reader.ts';
 import { beginRepair, patch, patchRecords, settle, sweepLog, truncate } from './repair.ts';
 import { decodeLogRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
+import { isIntact } from './sum-check.ts';
 import { Transaction } from './transaction.ts';
 import { type Trie, viewAt } from './trie.ts';
 import { trieNode } from './trie-node.ts';
@@ -289,8 +290,12 @@ class EngineLedger implements FollowingLedger {
     return fetchEntries(this.#journal, keyClass, keyHashes);
   }
 
-  verify(step?: VerifyStep): Promise<Verdict> {
-    return verify(this.#journal, step);
+  verify(): Promise<Verdict> {
+    return verify(this.#journal);
+  }
+
+  isIntact(step: CheckStep): Promise<boolean> {
+    return isIntact(this.#journal, step);
   }
 
   async reindex(progress: (done: number, total: number) => void): Promise<void> {

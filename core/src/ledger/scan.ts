@@ -80,15 +80,12 @@ export async function trieOfData(
   keyClass: ReplicatedClass,
   sha256: Sha256,
   pace: Pace,
-  progress: (entries: number) => void = () => undefined,
 ): Promise<Trie> {
   const sorter = new TrieSorter();
   for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
     for (const { key, value } of page) {
       sorter.add(sha256(briefUtf8(key.slice(rows.data.length))), sha256(value));
     }
-    progress(page.length);
-    await pace();
   }
   return inTurns(sorter.finish(sha256), pace);
 }

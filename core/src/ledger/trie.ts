@@ -608,6 +608,11 @@ function leafHash(entries: Bytes, sha256: Sha256): Bytes {
 /** Filled anew for each hash: a node's bytes need not be allocated twice. */
 const scratch = new Uint8Array(1 + LEAF_ENTRIES_MAX * ENTRY_BYTES);
 
+/** Of the node at `depth` that has just these entries, in order. */
+export function hashOfEntries(entries: Bytes, depth: number, sha256: Sha256): Bytes {
+  return hashOf(shaped(entries, depth, NOBODY), sha256);
+}
+
 /** Of an inner node, from the hashes of its 16 children. */
 export function innerHash(hashes: Bytes, sha256: Sha256): Bytes {
   return tagged(1, hashes, sha256);

@@ -1,11 +1,10 @@
 /** The check of all that is stored against the sync index, and the rebuilding of the index from the data. */
 import { equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
-import { type Pace, paceOf } from '../base/pace.ts';
+import { paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { Draft, rootsOf } from './content.ts';
 import type { Journal } from './journal.ts';
-import type { VerifyStep } from './ledger.ts';
 import { decodeIndexRow, encodeIndexRow } from './rows.ts';
 import {
   indexedHash,
@@ -31,19 +30,12 @@ export type Verdict = {
 };
 
 /** Roots of the data as it is stored, and where data, index rows and index differ. */
-export async function verify(journal: Journal, step?: VerifyStep): Promise<Verdict> {
+export async function verify(journal: Journal): Promise<Verdict> {
   const { engine, sha256 } = journal;
-  const { rows, shared, local } = journal.content;
-  const total = shared.count + local.count;
-  const turn = paceOf(journal.env);
-  let checked = 0;
-  const count = (entries: number) => {
-    checked = Math.min(checked + entries, total);
-  };
-  const pace: Pace = step === undefined ? turn : () => step(checked, total).then(turn);
+  const { rows } = journal.content;
   const data = await scanOnline(
     journal,
-    (keyClass) => trieOfData(engine, rows, keyClass, sha256, pace, count),
+    (keyClass) => trieOfData(engine, rows, keyClass, sha256, paceOf(journal.env)),
     (key) => storedHash(journal, key),
     async (tries, content) => ({
       ...rootsOf(tries.shared, tries.local, sha256),
@@ -52,7 +44,7 @@ export async function verify(journal: Journal, step?: VerifyStep): Promise<Verdi
     }),
   );
   const { pages } = journal.content;
-  const index = await (pages?.damagedPaths(pace) ??
+  const index = await (pages?.damagedPaths(paceOf(journal.env)) ??
     scanOnline(
       journal,
       (keyClass) => trieOfIndex(engine, rows, keyClass, sha256),

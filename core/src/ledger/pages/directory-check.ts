@@ -1,4 +1,4 @@
-/** Checks a directory that came from another server. The entries of its pages are left to `verify`. */
+/** Checks a directory that came from another server. The entries of its pages are left to `isIntact`. */
 import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
 import type { Steps } from '../../base/pace.ts';
 import { ENTRY_BYTES, innerHash, LEAF_ENTRIES_MAX } from '../trie.ts';

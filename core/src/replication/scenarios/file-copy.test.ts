@@ -210,7 +210,8 @@ test('a broken connection leaves no files on either side, and the logical copy t
 
 test('files that do not fit the disk are refused before any is requested', async () => {
   const { world, a, b, atB, count } = await setUp();
-  atB.freeBytes = 10_000;
+  await a.write('large', 'x'.repeat(50_000));
+  atB.freeBytes = 50_000;
   const token = await a.token('b');
   await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
   await world.until('b says why', () => logged(b, /files need 1 MiB, and the disk of memory does not have/));

@@ -35,6 +35,24 @@ test('without replication stranded sets are counted for those who may see them',
   assert.doesNotMatch(await shown(server, { mode: 'disabled' }), /Stranded/);
 });
 
+test('a file copy shows its bytes, and both clusters show that it is not yet verified', async () => {
+  await using server = await fakeServer();
+  const state = 'copied, not yet verified';
+  const copying = await shown(server, { mode: 'bootstrapping', sync_bytes: 5, sync_total_bytes: 9 });
+  assert.match(copying, /^Copied Bytes +5\/9$/m);
+  const secondary = await shown(server, {
+    mode: 'secondary',
+    initial_copy: { state, verified_keys: 3, total_keys: 8 },
+  });
+  assert.match(secondary, /^Initial Copy +copied, not yet verified \(3\/8 keys checked\)$/m);
+  const primary = await shown(server, {
+    mode: 'primary',
+    secondaries: [{ node_id: 'b', initial_copy: { state } }],
+  });
+  assert.match(primary, /^Initial Copy +b: copied, not yet verified$/m);
+  assert.doesNotMatch(await shown(server, { mode: 'secondary' }), /Initial Copy|Copied Bytes/);
+});
+
 test('a secondary without a primary is told what to do', async () => {
   await using server = await fakeServer();
   const secondary = { mode: 'secondary', state: 'idle' };

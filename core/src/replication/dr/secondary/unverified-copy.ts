@@ -1,6 +1,6 @@
 /**
  * Whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. The row is committed
- * with the data and outlasts restarts and role changes, until a Merkle check has read every entry.
+ * with the data and outlasts restarts and role changes, until a check of every entry has passed.
  */
 import { putJson } from '../../../barrier/json-entry.ts';
 import type { Store, Tx } from '../../../barrier/store.ts';

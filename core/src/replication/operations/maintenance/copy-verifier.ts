@@ -1,12 +1,13 @@
 /**
- * Verifies the data of a file copy in the background, in whatever role the cluster has by then. It is a throttled Merkle
- * check, so a secondary that finds damage repairs itself, and is then verified again.
+ * Verifies the data of a file copy in the background, in whatever role the cluster has by then. Damage starts a Merkle
+ * check, after which a secondary repairs itself, and is verified again.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { VerifyStep } from '../../../ledger/ledger.ts';
+import type { CheckStep } from '../../../ledger/ledger.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { WARNING } from '../../dr/texts.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 
@@ -55,28 +56,39 @@ export class CopyVerifier {
 
   async #run(signal: Signal): Promise<void> {
     const { deps, log, state, copy } = this.#dr;
-    const { clock, timers } = deps.env;
+    const { timers } = deps.env;
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       while (state.role() === 'syncing' || state.role() === 'bootstrapping')
         await timers.sleep(SYNC_POLL_MS, signal);
       if (copy.progress() === undefined) return;
-      const started = clock.monotonic();
       try {
         // A repair waits for the command lock, which sealing holds while it waits for this task.
-        const { corrupted, repairing } = await orAborted(this.#merkle.run(this.#throttle(signal)), signal);
-        if (!corrupted)
-          log.write('info', 'verified the copied data', { ms: Math.round(clock.monotonic() - started) });
-        if (!repairing) return;
+        if ((await orAborted(this.#verify(signal), signal)) === 'ended') return;
       } catch (error) {
         if (signal.aborted) throw signal.reason;
         log.write('error', 'could not verify the copied data', { attempt, error: messageOf(error) });
-        await timers.sleep(RETRY_MS, signal);
+        if (attempt === ATTEMPTS_MAX) await this.#merkle.record(true);
+        else await timers.sleep(RETRY_MS, signal);
       }
     }
   }
 
-  /** Called after each page of entries. It ends the scan when the node is sealed. */
-  #throttle(signal: Signal): VerifyStep {
+  async #verify(signal: Signal): Promise<'ended' | 'repairing'> {
+    const { deps, log } = this.#dr;
+    const { clock } = deps.env;
+    const started = clock.monotonic();
+    if (!(await deps.barrier.ledger.isIntact(this.#throttle(signal)))) {
+      log.write('error', 'the copied data differs from its Merkle index; starting a merkle check');
+      const { warnings } = await this.#merkle.check();
+      return warnings?.includes(WARNING.selfRepair) ? 'repairing' : 'ended';
+    }
+    await this.#merkle.record(false);
+    log.write('info', 'verified the copied data', { ms: Math.round(clock.monotonic() - started) });
+    return 'ended';
+  }
+
+  /** It also ends the scan when the node is sealed. */
+  #throttle(signal: Signal): CheckStep {
     const { clock, timers } = this.#dr.deps.env;
     let woken: number | undefined;
     return async (checked, total) => {

@@ -3,8 +3,7 @@
 import { putJson } from '../../../barrier/json-entry.ts';
 import type { Signal } from '../../../base/env.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { VerifyStep } from '../../../ledger/ledger.ts';
-import type { Json, Response } from '../../../logical/request.ts';
+import type { Response } from '../../../logical/request.ts';
 import { repairFromPrimary } from '../../dr/commands/repair.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { mustAllow } from '../../dr/role.ts';
@@ -16,8 +15,6 @@ import { Tasks } from '../tasks.ts';
 import { isCorrupted, merkleReport } from './merkle-report.ts';
 
 const CHECK_INTERVAL_MS: number = 24 * 60 * 60 * 1000;
-
-type Outcome = { readonly report: Json; readonly corrupted: boolean; readonly repairing: boolean };
 
 export class MerkleChecker {
   readonly #dr: Dr;
@@ -52,27 +49,13 @@ export class MerkleChecker {
    * primary (R6). A primary has no authoritative copy to repair from, and only reports it.
    */
   async check(): Promise<Response> {
-    const { report, repairing } = await this.run();
-    return {
-      data: { merkle_corruption_report: report },
-      ...(repairing && { warnings: [WARNING.selfRepair] }),
-    };
-  }
-
-  /** The same, with `step` after each page of entries. */
-  async run(step?: VerifyStep): Promise<Outcome> {
-    const { deps, state, log, copy } = this.#dr;
-    const { barrier, env } = deps;
+    const { deps, state, log } = this.#dr;
+    const { barrier } = deps;
     mustAllow(state.role(), 'merkle-check');
     // Sealing must not wait for a scan of all data. An aborted scan reads to its end, and its result is discarded.
-    const result = await orAborted(barrier.ledger.verify(step), state.signal());
+    const result = await orAborted(barrier.ledger.verify(), state.signal());
     const corrupted = isCorrupted(result);
-    const check: LastCheck = { time: env.clock.now(), corrupted };
-    await barrier.transact(async (tx) => {
-      putJson(tx, CHECK_KEY, check);
-      // An initial sync is about to replace the data that was checked.
-      if (!corrupted && state.role() !== 'bootstrapping') copy.clear(tx);
-    });
+    const check = await this.record(corrupted);
     const report = merkleReport(result, barrier.ledger.head(), check.time);
     if (corrupted)
       log.write('error', 'merkle check found corruption in the stored data', {
@@ -80,7 +63,22 @@ export class MerkleChecker {
       });
     const repairing =
       corrupted && ((await repairFromPrimary(this.#dr)) || (await this.#repairShared(result.corrupted)));
-    return { report, corrupted, repairing };
+    return {
+      data: { merkle_corruption_report: report },
+      ...(repairing && { warnings: [WARNING.selfRepair] }),
+    };
+  }
+
+  /** Stores the result of a check of all data. A good one also ends the verification of a file copy. */
+  async record(corrupted: boolean): Promise<LastCheck> {
+    const { deps, state, copy } = this.#dr;
+    const check: LastCheck = { time: deps.env.clock.now(), corrupted };
+    await deps.barrier.transact(async (tx) => {
+      putJson(tx, CHECK_KEY, check);
+      // An initial sync is about to replace the data that was checked.
+      if (!corrupted && state.role() !== 'bootstrapping') copy.clear(tx);
+    });
+    return check;
   }
 
   /**
