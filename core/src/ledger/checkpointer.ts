@@ -25,9 +25,8 @@ export class Checkpointer {
   /** Monotonic ms. */
   #retryAt = 0;
   #deadline = Number.POSITIVE_INFINITY;
-  /** The index whose damage has been tried, unless that has succeeded. */
-  #damaged: PagedIndex | undefined;
-  #needsRebuild = false;
+  /** The index with a damaged page. It is `hopeless` when the data is damaged too, until an operator has decided. */
+  #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -39,17 +38,11 @@ export class Checkpointer {
     const { pages } = content;
     if (pages === undefined || failure !== undefined) return;
     pages.onDamage = () => this.#noteDamage(pages);
-    if (
-      this.#running !== undefined ||
-      !(this.#needsRebuild || pages.isDue) ||
-      Number.isFinite(this.#deadline)
-    )
-      return;
+    const rebuilds = this.#damaged?.pages === pages && this.#damaged.kind === 'rebuilding';
+    if (this.#running !== undefined || !(rebuilds || pages.isDue) || Number.isFinite(this.#deadline)) return;
     if (env.clock.monotonic() < this.#retryAt) return;
-    const work = this.#needsRebuild ? this.rebuild('only-if-intact') : this.write();
-    this.#needsRebuild = false;
-    this.#running = work
-      .catch((error: unknown) => this.#failed(pages, error))
+    this.#running = (rebuilds ? this.rebuild('only-if-intact') : this.write())
+      .catch((error: unknown) => this.#failed(pages, error, rebuilds))
       .then(() => {
         this.#running = undefined;
         this.review();
@@ -59,7 +52,7 @@ export class Checkpointer {
   /** Writes a checkpoint of the index as it is now. */
   async write(): Promise<void> {
     const { pages } = this.#journal.content;
-    await pages?.turns.run(() => this.#write(pages));
+    await pages?.exclusively(() => this.#write(pages));
   }
 
   /**
@@ -69,7 +62,7 @@ export class Checkpointer {
   async rebuild(rule: 'only-if-intact' | 'accept-data', progress?: (entries: number) => void): Promise<void> {
     const journal = this.#journal;
     const { pages, rows } = journal.content;
-    await pages?.turns.run(async () => {
+    await pages?.exclusively(async () => {
       const pace = this.#paceFor(pages);
       const built: Partial<Record<ReplicatedClass, PagedClasses[ReplicatedClass]>> = {};
       const scan = async (keyClass: ReplicatedClass) => {
@@ -92,8 +85,10 @@ export class Checkpointer {
       await scanOnline(journal, scan, reread, async (tries, content) => {
         const { shared, local } = built;
         if (shared === undefined || local === undefined) return;
-        if (rule === 'only-if-intact' && !hasSameRoots(tries, content))
+        if (rule === 'only-if-intact' && !hasSameRoots(tries, content)) {
+          this.#damaged = { pages, kind: 'hopeless' };
           throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
+        }
         const draft = new Draft({ ...content, ...tries }, journal.sha256);
         if (rule === 'accept-data') draft.set({ damaged: false });
         await journal.write(draft);
@@ -112,14 +107,14 @@ export class Checkpointer {
     const { pages } = content;
     if (pages === undefined || !checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure)
       return;
-    await this.write().catch((error: unknown) => this.#failed(pages, error));
+    await this.write().catch((error: unknown) => this.#failed(pages, error, false));
   }
 
   async #write(pages: PagedIndex): Promise<void> {
     await this.writeInTurn(pages, async () => undefined);
   }
 
-  /** Only within `pages.turns`. `work` runs between the same two commits at which the checkpoint is taken. */
+  /** Only within `pages.exclusively`. `work` runs between the same two commits at which the checkpoint is taken. */
   async writeInTurn<T>(
     pages: PagedIndex,
     work: () => Promise<T>,
@@ -160,20 +155,21 @@ export class Checkpointer {
   }
 
   #noteDamage(pages: PagedIndex): void {
-    if (this.#damaged === pages) return;
-    this.#damaged = pages;
-    this.#needsRebuild = true;
-    this.#retryAt = 0;
-    this.#journal.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
+    if (this.#damaged?.pages !== pages) {
+      this.#damaged = { pages, kind: 'rebuilding' };
+      this.#retryAt = 0;
+      this.#journal.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
+    }
     // Not within the lookup that has found it.
     void Promise.resolve().then(() => this.review());
   }
 
-  #failed(pages: PagedIndex, error: unknown): void {
+  #failed(pages: PagedIndex, error: unknown, wasRebuild: boolean): void {
     const { env, content, failure } = this.#journal;
-    if (!this.#needsRebuild) this.#retryAt = env.clock.monotonic() + RETRY_MS;
+    // A checkpoint that has found damage is followed by the rebuild at once.
+    if (wasRebuild || this.#damaged?.kind !== 'rebuilding') this.#retryAt = env.clock.monotonic() + RETRY_MS;
     if (pages.isClosed || content.pages !== pages || failure !== undefined) return;
-    const isExpected = error instanceof NoRoom || env.clock.monotonic() >= this.#deadline;
+    const isExpected = (error instanceof NoRoom && !wasRebuild) || env.clock.monotonic() >= this.#deadline;
     env.log.write(isExpected ? 'debug' : 'error', 'could not write the pages of the Merkle tree', {
       error: String(error),
     });

@@ -102,7 +102,7 @@ export class BulkFilling implements Filling {
       const tries = { shared: await shared.trie(pace), local: await local.trie(pace) };
       await journal.exclusive(() => this.#writeHead(tries));
     } else {
-      await pages.turns.run(() => this.#writePages(pages, pace));
+      await pages.exclusively(() => this.#writePages(pages, pace));
     }
     this.isFinished = true;
     progress(this.#indexed);

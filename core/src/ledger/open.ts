@@ -312,7 +312,11 @@ class EngineLedger implements FollowingLedger {
 
   async truncateBefore(index: number): Promise<void> {
     let done = false;
-    while (!done) done = await this.#journal.exclusive(() => truncate(this.#journal, index));
+    const journal = this.#journal;
+    // The embedded store deletes log rows only from either end, so what a repair has left behind goes first.
+    const step = async () =>
+      !(journal.engine.folders && (await sweepLog(journal))) && truncate(journal, index);
+    while (!done) done = await journal.exclusive(step);
   }
 
   async compact(): Promise<void> {

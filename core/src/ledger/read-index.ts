@@ -2,6 +2,7 @@
 import { type Bytes, toHex } from '../base/bytes.ts';
 import { paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
+import { NoRoom } from '../storage/engine.ts';
 import { type Content, rootsOf } from './content.ts';
 import type { LedgerEnv } from './journal.ts';
 import { type PagedIndex, triesOf } from './pages/paged-index.ts';
@@ -71,9 +72,19 @@ async function readPages(
       pace,
       progress,
     );
-  const classes = { shared: await ofData('shared'), local: await ofData('local') };
-  await pages.install(classes, pace);
-  const tries = triesOf(classes);
+  await pages.discard();
+  const tries = await pages
+    .exclusively(async () => {
+      const classes = { shared: await ofData('shared'), local: await ofData('local') };
+      await pages.install(classes, pace);
+      return triesOf(classes);
+    })
+    .catch((error: unknown) => {
+      if (!(error instanceof NoRoom)) throw error;
+      throw new Fault(
+        `could not build the Merkle tree: ${error.why}; free a third of the size of the data, and start again`,
+      );
+    });
   if (!fits(tries, content)) env.log.write('error', DAMAGED);
   else if (isDamaged) env.log.write('warn', REBUILT);
   return tries;

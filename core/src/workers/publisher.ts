@@ -57,7 +57,7 @@ export class Publisher {
       writing: (sequence, key) => this.#writing(sequence, key),
       frozen: () => this.#withdraw(),
     });
-    this.#unwatch = [ledger.onChange(() => this.#committed()), ledger.onReplace(() => this.stopGranting())];
+    this.#unwatch = [ledger.onChange(() => this.publish()), ledger.onReplace(() => this.stopGranting())];
     barrier.countEncryptionsOf(() => memory.state.takeEncryptions());
     // This wait ends only when the ledger can no longer write. Its data may be stale then.
     ledger.advanced(Number.MAX_SAFE_INTEGER, this.#granting.signal).catch(() => this.stopGranting());
@@ -107,10 +107,13 @@ export class Publisher {
   publish(): void {
     const { barrier, replication } = this.#node.core;
     const { state, ring } = this.#memory;
+    const sequence = this.access.sequence();
+    if (this.#start !== undefined && sequence >= this.#lastInRing)
+      this.#start = { position: ring.position(), sequence };
     state.set('hasUnconfirmedKeys', replication.keys.isIdle ? 0 : 1);
     state.set('headIndex', barrier.ledger.head().index);
     // Last, so that a worker that may use a new key also sees that it is unconfirmed (R34).
-    ring.setDurable(this.access.sequence());
+    ring.setDurable(sequence);
   }
 
   factsOf(session: number): SessionFacts {
@@ -142,12 +145,6 @@ export class Publisher {
     }
     this.#lastInRing = sequence;
     this.#memory.ring.append(sequence, key);
-  }
-
-  #committed(): void {
-    const sequence = this.access.sequence();
-    if (sequence >= this.#lastInRing) this.#start = { position: this.#memory.ring.position(), sequence };
-    this.publish();
   }
 
   #grantMs(): number {

@@ -167,6 +167,26 @@ test('a commit that meets a damaged page writes nothing, and neither does its gr
   assert.equal(await valueAt(ledger, 'shared/key-1'), 'v of shared/key-1');
 });
 
+test('a rebuild that meets a full disk leaves no file behind, and is tried again', async () => {
+  const first = await start();
+  await fill(first.ledger, 300);
+  await first.ledger.compact();
+  await first.close();
+  const before = names(first.disk, 'pages-');
+  first.disk.bytesOf(names(first.disk, 'pages-shared')[0] ?? '').fill(7);
+  const { ledger, disk, env } = await start(first.disk);
+  disk.isFull = true;
+  await assert.rejects(valueAt(ledger, 'shared/key-1'), /a page of the Merkle tree is damaged/);
+  await assert.rejects(ledger.compact(), NoRoom);
+  await env.clock.advance(10_000);
+  assert.deepEqual(names(disk, 'pages-'), before);
+  disk.isFull = false;
+  await env.clock.advance(10_000);
+  await assert.rejects(valueAt(ledger, 'shared/key-1'));
+  await env.clock.advance(1000);
+  assert.equal(await valueAt(ledger, 'shared/key-1'), 'v of shared/key-1');
+});
+
 test('without its index file a start builds the index from the data', async () => {
   const first = await start();
   await fill(first.ledger, 1500);

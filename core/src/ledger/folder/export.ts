@@ -28,7 +28,7 @@ export async function exportFiles(journal: Journal, checkpointer: Checkpointer):
   const path = `${EXPORTS_FOLDER}/${toHex(journal.env.entropy.bytes(8))}`;
   try {
     await volume.makeFolder(path);
-    return await pages.turns.run(async () => {
+    return await pages.exclusively(async () => {
       const { atCut, classes } = await checkpointer.writeInTurn(pages, () => linkData(journal, folder, path));
       const tables = atCut.files.map(({ name, bytes }) => ({
         name: tableFileName(name),

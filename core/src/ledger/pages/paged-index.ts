@@ -32,13 +32,14 @@ const CHANGES_MAX = 16_384;
 const SEGMENTS_MAX = 4;
 /** A file is rewritten when more than this, and more than half of it, is of no page. */
 const GARBAGE_BYTES_MIN: number = 16 * 1024 * 1024;
+/** An entry with its key, about. */
+const PAGED_ENTRY_BYTES = 160;
 const PAGE_FILE = /^pages-[a-z]+-(\d+)$/;
 
 export class PagedIndex {
   /** Told when a page turns out to be damaged. */
   onDamage: (() => void) | undefined;
-  /** One checkpoint or rebuild at a time. */
-  readonly turns = new Mutex();
+  readonly #turns = new Mutex();
   readonly #folder: GenerationFolder;
   readonly #env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>;
   readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
@@ -52,7 +53,11 @@ export class PagedIndex {
   #marks: Marks | undefined = new Marks();
   #nextMarks: Marks | undefined;
   #changes = 0;
-  readonly #mustRewrite = new Set<ReplicatedClass>();
+  /** Those of `#changes` that came before the last checkpoint began. */
+  #changesBefore = 0;
+  #mustRewrite = false;
+  /** New files that no checkpoint has yet. */
+  readonly #unused = new Set<PageFile>();
   #lastFile = 0;
   #isClosed = false;
 
@@ -66,7 +71,7 @@ export class PagedIndex {
     return this.#stored;
   }
 
-  /** Entries written since the last checkpoint began. */
+  /** Entries written since the last checkpoint. */
   get changes(): number {
     return this.#changes;
   }
@@ -79,6 +84,11 @@ export class PagedIndex {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** One checkpoint, rebuild or export at a time. The files of one that fails are removed. */
+  exclusively<T>(work: () => Promise<T>): Promise<T> {
+    return this.#turns.run(() => work().finally(() => this.#removeUnused()));
   }
 
   /** The tries behind the last commit. Undefined when the WAL does not lead there; Fault when a file is damaged. */
@@ -135,7 +145,8 @@ export class PagedIndex {
 
   /** Between two commits. The function that it gives writes `tries`, the index of that moment, as pages. */
   beginCheckpoint(tries: Tries): { position: WalPosition; write(pace: Pace): Promise<PagedClasses> } {
-    const changes = this.#changes;
+    const changes = this.#mustRewrite ? 'all' : this.#changes;
+    this.#mustRewrite = false;
     this.#beginPeriod();
     return {
       position: this.#folder.position(),
@@ -156,6 +167,7 @@ export class PagedIndex {
   /** Writes a trie that has no stored parts into a new file. */
   async build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keysOf: KeySource): Promise<PagedClass> {
     const depth = Directory.depthFor(trie.count);
+    await this.#needRoom(trie.count * PAGED_ENTRY_BYTES);
     return this.#write({
       trie,
       depth,
@@ -180,6 +192,9 @@ export class PagedIndex {
     };
     const parts = REPLICATED_CLASSES.map((keyClass) => classes[keyClass].pages.directory.bytes);
     await writeChecked(this.#folder.volume, this.#pathOf('index'), document, parts, pace);
+    for (const keyClass of REPLICATED_CLASSES) this.#unused.delete(classes[keyClass].file);
+    this.#changes -= this.#changesBefore;
+    this.#changesBefore = 0;
     this.#position = position;
     this.#folder.retain(position);
   }
@@ -187,6 +202,7 @@ export class PagedIndex {
   /** From now on the ledger's tries are of `classes`, which have every key that was noted before their checkpoint began. */
   use(classes: PagedClasses, newKeys: 'written' | 'kept' = 'written'): void {
     this.#stored = classes;
+    for (const keyClass of REPLICATED_CLASSES) this.#unused.delete(classes[keyClass].file);
     this.#marks?.supersede();
     this.#marks = newKeys === 'written' ? this.#nextMarks : undefined;
     this.#nextMarks = undefined;
@@ -201,6 +217,14 @@ export class PagedIndex {
     await this.removeOldFiles();
   }
 
+  /** At a start: the stored index is of no use, and its files make room for a new one. */
+  async discard(): Promise<void> {
+    await this.#closeFiles();
+    this.#stored = undefined;
+    await this.#folder.volume.remove(this.#pathOf('index'));
+    await this.removeOldFiles();
+  }
+
   /** The index is about to be built anew, and needs nothing of the WAL so far. */
   releaseWal(): void {
     this.#folder.retain({ segment: Number.POSITIVE_INFINITY, offset: 0 });
@@ -209,7 +233,7 @@ export class PagedIndex {
   /** After the next checkpoint, neither the pages nor the WAL that they need hold the key of an entry that is deleted by now. */
   async rewriteNext(): Promise<void> {
     await this.#folder.rotate();
-    for (const keyClass of REPLICATED_CLASSES) this.#mustRewrite.add(keyClass);
+    this.#mustRewrite = true;
   }
 
   /** Tries that still refer to them go on reading them. */
@@ -246,12 +270,28 @@ export class PagedIndex {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#marks?.supersede();
-    await this.turns.idle();
+    await this.#turns.idle();
+    await this.#closeFiles();
+  }
+
+  async #closeFiles(): Promise<void> {
     for (const keyClass of REPLICATED_CLASSES) await this.#stored?.[keyClass].file.file.close();
   }
 
+  async #removeUnused(): Promise<void> {
+    for (const unused of this.#unused) {
+      this.#unused.delete(unused);
+      await unused.file.close();
+      await this.#folder.volume.remove(this.#pathOf(unused.name));
+    }
+  }
+
+  async #needRoom(bytes: number): Promise<void> {
+    if (bytes > 0 && !(await this.#folder.hasRoom(bytes))) throw new NoRoom('no space left on device');
+  }
+
   #beginPeriod(): void {
-    this.#changes = 0;
+    this.#changesBefore = this.#changes;
     this.#newKeys.push(new Map());
     this.#nextMarks = new Marks();
   }
@@ -276,24 +316,23 @@ export class PagedIndex {
   async #writeChanges(
     keyClass: ReplicatedClass,
     trie: Trie,
-    changes: number,
+    changes: number | 'all',
     pace: Pace,
   ): Promise<PagedClass> {
     const before = this.#stored?.[keyClass];
     const keysOf = this.#keysFrom(before?.pages);
     if (before === undefined) return this.build(keyClass, trie, pace, keysOf);
     const { pages, file } = before;
-    const mustRewrite = this.#mustRewrite.delete(keyClass);
-    if (!mustRewrite && toHex(trie.root) === toHex(pages.hashes(0, 0))) return before;
+    if (changes !== 'all' && toHex(trie.root) === toHex(pages.hashes(0, 0))) return before;
     const { lengths, slots } = pages.directory;
     let liveBytes = 0;
     for (let slot = 0; slot < slots; slot++) liveBytes += lengths[slot] as number;
     const wanted = Directory.depthFor(trie.count, pages.depth);
     const isWorthIt =
       wanted !== pages.depth || file.size - liveBytes > Math.max(liveBytes, GARBAGE_BYTES_MIN);
-    const rewrites = mustRewrite || (isWorthIt && (await this.#folder.hasRoom(liveBytes)));
-    if (!rewrites && !(await this.#folder.hasRoom(liveBytes * Math.min(1, changes / slots))))
-      throw new NoRoom('no space left on device');
+    const rewrites = changes === 'all' || (isWorthIt && (await this.#folder.hasRoom(liveBytes)));
+    if (changes === 'all') await this.#needRoom(liveBytes);
+    else if (!rewrites) await this.#needRoom(liveBytes * Math.min(1, changes / slots));
     const target = rewrites ? await this.#newFile(keyClass) : file;
     const depth = rewrites ? wanted : pages.depth;
     return this.#write({ trie, depth, target, before: { pages, isInTarget: !rewrites }, keysOf, pace });
@@ -333,7 +372,9 @@ export class PagedIndex {
 
   async #newFile(keyClass: ReplicatedClass): Promise<PageFile> {
     const name = `pages-${keyClass}-${++this.#lastFile}`;
-    return { name, file: await this.#folder.volume.create(this.#pathOf(name)), size: 0 };
+    const created = { name, file: await this.#folder.volume.create(this.#pathOf(name)), size: 0 };
+    this.#unused.add(created);
+    return created;
   }
 
   #pathOf(name: string): string {
