@@ -1,6 +1,6 @@
-/** An upgrade: this version serves a folder of release 0.1.0, beside a folder of its own with the same secrets. */
+/** An upgrade: this version converts and serves a folder of release 0.1.0, beside a folder of its own with the same secrets. */
 import { measurement } from '../measurement.ts';
-import { atLeast, atMost } from '../results/figure.ts';
+import { atLeast } from '../results/figure.ts';
 import { contest } from '../rig/contest.ts';
 import { load, reads, writes } from '../rig/load.ts';
 import { grownServer, releasedSet, serverWithReleasedSet } from '../rig/released.ts';
@@ -27,7 +27,7 @@ export const oldFolder = measurement({
     };
     // Only the first start finds the folder as the release left it.
     const tell = await inTurns(run, 1, starting(old), own && { name: OWN, turn: starting(own) });
-    tell('readS', 'first read after the upgrade', 's', atMost(1));
+    tell('readS', 'first read after the upgrade, with the conversion', 's');
     tell('writeS', 'first write after the upgrade', 's');
     tell('rssMb', 'RSS after that write', 'MB');
     for (const [kind, calls] of Object.entries({ read: reads(secrets), write: writes(secrets) })) {

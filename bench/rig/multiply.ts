@@ -1,18 +1,22 @@
 /**
  * Makes many secrets or certificates of one, on the ledger's path for a first copy: a new generation gets values in key order, then its index
  * in hash order, and no log. LevelDB only appends, so the cost of a secret does not depend on their number.
+ * A second thread encrypts.
  */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/barrier/barrier';
-import { sealEnvelope, USE_ENTRY } from '@holdfast/core/barrier/envelope';
-import { handlesOf, openKeyring } from '@holdfast/core/barrier/keyring';
+import { openKeyring } from '@holdfast/core/barrier/keyring';
 import { assert } from '@holdfast/core/base/assert';
-import { briefUtf8 } from '@holdfast/core/base/brief';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { ahead } from '@holdfast/core/ledger/copy';
 import type { Entry } from '@holdfast/core/storage/engine';
 import { env } from './env.ts';
+import type { Plain, Sealed } from './sealer-main.ts';
 
 /** Entries in a commit. A new cluster has far fewer altogether. */
 const BATCH = 4096;
+const BATCHES_AHEAD = 3;
 
 export type Model = {
   /** It stands in the key of each entry that is multiplied. */
@@ -33,7 +37,7 @@ export async function multiply(
   const { ledger } = barrier;
   const stored = (keyClass: string) =>
     ledger.begin().range({ from: `${keyClass}/`, to: `${keyClass}0`, limit: BATCH });
-  const sealed = await sealerOf(barrier);
+  await using sealer = await sealerOf(barrier);
   const staged = await ledger.stage();
   await staged.beginRepair();
   const filling = staged.filling();
@@ -46,15 +50,14 @@ export async function multiply(
       await filling.add([entry]);
       continue;
     }
-    for (let first = 0; first < count; first += BATCH) {
-      const length = Math.min(BATCH, count - first);
-      const copies = Array.from({ length }, (_, n) => first + n).flatMap((n) => {
-        const value = model.copyOf({ key: entry.key, value: plain }, n);
-        return value === undefined ? [] : [sealed(before + model.nameOf(n) + after, value)];
-      });
+    const keyOf = (n: number) => before + model.nameOf(n) + after;
+    const batches = copiesOf(sealer, count, keyOf, (n) => model.copyOf({ key: entry.key, value: plain }, n));
+    let done = 0;
+    for await (const copies of ahead(batches, BATCHES_AHEAD)) {
       for (const { key, value } of copies) bytes += key.length + value.length;
       await filling.add(copies);
-      progress(`${before.split('/').at(-2)}: ${first + length} of ${count}`);
+      done = Math.min(count, done + BATCH);
+      progress(`${before.split('/').at(-2)}: ${done} of ${count}`);
     }
   }
   const { entries } = await filling.last();
@@ -68,16 +71,33 @@ export async function multiply(
   return bytes;
 }
 
-/** Encrypts as the barrier does at a commit. */
-async function sealerOf(barrier: BarrierControl): Promise<(key: string, plain: Bytes) => Entry> {
+async function sealerOf(barrier: BarrierControl): Promise<Worker> {
   const stored = await barrier.ledger.begin().get(KEYRING_KEY);
   const keyring = stored && openKeyring(stored, barrier.rootKey(), env.crypto);
   assert(keyring !== undefined, 'the root key opens the keyring');
-  const { id, active, handles } = handlesOf(keyring, env.crypto);
-  const handle = handles.get(active);
-  assert(handle !== undefined, 'the active key is in the keyring');
-  return (key, plain) => {
-    const place = { use: USE_ENTRY, barrierId: id, name: briefUtf8(key) } as const;
-    return { key, value: sealEnvelope(handle, active, place, plain, env.entropy) };
-  };
+  return new Worker(new URL('sealer-main.ts', import.meta.url), { workerData: keyring });
+}
+
+async function* copiesOf(
+  sealer: Worker,
+  count: number,
+  keyOf: (n: number) => string,
+  plainOf: (n: number) => Bytes | undefined,
+): AsyncGenerator<readonly Entry[]> {
+  for (let first = 0; first < count; first += BATCH) {
+    const [keys, values]: [string[], Bytes[]] = [[], []];
+    for (let n = first; n < Math.min(count, first + BATCH); n++) {
+      const value = plainOf(n);
+      if (value === undefined) continue;
+      keys.push(keyOf(n));
+      values.push(value);
+    }
+    sealer.postMessage({ keys, values } satisfies Plain);
+    const { bytes, lengths }: Sealed = (await once(sealer, 'message'))[0];
+    let end = 0;
+    yield lengths.map((length, n) => {
+      end += length;
+      return { key: keys[n] ?? '', value: bytes.subarray(end - length, end) };
+    });
+  }
 }
