@@ -147,13 +147,14 @@ test("the primary's Merkle root is compared when its head is applied", async () 
 });
 
 test('a damaged file is applied up to the damage, and the loss is reported', async () => {
-  const { env, disk, ledger, inbox } = await withBacklog();
+  const { between, env, disk, ledger, inbox } = await withBacklog(18);
+  await inbox.receive(between(19, 20), undefined);
   const bytes = disk.bytesOf(inboxFiles(disk)[0] ?? '');
-  bytes.fill(0, bytes.length - 3);
+  bytes.fill(0, bytes.length - 9, bytes.length - 6);
   await inbox.drain();
-  assert.deepEqual([ledger.head().index, durableIndex(ledger), inboxFiles(disk)], [19, 19, []]);
-  assert.equal(env.metrics.value('vault.storage.lost_records'), 1);
-  assert.throws(() => inbox.throwDivergence(), /WAL entry 20 was damaged/);
+  assert.deepEqual([ledger.head().index, durableIndex(ledger), inboxFiles(disk)], [18, 18, []]);
+  assert.equal(env.metrics.value('vault.storage.lost_records'), 2);
+  assert.throws(() => inbox.throwDivergence(), /WAL entry 19 was damaged/);
 });
 
 test('a file of a newer format stops the start', async () => {

@@ -22,7 +22,6 @@ import {
 import type { Journal } from '../journal.ts';
 import { Divergence, type EncodedRecord, type Head, type Inbox, type Position } from '../ledger.ts';
 import { type InboxFile, InboxFiles, type Run } from './files.ts';
-import { recordsIn } from './format.ts';
 
 /** The keyrings, the seal configuration, the epochs and the mount tables are directly in `shared/core/`. */
 const APPLIED_AT_ONCE = /^shared\/core\/(features\/|[^/]*$)/;
@@ -70,12 +69,11 @@ export class FileInbox implements Inbox {
   async recover(): Promise<void> {
     const { env, content } = this.#journal;
     for (const first of await this.#files.stored()) {
-      const bytes = await this.#files.read(first);
+      const { bytes, records } = await this.#files.read(first);
       let run: Run = { last: this.#tip(), ops: 0, head: undefined };
-      for (const opened of continuing(recordsIn(bytes, this.#journal.sha256), run.last))
-        run = extended(run, opened);
+      for (const opened of continuing(records, run.last)) run = extended(run, opened);
       if (run.last.index > this.#tip().index && !content.repairing)
-        this.#files.adopt({ ...run, first, bytes: bytes.length });
+        this.#files.adopt({ ...run, first, bytes });
       else await this.#files.remove(first);
     }
     if (this.lastIndex === undefined) return;
@@ -198,7 +196,7 @@ export class FileInbox implements Inbox {
       if (files.all.length === 1) await this.#changingFiles.run(() => files.endNewest());
       const [file] = files.all;
       if (file === undefined) return;
-      const records = recordsIn(await files.read(file.first), journal.sha256);
+      const { records } = await files.read(file.first);
       await journal.exclusive(async () => {
         const waiting = continuing(records, journal.content.head, file.last.index);
         await applyAcknowledged(journal, waiting, (misfit) => this.#diverged(misfit));

@@ -1,8 +1,9 @@
 /** The files of an inbox, oldest first. Only the newest takes appends. Calls that change them must not overlap. */
-import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import type { Bytes } from '../../base/bytes.ts';
 import type { GenerationFolder, VolumeFile } from '../../storage/volume.ts';
+import type { OpenRecord } from '../follow.ts';
 import type { EncodedRecord, Head, Position } from '../ledger.ts';
-import { encodeBatch, firstIndexOf, nameOf } from './format.ts';
+import { encodeBatch, firstIndexOf, nameOf, recordsIn } from './format.ts';
 
 /** A file is applied as a whole: enough to share the cost of a commit, and little enough to hold in memory. */
 const FILE_BYTES: number = 2 * 1024 * 1024;
@@ -20,6 +21,7 @@ export type InboxFile = Run & { readonly first: number; readonly bytes: number }
 
 export class InboxFiles {
   readonly #folder: () => GenerationFolder;
+  readonly #checksum = (bytes: Bytes): number => this.#folder().volume.checksum(bytes);
   #files: readonly InboxFile[] = [];
   /** The newest file, while it takes appends. */
   #open: VolumeFile | undefined;
@@ -51,7 +53,7 @@ export class InboxFiles {
       bytes: 0,
       ops: 0,
     };
-    const batch = encodeBatch(records, bytes);
+    const batch = encodeBatch(records, bytes, this.#checksum);
     try {
       this.#open ??= await this.#folder().volume.create(this.#pathOf(first));
       await this.#open.write(bytes, batch);
@@ -73,12 +75,13 @@ export class InboxFiles {
     await open?.close();
   }
 
-  /** Empty when the file is missing. */
-  async read(first: number): Promise<Bytes> {
+  /** The size of a file and its intact records, which can be iterated once. A missing file has none. */
+  async read(first: number): Promise<{ readonly bytes: number; readonly records: Iterable<OpenRecord> }> {
     const file = await this.#folder().volume.open(this.#pathOf(first));
-    if (file === undefined) return EMPTY;
+    if (file === undefined) return { bytes: 0, records: [] };
     try {
-      return await file.read(0, await file.size());
+      const content = await file.read(0, await file.size());
+      return { bytes: content.length, records: recordsIn(content, this.#checksum) };
     } finally {
       await file.close();
     }

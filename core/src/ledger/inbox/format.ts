@@ -11,7 +11,10 @@ import { HASH_BYTES } from '../trie.ts';
 const VERSION = 1;
 /** What a crash leaves in place of a first block that was never synced. */
 const UNWRITTEN = 0;
-const HEADER_BYTES: number = 4 + HASH_BYTES;
+/** The length in front of a batch, and the checksum behind it. */
+const FRAMING_BYTES = 8;
+
+type Checksum = (bytes: Bytes) => number;
 
 export function nameOf(firstIndex: number): string {
   return `inbox-${String(firstIndex).padStart(16, '0')}`;
@@ -23,32 +26,49 @@ export function firstIndexOf(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** What to append to a file that has `offset` bytes. */
-export function encodeBatch(records: readonly EncodedRecord[], offset: number): Bytes {
-  const size = records.reduce((sum, { bytes }) => sum + HEADER_BYTES + bytes.length, 0);
-  const out = offset === 0 ? new BinaryWriter(1 + size).uint8(VERSION) : new BinaryWriter(size);
-  for (const { hash, bytes } of records) {
-    const hashBytes = fromHex(hash);
-    assert(hashBytes?.length === HASH_BYTES, 'the hash of a record was checked');
-    out.uint32(bytes.length).raw(hashBytes).raw(bytes);
-  }
-  return out.finish();
+/** What to append to a file that has `offset` bytes. The records are known to form a chain. */
+export function encodeBatch(records: readonly EncodedRecord[], offset: number, checksum: Checksum): Bytes {
+  const lastHash = fromHex(records.at(-1)?.hash ?? '');
+  assert(lastHash?.length === HASH_BYTES, 'a batch ends with a record whose hash was checked');
+  const size = records.reduce((sum, { bytes }) => sum + 4 + bytes.length, HASH_BYTES);
+  const out =
+    offset === 0
+      ? new BinaryWriter(1 + size + FRAMING_BYTES).uint8(VERSION)
+      : new BinaryWriter(size + FRAMING_BYTES);
+  out.uint32(size).raw(lastHash);
+  for (const { bytes } of records) out.bytes32(bytes);
+  const batch = out.uint32(0).finish();
+  const end = batch.length - 4;
+  new DataView(batch.buffer, batch.byteOffset).setUint32(end, checksum(batch.subarray(end - size, end)));
+  return batch;
 }
 
-/** The records of a file, up to the first that is torn or damaged. Throws Fault for an unknown version (R27). */
-export function* recordsIn(file: Bytes, sha256: (message: Bytes) => Bytes): Generator<OpenRecord> {
+/** The records of a file, up to the first batch that is torn or damaged. Throws Fault for an unknown version (R27). */
+export function* recordsIn(file: Bytes, checksum: Checksum): Generator<OpenRecord> {
   const input = new BinaryReader(file);
   const version = input.left > 0 ? input.uint8() : UNWRITTEN;
   if (version === UNWRITTEN) return;
   if (version !== VERSION)
     throw new Fault(`an inbox file has format ${version}, which this version cannot read`);
-  while (input.left >= HEADER_BYTES) {
-    const length = input.uint32();
-    const hash = toHex(input.view(HASH_BYTES));
-    if (length > input.left) return;
-    const bytes = input.view(length);
-    if (toHex(sha256(bytes)) !== hash) return;
-    const record = decodeRecord(bytes);
-    yield { encoded: { index: record.index, hash, bytes }, record };
+  while (input.left >= FRAMING_BYTES) {
+    const size = input.uint32();
+    if (size <= HASH_BYTES || size + 4 > input.left) return;
+    const batch = input.view(size);
+    if (checksum(batch) !== input.uint32()) return;
+    yield* recordsOfBatch(new BinaryReader(batch));
+  }
+}
+
+/** No record is hashed a second time: each names the hash of the one before it. */
+function* recordsOfBatch(input: BinaryReader): Generator<OpenRecord> {
+  const lastHash = toHex(input.view(HASH_BYTES));
+  const next = () => {
+    const bytes = input.left > 0 ? input.bytes32() : undefined;
+    return bytes && { bytes, record: decodeRecord(bytes) };
+  };
+  for (let current = next(); current !== undefined; ) {
+    const { bytes, record } = current;
+    current = next();
+    yield { encoded: { index: record.index, hash: current?.record.previousHash ?? lastHash, bytes }, record };
   }
 }
