@@ -8,6 +8,7 @@ import { Fault } from '../base/refusal.ts';
 import { NoRoom } from '../storage/engine.ts';
 import { Draft } from './content.ts';
 import type { Journal } from './journal.ts';
+import type { Inbox } from './ledger.ts';
 import type { PagedClasses, PagedIndex } from './pages/paged-index.ts';
 import { pagesOfData, type ReplicatedClass, scanOnline, storedHash, type Tries } from './scan.ts';
 import { rebased, storedTrie } from './trie.ts';
@@ -18,9 +19,12 @@ const CLOSING_CHANGES_MIN = 512;
 const CLOSING_MS_MAX = 8000;
 /** After a failure, ms. */
 const RETRY_MS = 10_000;
+/** An index of so many entries takes some 50 MB when all of it has changed. */
+const SMALL_ENTRIES_MAX = 500_000;
 
 export class Checkpointer {
   readonly #journal: Journal;
+  readonly #inbox: Inbox | undefined;
   #running: Promise<void> | undefined;
   /** Monotonic ms. */
   #retryAt = 0;
@@ -28,7 +32,8 @@ export class Checkpointer {
   /** The index with a damaged page. It is `hopeless` when the data is damaged too, until an operator has decided. */
   #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
-  constructor(journal: Journal) {
+  constructor(journal: Journal, inbox: Inbox | undefined) {
+    this.#inbox = inbox;
     this.#journal = journal;
   }
 
@@ -39,7 +44,8 @@ export class Checkpointer {
     if (pages === undefined || failure !== undefined) return;
     pages.onDamage = () => this.#noteDamage(pages);
     const rebuilds = this.#damaged?.pages === pages && this.#damaged.kind === 'rebuilding';
-    if (this.#running !== undefined || !(rebuilds || pages.isDue) || Number.isFinite(this.#deadline)) return;
+    if (this.#running !== undefined || !(rebuilds || this.#isDue(pages)) || Number.isFinite(this.#deadline))
+      return;
     if (env.clock.monotonic() < this.#retryAt) return;
     this.#running = (rebuilds ? this.rebuild('only-if-intact') : this.write())
       .catch((error: unknown) => this.#failed(pages, error, rebuilds))
@@ -108,6 +114,13 @@ export class Checkpointer {
     if (pages === undefined || !checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure)
       return;
     await this.write().catch((error: unknown) => this.#failed(pages, error, false));
+  }
+
+  /** While a backlog is applied, each checkpoint would rewrite most pages of a small index, at a third of the total cost. */
+  #isDue(pages: PagedIndex): boolean {
+    const { shared, local } = this.#journal.content;
+    const waits = this.#inbox?.lastIndex !== undefined && shared.count + local.count <= SMALL_ENTRIES_MAX;
+    return waits ? pages.isOverdue : pages.isDue;
   }
 
   async #write(pages: PagedIndex): Promise<void> {

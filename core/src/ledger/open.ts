@@ -106,7 +106,7 @@ class EngineLedger implements FollowingLedger {
     const { folders } = journal.engine;
     this.inbox = folders && new FileInbox(journal, folders);
     this.#committer = new Committer(journal, this.inbox);
-    this.#checkpointer = new Checkpointer(journal);
+    this.#checkpointer = new Checkpointer(journal, this.inbox);
     journal.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
     this.#reader = new Reader(journal, missing);

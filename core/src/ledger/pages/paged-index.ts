@@ -77,9 +77,12 @@ export class PagedIndex {
   }
 
   get isDue(): boolean {
-    return (
-      this.#changes >= CHANGES_MAX || this.#folder.position().segment - this.#position.segment >= SEGMENTS_MAX
-    );
+    return this.#changes >= CHANGES_MAX || this.isOverdue;
+  }
+
+  /** A start after a crash would read a long WAL. */
+  get isOverdue(): boolean {
+    return this.#folder.position().segment - this.#position.segment >= SEGMENTS_MAX;
   }
 
   get isClosed(): boolean {
