@@ -33,6 +33,9 @@ const URGENT_PART = 1 / 4;
 const MERGE_BYTES_MAX = 24 * MIB;
 /** For how long an answer of the file system is good, while others do not write much beside us, ms. */
 const FRESH_MS = 100;
+/** With so much room, commits go on for this long while a new answer is fetched. Waiting for it would show in their p99. */
+const AMPLE_BYTES: number = 4096 * MIB;
+const AMPLE_FRESH_MS = 500;
 const SPARE_FILE = 'room.spare';
 const PROBE_FILE = 'room.probe';
 
@@ -78,6 +81,7 @@ export class Room {
   /** What has to stay free when clients write: the reserve, or the room of a merge where that is more. */
   #kept: number;
   #asked = Number.NEGATIVE_INFINITY;
+  #isAsking = false;
 
   constructor(folder: string, sizes: Sizes) {
     this.#folder = folder;
@@ -90,7 +94,10 @@ export class Room {
    * tables in use, without those that a merge is writing.
    */
   async takes(bytes: number, need: Need, tableBytes?: () => Promise<number>): Promise<boolean> {
-    if (performance.now() - this.#asked > FRESH_MS || !this.#fits(bytes, need)) await this.#ask(tableBytes);
+    const ageMs = performance.now() - this.#asked;
+    const isAmple = ageMs <= AMPLE_FRESH_MS && this.#free - bytes >= AMPLE_BYTES;
+    if (!isAmple && (ageMs > FRESH_MS || !this.#fits(bytes, need))) await this.#ask(tableBytes);
+    else if (ageMs > FRESH_MS) this.#askInBackground(tableBytes);
     if (!this.#fits(bytes, need)) return false;
     this.#free -= bytes;
     return true;
@@ -116,6 +123,16 @@ export class Room {
 
   #fits(bytes: number, need: Need): boolean {
     return this.#free - bytes >= (need === 'urgent' ? this.#sizes.reserve * URGENT_PART : this.#kept);
+  }
+
+  /** After a failure the answer ages, until a commit asks itself. */
+  #askInBackground(tableBytes?: () => Promise<number>): void {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    const ended = () => {
+      this.#isAsking = false;
+    };
+    this.#ask(tableBytes).then(ended, ended);
   }
 
   async #ask(tableBytes?: () => Promise<number>): Promise<void> {
