@@ -4,8 +4,8 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'ack-before-commit',
     file: 'ledger/committer.ts',
-    find: "if (draft.keys.size > 0) await this.#journal.write(draft, 'noted');",
-    replace: "if (draft.keys.size > 0) void this.#journal.write(draft, 'noted').catch(() => undefined);",
+    find: "await this.#journal.write(draft, 'noted');",
+    replace: "void this.#journal.write(draft, 'noted').catch(() => undefined);",
     breaks: 'writes are acknowledged before they are durable',
   },
   {
@@ -26,15 +26,15 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'index-row-forgotten',
     file: 'ledger/content.ts',
-    find: 'this.row(indexRow, encodeIndexRow(keyBytes, valueHash));',
-    replace: 'if ((keyHash[0] ?? 0) % 8 !== 0) this.row(indexRow, encodeIndexRow(keyBytes, valueHash));',
+    find: 'this.row(rows.indexRow(keyClass, toHex(keyHash)),',
+    replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(rows.indexRow(keyClass, toHex(keyHash)),',
     breaks: 'a sync index row is occasionally not written',
   },
   {
     name: 'deleted-index-row-stays',
     file: 'ledger/content.ts',
-    find: 'this.row(indexRow, undefined);',
-    replace: 'void indexRow;',
+    find: 'this.row(rows.indexRow(keyClass, toHex(keyHash)),',
+    replace: 'valueHash && this.row(rows.indexRow(keyClass, toHex(keyHash)),',
     breaks: 'the sync index keeps deleted entries',
   },
   {
@@ -53,9 +53,9 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'index-is-read-wrongly',
-    file: 'ledger/journal.ts',
-    find: 'this.#content = content;\n          this.#readIndex = undefined;',
-    replace: 'this.#content = { ...content, local: content.shared };\n          this.#readIndex = undefined;',
+    file: 'ledger/read-index.ts',
+    find: '{ shared: shared.trie, local: local.trie }',
+    replace: '{ shared: shared.trie, local: shared.trie }',
     breaks: 'the sync index loaded after startup differs from the stored one',
   },
   {
@@ -197,21 +197,5 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     replace: '? undefined : undefined;',
     breaks: 'a reindex leaves a corrupt index row',
     profile: 'bit-rot',
-  },
-  {
-    name: 'a-checkpoint-passes-for-the-head',
-    file: 'ledger/checkpoint.ts',
-    find: 'const changed = (await inTurns(changes.take(bucket++), pace))?.entries ?? EMPTY;',
-    replace: 'const changed = EMPTY;',
-    also: [
-      { file: 'ledger/checkpoint.ts', find: 'return fits ?', replace: 'return true ?' },
-      // No world has so many entries.
-      {
-        file: 'base/limits.ts',
-        find: 'CHECKPOINT_ENTRIES_MIN = 10_000',
-        replace: 'CHECKPOINT_ENTRIES_MIN = 1',
-      },
-    ],
-    breaks: 'after a crash the sync index lacks the writes since its checkpoint',
   },
 ];

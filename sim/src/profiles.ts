@@ -2,6 +2,7 @@
 
 import type { Workflow } from '@holdfast/api/failover';
 import { PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '@holdfast/core/base/limits';
+import { interruptedCatchUp } from './actors/backlog.ts';
 import { backUp, restoreElsewhere } from './actors/backup.ts';
 import { CANARY } from './actors/client.ts';
 import { clone, rot, speakFuture, startOverFutureStore } from './actors/damage.ts';
@@ -874,6 +875,12 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       b.disk.knobs.slowChance = 0;
       await world.scheduler.sleep(random.between(500, 3000));
     },
+  },
+  backlog: {
+    about: 'a secondary loses power, or is promoted, while it has acknowledged more than it has applied',
+    scenario: { ...QUIET, clusters: 2, clients: 2, tenants: 0, thinkMs: 100, commitMs: 20, latencyMs: 1 },
+    worlds: FEW_WORLDS,
+    story: interruptedCatchUp,
   },
   'interrupted-rejoin': {
     about: 'an old primary comes back, and its new one dies in the middle of that',

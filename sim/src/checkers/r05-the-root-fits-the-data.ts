@@ -26,6 +26,10 @@ export const R5: Invariant = {
       )
         world.violate('R5', `${name} has an intact disk and logs "${message}"`);
     },
+    switched(machine) {
+      // A file copy brings the damage of its source along, until its verification finds that.
+      if (world.damaged.size === 0) recompute(world, machine);
+    },
     phaseEnded() {
       for (const machine of world.machines) recompute(world, machine);
     },

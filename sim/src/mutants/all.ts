@@ -12,16 +12,20 @@ import { PERFORMANCE_MUTANTS } from '../../mutants/performance.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
 import { SAFETY_MUTANTS } from '../../mutants/safety.ts';
 import { SEAL_MUTANTS } from '../../mutants/seals.ts';
+import { STORE_MUTANTS } from '../../mutants/store.ts';
 import { TOKEN_MUTANTS } from '../../mutants/tokens.ts';
+import { WORKER_MUTANTS } from '../../mutants/workers.ts';
 import type { Mutant } from './mutant.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...LEDGER_MUTANTS,
+  ...STORE_MUTANTS,
   ...BARRIER_MUTANTS,
   ...REPLICATION_MUTANTS,
   ...TOKEN_MUTANTS,
   ...KERNEL_MUTANTS,
   ...CACHE_MUTANTS,
+  ...WORKER_MUTANTS,
   ...MOUNT_MUTANTS,
   ...NODE_MUTANTS,
   ...SAFETY_MUTANTS,

@@ -159,7 +159,7 @@ export function withSetup(scenario: Scenario, setup: Setup): Scenario {
   const workers: WorkerSettings = {
     count: random.pick([2, 3]),
     latencyMs: random.pick([0, 0.05, 1]),
-    ringUnits: random.pick([4096, 65_536]),
+    ringUnits: random.pick([1024, 65_536]),
     ...(Object.keys(scenario.faults).length > 0 && { deathMs: random.pick([1000, 5000]) }),
   };
   return {

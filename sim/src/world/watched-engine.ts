@@ -160,8 +160,10 @@ export class WatchedEngine implements StorageEngine {
   }
 
   async #rowsBelow(prefix: Key, first = prefix): Promise<readonly (readonly [Key, Bytes | undefined])[]> {
-    const pages = await Array.fromAsync(pagesOf(this.#parts.store, prefix, false, first));
-    return pages.flat().map(({ key, value }) => [key, value]);
+    const found: [Key, Bytes][] = [];
+    for await (const page of pagesOf(this.#parts.store, prefix, false, first))
+      for (const { key, value } of page) found.push([key, value]);
+    return found;
   }
 
   #failed(error: unknown): never {

@@ -1,0 +1,68 @@
+/** What request workers share with the writer, and what they cache. */
+import type { Mutant } from '../src/mutants/mutant.ts';
+
+export const WORKER_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'ring-misses-secrets',
+    file: 'workers/publisher.ts',
+    find: 'this.#memory.ring.append(sequence, key);',
+    replace: "if (!key.includes('/logical/')) this.#memory.ring.append(sequence, key);",
+    breaks: 'a worker serves a secret that another one has overwritten',
+    profile: 'revoke-then-crash',
+    setup: 'workers',
+  },
+  {
+    name: 'lapped-worker-goes-on',
+    file: 'workers/worker-ledger.ts',
+    find: '        this.#lapped();',
+    replace: '        this.#position = position;',
+    breaks: 'a worker that has missed changes keeps its caches',
+    profile: 'revoke-then-crash',
+    setup: 'workers',
+  },
+  {
+    name: 'worker-keeps-cached-tokens',
+    file: 'workers/worker-ledger.ts',
+    find: 'listener(keys, head);',
+    replace: "listener(keys.filter((key) => !key.startsWith('local/token/')), head);",
+    breaks: 'a worker accepts a token that was revoked elsewhere',
+    profile: 'revoke-then-crash',
+    setup: 'workers',
+  },
+  {
+    name: 'writer-gets-no-read-set',
+    file: 'workers/writer-calls.ts',
+    find: 'access.resume(sequence, reads, ranges)',
+    replace: 'access.resume(sequence, [], [])',
+    breaks: 'transactions on two workers lose updates',
+    profile: 'contention',
+    setup: 'workers',
+  },
+  {
+    name: 'changed-keys-are-not-marked',
+    file: 'ledger/pages/paged-index.ts',
+    find: 'this.#marks?.mark(keyHash);',
+    replace: '',
+    breaks: 'a worker takes an entry for absent that is newer than the shared pages',
+    profile: 'revoke-then-crash',
+    setup: 'workers',
+  },
+  {
+    name: 'grant-has-no-deadline',
+    file: 'workers/shared-state.ts',
+    find: "clock.monotonic() < this.get('grantedUntil') && clock.now() < this.get('grantedUntilWall')",
+    replace: "this.get('grantedUntil') > 0",
+    breaks: 'after a process pause, workers answer for a primary that was replaced',
+    profile: 'zombie-primary',
+    setup: 'workers',
+  },
+  {
+    name: 'workers-know-no-unconfirmed-key',
+    file: 'workers/publisher.ts',
+    find: 'replication.keys.isIdle ? 0 : 1',
+    replace: '0',
+    breaks: 'a worker uses a key that the secondaries lack',
+    profile: 'synchronous-keys',
+    setup: 'workers',
+  },
+];
