@@ -6,11 +6,13 @@ import { Lan } from './namespaces.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { World } from './world.ts';
 
-const { scenario, seed, prefix, hosts, words, reportFile }: Order = JSON.parse(process.argv[2] ?? '');
+const { scenario, seed, workers, prefix, hosts, words, reportFile }: Order = JSON.parse(
+  process.argv[2] ?? '',
+);
 const inside = SCENARIOS.find(({ name }) => name === scenario)?.inside;
 if (inside === undefined) throw new Error(`no scenario ${scenario} runs inside of a network`);
 
-const world = new World(seed);
+const world = new World(seed, workers);
 const interrupted = new Promise<never>((_, reject) => {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => reject(new Error('interrupted')));
 });

@@ -13,6 +13,7 @@ import type { World } from './world.ts';
 export type Order = {
   readonly scenario: string;
   readonly seed: number;
+  readonly workers: number;
   readonly prefix: string;
   readonly hosts: readonly string[];
   readonly words: readonly string[];
@@ -39,7 +40,8 @@ export async function runInside(
   const hosts = [...servers, CLIENTS];
   const lan = Lan.make(world, hosts);
   const reportFile = join(world.folder('report'), 'report.json');
-  const order: Order = { scenario, seed: world.seed, prefix: lan.prefix, hosts, words, reportFile };
+  const { seed, workers } = world;
+  const order: Order = { scenario, seed, workers, prefix: lan.prefix, hosts, words, reportFile };
   const [program = '', ...args] = lan.enter(CLIENTS);
   const child = spawn(program, [...args, process.execPath, MAIN, JSON.stringify(order)], {
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -9,7 +9,7 @@ import { SCENARIOS } from './scenarios.ts';
 
 const COMMAND: Command = {
   name: 'chaos',
-  usage: `npm run chaos -- [--scenario NAME]... [--rounds N] [--seed S] [--history FILE]
+  usage: `npm run chaos -- [--scenario NAME]... [--rounds N] [--seed S] [--workers N] [--history FILE]
 
 Faults on real processes: servers are killed, paused, cut off, starved and corrupted while clients write. Every
 acknowledgement is kept, and compared afterwards with what both clusters and the stranded sets hold.
@@ -17,6 +17,7 @@ acknowledgement is kept, and compared afterwards with what both clusters and the
   --scenario NAME  may be given more than once; without it every scenario of a landing runs
   --rounds N       how often the heart of a scenario is repeated; as in a landing by default
   --seed S         the same seed makes the same decisions; 1 by default
+  --workers N      request workers of each server; 0 leaves that to it. By default 2, with every fourth seed
   --history FILE   writes every request and what its client was told, one JSON object a line
   --list           names the scenarios, what each covers, and what none covers
   --help           this text
@@ -60,6 +61,7 @@ const {
         scenario: { type: 'string', multiple: true, default: [] },
         seed: { type: 'string', default: '1' },
         rounds: { type: 'string' },
+        workers: { type: 'string' },
         history: { type: 'string' },
         list: { type: 'boolean', default: false },
       },
@@ -70,12 +72,13 @@ if (asked.list) {
 } else {
   const seed = wholeNumber(COMMAND, 'seed', asked.seed);
   const rounds = asked.rounds === undefined ? undefined : wholeNumber(COMMAND, 'rounds', asked.rounds, 1);
+  const workers = asked.workers === undefined ? undefined : wholeNumber(COMMAND, 'workers', asked.workers);
   const events: string[] = [];
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => endAll().finally(() => process.exit(130)));
   }
   for (const scenario of chosen(names)) {
-    const { held, line, world } = await runScenario(scenario, seed, rounds ?? scenario.rounds);
+    const { held, line, world } = await runScenario(scenario, seed, rounds ?? scenario.rounds, workers);
     console.log(line);
     if (!held) process.exitCode = 1;
     for (const event of world.histories.flatMap((some) => some.events)) {

@@ -1,6 +1,6 @@
 /** Another build of this product: a commit of this repository, unpacked beside it, on the same installed packages. */
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { ROOT } from '../../tools/layers.ts';
 import { must, needPrograms } from '../../tools/need.ts';
 import type { World } from './world.ts';
@@ -8,10 +8,11 @@ import type { World } from './world.ts';
 /** Folder of the workspaces below node_modules: they have to lead to the other build. */
 const OWN_SCOPE = '@holdfast';
 
-export type Build = { readonly commit: string; readonly program: string };
+export type Build = { readonly name: string; readonly root: string; readonly program: string };
 
-/** Throws Needs when `revision` is not in this repository, as in a shallow clone. */
+/** `revision` may also be the path of a built checkout. Throws Needs when it is not in this repository, as in a shallow clone. */
 export function buildOf(world: World, revision: string): Build {
+  if (isAbsolute(revision)) return buildIn(revision, basename(revision));
   needPrograms('git', 'tar', 'sh');
   const commit = must('git', ['-C', ROOT, 'rev-parse', '--verify', `${revision}^{commit}`]).trim();
   const folder = world.folder('build');
@@ -30,5 +31,9 @@ export function buildOf(world: World, revision: string): Build {
     mkdirSync(dirname(node), { recursive: true });
     symlinkSync(process.execPath, node);
   }
-  return { commit: commit.slice(0, 12), program: join(folder, 'bin', 'holdfast') };
+  return buildIn(folder, commit.slice(0, 12));
+}
+
+function buildIn(root: string, name: string): Build {
+  return { name, root, program: join(root, 'bin', 'holdfast') };
 }

@@ -3,9 +3,14 @@
 import { Needs } from '../../tools/need.ts';
 import { Broken } from './check.ts';
 import type { Scenario } from './scenario.ts';
+import { SCENARIOS } from './scenarios.ts';
 import { World } from './world.ts';
 
 export type Result = { readonly held: boolean; readonly line: string; readonly world: World };
+
+/** In one run of so many, every connection goes to a request worker. No multiple of the days in which scenarios take turns. */
+const RUNS_PER_WORKERS = 4;
+const WORKERS = 2;
 
 const live = new Set<World>();
 
@@ -15,8 +20,14 @@ export async function endAll(): Promise<void> {
 }
 
 /** Never rejects: what did not hold is in the line, with the seed that shows it again. */
-export async function runScenario(scenario: Scenario, seed: number, rounds: number): Promise<Result> {
-  const world = new World(seed);
+export async function runScenario(
+  scenario: Scenario,
+  seed: number,
+  rounds: number,
+  workers: number = (seed + SCENARIOS.indexOf(scenario)) % RUNS_PER_WORKERS === 0 ? WORKERS : 0,
+): Promise<Result> {
+  const world = new World(seed, scenario.withoutWorkers === undefined ? workers : 0);
+  const served = world.workers === 0 ? '' : `, ${world.workers} workers`;
   live.add(world);
   const begun = performance.now();
   const story = await scenario.run(world, rounds).then(
@@ -35,7 +46,7 @@ export async function runScenario(scenario: Scenario, seed: number, rounds: numb
   const notes = [story.notes, end].filter((text) => text !== undefined && text !== '').join('; ');
   return {
     held: story.held && end === undefined,
-    line: `${story.word} ${scenario.name} (seed ${seed}, ${seconds} s): ${world.tally}. ${notes}`,
+    line: `${story.word} ${scenario.name} (seed ${seed}${served}, ${seconds} s): ${world.tally}. ${notes}`,
     world,
   };
 }

@@ -11,6 +11,8 @@ export type Scenario = {
   readonly rounds: number;
   /** Not for every landing; why. */
   readonly onRequest?: string;
+  /** Its servers never get request workers; why. */
+  readonly withoutWorkers?: string;
   /** `rounds` repeats the heart of it on one stage. What it counts is in the tally of the world. */
   readonly run: (world: World, rounds: number) => Promise<string>;
   /** The part that `runInside` starts on a network of namespaces, with the words that it was given. */

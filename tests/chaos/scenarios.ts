@@ -7,6 +7,7 @@ import {
   rollbackPrimaryScenario,
   rollbackSecondaryScenario,
 } from './scenarios/clone.ts';
+import { conversionScenario } from './scenarios/conversion.ts';
 import { rotPrimaryScenario, rotSecondaryScenario } from './scenarios/corruption.ts';
 import { diskFullScenario, slowDiskScenario, syncErrorScenario } from './scenarios/disk.ts';
 import { watchedEnableScenario } from './scenarios/enable.ts';
@@ -69,4 +70,5 @@ export const SCENARIOS: readonly Scenario[] = [
   hostsScenario,
   watchedEnableScenario,
   upgradeScenario,
+  conversionScenario,
 ];

@@ -1,18 +1,19 @@
-/** A small file system that a scenario can fill. */
-import { appendFileSync, rmSync, statfsSync } from 'node:fs';
+/** A small file system that a test can fill. */
+import { appendFileSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
-import type { Site } from '../acceptance/site.ts';
-import type { World } from './world.ts';
+import type { Cleanup, Site } from '../acceptance/site.ts';
 
-/** Mounts `mib` MiB until the end of `world`, and returns the path of a data directory on it. */
-export function smallDisk(world: World, name: string, mib: number): string {
+/** Mounts `mib` MiB until the end of `t`, and returns the path of a data directory on it. */
+export function smallDisk(t: Cleanup, name: string, mib: number): string {
   needRoot('a small file system is mounted for the data');
   needPrograms('mount');
-  const path = world.folder(name);
+  const path = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
   must('mount', ['-t', 'tmpfs', '-o', `size=${mib}m,mode=0700`, 'holdfast-chaos', path]);
-  world.after(async () => {
+  t.after(async () => {
     must('umount', ['-l', path]);
+    rmSync(path, { recursive: true });
   });
   return join(path, 'data');
 }

@@ -19,15 +19,23 @@ export type Place = {
 
 export class World implements Cleanup {
   readonly seed: number;
+  /** Request workers that each server starts with; 0 leaves that to the server. */
+  readonly workers: number;
   readonly random: Random;
   readonly tally: Tally = new Tally();
   readonly histories: History[] = [];
   readonly #ends: (() => Promise<void>)[] = [];
   #ended = false;
 
-  constructor(seed: number) {
+  constructor(seed: number, workers = 0) {
+    this.workers = workers;
     this.seed = seed;
     this.random = new Random(seed);
+  }
+
+  /** Options for every server of this world. */
+  get settings(): Pick<NodeOptions, 'extraConfig'> {
+    return { extraConfig: this.workers === 0 ? '' : `request_workers = ${this.workers}` };
   }
 
   /** Removes at the end what was just made; at once, with an Error, when the end is over. */
@@ -96,6 +104,7 @@ export class World implements Cleanup {
       advertisedApi: clients.address,
       advertisedCluster: links.address,
       ...options,
+      extraConfig: [this.settings.extraConfig, options.extraConfig].join('\n'),
     });
     clients.lead(site.node.apiPort, site.node.host);
     links.lead(site.node.clusterPort, site.node.host);
@@ -111,13 +120,15 @@ export class World implements Cleanup {
   }
 
   /** A place that is not started, with the keys of `like`. */
-  async twin(like: Place): Promise<Place> {
+  async twin(like: Pick<Place, 'name' | 'site'>, options: Partial<NodeOptions> = {}): Promise<Place> {
     const [clients, links] = [await this.relay(), await this.relay()];
     const node = await ClusterNode.create({
       name: `${like.name}-twin`,
       folder: this.folder('twin'),
       advertisedApi: clients.address,
       advertisedCluster: links.address,
+      ...this.settings,
+      ...options,
     });
     this.after(() => node.retire());
     clients.lead(node.apiPort);

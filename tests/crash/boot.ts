@@ -3,6 +3,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { text } from '../../core/src/base/bytes.ts';
+import type { Log } from '../../core/src/base/env.ts';
 import type { Core } from '../../core/src/kernel/core.ts';
 import type { Request } from '../../core/src/logical/request.ts';
 import { openVault } from '../../server/src/compose.ts';
@@ -30,8 +31,15 @@ export type Booted = {
   close(): Promise<void>;
 };
 
-function silentLog() {
-  const log = { write: () => undefined, named: () => log };
+/** Tells `complain` of the lines that say that files are damaged, or lack what the start needed. */
+function watchedLog(complain: (text: string) => void): Log {
+  const log: Log = {
+    write(_level, message) {
+      if (/damaged|building the Merkle tree/.test(message))
+        complain(`a power cut is taken for damage: ${message}`);
+    },
+    named: () => log,
+  };
   return log;
 }
 
@@ -49,7 +57,7 @@ export async function bootImage(
   recording: Recording,
   image: Image,
   folder: string,
-  storageFailed: (reason: string) => void,
+  complain: (text: string) => void,
 ): Promise<Booted> {
   layOut(image, folder);
   const source = readFileSync(recording.configFile, 'utf8').replace(recording.dataFolder, folder);
@@ -62,7 +70,7 @@ export async function bootImage(
     timers: systemTimers(),
     crypto: nodeCrypto(directLibraries),
     libraries: directLibraries,
-    log: silentLog(),
+    log: watchedLog(complain),
     metrics: registry,
   };
   const open = await openVault({
@@ -80,7 +88,7 @@ export async function bootImage(
         http: () => Promise.reject(new Error('nobody is there')),
       },
     },
-    storageFailed,
+    storageFailed: (reason) => complain(`the storage failed: ${reason}`),
   });
   const { core, handle } = open.vault;
   return {

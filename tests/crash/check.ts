@@ -1,5 +1,6 @@
 /** Boots an image, and says what of the promises it breaks. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { decodeRecord } from '../../core/src/ledger/record.ts';
 import { shownRoot } from '../../core/src/replication/sync/shown-root.ts';
@@ -45,8 +46,10 @@ type Complain = (text: string) => void;
 async function unseal(recording: Recording, booted: Booted): Promise<Identity | undefined> {
   for (const identity of [recording.own, recording.followed]) {
     if (identity === undefined) continue;
-    const answer = await booted.ask(undefined, 'update', 'sys/unseal', { key: identity.key });
-    if (answer.status === 200 && answer.json.sealed === false) return identity;
+    for (const key of identity.keys) {
+      const answer = await booted.ask(undefined, 'update', 'sys/unseal', { key });
+      if (answer.status === 200 && answer.json.sealed === false) return identity;
+    }
   }
   return undefined;
 }
@@ -122,6 +125,10 @@ async function check(recording: Recording, image: Image, booted: Booted, complai
     return;
   }
   await checkLog(booted, complain);
+  const { converted } = recording;
+  const { ledger } = core.barrier;
+  if (converted && !isDeepStrictEqual([ledger.head(), ledger.oldest()], [converted.head, converted.oldest]))
+    complain('R27: the head or the WAL is not that of the release');
   const mode = core.replication.drMode();
   const modes = modesAllowed(recording, image.time);
   if (!modes.has(mode)) complain(`R9: mode ${mode} where ${[...modes].join(' or ')} may be`);
@@ -141,9 +148,7 @@ export async function checkImage(
   const problems: string[] = [];
   const complain: Complain = (text) => problems.push(text);
   try {
-    const booted = await bootImage(recording, image, folder, (reason) =>
-      complain(`the storage failed: ${reason}`),
-    );
+    const booted = await bootImage(recording, image, folder, complain);
     try {
       await check(recording, image, booted, complain);
     } finally {

@@ -1,6 +1,6 @@
 /**
  * The disk after a power cut. Synced data is there. Of the rest, each write may be there, be missing, or
- * be torn at a sector, in any combination. Names follow a journal (ext4, xfs): a sync that ended made every
+ * lack some sectors, in any combination. Names follow a journal (ext4, xfs): a sync that ended made every
  * earlier change of names durable; of the later ones a prefix is.
  */
 import type { Random } from '../fuzz/mutate.ts';
@@ -15,11 +15,6 @@ export type Image = {
   readonly at: number;
   readonly time: number;
 };
-
-/** Indexes of the events at which a sync ended: the boundaries that matter. */
-export function syncBoundaries(trace: Trace): readonly number[] {
-  return trace.events.flatMap((event, i) => (event.kind === 'sync' ? [i] : []));
-}
 
 class FileContent {
   #buffer = Buffer.alloc(4096);
@@ -47,18 +42,23 @@ class FileContent {
   }
 }
 
-/** What is left of one unsynced write: all, nothing, or some of its sectors from the front. */
-function survivor(
-  bytes: Buffer,
-  random: Random,
-  harshness: 'drop-all' | 'keep-all' | 'mixed',
-): Buffer | undefined {
-  if (harshness === 'drop-all') return undefined;
-  if (harshness === 'keep-all') return bytes;
-  const chance = random.below(3);
-  if (chance === 0) return undefined;
-  if (chance === 1) return bytes;
-  return bytes.subarray(0, random.below(Math.ceil(bytes.length / SECTOR_BYTES) + 1) * SECTOR_BYTES);
+type Written = { readonly offset: number; readonly bytes: Buffer };
+
+/** What is left of one unsynced write: all, nothing, some of its sectors from the front, or any of them. */
+function survivors(write: Written, path: string, random: Random): readonly Written[] {
+  const { offset, bytes } = write;
+  const sectors: Written[] = [];
+  for (let at = 0; at < bytes.length; ) {
+    const end = at + SECTOR_BYTES - ((offset + at) % SECTOR_BYTES);
+    sectors.push({ offset: offset + at, bytes: bytes.subarray(at, end) });
+    at = end;
+  }
+  // LevelDB relies on a file system that shows appended bytes in their order, and so it may for its manifest.
+  const chance = random.below(path.includes('MANIFEST') ? 3 : 4);
+  if (chance < 2) return chance === 0 ? [] : [write];
+  return chance === 2
+    ? sectors.slice(0, random.below(sectors.length + 1))
+    : sectors.filter(() => random.below(2) === 0);
 }
 
 /** For each file the number of events that its last ended sync covers, and the same for names. */
@@ -77,37 +77,49 @@ function covered(
 }
 
 /** One image of a power cut right behind event `at`. */
-export function powerCut(trace: Trace, at: number, random: Random): Image {
-  const events = trace.events.slice(0, at + 1);
-  const durable = covered(events, trace.files);
-  const harshness = (['drop-all', 'keep-all', 'mixed', 'mixed'] as const)[random.below(4)] ?? 'mixed';
-  const nameEvents = events.flatMap((event, i) =>
-    event.kind === 'create' || event.kind === 'rename' || event.kind === 'unlink' ? [i] : [],
+export function powerCut({ events: all, paths }: Trace, at: number, random: Random): Image {
+  const events = all.slice(0, at + 1);
+  const durable = covered(events, paths.length);
+  const harshness = (['drop-all', 'keep-all', 'mixed', 'mixed'] as const)[random.below(4)];
+  const undecided = events.flatMap(({ kind }, i) =>
+    i >= durable.names && (kind === 'create' || kind === 'rename' || kind === 'unlink') ? [i] : [],
   );
-  const undecided = nameEvents.filter((i) => i >= durable.names);
   const lastName = undecided[random.below(undecided.length + 1) - 1] ?? durable.names - 1;
+  const files = replay(events, lastName, (write, i) => {
+    if (i < (durable.files[write.file] ?? 0) || harshness === 'keep-all') return [write];
+    return harshness === 'drop-all' ? [] : survivors(write, paths[write.file] ?? '', random);
+  });
+  return { files, at, time: events.at(-1)?.time ?? 0 };
+}
 
-  const contents = Array.from({ length: trace.files }, () => new FileContent());
+/** The files at the end, when nothing is lost. */
+export function withoutCut({ events }: Trace): Image['files'] {
+  return replay(events, events.length, (write) => [write]);
+}
+
+/** Names change up to the event `lastName`. */
+function replay(
+  events: readonly DiskEvent[],
+  lastName: number,
+  kept: (write: Extract<DiskEvent, { kind: 'write' }>, at: number) => readonly Written[],
+): Image['files'] {
+  const contents: FileContent[] = [];
   const names = new Map<string, number>();
-  let created = 0;
   for (const [i, event] of events.entries()) {
     switch (event.kind) {
       case 'create':
-        if (i < durable.names || i <= lastName) names.set(event.path, created);
-        created += 1;
+        if (i <= lastName) names.set(event.path, contents.length);
+        contents.push(new FileContent());
         break;
       case 'rename':
-        if (i < durable.names || i <= lastName) moveNames(names, event.from, event.to);
+        if (i <= lastName) moveNames(names, event.from, event.to);
         break;
       case 'unlink':
-        if (i < durable.names || i <= lastName) names.delete(event.path);
+        if (i <= lastName) names.delete(event.path);
         break;
-      case 'write': {
-        const kept =
-          i < (durable.files[event.file] ?? 0) ? event.bytes : survivor(event.bytes, random, harshness);
-        if (kept !== undefined) contents[event.file]?.write(event.offset, kept);
+      case 'write':
+        for (const { offset, bytes } of kept(event, i)) contents[event.file]?.write(offset, bytes);
         break;
-      }
       case 'truncate':
         contents[event.file]?.truncate(event.size);
         break;
@@ -115,8 +127,5 @@ export function powerCut(trace: Trace, at: number, random: Random): Image {
         break;
     }
   }
-  const files = new Map(
-    [...names].map(([path, file]) => [path, contents[file]?.bytes ?? Buffer.alloc(0)] as const),
-  );
-  return { files, at, time: events.at(-1)?.time ?? 0 };
+  return new Map([...names].map(([path, file]) => [path, contents[file]?.bytes ?? Buffer.alloc(0)]));
 }

@@ -1,8 +1,9 @@
 /** Explores power cuts of one recording: at sync boundaries and between them. */
 import { join } from 'node:path';
 import { seededRandom } from '../fuzz/mutate.ts';
+import { boundariesInTurn } from './boundaries.ts';
 import { checkImage } from './check.ts';
-import { powerCut, syncBoundaries } from './disk.ts';
+import { powerCut } from './disk.ts';
 import type { Recording } from './recording.ts';
 
 export type Problem = { readonly image: number; readonly at: number; readonly text: string };
@@ -12,14 +13,14 @@ export type Explored = {
   /** Sync boundaries of the recording, and how many of them were cut at. */
   readonly boundaries: number;
   readonly visited: number;
+  /** The kinds of files whose syncs these were. */
+  readonly kinds: ReadonlySet<string>;
   readonly problems: readonly Problem[];
 };
 
 const PROBLEMS_MAX = 20;
 /** An image waits for its engine half of the time. */
 const IMAGES_AT_ONCE = 4;
-/** A prime: steps of its length visit every boundary of a run before they come back to one. */
-const STRIDE = 7919;
 /** Furthest event behind a boundary at which the power goes. */
 const EVENTS_BEHIND = 12;
 
@@ -38,7 +39,8 @@ export async function explore(
   },
 ): Promise<Explored> {
   const { from = 0, images } = options;
-  const boundaries = syncBoundaries(recording.trace);
+  const boundaries = boundariesInTurn(recording.trace);
+  const kinds = new Set<string>();
   const visited = new Set<number>();
   const problems: Problem[] = [];
   let next = from;
@@ -47,12 +49,12 @@ export async function explore(
     while (next < from + images && problems.length < PROBLEMS_MAX) {
       const number = next++;
       const random = seededRandom(options.seed + number);
-      // Neighbours in number are far from each other in time, so that few images too see all of the run.
-      const boundary = (number * STRIDE) % boundaries.length;
-      visited.add(boundary);
-      // Half of the cuts come right at a boundary, half some events behind it, before the next sync ends.
-      const behind = random.below(2) === 0 ? 0 : random.below(EVENTS_BEHIND);
-      const at = Math.min(recording.trace.events.length - 1, (boundaries[boundary] ?? 0) + behind);
+      const boundary = boundaries[number % boundaries.length] ?? { at: 0, kind: '' };
+      visited.add(boundary.at);
+      kinds.add(boundary.kind);
+      // Just before the sync ends, when most is torn; right at its end; or some events behind it.
+      const behind = [-1, -1, 0, random.below(EVENTS_BEHIND)][random.below(4)] ?? 0;
+      const at = Math.min(recording.trace.events.length - 1, boundary.at + behind);
       const image = powerCut(recording.trace, at, random);
       for (const text of await checkImage(recording, image, folder))
         problems.push({ image: number, at, text });
@@ -63,5 +65,5 @@ export async function explore(
   await Promise.all(
     Array.from({ length: IMAGES_AT_ONCE }, (_, i) => explorer(join(options.folder, `image-${i}`))),
   );
-  return { images: done, boundaries: boundaries.length, visited: visited.size, problems };
+  return { images: done, boundaries: boundaries.length, visited: visited.size, kinds, problems };
 }

@@ -11,7 +11,7 @@ const COMMAND: Command = {
   name: 'crash',
   usage: `npm run crash -- [--run NAME] [--images N] [--writes W] [--seed S]
 
-Records what a server does to its disk (strace, on Linux), builds the disk as it would be after a cut of the power, and
+Records what a server does to its disk (strace, as root on Linux), builds the disk as it would be after a cut of the power, and
 boots a server from each such image. Ends with 1 when one of them shows a problem.
 
   --run NAME  one of ${RECORDER_NAMES.join(', ')}; all of them when absent
@@ -66,7 +66,7 @@ async function exploreRun(name: RecorderName, folder: string): Promise<number> {
     );
     return explored.problems.length;
   } finally {
-    for (const end of ends) await end();
+    for (const end of ends.reverse()) await end();
   }
 }
 

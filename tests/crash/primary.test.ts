@@ -1,3 +1,8 @@
-import { testPowerCuts } from './power-cuts.ts';
+import { testLostCommits, testPowerCuts } from './power-cuts.ts';
 
-testPowerCuts('primary');
+const recorded = testPowerCuts('primary', {
+  images: [1000, 100],
+  synced: ['wal-', 'state.next', 'data/.ldb', 'own/.ldb', 'pages-shared-', 'index.next'],
+  events: ['create generations/1/wal-00000003', 'unlink generations/1/pages-shared-1'],
+});
+testLostCommits(recorded);

@@ -4,7 +4,6 @@
  */
 
 import { until } from '../../tools/cluster/node.ts';
-import { needPrograms } from '../../tools/need.ts';
 import {
   activationToken,
   type Cleanup,
@@ -14,9 +13,10 @@ import {
   type Site,
   startSite,
 } from '../acceptance/site.ts';
+import { smallDisk } from '../chaos/small-disk.ts';
 import { Load } from './load.ts';
 import type { Recording, RoleChange, SeenHead } from './recording.ts';
-import { tracedEvents, tracedLaunch } from './traced.ts';
+import { DISK_MIB, Tracer } from './traced.ts';
 
 const WATCH_MS = 20;
 
@@ -43,13 +43,14 @@ function watchHeads(a: Site, b: Site, heads: SeenHead[], roots: Map<number, stri
 
 /** Records a run with `writes` secrets on the primary; `output` is a file that does not exist yet. */
 export async function recordStandby(t: Cleanup, output: string, writes: number): Promise<Recording> {
-  needPrograms('strace');
+  const dataFolder = smallDisk(t, 'recorded', DISK_MIB);
+  const tracer = new Tracer(output, dataFolder);
   const [a, b] = await Promise.all([
     startSite(t, 'primary', { shares: 1, threshold: 1 }),
-    startSite(t, 'recorded', { shares: 1, threshold: 1, launch: tracedLaunch(output) }),
+    startSite(t, 'recorded', { shares: 1, threshold: 1, dataFolder, launch: tracer.launch }),
   ]);
   const initialized = Date.now();
-  const own = { key: b.keys[0] ?? '', rootToken: b.rootToken };
+  const own = { keys: b.keys, rootToken: b.rootToken };
   const mountOf = (site: Site) =>
     site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   await Promise.all([mountOf(a), mountOf(b)]);
@@ -93,17 +94,16 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   await load.upTo(writes);
   await until('all writers are done', async () => load.acknowledged.length === writes);
   const { node } = b;
-  const pid = node.pid ?? 0;
-  await node.stop('SIGTERM');
+  await tracer.stop(node, 'SIGTERM');
   return {
     about: 'a standby that is promoted',
-    trace: await tracedEvents(output, node.dataFolder, pid),
+    trace: tracer.trace(),
     configFile: node.configFile,
-    dataFolder: node.dataFolder,
+    dataFolder,
     initialized,
     own: { ...own, writes: ownLoad.acknowledged },
     followed: {
-      key: a.keys[0] ?? '',
+      keys: a.keys,
       rootToken: a.rootToken,
       writes: [...arrived, ...load.acknowledged.slice(arrived.length)],
     },

@@ -1,4 +1,5 @@
 /** What a recorded run leaves behind: every disk event, and what its clients were told, and when. */
+import type { HeadDocument } from '../../core/src/ledger/content.ts';
 import type { Trace } from './trace.ts';
 
 /** An acknowledged write of `secret/data/<path>`, in order of acknowledgement. Times are ms since 1970. */
@@ -18,7 +19,7 @@ export type RoleChange = {
 
 /** A cluster whose data the disk may hold: its own, and later that of the primary it follows. */
 export type Identity = {
-  readonly key: string;
+  readonly keys: readonly string[];
   readonly rootToken: string;
   readonly writes: readonly Acknowledged[];
 };
@@ -42,4 +43,6 @@ export type Recording = {
   readonly heads: readonly SeenHead[];
   /** Merkle roots of the primary by index, as its status shows them. */
   readonly roots: ReadonlyMap<number, string>;
+  /** The head row that a release left, when the run only converts its folder. */
+  readonly converted?: HeadDocument | undefined;
 };

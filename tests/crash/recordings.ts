@@ -1,9 +1,14 @@
 /** The runs that are recorded, by name. */
+import { recordConversion } from './record-conversion.ts';
 import { recordPrimary } from './record-primary.ts';
 import { recordStandby } from './record-standby.ts';
 
-export const RECORDERS = { primary: recordPrimary, standby: recordStandby } as const;
+export const RECORDERS = {
+  primary: recordPrimary,
+  standby: recordStandby,
+  conversion: recordConversion,
+} as const;
 
 export type RecorderName = keyof typeof RECORDERS;
 
-export const RECORDER_NAMES: readonly RecorderName[] = ['primary', 'standby'];
+export const RECORDER_NAMES: readonly RecorderName[] = ['primary', 'standby', 'conversion'];

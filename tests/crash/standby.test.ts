@@ -1,3 +1,8 @@
-import { testPowerCuts } from './power-cuts.ts';
+import { testLostCommits, testPowerCuts } from './power-cuts.ts';
 
-testPowerCuts('standby');
+const recorded = testPowerCuts('standby', {
+  images: [1000, 100],
+  synced: ['wal-', 'state.next', 'data/.ldb', 'pages-shared-', 'index.next', 'db/.log'],
+  events: ['create generations/2/wal-00000002', 'unlink generations/1/state'],
+});
+testLostCommits(recorded);

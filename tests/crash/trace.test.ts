@@ -16,7 +16,7 @@ test('a trace is read as the disk was used', () => {
     `7 6.0 write(6, "${hex('no')}", 2) = 2`,
     '7 7.0 fdatasync(6) = -1 EIO (Input/output error)',
   ];
-  const { events } = readTrace(lines, '/d');
+  const { events } = readTrace([lines], '/d');
   assert.deepEqual(
     events.map((event) => (event.kind === 'sync' ? `sync ${event.file} begun ${event.begun}` : event.kind)),
     ['create', 'write', 'write', 'sync 0 begun 2', 'rename'],

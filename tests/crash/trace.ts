@@ -20,8 +20,10 @@ export type DiskEvent =
 
 export type Trace = {
   readonly events: readonly DiskEvent[];
-  /** How many files were ever created; `file` numbers count from 0 in the order of creation. */
-  readonly files: number;
+  /** The first name of every file; `file` numbers count from 0 in the order of creation. */
+  readonly paths: readonly string[];
+  /** So many events stand for the files that were there before. */
+  readonly given?: number;
 };
 
 type Call = { readonly name: string; readonly args: string; readonly begun: number };
@@ -47,6 +49,7 @@ function firstNumber(args: string): number {
 
 class Reader {
   readonly events: DiskEvent[] = [];
+  readonly paths: string[] = [];
   readonly #folder: string;
   readonly #pending = new Map<string, Call>();
   readonly #open = new Map<number, Open>();
@@ -57,8 +60,17 @@ class Reader {
     this.#folder = folder;
   }
 
-  get files(): number {
-    return this.#sizes.length;
+  /** A file that is durable before the first process starts. */
+  give(path: string, bytes: Buffer): void {
+    const file = this.#create(path, 0);
+    this.#sizes[file] = bytes.length;
+    this.events.push({ kind: 'write', file, offset: 0, bytes, time: 0 });
+    this.events.push({ kind: 'sync', file, begun: this.events.length, time: 0 });
+  }
+
+  beginProcess(): void {
+    this.#pending.clear();
+    this.#open.clear();
   }
 
   line(text: string): void {
@@ -152,16 +164,21 @@ class Reader {
         }
         return;
       }
-      file = this.#sizes.length;
-      this.#sizes.push(0);
-      this.#fileOf.set(path, file);
-      this.events.push({ kind: 'create', path, time });
+      file = this.#create(path, time);
     }
     if (call.args.includes('O_TRUNC') && (this.#sizes[file] ?? 0) > 0) {
       this.#sizes[file] = 0;
       this.events.push({ kind: 'truncate', file, size: 0, time });
     }
     this.#open.set(fd, { file, append: call.args.includes('O_APPEND'), position: 0 });
+  }
+
+  #create(path: string, time: number): number {
+    const file = this.paths.push(path) - 1;
+    this.#sizes.push(0);
+    this.#fileOf.set(path, file);
+    this.events.push({ kind: 'create', path, time });
+    return file;
   }
 
   #written(call: Call, count: number, time: number): void {
@@ -199,9 +216,18 @@ export function moveNames(names: Map<string, number>, from: string, to: string):
   }
 }
 
-/** Reads the lines of a trace; `folder` is the absolute path whose files matter. */
-export function readTrace(lines: Iterable<string>, folder: string): Trace {
+/** Reads the lines of one process after the other; `folder` is the absolute path whose files matter. */
+export function readTrace(
+  runs: readonly Iterable<string>[],
+  folder: string,
+  files: ReadonlyMap<string, Buffer> = new Map(),
+): Trace {
   const reader = new Reader(folder);
-  for (const line of lines) reader.line(line);
-  return { events: reader.events, files: reader.files };
+  for (const [path, bytes] of files) reader.give(path, bytes);
+  const given = reader.events.length;
+  for (const lines of runs) {
+    reader.beginProcess();
+    for (const line of lines) reader.line(line);
+  }
+  return { events: reader.events, paths: reader.paths, given };
 }

@@ -1,8 +1,12 @@
-/** strace around a server process: how it is started, and what it wrote about the disk. */
-import { createReadStream, existsSync, openSync, readSync, rmSync, statSync } from 'node:fs';
+/** strace around the processes of a server: how they are started, and what it wrote about the disk. */
+import assert from 'node:assert/strict';
+import { createReadStream, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Launch } from '../../tools/cluster/node.ts';
-import { until } from '../../tools/cluster/node.ts';
+import { type ClusterNode, type Launch, until } from '../../tools/cluster/node.ts';
+import { needPrograms } from '../../tools/need.ts';
+import { withoutCut } from './disk.ts';
 import { readTrace, type Trace } from './trace.ts';
 
 const TRACED =
@@ -11,28 +15,66 @@ const TRACED =
 const STRING_BYTES_MAX = 4 * 1024 * 1024;
 const LAST_LINE_BYTES = 200;
 
-/** Starts the server as the child, with strace beside it, so that signals reach the server itself. */
-export function tracedLaunch(output: string): Launch {
-  const length = String(STRING_BYTES_MAX);
-  return {
-    prefix: ['strace', '-D', '-f', '-ttt', '-xx', '-s', length, '-o', output, '-e', `trace=${TRACED}`],
-  };
+/** The WAL has small segments on a disk of this size, so that a short run ends several. */
+export const DISK_MIB = 512;
+
+export class Tracer {
+  /** Starts the server as the child, with strace beside it, so that signals reach the server itself. */
+  readonly launch: Launch;
+  readonly #output: string;
+  readonly #folder: string;
+  readonly #given: ReadonlyMap<string, Buffer>;
+  readonly #runs: string[][] = [];
+
+  /** `output` is a file that does not exist yet. What is in the storage `folder` now counts as durable. */
+  constructor(output: string, folder: string) {
+    needPrograms('strace');
+    const length = String(STRING_BYTES_MAX);
+    this.launch = {
+      prefix: ['strace', '-D', '-f', '-ttt', '-xx', '-s', length, '-o', output, '-e', `trace=${TRACED}`],
+    };
+    this.#output = output;
+    this.#folder = folder;
+    this.#given = filesIn(folder);
+  }
+
+  /** Ends the traced process. It may be started again. */
+  async stop(node: ClusterNode, signal: NodeJS.Signals): Promise<void> {
+    const end = new RegExp(`^${node.pid} +\\d+\\.\\d+ \\+\\+\\+ (?:exited|killed)`, 'm');
+    await node.stop(signal);
+    await until('strace has written all', async () => end.test(await lastBytes(this.#output)));
+    const lines: string[] = [];
+    for await (const line of createInterface({ input: createReadStream(this.#output, 'latin1') }))
+      lines.push(line);
+    rmSync(this.#output);
+    this.#runs.push(lines);
+  }
+
+  /** Throws when the server has changed its files by a call that is not traced. */
+  trace(): Trace {
+    const trace = readTrace(this.#runs.splice(0), this.#folder, this.#given);
+    const [traced, real] = [withoutCut(trace), filesIn(this.#folder)];
+    const differing = [...new Set([...traced.keys(), ...real.keys()])].filter((path) => {
+      const bytes = real.get(path);
+      return bytes === undefined || traced.get(path)?.equals(bytes) !== true;
+    });
+    assert.deepEqual(differing, [], 'the trace does not lead to the files on the disk');
+    return trace;
+  }
 }
 
-function lastBytes(file: string): string {
-  const size = statSync(file).size;
+function filesIn(folder: string): ReadonlyMap<string, Buffer> {
+  const entries = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+  const paths = entries
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  return new Map(paths.map((path) => [relative(folder, path), readFileSync(path)]));
+}
+
+async function lastBytes(path: string): Promise<string> {
+  await using file = await open(path);
+  const { size } = await file.stat();
   const buffer = Buffer.alloc(Math.min(size, LAST_LINE_BYTES));
-  const fd = openSync(file, 'r');
-  readSync(fd, buffer, 0, buffer.length, size - buffer.length);
+  await file.read(buffer, 0, buffer.length, size - buffer.length);
   return buffer.toString('latin1');
-}
-
-/** Disk events below `folder`, once the traced process `pid` has ended. The output is removed. */
-export async function tracedEvents(output: string, folder: string, pid: number): Promise<Trace> {
-  const end = new RegExp(`^${pid} +\\d+\\.\\d+ \\+\\+\\+ (?:exited|killed)`, 'm');
-  await until('strace has written all', async () => existsSync(output) && end.test(lastBytes(output)));
-  const lines: string[] = [];
-  for await (const line of createInterface({ input: createReadStream(output, 'latin1') })) lines.push(line);
-  rmSync(output);
-  return readTrace(lines, folder);
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -8,6 +9,7 @@ import { testEnv } from '@holdfast/core/base/testing/env';
 import { movedToRaft } from '@holdfast/core/ledger/generations';
 import type { Head } from '@holdfast/core/ledger/ledger';
 import { openLedger } from '@holdfast/core/ledger/open';
+import { ROOT } from '../../../tools/layers.ts';
 import { needEtcd } from '../../../tools/need.ts';
 import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
@@ -92,6 +94,16 @@ test('everything goes from a folder to a database and back, and stays the same',
     run(`${raft('source', 'a')}${raft('destination', 'b')}`),
     /the destination already contains data/,
   );
+});
+
+test('the folder of an earlier release is copied without being converted', async () => {
+  const sample = join(ROOT, 'tests/acceptance/stored/format-2.tar.gz');
+  mkdirSync(join(folder, 'released'));
+  execFileSync('tar', ['xzf', sample, '-C', join(folder, 'released'), '--strip-components=1', 'a/db']);
+  const { root } = await run(`${raft('source', 'released')}${raft('destination', 'upgraded')}`);
+  assert.deepEqual(readdirSync(join(folder, 'released')), ['db']);
+  assert.equal((await serve(embedded('upgraded'), 0)).root, root);
+  assert.equal((await serve(embedded('released'), 0)).root, root);
 });
 
 test('a server that runs is refused on either side', async () => {

@@ -10,6 +10,7 @@ import type { StorageConfig } from '../config/storage-stanza.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { hasMember } from '../raft/member/directory.ts';
 import { openStoppedMember } from '../raft/member/offline.ts';
+import { openUnconverted } from '../storage/embedded.ts';
 import { isInUse, openExternal } from '../storage/etcd/external.ts';
 import { openEtcdEngine } from '../storage/etcd/open.ts';
 import { MEMBER_FOLDER, openStorage } from '../storage/open-storage.ts';
@@ -30,8 +31,12 @@ export async function openSide(
     if (role === 'source') return openRaftSource(storage, env);
     throw new Fault(`${storage.path} belongs to a node of a Raft cluster: migrate into an empty directory`);
   }
+  // The earlier version must still open a source of its own.
+  const isSourceFolder = storage.kind === 'embedded' && role === 'source';
+  const unconverted = isSourceFolder ? await openUnconverted(storage.path, storage.type) : undefined;
   // A folder is locked by its server.
-  const engine = await openStorage(storage.kind === 'postgresql' ? await unused(storage) : storage, env);
+  const engine =
+    unconverted ?? (await openStorage(storage.kind === 'postgresql' ? await unused(storage) : storage, env));
   return { engine, close: () => engine.close() };
 }
 

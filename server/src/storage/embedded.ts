@@ -7,7 +7,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { convertStore, hasOldRows } from '@holdfast/core/ledger/folder/conversion';
 import { FolderEngine } from '@holdfast/core/ledger/folder/engine';
 import { GENERATIONS_FOLDER } from '@holdfast/core/ledger/folder/generation-store';
-import { formatMarker, ROOT_PREFIX } from '@holdfast/core/ledger/folder/root-rows';
+import { formatMarker, hasFormatMarker, ROOT_PREFIX } from '@holdfast/core/ledger/folder/root-rows';
 import { prefixEnd, type StorageEngine } from '@holdfast/core/storage/engine';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { systemClock } from '../process/world.ts';
@@ -58,6 +58,21 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   } catch (error) {
     await root.close();
     throw error;
+  }
+}
+
+/** The rows of a store of an earlier version, which are those of any engine of rows. Undefined for other folders. */
+export async function openUnconverted(path: string, type: string): Promise<StorageEngine | undefined> {
+  const folder = join(path, DATABASE_FOLDER);
+  if (!existsSync(folder) || existsSync(`${folder}.next`)) return undefined;
+  await decideMapping(...STORE_FOLDERS.map((name) => join(path, name)));
+  const root = await openLevelEngine(folder, { type });
+  let isOld = false;
+  try {
+    isOld = (await hasOldRows(root)) && !(await hasFormatMarker(root, nodeCrypto().sha256));
+    return isOld ? root : undefined;
+  } finally {
+    if (!isOld) await root.close();
   }
 }
 

@@ -41,7 +41,11 @@ export class PostgresqlCluster extends Cluster {
     const url = server.url().replace(/\/\w+$/, `,${replica.server.address}:${replica.server.port}$&`);
     const sites = await Promise.all(
       NODE_HOSTS.map((name) =>
-        startNode(world, name, url, { host: lan.address(name), launch: { prefix: lan.enter(name) } }),
+        startNode(world, name, url, {
+          ...world.settings,
+          host: lan.address(name),
+          launch: { prefix: lan.enter(name) },
+        }),
       ),
     );
     await initialize(sites);

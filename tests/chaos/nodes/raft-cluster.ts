@@ -18,7 +18,13 @@ export class RaftCluster extends Cluster {
     const node = (at: number) => {
       const name = NODE_HOSTS[at] ?? '';
       const dataFolder = smallDisk(world, name, DISK_MIB);
-      return { name, dataFolder, host: lan.address(name), launch: { prefix: lan.enter(name) } };
+      return {
+        ...world.settings,
+        name,
+        dataFolder,
+        host: lan.address(name),
+        launch: { prefix: lan.enter(name) },
+      };
     };
     const { sites } = await startRaftCluster(world, 'raft', NODE_HOSTS.length, { etcd, node });
     return new RaftCluster(world, lan, sites);

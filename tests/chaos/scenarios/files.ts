@@ -40,6 +40,7 @@ export const fewFilesScenario: Scenario = {
   covers: 'C6 R16 R20',
   about: `${FILES} descriptors and more connections than that: the link to the standby and the data live on`,
   rounds: 1,
+  withoutWorkers: 'a server starts none with so few descriptors',
   async run(world) {
     const { a, b } = await world.pair();
     a.site.node.launch = withFewFiles(FILES);

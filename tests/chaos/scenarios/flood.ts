@@ -213,6 +213,7 @@ export const hostileBodiesScenario: Scenario = {
 
 export const memoryScenario: Scenario = {
   name: 'memory-squeeze',
+  withoutWorkers: 'a server starts none with so little memory',
   covers: 'C12 R20',
   about: 'a primary with 256 MiB of memory, large bodies from many clients: it lives (root)',
   rounds: 1,

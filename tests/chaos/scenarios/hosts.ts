@@ -35,7 +35,11 @@ const FAULTS: readonly Fault[] = [
 async function story(world: World, lan: Lan): Promise<string> {
   const start = async (name: string): Promise<Target> => {
     const host = lan.address(name);
-    const site = await startSite(world, name, { host, launch: { prefix: lan.enter(name) } });
+    const site = await startSite(world, name, {
+      ...world.settings,
+      host,
+      launch: { prefix: lan.enter(name) },
+    });
     return { name, site, clients: { address: `${host}:${site.node.apiPort}` } };
   };
   const [a, b] = await Promise.all([start('a'), start('b')]);

@@ -1,4 +1,6 @@
 /** C16: clusters that run different builds, upgraded and downgraded one after the other in mid-stream (R27). */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { demoteDrained, follow, promote, rejoin } from '../../acceptance/site.ts';
 import { checkBoth } from '../check.ts';
 import { Load } from '../load.ts';
@@ -15,8 +17,9 @@ export const upgradeScenario: Scenario = {
     'each side runs the commit before (or $CHAOS_OTHER) and this one in turn, and a switchover in between',
   rounds: 1,
   onRequest: 'it needs a second commit, which a shallow clone lacks',
+  withoutWorkers: 'the other build may lack the setting',
   async run(world, rounds) {
-    const { commit, program } = buildOf(world, OTHER);
+    const { name: commit, root, program } = buildOf(world, OTHER);
     const { a, b } = await world.pair({ launch: { program } });
     const old = { program };
     // A first copy in each direction between the two builds.
@@ -35,7 +38,7 @@ export const upgradeScenario: Scenario = {
       await checkBoth(world, source.site, copy.site, told);
     }
     /** Who is started again with which build, and whether the standby then becomes the primary. */
-    const steps = [
+    const upAndDown = [
       { place: b, launch: {}, change: true },
       { place: a, launch: {}, change: false },
       { place: a, launch: old, change: true },
@@ -43,6 +46,8 @@ export const upgradeScenario: Scenario = {
       { place: a, launch: old, change: false },
       { place: b, launch: old, change: false },
     ];
+    // A build with another format of the embedded store refuses a converted folder.
+    const steps = existsSync(join(root, 'core/src/ledger/folder')) ? upAndDown : upAndDown.slice(0, 2);
     let [primary, standby] = [a, b];
     const history = world.history();
     for (let i = 0; i < rounds * steps.length; i++) {

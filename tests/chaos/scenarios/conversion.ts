@@ -1,0 +1,155 @@
+/** C16: the folders of each release are converted, with too little space and with kills; and the way back (R27). */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
+import { type Launch, until } from '../../../tools/cluster/node.ts';
+import { follow, inSync, put, type Site, startSite } from '../../acceptance/site.ts';
+import { checkBoth, checkNothingLost } from '../check.ts';
+import type { History } from '../history.ts';
+import { Load } from '../load.ts';
+import { buildOf } from '../other-build.ts';
+import type { Scenario } from '../scenario.ts';
+import { empty, fill, smallDisk } from '../small-disk.ts';
+import { withSyncFaults } from '../tool-launch.ts';
+import type { Place, World } from '../world.ts';
+
+const RELEASES: readonly string[] = (process.env['CHAOS_OTHER'] ?? 'bfbb7e1,bb850ac').split(',');
+const DISK_MIB = 256;
+/** Less than the reserve of such a disk and the data need together. */
+const SCARCE_BYTES: number = 42 * 1024 * 1024;
+const LARGE_SECRETS = 60;
+/** So slow that a conversion notes its progress before it has copied the entries. */
+const SYNC_DELAY_US = 400_000;
+
+export const conversionScenario: Scenario = {
+  name: 'conversion',
+  covers: 'C16 R27',
+  about: 'the folders of each release are converted: short of space, killed, whole; and the way back (root)',
+  rounds: 1,
+  onRequest: 'it needs the commits of the releases, which a shallow clone lacks',
+  withoutWorkers: 'the releases lack the setting',
+  async run(world) {
+    const stories: string[] = [];
+    for (const release of RELEASES) stories.push(await upgradeFrom(world, release));
+    return stories.join('; ');
+  },
+};
+
+async function upgradeFrom(world: World, release: string): Promise<string> {
+  const { name, program, root } = buildOf(world, release);
+  const old = { program };
+  const a = await world.place('a', { launch: old, dataFolder: smallDisk(world, 'disk', DISK_MIB) });
+  const b = await world.place('b', { launch: old });
+  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await follow(a.site, b.site);
+  const history = world.history();
+  for (let i = 0; i < LARGE_SECRETS; i++) {
+    const [subject, value] = [`large/${i}`, `${i}`.padEnd(300_000, 'x')];
+    assert.equal((await put(a.site, subject, value)).status, 200);
+    history.add({ kind: 'put', subject, value, place: 'a', outcome: 'acknowledged' });
+  }
+  const serve = async (launch: Launch) => {
+    await restart(a.site, launch);
+    await checkNothingLost(world, a.site, history);
+    await writeSome(world, a, history);
+  };
+  await writeSome(world, a, history);
+  await restart(b.site, {});
+  await inSync(a.site, b.site);
+
+  await a.site.node.stop('SIGKILL');
+  fill(a.site, SCARCE_BYTES);
+  await assert.rejects(
+    restart(a.site, {}),
+    /could not convert the storage to format 3: no space left on device/,
+  );
+  assert.ok(!existsSync(join(a.site.node.dataFolder, 'generations', '1')));
+  empty(a.site);
+  await killInConversion(a.site);
+  // What the release writes now must not be passed over as converted already.
+  await serve(old);
+  await killInConversion(a.site);
+  await serve({});
+  await inSync(a.site, b.site);
+
+  await assert.rejects(restart(a.site, old), /format 3, which this version cannot read/);
+  await serve({});
+  await backBySnapshot(world, a.site, old, history);
+  const hasDatabase = existsSync(join(root, 'server/src/storage/postgresql'));
+  if (hasDatabase) await backByDatabase(world, a.site, old, history);
+  await checkBoth(world, a.site, b.site, history);
+  return `${name} is converted, and takes a snapshot${hasDatabase ? ' and a database' : ''} back`;
+}
+
+async function restart(site: Site, launch: Launch): Promise<void> {
+  site.node.launch = launch;
+  await site.restart();
+}
+
+async function writeSome(world: World, place: Place, history: History): Promise<void> {
+  const options = { name: `conversion-${world.tally.cycles++}`, clients: 2, tokens: 0.1 };
+  const load = new Load(world, place, history, world.seed, options).start();
+  await load.reach(20);
+  await load.stop();
+}
+
+async function killInConversion({ node }: Site): Promise<void> {
+  await node.stop('SIGKILL');
+  const logged = statSync(node.logFile).size;
+  node.launch = withSyncFaults(`delay_enter=${SYNC_DELAY_US}`, join(node.folder, 'strace.log'));
+  const ended = assert.rejects(node.start(), /stopped/);
+  const log = () => readFileSync(node.logFile).subarray(logged).toString();
+  await until('the conversion reports progress', async () => log().includes('copying the entries'));
+  const probe = await node.call('GET', 'sys/health?sealedcode=200');
+  assert.deepEqual([probe.status, probe.json.sealed], [200, true]);
+  await node.stop('SIGKILL');
+  await ended;
+  assert.doesNotMatch(log(), /the storage is converted/);
+}
+
+async function backBySnapshot(world: World, from: Site, old: Launch, history: History): Promise<void> {
+  const file = join(world.folder('snapshot'), 'all.snap');
+  const site = await startSite(world, 'restored', { launch: old });
+  await succeed(from, ['operator', 'raft', 'snapshot', 'save', file]);
+  await succeed(site, ['operator', 'raft', 'snapshot', 'restore', '-force', file]);
+  await until(
+    'the restore seals',
+    async () => (await site.call('GET', 'sys/seal-status')).json.sealed === true,
+  );
+  await checkAs(world, site, from, history);
+}
+
+async function backByDatabase(world: World, from: Site, old: Launch, history: History): Promise<void> {
+  await using database = await PostgresqlServer.start();
+  const config = join(world.folder('migrate'), 'migrate.hcl');
+  const source = `storage_source "raft" {\n  path = "${from.node.dataFolder}"\n}`;
+  writeFileSync(
+    config,
+    `${source}\nstorage_destination "postgresql" {\n  connection_url = "${database.url()}"\n}`,
+  );
+  await from.node.stop('SIGTERM');
+  await succeed(from, ['operator', 'migrate', `-config=${config}`]);
+  const { site } = await world.twin(
+    { name: 'database', site: from },
+    { storage: { postgresql: database.url() } },
+  );
+  site.node.launch = old;
+  await site.node.start();
+  await checkAs(world, site, from, history);
+  await restart(from, {});
+}
+
+/** Unseals `site` with the keys of `like`, asks it for everything, and stops it. */
+async function checkAs(world: World, site: Site, like: Site, history: History): Promise<void> {
+  Object.assign(site, { keys: like.keys, rootToken: like.rootToken });
+  await site.unseal();
+  await until('it serves', async () => (await site.call('GET', 'sys/health')).status === 200);
+  await checkNothingLost(world, site, history);
+  await site.node.stop('SIGKILL');
+}
+
+async function succeed(site: Site, args: readonly string[]): Promise<void> {
+  const { status, stderr } = await site.cli(args);
+  assert.equal(status, 0, stderr);
+}
