@@ -9,7 +9,6 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     type: engine.type,
     limits: engine.limits,
     folders: engine.folders,
-    compact: async () => engine.compact?.(),
     get: (key) => engine.get(key),
     range: (range) => engine.range(range),
     acquire: () => engine.acquire(),

@@ -145,7 +145,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'inbox-is-emptied-at-a-start',
     file: 'ledger/inbox/file-inbox.ts',
-    find: 'this.#files.adopt({ ...run, first, bytes: bytes.length });',
+    find: 'this.#files.adopt({ ...run, first, bytes });',
     replace: 'await this.#files.remove(first);',
     breaks: 'a crash takes acknowledged WAL entries that were not applied yet',
     profile: 'backlog',

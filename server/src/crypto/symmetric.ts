@@ -26,8 +26,9 @@ export function sha256(message: Bytes): Bytes {
 }
 
 /** node:zlib is loaded at the first call, so that a start does not wait for it. */
-export function crc32(message: Bytes): number {
-  return process.getBuiltinModule('node:zlib').crc32(message);
+export function crc32(message: Bytes, previous = 0): number {
+  // zlib would begin anew at an array without memory.
+  return message.length === 0 ? previous : process.getBuiltinModule('node:zlib').crc32(message, previous);
 }
 
 /** What node:crypto calls the algorithms. */

@@ -3,12 +3,12 @@ import { open as openDescriptor } from 'node:fs';
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { crc32 } from 'node:zlib';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { NoRoom } from '@holdfast/core/storage/engine';
 import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/volume';
+import { crc32 } from '../crypto/symmetric.ts';
 import { DirectReads } from './direct-reads.ts';
 import { DiskFile, unreadable, unwritable } from './disk-file.ts';
 import { openLevelTable } from './level.ts';
@@ -23,6 +23,7 @@ export async function openDiskVolume(location: string, spare: Spare): Promise<Vo
 class DiskVolume implements Volume {
   readonly location: string;
   readonly segmentBytes: number;
+  readonly checksum = crc32;
   readonly #spare: Spare;
   readonly #direct = new DirectReads(() => performance.now());
 
@@ -30,11 +31,6 @@ class DiskVolume implements Volume {
     this.location = location;
     this.segmentBytes = segmentBytes;
     this.#spare = spare;
-  }
-
-  /** zlib begins anew at an array without memory. */
-  checksum(bytes: Bytes, previous = 0): number {
-    return bytes.length === 0 ? previous : crc32(bytes, previous);
   }
 
   async list(folder: string): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 /** What a DR secondary has on its disk beyond its head: the synced part of its inbox. */
 import { firstIndexOf, recordsIn } from '@holdfast/core/ledger/inbox/format';
 import type { Head } from '@holdfast/core/ledger/ledger';
-import { hashOf } from '../world/crypto.ts';
+import { crc32 } from '@holdfast/server/crypto/symmetric';
 import { FolderDisk } from '../world/folder-disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -17,7 +17,7 @@ export function durableHead(world: World, { name, disk }: Machine): Pick<Head, '
     .sort(([a], [b]) => (a < b ? -1 : 1));
   let last: Pick<Head, 'index' | 'hash'> = standing.head;
   for (const [, { durable }] of inbox) {
-    for (const { encoded, record } of recordsIn(durable, hashOf(world.scenario.realCrypto)))
+    for (const { encoded, record } of recordsIn(durable, crc32))
       if (record.previousHash === last.hash) last = encoded;
   }
   return last;

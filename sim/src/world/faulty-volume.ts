@@ -1,9 +1,10 @@
 /** The volume in memory as one process sees it: syncs take time, and reads and writes fail as the knobs of the disk say. */
-import { crc32 } from 'node:zlib';
+
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { memoryVolume, type VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
 import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/volume';
+import { crc32 } from '@holdfast/server/crypto/symmetric';
 import { READ_MS_MAX, type SimDisk } from './disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
@@ -32,7 +33,7 @@ export class FaultyVolume {
     this.#parts = parts;
     this.volume = {
       ...inner,
-      checksum: (bytes, previous = 0) => (bytes.length === 0 ? previous : crc32(bytes, previous)),
+      checksum: crc32,
       open: async (path) => {
         const file = await inner.open(path);
         return file && this.#file(path, file);

@@ -34,11 +34,11 @@ test('an error is shown until the next stream starts', () => {
   assert.deepEqual([state, connection, error, lastRemoteWal], ['stream-wals', 'ready', undefined, 7]);
 });
 
-test('a secondary cannot stream during a sync, and its applied index cannot decrease', () => {
+test('a secondary cannot stream during a sync, and its durable index cannot decrease', () => {
   const tracker = connected();
   tracker.syncing();
   assert.throws(() => tracker.streaming(7), AssertionError);
   tracker.synced();
   tracker.streaming(7);
-  assert.throws(() => tracker.applied(6), AssertionError);
+  assert.throws(() => tracker.streamed(6), AssertionError);
 });
