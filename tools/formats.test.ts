@@ -15,6 +15,8 @@ import {
   toHex,
   utf8,
 } from '@holdfast/core/base/bytes';
+import { encodeFrame as encodeCommit } from '@holdfast/core/ledger/folder/frame';
+import { FRAME_HEADER_BYTES } from '@holdfast/core/ledger/folder/segments';
 import { decodeRecord, encodeRecord } from '@holdfast/core/ledger/record';
 import { encodeIndexRow } from '@holdfast/core/ledger/rows';
 import { EMPTY_TRIE, TrieEdit } from '@holdfast/core/ledger/trie';
@@ -65,6 +67,12 @@ test('ledger-rows.md', () => {
   const { root } = edit.finish();
   assert.equal(toHex(root), toHex(crypto.sha256(leaf)));
   assert.ok(page('ledger-rows.md').includes(toHex(root)));
+});
+
+test('embedded-store.md', () => {
+  const rows = [{ key: 'own/a', value: utf8('hi') }];
+  const frame = encodeCommit({ kind: 'rows', oldest: 1, first: 1, records: [], rows });
+  assert.equal(example('embedded-store.md', 'payload'), toHex(frame.subarray(FRAME_HEADER_BYTES)));
 });
 
 test('barrier-entry.md', () => {
