@@ -178,7 +178,7 @@ test('a full inbox takes more only as it is applied', async () => {
   const { between } = await primary();
   for (const limits of [
     { bytesMax: 1e6, opsMax: 10 },
-    { bytesMax: 3000, opsMax: INBOX_OPS_MAX },
+    { bytesMax: 2500, opsMax: INBOX_OPS_MAX },
   ]) {
     const env = testEnv();
     const engine = await openFolderEngine(new VolumeDisk(), env);

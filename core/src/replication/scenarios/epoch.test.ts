@@ -4,6 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
 import { createScope } from '../../base/scope.ts';
+import { wrapped } from '../../ledger/testing/world.ts';
+import type { StorageEngine } from '../../storage/engine.ts';
+import { memoryEngine } from '../../storage/memory.ts';
 import { dialPrimary } from '../dr/protocol/dial.ts';
 import type { Frame } from '../dr/protocol/frames.ts';
 import { ALPN_DR } from '../dr/protocol/frames.ts';
@@ -126,14 +129,17 @@ test('an operation token ends with the membership it was made for', async () => 
 
 test('an initial sync that was given up stays given up after a restart', async () => {
   const { world, a } = await pairInSync();
-  const c = await world.cluster('c');
+  const cutAtStaging = (engine: StorageEngine) =>
+    wrapped(engine, {
+      commit(writes, fence) {
+        if (writes[0]?.key === 'g/2/head') world.network.cut(a.address, c.address);
+        return engine.commit(writes, fence);
+      },
+    });
+  const c = await world.cluster('c', { engine: (disk) => cutAtStaging(memoryEngine('inmem', disk)) });
   await c.write('of-c', 'mine');
   const token = await a.token('c');
-  await c.command(async (replication) => {
-    const answer = await replication.enableSecondary({ ...CONNECT, token });
-    world.network.cut(a.address, c.address);
-    return answer;
-  });
+  await c.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
   const generations = () =>
     new Set([...c.disk.rows.entries('g/', undefined)].map(([key]) => key.split('/')[1])).size;
   await world.until('a copy is begun', () => generations() === 2);

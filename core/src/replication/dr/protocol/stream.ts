@@ -69,12 +69,13 @@ export function readRecords(from: FrameReader): Records {
 }
 
 export function writeAck(to: FrameWriter, frame: Ack): void {
-  to.number(frame.index);
-  if (frame.unapplied) to.number(frame.unapplied);
+  to.number(frame.index).number(frame.unapplied ?? 0);
 }
 
 export function readAck(from: FrameReader): Ack {
-  return { kind: 'ack', index: from.number(), ...(from.more && { unapplied: from.number() }) };
+  const index = from.number();
+  const unapplied = from.more ? from.number() : 0;
+  return { kind: 'ack', index, ...(unapplied > 0 && { unapplied }) };
 }
 
 export function writeSealed(to: FrameWriter, frame: Sealed): void {
