@@ -60,6 +60,11 @@ export class WorkerPool implements RequestWorkers {
     return 'node' in this.#state && allowsWorkers(this.#state.node);
   }
 
+  /** Index of the last WAL entry of the node that is served, or 0. */
+  headIndex(): number {
+    return 'node' in this.#state ? this.#state.node.core.barrier.ledger.head().index : 0;
+  }
+
   serve(node: WriterNode): void {
     this.#serveWhileOpen(node).catch((failure: unknown) => {
       this.#env.log.named('core').write('error', 'the request workers stopped after an error', {

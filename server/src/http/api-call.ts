@@ -11,7 +11,7 @@ import { uploadOf } from '../snapshot/upload.ts';
 import { readBody, release } from './body.ts';
 import type { Budget } from './budget.ts';
 import { certificatesInHeader, type Shown } from './client-certificates.ts';
-import { createCohorts } from './cohort.ts';
+import { COHORT_WORKER_WRITES_MAX, createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
 import { MISDIRECTED, ORIGIN_HEADER, type Rules, type Way, writeOrigin } from './forward-protocol.ts';
 import type { ClientAddress } from './forwarded-for.ts';
@@ -65,6 +65,7 @@ export function createApiCalls(deps: {
   /** To the cluster that this one has handed over to. */
   readonly toSuccessor: Forwarder;
   readonly forwards: boolean;
+  readonly isOnWorker: boolean;
   /** For listeners without a limit of their own, ms. */
   readonly requestMsMax: number;
 }): ApiCalls {
@@ -83,7 +84,7 @@ export function createApiCalls(deps: {
     };
     const here = async (): Promise<Answer> => {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
-      await joinCohort();
+      await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await inTurns(checkLimits(parsed, rules.requestLimits), pace);
       // The kernel begins a turn of its own, which would add to the last one of the parser.

@@ -8,12 +8,15 @@
 /** The data of more requests would push the code out of the caches again. */
 export const COHORT_REQUESTS_MAX = 64;
 
-/** The function that a request calls to join the next cohort; its promise resolves at the start. */
-export function createCohorts(): () => Promise<void> {
+/** Writes on a request worker. It prepares one such cohort while the writer commits another, instead of waiting with all. */
+export const COHORT_WORKER_WRITES_MAX = 16;
+
+/** The function that a request calls to join the next cohort, unless that has `max` members; its promise resolves at the start. */
+export function createCohorts(): (max?: number) => Promise<void> {
   let start: Promise<void> | undefined;
   let members = 0;
-  return () => {
-    if (start === undefined || members === COHORT_REQUESTS_MAX) {
+  return (max = COHORT_REQUESTS_MAX) => {
+    if (start === undefined || members >= max) {
       members = 0;
       start = new Promise((resolve) => {
         setImmediate(() => {

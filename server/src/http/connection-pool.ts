@@ -22,6 +22,7 @@ export class ConnectionPool {
   readonly #idle = new Map<Socket, number>();
   readonly #onOtherThreads: () => number;
   #moves = 0;
+  #answered = 0;
   #told = Number.NEGATIVE_INFINITY;
 
   constructor(max: number, log: Log, clock: Clock, onOtherThreads: () => number = () => 0) {
@@ -58,12 +59,20 @@ export class ConnectionPool {
   }
 
   idle(socket: Socket): void {
+    this.#answered += 1;
     if (this.#open.has(socket)) this.#idle.set(socket, this.#clock.monotonic());
   }
 
   /** On this thread. */
   size(): number {
     return this.#open.size;
+  }
+
+  /** Requests that were answered on this thread since the last call. */
+  takeAnswered(): number {
+    const answered = this.#answered;
+    this.#answered = 0;
+    return answered;
   }
 
   isFull(): boolean {

@@ -81,6 +81,7 @@ export function createFront(deps: FrontDeps): Front {
     forwarder: createForwarder(deps.log),
     toSuccessor: createForwarder(deps.log),
     forwards: deps.forwards ?? true,
+    isOnWorker: deps.worker !== undefined,
   });
   let closing = false;
   /** Answers that never come to their end by themselves. */

@@ -4,6 +4,14 @@ import type { ConnectionPool } from '../http/connection-pool.ts';
 /** Between two readings, ms. */
 export const TICK_MS = 500;
 
+export type Load = {
+  /** Connections that were in use. */
+  readonly active: number;
+  readonly answered: number;
+  /** The part of the time in which the thread was busy. */
+  readonly utilization: number;
+};
+
 export class LoadMeter {
   readonly #pool: ConnectionPool;
   #last = performance.eventLoopUtilization();
@@ -12,10 +20,10 @@ export class LoadMeter {
     this.#pool = pool;
   }
 
-  read(): { readonly active: number; readonly utilization: number } {
+  read(): Load {
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, this.#last);
     this.#last = now;
-    return { active: this.#pool.activeWithin(TICK_MS), utilization };
+    return { active: this.#pool.activeWithin(TICK_MS), answered: this.#pool.takeAnswered(), utilization };
   }
 }

@@ -7,6 +7,7 @@ import type { Shown } from '../http/client-certificates.ts';
 import type { Way } from '../http/forward-protocol.ts';
 import type { HttpSettings } from '../http/http-server.ts';
 import type { LogFields } from '../process/log-line.ts';
+import type { Load } from './load-meter.ts';
 import type { MetricsChannel } from './metrics-ring.ts';
 import type { Offloaded, Outcome } from './offload.ts';
 
@@ -67,13 +68,10 @@ export type Tick = {
   readonly isCrowded: boolean;
 };
 
-export type Report = {
-  /** Connections that were in use since the last tick. */
-  readonly active: number;
+/** The load is that since the last tick. */
+export type Report = Load & {
   /** `counts[ADOPTED]` at that moment. */
   readonly adopted: number;
-  /** The part of that time in which the thread was busy. */
-  readonly utilization: number;
   readonly heapBytes: number;
 };
 

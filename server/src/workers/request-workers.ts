@@ -42,6 +42,8 @@ type State =
 /** Workers are added when a thread is busy for this part of its time, in this many ticks in a row. */
 const SATURATED = 0.7;
 const SATURATED_TICKS = 2;
+/** Fewer requests in a tick say nothing about the load. */
+const ANSWERED_MIN = 32;
 /** A worker that has not answered this many ticks gets no connections; after that many it is replaced. */
 const LATE_TICKS = 4;
 const HUNG_TICKS = 30;
@@ -65,6 +67,7 @@ export class RequestWorkers {
   #wanted = 0;
   #saturatedTicks = 0;
   #mainLoad = 0;
+  #writes = { headIndex: 0, share: 0 };
   #restart = { atMs: 0, pauseMs: 0 };
 
   constructor(plan: Plan, deps: RequestWorkersDeps) {
@@ -160,7 +163,7 @@ export class RequestWorkers {
 
   #loadsOf(workers: readonly WorkerThread[]): Loads {
     const main = Math.min(this.#mainLoad, this.#deps.pool.size());
-    return { main, workers: workers.map((worker) => worker.load()) };
+    return { main, workers: workers.map((worker) => worker.load()), writeShare: this.#writes.share };
   }
 
   #watch(): void {
@@ -179,6 +182,7 @@ export class RequestWorkers {
       return;
     }
     const available = this.#available();
+    this.#noteWrites(available.reduce((sum, worker) => sum + worker.report().answered, own.answered));
     const loads = this.#loadsOf(available);
     const moves = this.#areUseful() ? movesOf(this.#plan, loads) : { main: 0, workers: loads.workers };
     const hasRoom = this.connections() < WORKERS_PART * this.#deps.connectionsMax;
@@ -194,6 +198,14 @@ export class RequestWorkers {
     const busiest = Math.max(own.utilization, ...available.map((worker) => worker.report().utilization));
     this.#saturatedTicks = busiest >= SATURATED && this.#areUseful() ? this.#saturatedTicks + 1 : 0;
     void this.#want(this.#saturatedTicks >= SATURATED_TICKS ? workersFor(this.#plan, loads) : 0);
+  }
+
+  /** A tick without load keeps the share, so that the next connections are placed as the last ones were. */
+  #noteWrites(answered: number): void {
+    const headIndex = this.writer.headIndex();
+    const written = Math.max(0, headIndex - this.#writes.headIndex);
+    const share = answered < ANSWERED_MIN ? this.#writes.share : Math.min(1, written / answered);
+    this.#writes = { headIndex, share };
   }
 
   /** Starts workers until there are `count`, or as many as were wanted before. Never rejects. */

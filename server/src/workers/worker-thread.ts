@@ -60,7 +60,7 @@ export class WorkerThread {
   /** The descriptors that were sent last, and the number of all. */
   readonly #recent: number[] = [];
   #sent = 0;
-  #report: Report = { active: 0, adopted: 0, utilization: 0, heapBytes: 0 };
+  #report: Report = { active: 0, answered: 0, adopted: 0, utilization: 0, heapBytes: 0 };
   #silentTicks = 0;
 
   constructor(given: Omit<WorkerStart, 'counts' | 'metrics' | 'core'>, deps: WorkerThreadDeps) {
