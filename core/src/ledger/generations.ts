@@ -161,12 +161,21 @@ export class Generations {
     this.#last = Math.max(this.#last, ...this.#live, ...others);
   }
 
+  /** The embedded store lacks its oldest records when somebody has deleted their segments. */
+  async #oldestOf(rows: RowKeys, { head, oldest }: HeadDocument): Promise<number> {
+    if (this.#engine.folders === undefined || oldest > head.index) return oldest;
+    const range = { from: rows.logRow(oldest), to: rows.logRow(head.index + 1), limit: 1, keysOnly: true };
+    const [first] = await this.#engine.range(range);
+    return first === undefined ? head.index + 1 : rows.indexOfLogRow(first.key);
+  }
+
   /** Without its tries. */
   async #load(rows: RowKeys): Promise<Content> {
     const sha256 = this.#sha256;
     const document = await readHead(this.#engine, rows, sha256);
     if (document === undefined) throw new Fault('the head row of the current generation is missing');
-    const { head, oldest, repairing, damaged } = document;
+    const { head, repairing, damaged } = document;
+    const oldest = await this.#oldestOf(rows, document);
     const stored = await this.#engine.get(rows.dataRow(EPOCHS_KEY));
     const epochs = stored === undefined ? [] : decodeEpochs(stored);
     const features = featuresIn(document);

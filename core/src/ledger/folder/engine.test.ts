@@ -137,6 +137,21 @@ test('damage before an intact commit is refused', async () => {
   await assert.rejects(start(image), /wal-00000001 is damaged at byte \d+, before intact commits/);
 });
 
+test('an old segment that somebody deleted only shortens the retained WAL', async () => {
+  const first = await start();
+  await fill(first.ledger, 1500);
+  await first.close();
+  assert.ok(first.disk.files.delete(`${FOLDER}/wal-00000001`));
+  const { ledger, env } = await start(first.disk);
+  assert.match(logged(env), /old WAL segments are missing/);
+  assert.ok(ledger.oldest() > 1 && ledger.oldest() < ledger.head().index);
+  assert.deepEqual(await ledger.read(1, 1000), []);
+  assert.equal((await everyRecord(ledger)).length, ledger.head().index + 1 - ledger.oldest());
+  assert.equal(await valueAt(ledger, 'shared/key-1'), 'v of shared/key-1');
+  await write(ledger, { 'shared/later': '1' });
+  await ledger.compact();
+});
+
 test('a damaged page fails its readers, is named by the check, and is rebuilt from the data', async () => {
   const first = await start();
   await fill(first.ledger, 1500);

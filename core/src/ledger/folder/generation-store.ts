@@ -33,6 +33,7 @@ import {
   logRows,
   NO_LOG,
   segmentNeeded,
+  withoutSegmentsBefore,
 } from './log-rows.ts';
 import { rangeOver, type Section } from './sections.ts';
 import { Segments, WAL_START } from './segments.ts';
@@ -156,6 +157,12 @@ export class GenerationStore implements GenerationFolder {
       this.#take(frame, rowsIn(frame), stored.position);
       if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoRoom);
     });
+    const left = withoutSegmentsBefore(this.#log, this.#segments.oldest);
+    if (left !== this.#log)
+      this.#logger.write('warn', 'old WAL segments are missing; the data is intact', {
+        oldest_index: left.oldest,
+      });
+    this.#log = left;
   }
 
   async get(row: Key): Promise<Bytes | undefined> {
@@ -401,8 +408,8 @@ export class GenerationStore implements GenerationFolder {
         if (reverse !== true && bytes >= bytesMax) break;
       }
     } catch (error) {
-      // The segment was removed meanwhile.
-      if (segmentNeeded(log) < this.#segments.oldest) return this.#logIn(range);
+      // The log was truncated meanwhile, and the segment may be gone.
+      if (segmentNeeded(log) < segmentNeeded(this.#log)) return this.#logIn(range);
       throw error;
     }
     return reverse === true ? values.map(entryOf).reverse() : values.map(entryOf);

@@ -65,6 +65,12 @@ export function advanced(
   return { oldest, next, runs: start > 0 ? runs.slice(start) : runs };
 }
 
+/** What is left of the log without the segments before `segment`. */
+export function withoutSegmentsBefore(log: LogBounds, segment: number): LogBounds {
+  const runs = log.runs.slice(log.runs.findLastIndex((run) => run.segment < segment) + 1);
+  return runs.length === log.runs.length ? log : { ...log, oldest: runs[0]?.index ?? log.next, runs };
+}
+
 /** The oldest segment that the log needs. */
 export function segmentNeeded({ runs }: LogBounds): number {
   return runs.reduce((least, { segment }) => Math.min(least, segment), Number.POSITIVE_INFINITY);
