@@ -93,7 +93,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
         replace: 'if (loaded) return loaded;',
       },
     ],
-    breaks: 'after a crash the sync index lacks the writes since its checkpoint',
+    breaks: 'after a crash the Merkle index lacks the writes since its checkpoint',
     profile: 'torn-writes',
     setup: 'folders',
   },
@@ -182,7 +182,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     find: 'await this.#drain();\n    return this.#data.table.link(path);',
     replace: 'return this.#data.table.link(path);',
     breaks: 'a file copy lacks the last commits before its head',
-    profile: 'torn-writes',
+    profile: 'serves-alone',
     setup: 'folders',
   },
   {
