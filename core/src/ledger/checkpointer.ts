@@ -62,10 +62,14 @@ export class Checkpointer {
   }
 
   /**
-   * Makes new pages of the data, while writes go on. With 'only-if-intact', the data must have the Merkle roots of the head.
+   * Makes new pages of the data, while writes go on. Data that lacks the Merkle roots of the head is refused by
+   * 'only-if-intact', marked as damaged by 'despite-damage', and taken for right by 'accept-data'.
    * `progress` hears the count of each page of entries.
    */
-  async rebuild(rule: 'only-if-intact' | 'accept-data', progress?: (entries: number) => void): Promise<void> {
+  async rebuild(
+    rule: 'only-if-intact' | 'despite-damage' | 'accept-data',
+    progress?: (entries: number) => void,
+  ): Promise<void> {
     const journal = this.#journal;
     const { pages, rows } = journal.content;
     await pages?.exclusively(async () => {
@@ -97,12 +101,20 @@ export class Checkpointer {
         }
         const draft = new Draft({ ...content, ...tries }, journal.sha256);
         if (rule === 'accept-data') draft.set({ damaged: false });
+        else if (!hasSameRoots(tries, content)) draft.set({ damaged: true });
         await journal.write(draft);
         pages.use({ shared, local }, 'kept');
       });
       this.#damaged = undefined;
       await this.#write(pages);
     });
+  }
+
+  /** After DamagedPage, for writes that must not wait for an operator. Resolves when the pages are whole. */
+  async repairPages(): Promise<void> {
+    this.review();
+    await this.#running;
+    if (this.#damaged?.pages === this.#journal.content.pages) await this.rebuild('despite-damage');
   }
 
   /** Waits for the work in the background, and begins no more. `checkpoint` spares the next start the WAL. */

@@ -104,7 +104,7 @@ class EngineLedger implements FollowingLedger {
     this.#journal = journal;
     this.#generations = generations;
     const { folders } = journal.engine;
-    this.inbox = folders && new FileInbox(journal, folders);
+    this.inbox = folders && new FileInbox(journal, folders, () => this.#checkpointer.repairPages());
     this.#committer = new Committer(journal, this.inbox);
     this.#checkpointer = new Checkpointer(journal, this.inbox);
     journal.onWritten = () => this.#checkpointer.review();

@@ -157,6 +157,46 @@ test('a damaged file is applied up to the damage, and the loss is reported', asy
   assert.throws(() => inbox.throwDivergence(), /WAL entry 19 was damaged/);
 });
 
+test('a start reports damage before an intact batch as a loss', async () => {
+  const { between, disk, inbox } = await withBacklog(10);
+  await inbox.receive(between(11, 30), undefined);
+  const image = disk.crashed();
+  image.bytesOf(inboxFiles(image)[0] ?? '').fill(0xff, 100, 104);
+  const { env, ledger } = await secondary(image);
+  assert.equal(ledger.head().index, 1);
+  assert.equal(env.metrics.value('vault.storage.lost_records'), 29);
+  assert.match(JSON.stringify(env.log.lines), /has lost WAL entries/);
+});
+
+test('a record that the engine refuses never enters the inbox', async () => {
+  const { between, disk, ledger, inbox } = await withBacklog();
+  const ops = Array.from({ length: 66_000 }, (_, n) => ({
+    key: `shared/${n}`,
+    value: undefined,
+    was: undefined,
+  }));
+  await assert.rejects(inbox.receive([changed(between(21, 21)[0], () => ({ ops }))], undefined));
+  assert.equal(ledger.head().index, 20);
+  await write((await secondary(disk.crashed())).ledger, { 'own/role': 'secondary' });
+});
+
+test('a backlog is applied although pages and data are both damaged, and the check names the damage', async () => {
+  const { between } = await primary();
+  const first = await secondary();
+  await first.ledger.apply(between(1, 3));
+  await first.ledger.compact();
+  await first.ledger.close();
+  await first.engine.close();
+  const { disk } = first;
+  const { ledger, inbox } = await secondary(disk);
+  disk.bytesOf([...disk.files.keys()].find((path) => path.includes('pages-shared')) ?? '').fill(7);
+  disk.tables.get('generations/1/data')?.disk.rows.set('shared/surplus', Uint8Array.of(1));
+  await inbox.receive(between(4, 30), undefined);
+  await inbox.drain();
+  assert.equal(ledger.head().index, 30);
+  assert.notDeepEqual((await ledger.verify()).corrupted, []);
+});
+
 test('a file of a newer format stops the start', async () => {
   const image = (await withBacklog()).disk.crashed();
   image.bytesOf(inboxFiles(image)[0] ?? '')[0] = 2;
@@ -189,7 +229,7 @@ test('a full inbox takes more only as it is applied', async () => {
       env,
       (await new Generations(engine, fence, env).open()).content,
     );
-    const inbox = new FileInbox(journal, engine.folders, limits);
+    const inbox = new FileInbox(journal, engine.folders, () => assert.fail('no page is damaged'), limits);
     const unapplied: number[] = [];
     for (let last = 5; last <= 30; last += 5) {
       await inbox.receive(between(last - 4, last), undefined);

@@ -6,7 +6,7 @@
  *   R1  A file is removed only when its records are in the WAL, or cannot be read any more.
  *   -   None of them changes the keys, the seal, the epochs or the features, so the applied ones are current.
  */
-import { INBOX_BYTES_MAX, INBOX_OPS_MAX } from '../../base/limits.ts';
+import { INBOX_BYTES_MAX, INBOX_OPS_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../../base/pace.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
@@ -21,6 +21,7 @@ import {
 } from '../follow.ts';
 import type { Journal } from '../journal.ts';
 import { Divergence, type EncodedRecord, type Head, type Inbox, type Position } from '../ledger.ts';
+import { DamagedPage } from '../pages/pages.ts';
 import { type InboxFile, InboxFiles, type Run } from './files.ts';
 
 /** The keyrings, the seal configuration, the epochs and the mount tables are directly in `shared/core/`. */
@@ -38,6 +39,7 @@ export type InboxLimits = { readonly bytesMax: number; readonly opsMax: number }
 export class FileInbox implements Inbox {
   readonly #journal: Journal;
   readonly #folder: () => GenerationFolder;
+  readonly #repairPages: () => Promise<void>;
   readonly #limits: InboxLimits;
   readonly #files: InboxFiles;
   /** Whoever needs both takes `#applying` first. */
@@ -52,10 +54,12 @@ export class FileInbox implements Inbox {
   constructor(
     journal: Journal,
     folders: GenerationFolders,
+    repairPages: () => Promise<void>,
     limits: InboxLimits = { bytesMax: INBOX_BYTES_MAX, opsMax: INBOX_OPS_MAX },
   ) {
     this.#journal = journal;
     this.#folder = () => folders.of(journal.content.rows.generation);
+    this.#repairPages = repairPages;
     this.#limits = limits;
     this.#files = new InboxFiles(this.#folder);
   }
@@ -68,14 +72,18 @@ export class FileInbox implements Inbox {
   /** Applies what an earlier run has left. When that fails, as on a full disk, it goes on in the background. */
   async recover(): Promise<void> {
     const { env, content } = this.#journal;
+    let acknowledged = 0;
     for (const first of await this.#files.stored()) {
-      const { bytes, records } = await this.#files.read(first);
+      const { bytes, records, lastIndex } = await this.#files.read(first);
+      acknowledged = Math.max(acknowledged, first - 1, lastIndex());
       let run: Run = { last: this.#tip(), ops: 0, head: undefined };
       for (const opened of continuing(records, run.last)) run = extended(run, opened);
       if (run.last.index > this.#tip().index && !content.repairing)
         this.#files.adopt({ ...run, first, bytes });
       else await this.#files.remove(first);
     }
+    // Only the last batch can be torn, so a gap before it is damage.
+    if (acknowledged > this.#tip().index && !content.repairing) this.#lost(this.#tip().index, acknowledged);
     if (this.lastIndex === undefined) return;
     const range = { from_index: content.head.index + 1, to_index: this.lastIndex };
     env.log.write('info', 'applying the WAL entries that were received before the last stop', range);
@@ -145,6 +153,8 @@ export class FileInbox implements Inbox {
     let run: Run = { last: this.#tip(), ops: 0, head: undefined };
     for (const encoded of records) {
       const record = openRecord(this.#journal, encoded);
+      // A record that the engine refuses would fail every start from here.
+      if (record.ops.length > RECORD_OPS_MAX) return undefined;
       if (record.ops.some(({ key }) => APPLIED_AT_ONCE.test(key))) return undefined;
       assertFollows(record, run.last);
       assertInEpoch(record, run.last.epoch);
@@ -190,18 +200,27 @@ export class FileInbox implements Inbox {
   }
 
   #applyOldest(): Promise<void> {
-    const journal = this.#journal;
     const files = this.#files;
     return this.#applying.run(async () => {
       if (files.all.length === 1) await this.#changingFiles.run(() => files.endNewest());
       const [file] = files.all;
       if (file === undefined) return;
-      const { records } = await files.read(file.first);
-      await journal.exclusive(async () => {
-        const waiting = continuing(records, journal.content.head, file.last.index);
-        await applyAcknowledged(journal, waiting, (misfit) => this.#diverged(misfit));
+      await this.#apply(file).catch(async (error: unknown) => {
+        if (!(error instanceof DamagedPage)) throw error;
+        // Every operation waits for the inbox, also those that would repair the index.
+        await this.#repairPages();
+        await this.#apply(file);
       });
       await this.#changingFiles.run(() => this.#finish(file));
+    });
+  }
+
+  async #apply(file: InboxFile): Promise<void> {
+    const journal = this.#journal;
+    const { records } = await this.#files.read(file.first);
+    await journal.exclusive(async () => {
+      const waiting = continuing(records, journal.content.head, file.last.index);
+      await applyAcknowledged(journal, waiting, (misfit) => this.#diverged(misfit));
     });
   }
 
@@ -216,13 +235,17 @@ export class FileInbox implements Inbox {
 
   /** A file no longer has what was synced to it. Nothing behind the gap can be applied. */
   async #giveUp(): Promise<void> {
-    const { env, content } = this.#journal;
-    const range = { from_index: content.head.index + 1, to_index: this.#tip().index };
-    env.log.write('error', 'the storage has lost WAL entries that were acknowledged to the primary', range);
-    env.metrics.increment('vault.storage.lost_records', range.to_index - content.head.index);
-    this.#divergence ??= new Divergence(`WAL entry ${range.from_index} was damaged before it was applied`);
+    this.#lost(this.#journal.content.head.index, this.#tip().index);
     await this.#files.endNewest();
     for (const { first } of this.#files.all.toReversed()) await this.#files.remove(first);
+  }
+
+  #lost(kept: number, acknowledged: number): void {
+    const { log, metrics } = this.#journal.env;
+    const range = { from_index: kept + 1, to_index: acknowledged };
+    log.write('error', 'the storage has lost WAL entries that were acknowledged to the primary', range);
+    metrics.increment('vault.storage.lost_records', acknowledged - kept);
+    this.#divergence ??= new Divergence(`WAL entry ${kept + 1} was damaged before it was applied`);
   }
 
   #diverged(divergence: Divergence): void {

@@ -3,7 +3,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { GenerationFolder, VolumeFile } from '../../storage/volume.ts';
 import type { OpenRecord } from '../follow.ts';
 import type { EncodedRecord, Head, Position } from '../ledger.ts';
-import { encodeBatch, firstIndexOf, nameOf, recordsIn } from './format.ts';
+import { encodeBatch, firstIndexOf, lastIndexIn, nameOf, recordsIn } from './format.ts';
 
 /** A file is applied as a whole: enough to share the cost of a commit, and little enough to hold in memory. */
 const FILE_BYTES: number = 2 * 1024 * 1024;
@@ -18,6 +18,13 @@ export type Run = {
 
 /** It is known by the index of its `first` record. Anything behind `last` was never acknowledged. */
 export type InboxFile = Run & { readonly first: number; readonly bytes: number };
+
+type FileContent = {
+  readonly bytes: number;
+  /** Up to the first damage. They can be iterated once. */
+  readonly records: Iterable<OpenRecord>;
+  lastIndex(): number;
+};
 
 export class InboxFiles {
   readonly #folder: () => GenerationFolder;
@@ -75,13 +82,17 @@ export class InboxFiles {
     await open?.close();
   }
 
-  /** The size of a file and its intact records, which can be iterated once. A missing file has none. */
-  async read(first: number): Promise<{ readonly bytes: number; readonly records: Iterable<OpenRecord> }> {
+  /** A missing file is empty. */
+  async read(first: number): Promise<FileContent> {
     const file = await this.#folder().volume.open(this.#pathOf(first));
-    if (file === undefined) return { bytes: 0, records: [] };
+    if (file === undefined) return { bytes: 0, records: [], lastIndex: () => 0 };
     try {
       const content = await file.read(0, await file.size());
-      return { bytes: content.length, records: recordsIn(content, this.#checksum) };
+      return {
+        bytes: content.length,
+        records: recordsIn(content, this.#checksum),
+        lastIndex: () => lastIndexIn(content, this.#checksum),
+      };
     } finally {
       await file.close();
     }

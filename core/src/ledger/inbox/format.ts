@@ -45,6 +45,20 @@ export function encodeBatch(records: readonly EncodedRecord[], offset: number, c
 
 /** The records of a file, up to the first batch that is torn or damaged. Throws Fault for an unknown version (R27). */
 export function* recordsIn(file: Bytes, checksum: Checksum): Generator<OpenRecord> {
+  for (const batch of batchesIn(file, checksum)) {
+    if (batch === undefined) return;
+    yield* recordsOfBatch(new BinaryReader(batch));
+  }
+}
+
+/** Of the last intact batch, also behind a damaged one. 0 without any. */
+export function lastIndexIn(file: Bytes, checksum: Checksum): number {
+  const batch = [...batchesIn(file, checksum)].findLast((each) => each !== undefined);
+  return (batch && [...recordsOfBatch(new BinaryReader(batch))].at(-1)?.record.index) ?? 0;
+}
+
+/** Undefined stands for a batch that differs from its checksum. */
+function* batchesIn(file: Bytes, checksum: Checksum): Generator<Bytes | undefined> {
   const input = new BinaryReader(file);
   const version = input.left > 0 ? input.uint8() : UNWRITTEN;
   if (version === UNWRITTEN) return;
@@ -54,8 +68,7 @@ export function* recordsIn(file: Bytes, checksum: Checksum): Generator<OpenRecor
     const size = input.uint32();
     if (size <= HASH_BYTES || size + 4 > input.left) return;
     const batch = input.view(size);
-    if (checksum(batch) !== input.uint32()) return;
-    yield* recordsOfBatch(new BinaryReader(batch));
+    yield checksum(batch) === input.uint32() ? batch : undefined;
   }
 }
 
