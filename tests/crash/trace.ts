@@ -190,7 +190,7 @@ class Reader {
     const size = this.#sizes[open.file] ?? 0;
     const at =
       call.name === 'pwrite64'
-        ? Number(/, (\d+)\)\s+= /.exec(call.args)?.[1])
+        ? Number(/, (\d+) ?\)\s+= /.exec(call.args)?.[1])
         : open.append
           ? size
           : open.position;
