@@ -324,8 +324,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'copied-from-nothing-again',
     file: 'replication/dr/secondary/staged-data.ts',
-    find: "if (this.#state.kind === 'empty') this.#state = { kind: 'logical'",
-    replace: "this.#state = { kind: 'logical'",
+    find: "if (this.#state.kind === 'empty') this.#state = { kind: 'verified'",
+    replace: "this.#state = { kind: 'verified'",
     breaks: 'an interrupted initial sync restarts instead of resuming',
     profile: 'interrupted-enable',
   },

@@ -181,6 +181,13 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     file: 'ledger/folder/generation-store.ts',
     find: 'await this.#drain();\n    return this.#data.table.link(path);',
     replace: 'return this.#data.table.link(path);',
+    also: [
+      {
+        file: 'replication/dr/secondary/staged-data.ts',
+        find: 'await this.#verify(staged, signal);',
+        replace: ';',
+      },
+    ],
     breaks: 'a file copy lacks the last commits before its head',
     profile: 'serves-alone',
     setup: 'folders',

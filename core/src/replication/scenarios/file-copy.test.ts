@@ -246,3 +246,17 @@ test('after a power cut during the copy, the next start deletes the links and th
   await verified();
   await world.close();
 });
+
+test('a former member keeps its data when the files of its primary are damaged', async () => {
+  const { world, a, b, atA } = await setUp();
+  await enable(a, b, 'b');
+  await b.command((replication) => replication.disable({ force: true }));
+  await world.settle(a.ledger.compact());
+  assert.ok(atA.disk.tables.get('generations/1/data')?.disk.rows.get('shared/test/seed/8'));
+  atA.disk.tables.get('generations/1/data')?.disk.rows.delete('shared/test/seed/8');
+  const token = await a.token('again');
+  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await world.until('b has refused the files', () => logged(b, /primary's data is damaged/));
+  assert.equal(await b.read('seed/8'), 'value 8');
+  await world.close();
+});

@@ -3,6 +3,7 @@
  * that fails, later attempts use the logical copy, and each continues with what is already staged (R18).
  */
 import type { Env, Signal } from '../../../base/env.ts';
+import { Fault } from '../../../base/refusal.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { FileCopy, type FileCopyOptions } from '../../sync/file-copy.ts';
@@ -15,9 +16,10 @@ type Source = Omit<FileCopyOptions, 'copies'> & {
   readonly version: number;
 };
 
+/** A logical copy counts as verified, since its index is made of its entries. */
 type State =
   | { readonly kind: 'empty'; readonly mayCopyFiles: boolean }
-  | { readonly kind: 'files' | 'logical'; readonly staged: Ledger };
+  | { readonly kind: 'files' | 'verified'; readonly staged: Ledger };
 
 const EMPTY: State = { kind: 'empty', mayCopyFiles: false };
 
@@ -44,10 +46,11 @@ export class StagedData {
       const staged = await new FileCopy(this.#env, { ...source, copies }, signal).run();
       if (staged !== undefined) {
         this.#state = { kind: 'files', staged };
+        if (this.#live.epochs()[0]?.id === staged.epochs()[0]?.id) await this.#verify(staged, signal);
         return staged;
       }
     }
-    if (this.#state.kind === 'empty') this.#state = { kind: 'logical', staged: await this.#live.stage() };
+    if (this.#state.kind === 'empty') this.#state = { kind: 'verified', staged: await this.#live.stage() };
     const { staged } = this.#state;
     await runSync(this.#env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal);
     return staged;
@@ -63,5 +66,20 @@ export class StagedData {
     const state = this.#state;
     this.#state = EMPTY;
     if (state.kind !== 'empty') await this.#live.discard(state.staged);
+  }
+
+  /** A former member of the set may hold the only intact copy, so it gives its data up only for a verified one. */
+  async #verify(staged: Ledger, signal: Signal): Promise<void> {
+    const stopWhenAborted = async () => {
+      if (signal.aborted) throw signal.reason;
+    };
+    try {
+      if (!(await staged.isIntact(stopWhenAborted)))
+        throw new Fault("the file copy failed, so the logical copy is used: the primary's data is damaged");
+      this.#state = { kind: 'verified', staged };
+    } catch (error) {
+      await this.discard();
+      throw error;
+    }
   }
 }
