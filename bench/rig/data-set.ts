@@ -109,7 +109,10 @@ async function convert(run: Run, dataFolder: string): Promise<void> {
     write: (_level, message, fields = {}) => run.say([message, ...Object.values(fields)].join(', ')),
     named: () => log,
   };
+  const umask = process.umask();
   await (await openEmbeddedStore(dataFolder, { type: 'raft', log })).close();
+  // The store has narrowed it, and PostgreSQL's user could not read the files that this process writes for it.
+  process.umask(umask);
 }
 
 /** Writes new secrets into the storage of a stopped server, on two cores. Gives the bytes of a set. */
