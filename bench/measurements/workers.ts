@@ -10,11 +10,11 @@ import { inTurns, secondsOf } from '../rig/turns.ts';
 import { atRest, memoryOf } from '../rig/usage.ts';
 
 /** The connections are opened at full speed. Then the queues take a moment to find their slow pace. */
-const CONNECT_MS = 1000;
+const CONNECT_MS_PER_WORKER = 400;
 const SETTLE_MS = 1500;
 const REST_MS_MAX = 3000;
-const WARM_TURN_S = 2;
-/** Of each worker. */
+/** A turn begins with the TLS handshakes of all connections. */
+const WARM_TURN_S_PER_WORKER = 2;
 const WARM_TURNS_MAX = 8;
 
 const CASES = [
@@ -62,12 +62,12 @@ async function hostOf(run: Run, count: number, { secrets, seconds, ...sizes }: S
     server,
     async warmUp(calls: readonly Call[]) {
       run.say(`warming up ${count} workers`);
-      const turn = () => load(run, server, { calls, connections, seconds: WARM_TURN_S });
-      await warm(turn, run.tiny ? 1 : count * WARM_TURNS_MAX, count * WARM_REQUESTS);
+      const turn = () => load(run, server, { calls, connections, seconds: count * WARM_TURN_S_PER_WORKER });
+      await warm(turn, run.tiny ? 1 : WARM_TURNS_MAX, count * WARM_REQUESTS);
     },
     async turn(calls: readonly Call[]) {
       const stop = steadyLoad(run, server, { calls, connections });
-      await pause(CONNECT_MS);
+      await pause(count * CONNECT_MS_PER_WORKER);
       const perSecond = await slow.during(threads, async () => {
         await pause(SETTLE_MS);
         server.dropAuditLines();
