@@ -137,6 +137,14 @@ test('damage before an intact commit is refused', async () => {
   await assert.rejects(start(image), /wal-00000001 is damaged at byte \d+, before intact commits/);
 });
 
+test('a start names the last segment when it is missing', async () => {
+  const first = await start();
+  await write(first.ledger, { 'shared/a': '1' });
+  await first.close();
+  assert.ok(first.disk.files.delete(`${FOLDER}/wal-00000001`));
+  await assert.rejects(start(first.disk), /wal-00000001 is missing/);
+});
+
 test('an old segment that somebody deleted only shortens the retained WAL', async () => {
   const first = await start();
   await fill(first.ledger, 1500);

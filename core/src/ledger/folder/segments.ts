@@ -175,8 +175,9 @@ export class Segments {
     if (file === undefined && offset === 0) return;
     this.#file = file;
     try {
-      const size = (await file?.size()) ?? 0;
-      if (file === undefined || size < offset) throw this.#damaged(this.#end);
+      if (file === undefined) throw new Fault(`the storage file ${this.#pathOf(segment)} is missing`);
+      const size = await file.size();
+      if (size < offset) throw this.#damaged(this.#end);
       const rest = await file.read(offset, size - offset);
       // No header is all zeros.
       for (let at = rest.findLastIndex((byte) => byte !== 0); at > 0; at--) {
