@@ -15,7 +15,7 @@ export type Machine = { readonly cores: number; readonly memoryBytes: number; re
 
 /** Beyond this the one writer limits the gain. */
 const DEFAULT_MAX = 8;
-/** Allowed for each worker, and once for the main thread. A busy worker uses about a third of it. */
+/** Allowed for each worker, and once for the main thread. A busy worker uses about half of it. */
 const THREAD_BYTES: number = 256 * 1024 * 1024;
 /** Below this limit clients need the descriptors more. */
 const DESCRIPTORS_MIN = 1024;
