@@ -75,11 +75,14 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
 
   await assert.rejects(restart(a.site, old), /format 3, which this version cannot read/);
   await serve({});
-  await backBySnapshot(world, a.site, old, history);
-  const hasDatabase = existsSync(join(root, 'server/src/storage/postgresql'));
-  if (hasDatabase) await backByDatabase(world, a.site, old, history);
+  // The first release has neither snapshots nor PostgreSQL.
+  const hasWayBack = existsSync(join(root, 'server/src/storage/postgresql'));
+  if (hasWayBack) {
+    await backBySnapshot(world, a.site, old, history);
+    await backByDatabase(world, a.site, old, history);
+  }
   await checkBoth(world, a.site, b.site, history);
-  return `${name} is converted, and takes a snapshot${hasDatabase ? ' and a database' : ''} back`;
+  return `${name} is converted${hasWayBack ? ', and takes a snapshot and a database back' : ''}`;
 }
 
 async function restart(site: Site, launch: Launch): Promise<void> {
