@@ -78,8 +78,11 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
   // The first release has neither snapshots nor PostgreSQL.
   const hasWayBack = existsSync(join(root, 'server/src/storage/postgresql'));
   if (hasWayBack) {
+    // A copy that finds a member of its set fences itself, or that member.
+    await b.site.node.stop('SIGTERM');
     await backBySnapshot(world, a.site, old, history);
     await backByDatabase(world, a.site, old, history);
+    for (const { site } of [a, b]) await restart(site, {});
   }
   await checkBoth(world, a.site, b.site, history);
   return `${name} is converted${hasWayBack ? ', and takes a snapshot and a database back' : ''}`;
@@ -115,6 +118,7 @@ async function backBySnapshot(world: World, from: Site, old: Launch, history: Hi
   const file = join(world.folder('snapshot'), 'all.snap');
   const site = await startSite(world, 'restored', { launch: old });
   await succeed(from, ['operator', 'raft', 'snapshot', 'save', file]);
+  await from.node.stop('SIGTERM');
   await succeed(site, ['operator', 'raft', 'snapshot', 'restore', '-force', file]);
   await until(
     'the restore seals',
@@ -123,6 +127,7 @@ async function backBySnapshot(world: World, from: Site, old: Launch, history: Hi
   await checkAs(world, site, from, history);
 }
 
+/** `from` is stopped. */
 async function backByDatabase(world: World, from: Site, old: Launch, history: History): Promise<void> {
   await using database = await PostgresqlServer.start();
   const config = join(world.folder('migrate'), 'migrate.hcl');
@@ -131,7 +136,6 @@ async function backByDatabase(world: World, from: Site, old: Launch, history: Hi
     config,
     `${source}\nstorage_destination "postgresql" {\n  connection_url = "${database.url()}"\n}`,
   );
-  await from.node.stop('SIGTERM');
   await succeed(from, ['operator', 'migrate', `-config=${config}`]);
   const { site } = await world.twin(
     { name: 'database', site: from },
@@ -140,7 +144,6 @@ async function backByDatabase(world: World, from: Site, old: Launch, history: Hi
   site.node.launch = old;
   await site.node.start();
   await checkAs(world, site, from, history);
-  await restart(from, {});
 }
 
 /** Unseals `site` with the keys of `like`, asks it for everything, and stops it. */
