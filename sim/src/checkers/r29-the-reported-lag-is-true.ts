@@ -95,8 +95,9 @@ async function lookAtPrimary(world: World, machine: Machine): Promise<void> {
   const rows = (status?.['secondaries'] ?? []) as readonly {
     node_id: string;
     applied_index: number | null;
+    durable_index: number | null;
   }[];
-  for (const { node_id: id, applied_index: applied } of rows) {
+  for (const { node_id: id, applied_index: applied, durable_index: durable } of rows) {
     const link = world.links.get(id.replace(/-\d+$/, ''));
     // Whoever joined anew since, or gave up what it had, is another one.
     if (link?.id !== id || link.primary !== machine || applied === null) continue;
@@ -104,6 +105,9 @@ async function lookAtPrimary(world: World, machine: Machine): Promise<void> {
     const held = others.map(({ name }) => world.history.standing(name)?.head.index ?? 0);
     if (applied > Math.max(...held)) {
       world.violate('R29', `${machine.name} says that ${id} holds ${applied}, and nobody does`);
+    }
+    if ((durable ?? 0) > Math.max(...others.map((other) => durableHead(world, other)?.index ?? 0))) {
+      world.violate('R29', `${machine.name} says that ${id} has ${durable} on its disk, and nobody has`);
     }
   }
 }
