@@ -4,7 +4,8 @@ import type { Invariant } from './checker.ts';
 
 export const R4: Invariant = {
   id: 'R4',
-  sentence: 'A WAL entry is applied only on top of the entry that it names as its predecessor.',
+  sentence:
+    'A WAL entry is stored and acknowledged only on top of the entry that it names as its predecessor.',
   watch: (world) => ({
     committed({ disk, before, after, records, fresh }) {
       for (const { bytes, hash, index } of fresh) {

@@ -14,7 +14,7 @@ const INDEX_TROUBLE =
 
 export const R5: Invariant = {
   id: 'R5',
-  sentence: 'The Merkle root commits with the data, and equals the root recomputed from scratch.',
+  sentence: 'The Merkle root commits with the applied data, and equals the root recomputed from scratch.',
   watch: (world) => ({
     committed: (commit) => checkIndexRows(world, commit),
     logged({ name, disk }, _level, message, fields) {
