@@ -3,8 +3,7 @@
  * began before the oldest write still remembered counts as changed.
  */
 import { RECENT_WRITES_MAX } from '../base/limits.ts';
-import type { Key } from '../storage/engine.ts';
-import { compareKeys } from '../storage/key-order.ts';
+import { isWithin, type Key } from '../storage/engine.ts';
 
 type Written = { readonly sequence: number; readonly key: Key };
 
@@ -52,9 +51,7 @@ export class RecentWrites {
     for (let at = this.#writes.length - 1; at >= this.#start; at--) {
       const { sequence: written, key } = this.#writes[at] as Written;
       if (written <= sequence) return false;
-      if (compareKeys(key, range.from) >= 0 && (range.to === undefined || compareKeys(key, range.to) < 0)) {
-        return true;
-      }
+      if (isWithin(key, range)) return true;
     }
     return false;
   }

@@ -1,6 +1,6 @@
 /** One request worker, as the writer sees it. */
 import type { Env } from '../base/env.ts';
-import { createScope } from '../base/scope.ts';
+import { withDeadline } from '../base/scope.ts';
 import type { Json } from '../logical/request.ts';
 import type { WorkerCalls, WriterCalls } from './calls.ts';
 import { Channel, invoke } from './channel.ts';
@@ -55,8 +55,7 @@ export class WorkerLink {
 
   async listInFlight(): Promise<Json> {
     if (this.countInFlight() === 0) return {};
-    const listing = this.#channel.call('inFlight').catch(() => ({}));
-    return (await this.#within(LISTING_MS_MAX, listing)) ?? {};
+    return (await this.#within(LISTING_MS_MAX, this.#channel.call('inFlight'))) ?? {};
   }
 
   /** Resolves when the worker has ended its requests and dropped its keys, or has ended itself. */
@@ -98,14 +97,11 @@ export class WorkerLink {
     await this.#deps.terminate();
   }
 
-  /** Undefined after `ms`. */
+  /** Undefined after `ms`, and when `work` fails. */
   #within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
-    const wait = createScope();
-    const late = this.#deps.env.timers.sleep(ms, wait.signal).then(
-      () => undefined,
+    return withDeadline(this.#deps.env.timers, ms, 'the worker did not respond', () => work).catch(
       () => undefined,
     );
-    return Promise.race([work, late]).finally(() => wait.end());
   }
 
   readonly #callEnded = (): void => {

@@ -352,7 +352,7 @@ export class GenerationStore implements GenerationFolder {
     const last = Math.max(
       ...log.runs.filter(({ index }) => index <= log.oldest).map(({ segment }) => segment),
     );
-    const kept = log.runs.slice(log.runs.findLastIndex(({ segment }) => segment <= last) + 1);
+    const kept = withoutSegmentsBefore(log, last + 1).runs;
     const end = kept[0]?.index ?? log.next;
     const runs = [];
     let [records, bytes, index] = [[] as Bytes[], 0, log.oldest];

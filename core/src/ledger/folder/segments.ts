@@ -55,10 +55,8 @@ export class Segments {
     // A crash may have kept the removal of a later segment, and lost that of an earlier one.
     for (const stray of numbers) if (stray < oldest) await volume.remove(segments.#pathOf(stray));
     for await (const frame of segments.#frames(from)) {
-      const { segment } = frame.position;
       if (frame.payload.length > 0) await redo(frame);
-      segments.#end =
-        frame.payload.length > 0 ? { segment, offset: frame.end } : { segment: segment + 1, offset: 0 };
+      segments.#end = behind(frame);
     }
     if (numbers.some((number) => number > segments.#end.segment)) throw segments.#damaged(segments.#end);
     // The last process may have only written the frame that ends a segment.
@@ -99,10 +97,8 @@ export class Segments {
     let reached = from;
     if (!isBefore(reached, until)) return;
     for await (const frame of this.#frames(from)) {
-      const { segment } = frame.position;
       if (frame.payload.length > 0) yield frame;
-      reached =
-        frame.payload.length > 0 ? { segment, offset: frame.end } : { segment: segment + 1, offset: 0 };
+      reached = behind(frame);
       if (!isBefore(reached, until)) return;
     }
     throw this.#damaged(reached);
@@ -240,6 +236,11 @@ export class Segments {
         'a DR secondary, or restore a backup',
     );
   }
+}
+
+/** Where the next frame begins. */
+function behind({ position: { segment }, payload, end }: StoredFrame): WalPosition {
+  return payload.length > 0 ? { segment, offset: end } : { segment: segment + 1, offset: 0 };
 }
 
 function isBefore(a: WalPosition, b: WalPosition): boolean {
