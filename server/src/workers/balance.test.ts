@@ -54,9 +54,16 @@ test('connections move only when the load is clearly uneven', () => {
   assert.deepEqual(movesOf(SET_TO_TWO, { main: 0, workers: [1, 0] }), { main: 0, workers: [0, 0] });
 });
 
-test('on two cores the main thread gives its connections up as the share of writes grows', () => {
-  const moved = (writeShare: number) => movesOf(TWO_CORES, { main: 16, workers: [16], writeShare }).main;
-  assert.deepEqual([0, 0.1, 0.5, 1].map(moved), [0, 0, 9, 16]);
-  assert.equal(placeOf(TWO_CORES, { main: 0, workers: [30], writeShare: 1 }), 0);
-  assert.deepEqual(movesOf(TWO_CORES, { main: 0, workers: [32], writeShare: 0 }).workers, [16]);
+test('on two cores the worker gives its connections up as the share of writes grows', () => {
+  const moved = (writeShare: number) =>
+    movesOf(TWO_CORES, { main: 16, workers: [16], writeShare }).workers[0];
+  assert.deepEqual([0, 0.1, 0.5, 0.97, 1].map(moved), [0, 0, 9, 16, 16]);
+  assert.equal(placeOf(TWO_CORES, { main: 30, workers: [0], writeShare: 1 }), undefined);
+  assert.equal(workersFor(TWO_CORES, { main: 32, workers: [], writeShare: 1 }), 0);
+  assert.equal(workersFor(TWO_CORES, { main: 32, workers: [], writeShare: 0.2 }), 1);
+});
+
+test('with more cores the workers also serve the writes', () => {
+  assert.equal(placeOf(FOUR_CORES, { main: 0, workers: [9, 8], writeShare: 1 }), 1);
+  assert.equal(workersFor(FOUR_CORES, { main: 32, workers: [], writeShare: 1 }), 4);
 });

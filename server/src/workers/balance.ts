@@ -8,6 +8,8 @@ export type Loads = PerThread & { readonly writeShare?: number };
 
 /** With fewer connections, the messages between threads cost more than another core gains. */
 export const CONNECTIONS_PER_THREAD_MIN = 4;
+/** From this share on, a worker's few connections are not worth their messages. */
+const WRITE_SHARE_MAX = 0.75;
 
 /** The index of the worker for a new connection; undefined keeps it on the main thread. */
 export function placeOf(plan: Plan, loads: Loads): number | undefined {
@@ -15,7 +17,8 @@ export function placeOf(plan: Plan, loads: Loads): number | undefined {
   if (workers.length === 0) return undefined;
   if (plan.onDemand && main + sum(workers) < CONNECTIONS_PER_THREAD_MIN) return undefined;
   const least = Math.min(...workers);
-  return main + 1 <= mainWeight(plan, loads) * (least + 1) ? undefined : workers.indexOf(least);
+  const weights = weightsOf(plan, loads);
+  return (main + 1) * weights.worker <= (least + 1) * weights.main ? undefined : workers.indexOf(least);
 }
 
 /** How many connections each thread should close, so that their clients connect again and `placeOf` evens the load. */
@@ -25,25 +28,30 @@ export function movesOf(plan: Plan, loads: Loads): PerThread {
   if (workers.length === 0 || (plan.onDemand && total < 2 * CONNECTIONS_PER_THREAD_MIN)) {
     return { main: 0, workers: workers.map(() => 0) };
   }
-  const weight = mainWeight(plan, loads);
-  const ofWorker = total / (workers.length + weight);
+  const weights = weightsOf(plan, loads);
+  const unit = total / (workers.length * weights.worker + weights.main);
   // A move costs a TLS handshake, and the loads of a pool of clients vary from one moment to the next.
-  const excess = (load: number, fair: number): number => (load > 1.25 * fair + 1 ? load - fair : 0);
-  return {
-    main: plan.mainServes ? excess(main, Math.ceil(weight * ofWorker)) : main,
-    workers: workers.map((load) => excess(load, Math.ceil(ofWorker))),
+  const excess = (load: number, weight: number): number => {
+    const fair = Math.ceil(weight * unit);
+    return fair === 0 || load > 1.25 * fair + 1 ? load - fair : 0;
   };
+  return { main: excess(main, weights.main), workers: workers.map((load) => excess(load, weights.worker)) };
 }
 
 /** How many workers are worth running for this many connections in use. */
-export function workersFor(plan: Plan, { main, workers }: Loads): number {
-  const threads = Math.floor((main + sum(workers)) / CONNECTIONS_PER_THREAD_MIN);
+export function workersFor(plan: Plan, loads: Loads): number {
+  const connections = (loads.main + sum(loads.workers)) * weightsOf(plan, loads).worker;
+  const threads = Math.floor(connections / CONNECTIONS_PER_THREAD_MIN);
   return threads < 2 ? 0 : Math.min(plan.workersMax, plan.mainServes ? threads - 1 : threads);
 }
 
-/** The connections of the main thread for each one of a worker. It also commits every write, so under write load it takes none. */
-function mainWeight({ mainServes }: Plan, { writeShare = 0 }: Loads): number {
-  return mainServes ? (1 - writeShare) ** 2 : 0;
+/**
+ * The proportion of the main thread's connections to those of one worker. A write costs a third more CPU by way of a worker. On two
+ * cores that is more than the worker gains, so it gives its connections up as the share of writes grows.
+ */
+function weightsOf({ mainServes }: Plan, { writeShare = 0 }: Loads): { main: number; worker: number } {
+  if (!mainServes) return { main: 0, worker: 1 };
+  return { main: 1, worker: writeShare >= WRITE_SHARE_MAX ? 0 : (1 - writeShare) ** 2 };
 }
 
 function sum(values: readonly number[]): number {
