@@ -174,6 +174,17 @@ test('a wrong configuration stops the start with 1 and every place', async () =>
   );
 });
 
+test('a wrong environment variable is named as it was given', async () => {
+  using home = serverHome();
+  await using server = new ServerProcess(home.path, ['-dev'], {
+    HOLDFAST_REQUEST_WORKERS: 'all',
+    VAULT_LOG_FORMAT: 'xml',
+  });
+  assert.equal(await server.exited, 1);
+  assert.match(server.output, /HOLDFAST_REQUEST_WORKERS must be a whole number/);
+  assert.match(server.output, /VAULT_LOG_FORMAT must be one of/);
+});
+
 test('wrong flags, no configuration and a taken port stop the start with 1 and a sentence', async () => {
   using home = serverHome();
   const port = await freePort();

@@ -11,7 +11,7 @@ import {
   type ServerArguments,
 } from './arguments.ts';
 import { configurationBanner, STARTED_LINE } from './banner.ts';
-import { type Environment, withOwnNames } from './config/assemble.ts';
+import { type Environment, withGivenNames, withOwnNames } from './config/assemble.ts';
 import { loadConfig } from './config/load.ts';
 import { ConfigError } from './config/place.ts';
 import { sealFacts } from './config/seal-stanza.ts';
@@ -56,7 +56,7 @@ export async function runServer(args: readonly string[]): Promise<number> {
     setTimeout(() => process.exit(code), EXIT_MS_MAX).unref();
     return code;
   } catch (error) {
-    process.stderr.write(startFailure(error));
+    process.stderr.write(withGivenNames(startFailure(error), environment));
     setTimeout(() => process.exit(1), EXIT_MS_MAX).unref();
     return 1;
   }

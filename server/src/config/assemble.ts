@@ -32,6 +32,13 @@ export function withOwnNames(environment: Environment): Environment {
   return { ...environment, ...Object.fromEntries(own) };
 }
 
+/** `text` with each variable under the name by which it was given. */
+export function withGivenNames(text: string, environment: Environment): string {
+  return text.replace(/\bVAULT_([A-Z0-9_]+)/g, (name, rest: string) =>
+    environment[OWN_PREFIX + rest] === undefined ? name : OWN_PREFIX + rest,
+  );
+}
+
 /** Vault's default of both lease TTLs: 32 days. */
 const LEASE_TTL_MS = 768 * 3_600_000;
 /** Vault's default_max_request_duration. */
