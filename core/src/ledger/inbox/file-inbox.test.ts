@@ -209,9 +209,10 @@ test('on a full disk nothing more is acknowledged, and what waits is applied whe
   await assert.rejects(inbox.receive(between(21, 30), undefined), NoRoom);
   await env.clock.advance(3000);
   assert.deepEqual([ledger.head().index, durableIndex(ledger)], [1, 20]);
+  assert.match(inbox.failure ?? '', /no space/);
   disk.isFull = false;
   await env.clock.advance(1000);
-  assert.equal(ledger.head().index, 20);
+  assert.deepEqual([ledger.head().index, inbox.failure], [20, undefined]);
 });
 
 test('a full inbox takes more only as it is applied', async () => {

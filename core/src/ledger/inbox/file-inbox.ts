@@ -6,6 +6,7 @@
  *   R1  A file is removed only when its records are in the WAL, or cannot be read any more.
  *   -   None of them changes the keys, the seal, the epochs or the features, so the applied ones are current.
  */
+import { messageOf } from '@holdfast/api/values';
 import { INBOX_BYTES_MAX, INBOX_OPS_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../../base/pace.ts';
@@ -50,6 +51,7 @@ export class FileInbox implements Inbox {
   /** Until then more records are expected, monotonic ms. */
   #receivingUntil = 0;
   #divergence: Divergence | undefined;
+  #failure: string | undefined;
 
   constructor(
     journal: Journal,
@@ -67,6 +69,10 @@ export class FileInbox implements Inbox {
   get lastIndex(): number | undefined {
     const { index } = this.#tip();
     return index > this.#journal.content.head.index ? index : undefined;
+  }
+
+  get failure(): string | undefined {
+    return this.lastIndex === undefined ? undefined : this.#failure;
   }
 
   /** Applies what an earlier run has left. When that fails, as on a full disk, it goes on in the background. */
@@ -205,13 +211,23 @@ export class FileInbox implements Inbox {
       if (files.all.length === 1) await this.#changingFiles.run(() => files.endNewest());
       const [file] = files.all;
       if (file === undefined) return;
-      await this.#apply(file).catch(async (error: unknown) => {
-        if (!(error instanceof DamagedPage)) throw error;
-        // Every operation waits for the inbox, also those that would repair the index.
-        await this.#repairPages();
-        await this.#apply(file);
-      });
+      try {
+        await this.#applyDespiteDamage(file);
+        this.#failure = undefined;
+      } catch (error) {
+        this.#failure = messageOf(error);
+        throw error;
+      }
       await this.#changingFiles.run(() => this.#finish(file));
+    });
+  }
+
+  /** Every operation waits for the inbox, also those that would repair the index. */
+  async #applyDespiteDamage(file: InboxFile): Promise<void> {
+    await this.#apply(file).catch(async (error: unknown) => {
+      if (!(error instanceof DamagedPage)) throw error;
+      await this.#repairPages();
+      await this.#apply(file);
     });
   }
 

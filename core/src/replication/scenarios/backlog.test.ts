@@ -77,6 +77,10 @@ test('a promotion applies the backlog first, and is refused while it cannot', as
   const { world, a, b, store, last } = await acknowledgedBacklog();
   await a.crash();
   await assert.rejects(promote(b, true), /stuck/);
+  assert.match(
+    (await b.replication.readiness()).summary,
+    /can take over: no\. .* apply 10 WAL entries, and that fails: stuck/,
+  );
   store.isStuck = false;
   await promote(b);
   assert.equal(await b.read(`missed/${MISSED}`), `value ${MISSED}`);

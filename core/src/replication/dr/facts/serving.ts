@@ -24,7 +24,7 @@ export type Serving = Peer & {
 
 export type ServingFacts = {
   readonly row: RoleRow;
-  readonly ledger: Pick<Ledger, 'epochs' | 'head'>;
+  readonly ledger: Pick<Ledger, 'epochs' | 'head' | 'inbox'>;
   readonly view: SecondaryView;
   readonly self: Peer;
   readonly now: number;

@@ -2,7 +2,7 @@
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../seal/seal-config.ts';
-import { lagRecords, lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
+import { lagRecords, lagUnknownSince, missingRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../dr/facts/words.ts';
 import type { SealReport } from '../../dr/protocol/seal-report.ts';
 import type { Promotion } from '../../dr/rows.ts';
@@ -167,9 +167,14 @@ function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
   );
 }
 
-function storageCheck({ probe, stored, snapshot: { now, unverified } }: ReadinessFacts): Check {
+function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
+  const { now, unverified, ledger } = snapshot;
   const remedy = 'Check the disk or database, and the server log.';
   if (stored === undefined) return stop('storage', '', 'The storage cannot be read.', remedy);
+  if (ledger.inbox?.failure !== undefined) {
+    const reason = `A promotion must first apply ${walEntries(unappliedRecords(snapshot))}, and that fails: ${ledger.inbox.failure}.`;
+    return stop('storage', '', reason, remedy);
+  }
   if (probe?.commit === 'failed') return stop('storage', '', 'The storage failed a test write.', remedy);
   const checked = stored.check && utc(stored.check.time, now);
   if (stored.check?.corrupted) {
