@@ -1,11 +1,10 @@
 /** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
 import { equalConstantTime, fromHex, toHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
-import { Fault } from '../base/refusal.ts';
 import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
-import type { SettledPage } from './ledger.ts';
+import { DamagedEntry, type SettledPage } from './ledger.ts';
 import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
 import { find } from './trie.ts';
@@ -46,12 +45,8 @@ export async function settledScan(journal: Journal, after: Key, bytesMax: number
   return journal.exclusive(async () => ({ entries, index: journal.content.head.index }));
 }
 
-function damaged(keyHash: string): Fault {
-  return new Fault(`stored entry ${keyHash} is damaged: it differs from the Merkle tree`);
-}
-
 /**
- * The entries that are there, in the order asked for, each as it is now or was a moment ago. Throws Fault for
+ * The entries that are there, in the order asked for, each as it is now or was a moment ago. Throws DamagedEntry for
  * one whose value differs from its hash in the index: a damaged value is never passed on (R6).
  */
 export async function fetchEntries(
@@ -89,7 +84,7 @@ async function fetchEntry(
   if (first.exact) return first.entry;
   // A commit may have come between the reads; with nobody writing there is no such excuse.
   const second = await journal.exclusive(read);
-  if (!second.exact) throw damaged(keyHash);
+  if (!second.exact) throw new DamagedEntry(keyHash);
   return second.entry;
 }
 

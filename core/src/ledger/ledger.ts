@@ -10,6 +10,7 @@
 
 import type { Bytes } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
+import { Fault } from '../base/refusal.ts';
 import type { Entry, FencingToken, Key, Range } from '../storage/engine.ts';
 import type { Features } from './features.ts';
 import type { FileCopies } from './file-copy.ts';
@@ -84,6 +85,13 @@ export class Divergence extends Error {
   override readonly name = 'Divergence';
 }
 
+/** A stored value differs from its hash in the Merkle index (R6). */
+export class DamagedEntry extends Fault {
+  constructor(keyHash: string) {
+    super(`stored entry ${keyHash} is damaged: it differs from the Merkle tree`);
+  }
+}
+
 /** Reads made through it are validated at commit. Writes are seen by its own later reads. */
 export interface LedgerTransaction {
   get(key: Key): Promise<Bytes | undefined>;
@@ -140,6 +148,8 @@ export type CheckStep = (checked: number, total: number) => Promise<void>;
 export interface Inbox {
   /** Index of the last record that waits; undefined when none does. */
   readonly lastIndex: number | undefined;
+  /** Why the last attempt to apply them failed; undefined when it did not. */
+  readonly failure: string | undefined;
   /**
    * Resolves when `records` are durable. They are applied in the background, whatever the role or the seal does meanwhile.
    * `head` is the primary's, when the records end there. Throws Divergence unless they continue the chain.

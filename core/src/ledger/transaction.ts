@@ -8,7 +8,6 @@
 import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
-import { Fault } from '../base/refusal.ts';
 import {
   type Entry,
   isWithin,
@@ -20,7 +19,7 @@ import {
 } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
-import type { LedgerTransaction } from './ledger.ts';
+import { DamagedEntry, type LedgerTransaction } from './ledger.ts';
 import type { ReadRange } from './recent-writes.ts';
 import { keyClassOf } from './rows.ts';
 import { find } from './trie.ts';
@@ -177,6 +176,6 @@ function assertKey(key: Key): void {
   assert(key.length <= KEY_LENGTH_MAX && key.isWellFormed(), 'a key is too long or not well-formed');
 }
 
-function damaged(key: Key, sha256: (message: Bytes) => Bytes): Fault {
-  return new Fault(`stored entry ${toHex(sha256(utf8(key)))} is damaged: it differs from the Merkle tree`);
+function damaged(key: Key, sha256: (message: Bytes) => Bytes): DamagedEntry {
+  return new DamagedEntry(toHex(sha256(utf8(key))));
 }

@@ -94,6 +94,8 @@ export const TEXT = {
     `${other} still serves, and stops as soon as it learns of this promotion. ${loss} Its unreplicated writes are kept there as a stranded set when it follows this cluster.`,
   syncStopped:
     'replication is stopped: repeated synchronizations did not reach the state of the primary; run merkle-check on both clusters, then recover',
+  primaryDamaged:
+    'the primary cannot send an entry, because its stored data is damaged: run merkle-check on the primary',
   otherPackageKey:
     'this secondary has already received the replication keys under a different public key: revoke this id and generate a new token',
   unprovenCertificate:

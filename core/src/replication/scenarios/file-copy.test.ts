@@ -260,3 +260,22 @@ test('a former member keeps its data when the files of its primary are damaged',
   assert.equal(await b.read('seed/8'), 'value 8');
   await world.close();
 });
+
+test('a copy of a damaged primary says why it cannot be repaired, and recovers after a reindex there', async () => {
+  const { world, a, b, atA, verified } = await setUp();
+  await world.settle(a.ledger.compact());
+  atA.disk.tables.get('generations/1/data')?.disk.rows.set('shared/test/seed/8', utf8('rotten'));
+  const token = await a.token('b');
+  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  b.rootKey = a.rootKey;
+  await world.until('b says why', async () =>
+    /merkle-check on the primary/.test(String((await b.status())['last_error'])),
+  );
+  const { checks, can_take_over } = await b.replication.readiness();
+  assert.equal(can_take_over, false);
+  assert.match(checks.find(({ name }) => name === 'link')?.remedy ?? '', /cannot serve this cluster now/);
+  await a.command((replication) => replication.reindex({ diff: false, force: false, skipFlush: false }));
+  await verified();
+  assert.equal(await b.read('seed/7'), 'value 7');
+  await world.close();
+});

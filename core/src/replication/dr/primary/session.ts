@@ -10,7 +10,7 @@ import { DEMOTE_DRAIN_MS_MAX, LINK_SILENCE_MS_MAX } from '../../../base/limits.t
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import { unsupported } from '../../../ledger/features.ts';
-import type { Head, Ledger } from '../../../ledger/ledger.ts';
+import { DamagedEntry, type Head, type Ledger } from '../../../ledger/ledger.ts';
 import type { KeyProofs } from '../../../seal/key-proofs.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
@@ -334,9 +334,15 @@ export class Session {
     );
   }
 
-  #onSyncRequest(request: SyncRequest): Promise<void> {
+  async #onSyncRequest(request: SyncRequest): Promise<void> {
     if (request.kind === 'head-request') this.#pinLog();
-    return serveSyncRequest(this.#deps.ledger, request, (response) => this.#send(response));
+    try {
+      await serveSyncRequest(this.#deps.ledger, request, (response) => this.#send(response));
+    } catch (error) {
+      if (error instanceof DamagedEntry)
+        await this.#send({ kind: 'refuse', code: 'busy', text: TEXT.primaryDamaged });
+      throw error;
+    }
   }
 
   /** Beside the reader, which goes on responding to pings. */

@@ -77,7 +77,7 @@ export function readWelcome(from: FrameReader): Welcome {
  *   set        another replication set
  *   version    no common protocol version, or a release older than the primary's format
  *   fenced     the receiver is no longer the primary of its set
- *   busy       too many connections, or another process of this secondary is connected
+ *   busy       may pass: too many connections, another process of this secondary is connected, or an entry is damaged
  *   unproven   a lineage proof is required and missing
  */
 export type RefuseCode =

@@ -17,6 +17,7 @@ import type { FollowerContext, FollowerDeps } from './follower-context.ts';
 import { FollowerSession } from './follower-session.ts';
 import { KeyringReloader } from './keyring-reloader.ts';
 import { StoredLink } from './stored-link.ts';
+import type { SecondaryView } from './view.ts';
 
 /** What the loop does after a connection has ended. */
 type Next = 'reconnect' | 'reconnect-later' | 'halt';
@@ -100,7 +101,7 @@ export class Follower {
     const level = repeated ? 'debug' : error instanceof AssertionError ? 'error' : 'warn';
     log.write(level, 'not connected to the primary', { error: String(error) });
     const refusal = error instanceof RefusedByPrimary ? error : undefined;
-    tracker.disconnected(error, refusal !== undefined && refusal.code !== 'fenced');
+    tracker.disconnected(error, refusedAs(refusal));
     if (refusal?.successor !== undefined) succeeded(refusal.successor);
     return refusal === undefined ? 'reconnect' : 'reconnect-later';
   }
@@ -121,4 +122,10 @@ export class Follower {
     this.#context.tracker.halted(error);
     return 'halt';
   }
+}
+
+/** A fenced primary serves nobody. */
+function refusedAs(refusal: RefusedByPrimary | undefined): SecondaryView['refused'] {
+  if (refusal === undefined || refusal.code === 'fenced') return undefined;
+  return refusal.code === 'busy' ? 'busy' : 'rejected';
 }

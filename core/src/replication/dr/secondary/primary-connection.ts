@@ -78,11 +78,18 @@ export class PrimaryConnection {
   start(): void {
     const close = () => this.#channel.close();
     this.#scope.signal.addEventListener('abort', close, { once: true });
-    const read = () =>
-      this.#read().finally(() => {
+    const read = async () => {
+      let refusal: RefusedByPrimary | undefined;
+      try {
+        await this.#read();
+      } catch (error) {
+        if (error instanceof RefusedByPrimary) refusal = error;
+        throw error;
+      } finally {
         close();
-        this.#syncRequests.close(new Fault(CLOSED));
-      });
+        this.#syncRequests.close(refusal ?? new Fault(CLOSED));
+      }
+    };
     this.#scope.run(() => read().then(this.#ended.resolve, this.#ended.reject), close);
     this.#scope.run((signal) => this.#ping(signal), close);
   }

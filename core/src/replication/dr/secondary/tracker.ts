@@ -72,7 +72,7 @@ export class SecondaryTracker {
     primary: Partial<Pick<Observed, 'primaryClusterId' | 'primaryClusterName' | 'primaryAbilities'>>,
   ): void {
     this.#enter({ kind: 'connected' });
-    this.#observe({ ...primary, refused: false });
+    this.#observe({ ...primary, refused: undefined });
   }
 
   /** Returns the counters that the sync advances. */
@@ -93,7 +93,7 @@ export class SecondaryTracker {
   }
 
   /** `error` is undefined when the primary closed the connection in good order. */
-  disconnected(error: unknown, refused = false): void {
+  disconnected(error: unknown, refused?: SecondaryView['refused']): void {
     this.#enter({ kind: 'disconnected' });
     this.#observe({ refused, ...(error !== undefined && { error: messageOf(error) }) });
   }

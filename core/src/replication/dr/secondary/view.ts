@@ -23,8 +23,8 @@ export type SecondaryView = {
   readonly progress: Readonly<SyncProgress> | undefined;
   /** Why it is not streaming. Contains no secrets. */
   readonly error: string | undefined;
-  /** The last connection attempt reached a running primary, which refused this cluster. */
-  readonly refused: boolean;
+  /** The last connection attempt reached a running primary, which refused this cluster for now, or until it has a new token. */
+  readonly refused: 'busy' | 'rejected' | undefined;
   /** When the latest stream started, Unix time in ms. */
   readonly streamStarted: number | undefined;
   readonly contact: Contact | undefined;
@@ -52,7 +52,7 @@ export function newSecondaryView(): SecondaryView {
     connection: 'idle',
     progress: undefined,
     error: undefined,
-    refused: false,
+    refused: undefined,
     streamStarted: undefined,
     contact: undefined,
     heardMonotonic: undefined,

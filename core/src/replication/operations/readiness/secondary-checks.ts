@@ -11,6 +11,13 @@ const LAG_MS_MAX = 5000;
 /** Merkle roots are compared every second while the link is up. */
 const COMPARISON_AGE_MS_MAX = 60_000;
 const FOLLOW = 'Run "holdfast operator dr follow" on this cluster.';
+const LINK_REMEDIES = {
+  busy: 'The primary is up but cannot serve this cluster now. Remove the cause that the error names.',
+  rejected:
+    'The primary is up but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.',
+  unreachable:
+    'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.',
+};
 
 export function secondaryChecks(facts: Snapshot): readonly Check[] {
   return [linkCheck(facts), epochCheck(facts), lagCheck(facts), equalityCheck(facts)];
@@ -36,9 +43,7 @@ function linkCheck(facts: Snapshot): Check {
     contact === undefined
       ? `No contact with ${primary} yet.`
       : `Last contact with ${primary} was at ${utc(contact.time, now)}, ${durationText(silentMs(facts) ?? 0)} ago, from ${contact.address ?? link.primaryAddress}.`;
-  const remedy = view.refused
-    ? 'The primary is up but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.'
-    : 'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.';
+  const remedy = LINK_REMEDIES[view.refused ?? 'unreachable'];
   return warn('link', '', error === undefined ? lastContact : `${lastContact} Last error: ${error}.`, remedy);
 }
 

@@ -111,7 +111,7 @@ export class PrimaryLocator {
 function withLinkedPrimary(sightings: readonly Sighting[], snapshot: Snapshot): readonly Sighting[] {
   const { row, role, view } = snapshot;
   const responds =
-    row.mode === 'secondary' && role !== 'replaced' && (hearsPrimary(snapshot) || view.refused);
+    row.mode === 'secondary' && role !== 'replaced' && (hearsPrimary(snapshot) || view.refused !== undefined);
   const primary = responds ? servingOf(snapshot) : undefined;
   return sightings.map((seen) =>
     seen.state === 'unreachable' && seen.cluster_id === primary?.clusterId
