@@ -322,6 +322,10 @@ test('SIGHUP takes the new certificate, log level and groups, and reports what i
   assert.equal(await health(port, renewed.ca), 200);
   assert.match(String(await health(port, files.ca)), /certificate/);
 
+  durable(home, port, 'request_workers = 3', listener);
+  server.signal('SIGHUP');
+  await server.says(/changing request_workers requires a restart/);
+
   durable(home, port, 'log_level = "loud"', listener);
   server.signal('SIGHUP');
   await server.says(/\[ERROR\] could not reload the configuration.*log_level/);

@@ -188,6 +188,9 @@ export async function startServer(options: {
     if (open.vault.forwardedBy !== undefined && config.storage.type !== 'raft') {
       forwarded = await clusterPort?.serve(forStandbys);
     }
+    log
+      .named('workers')
+      .write('info', 'limit of request workers', { workers: plan.workersMax, cores: machine.cores });
     await workers?.start();
   } catch (error) {
     gate.open();
@@ -208,6 +211,8 @@ export async function startServer(options: {
         reloadListeners(listeners, next, log);
         workers?.reload();
         log.setLevel(next.log.level);
+        if (next.requestWorkers !== config.requestWorkers)
+          log.write('warn', 'changing request_workers requires a restart');
         config = { ...config, ...reloadable(next) };
         seals.reload(next.seals);
         void vault.core.seal.checkNow();

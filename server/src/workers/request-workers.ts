@@ -2,7 +2,9 @@
  * The request workers of a server: it starts and replaces them, and shares the connections out among the threads
  * (docs/decisions/0072-request-workers.md). A connection that no worker can take stays on the main thread.
  */
+
 import type { Socket } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
 import type { Env, Log } from '@holdfast/core/base/env';
@@ -50,6 +52,8 @@ const HUNG_TICKS = 30;
 const START_TICKS_MAX = 240;
 /** The pause before a replacement doubles up to this while workers keep exiting, ms. */
 const RESTART_MS_MAX = 30_000;
+/** Less than a request waits for a server that starts. */
+const START_WAIT_MS_MAX = 1000;
 /** Workers hold at most this part of the connection limit. With the rest the main thread makes room for new clients. */
 const WORKERS_PART = 3 / 4;
 
@@ -86,12 +90,14 @@ export class RequestWorkers {
     return { chains, dispatch: (socket) => this.#dispatch(index, socket) };
   }
 
-  /** Resolves when the workers that a setting asks for are running, or have failed. */
+  /** Resolves when the workers that a setting asks for are running, or have failed. On a slow host the main thread serves until then. */
   async start(): Promise<void> {
     this.#state = { kind: 'waiting' };
     if (this.#plan.onDemand) return;
-    await this.#want(this.#plan.workersMax);
-    await Promise.all([...this.#workers].map((worker) => worker.started()));
+    const started = this.#want(this.#plan.workersMax).then(() =>
+      Promise.all([...this.#workers].map((worker) => worker.started())),
+    );
+    await Promise.race([started, pause(START_WAIT_MS_MAX, undefined, { ref: false })]);
   }
 
   connections(): number {

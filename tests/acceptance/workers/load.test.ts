@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { planWorkers, thisMachine } from '../../../server/src/workers/plan.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { get, put, startSite } from '../site.ts';
-import { metricsOf, startWithWorkers } from './server.ts';
+import { metricsOf, startPreloaded, startWithWorkers } from './server.ts';
 
 test('by default a worker starts only under load, and clients move to it without a failed request', async (t) => {
   assert.ok(planWorkers(undefined, thisMachine()).workersMax > 0, 'this test needs two cores and 768 MiB');
@@ -38,6 +38,13 @@ test('by default a worker starts only under load, and clients move to it without
       isServed = true;
     }),
   ]);
+});
+
+test('the main thread serves while the workers of a setting are slow to start', async (t) => {
+  const site = await startPreloaded(t, 'slow-start.ts');
+  await put(site, 'a', 1);
+  assert.equal(await get(site, 'a'), 1);
+  assert.doesNotMatch(readFileSync(site.node.logFile, 'utf8'), /request worker started|stopped responding/);
 });
 
 test('silent connections on all threads keep no client out, and leave descriptors for the storage', async (t) => {

@@ -15,7 +15,16 @@ export type Client = (method: string, path: string, body?: unknown, token?: stri
 
 /** With KV at `secret/`, a file audit device, and the signals of `faults.ts`. */
 export async function startWithWorkers(t: Cleanup, options: SiteOptions = {}): Promise<Site> {
-  const faults = join(import.meta.dirname, 'faults.ts');
+  const site = await startPreloaded(t, 'faults.ts', options);
+  await until(
+    'the workers run',
+    async () => (await metricsOf(site)).sum('vault_core_worker_running') === WORKERS,
+  );
+  return site;
+}
+
+/** The same with another file of this folder, and whether or not the workers run. */
+export async function startPreloaded(t: Cleanup, preload: string, options: SiteOptions = {}): Promise<Site> {
   const site = await startSite(t, 'workers', {
     ...options,
     launch: {
@@ -25,7 +34,7 @@ export async function startWithWorkers(t: Cleanup, options: SiteOptions = {}): P
         ...HARDENING_FLAGS,
         ...V8_FLAGS,
         '--require',
-        faults,
+        join(import.meta.dirname, preload),
       ],
       program: join(ROOT, 'bin', 'holdfast.cjs'),
       env: { HOLDFAST_REQUEST_WORKERS: String(WORKERS) },
