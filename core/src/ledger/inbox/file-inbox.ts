@@ -208,17 +208,17 @@ export class FileInbox implements Inbox {
   #applyOldest(): Promise<void> {
     const files = this.#files;
     return this.#applying.run(async () => {
-      if (files.all.length === 1) await this.#changingFiles.run(() => files.endNewest());
-      const [file] = files.all;
-      if (file === undefined) return;
       try {
+        if (files.all.length === 1) await this.#changingFiles.run(() => files.endNewest());
+        const [file] = files.all;
+        if (file === undefined) return;
         await this.#applyDespiteDamage(file);
+        await this.#changingFiles.run(() => this.#finish(file));
         this.#failure = undefined;
       } catch (error) {
         this.#failure = messageOf(error);
         throw error;
       }
-      await this.#changingFiles.run(() => this.#finish(file));
     });
   }
 

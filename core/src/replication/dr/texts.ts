@@ -105,6 +105,8 @@ export const TEXT = {
   outdated:
     'that cluster is not the latest primary of this replication set: another one was promoted after it',
   reindexRuns: 'A reindex is already running; the replication status shows its progress.',
+  promotedDamaged:
+    'The repair of damaged entries had not finished. Reading one of them fails, and later checks do not find them. Restore a backup, or write the affected secrets again.',
   promotedPartialSync:
     'The data was still being synchronized and is only partially synced: some writes of the old primary are missing. See last_promotion in the replication status.',
   promotedBehind: (lost: number, mine: number, announced: number) =>

@@ -261,8 +261,10 @@ test('a former member keeps its data when the files of its primary are damaged',
   await world.close();
 });
 
-test('a copy of a damaged primary says why it cannot be repaired, and recovers after a reindex there', async () => {
-  const { world, a, b, atA, verified } = await setUp();
+/** The secondary has found the damage, and its primary cannot repair it. */
+async function copyOfDamagedPrimary() {
+  const pair = await setUp();
+  const { world, a, b, atA } = pair;
   await world.settle(a.ledger.compact());
   atA.disk.tables.get('generations/1/data')?.disk.rows.set('shared/test/seed/8', utf8('rotten'));
   const token = await a.token('b');
@@ -271,11 +273,27 @@ test('a copy of a damaged primary says why it cannot be repaired, and recovers a
   await world.until('b says why', async () =>
     /merkle-check on the primary/.test(String((await b.status())['last_error'])),
   );
+  return pair;
+}
+
+test('a copy of a damaged primary cannot take over, and streams again once that entry is written anew', async () => {
+  const { world, a, b, verified } = await copyOfDamagedPrimary();
   const { checks, can_take_over } = await b.replication.readiness();
   assert.equal(can_take_over, false);
   assert.match(checks.find(({ name }) => name === 'link')?.remedy ?? '', /cannot serve this cluster now/);
-  await a.command((replication) => replication.reindex({ diff: false, force: false, skipFlush: false }));
+  await a.write('seed/8', 'again');
   await verified();
-  assert.equal(await b.read('seed/7'), 'value 7');
+  assert.equal(await b.read('seed/8'), 'again');
+  await world.close();
+});
+
+test('a forced promotion of a damaged copy warns of the damage, and the status goes on reporting it', async () => {
+  const { world, a, b } = await copyOfDamagedPrimary();
+  await world.settle(a.halt());
+  const { warnings } = await promote(b, true);
+  assert.match(String(warnings), /repair of damaged entries had not finished/);
+  await world.env.clock.advance(30_000);
+  assert.equal((await b.status())['corrupted_merkle_tree'], true);
+  await assert.rejects(b.read('seed/8'));
   await world.close();
 });

@@ -9,6 +9,7 @@ import { beginGrace } from '../../../tokens/grace.ts';
 import { versionOf } from '../../link/program.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
+import { lastCheck } from '../facts/last-check.ts';
 import { lossText, outlookOf } from '../facts/outlook.ts';
 import { labelOf, servingFacts, servingOf } from '../facts/serving.ts';
 import { fencedText } from '../fencing/fence.ts';
@@ -77,6 +78,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     const isPartialSync = ledger.repairing();
     const prepared = { ...options, certificates, enrolled: agreement?.former, isPartialSync, record };
     const replaces = replacedPrimaryWarning(dr);
+    const isDamaged = isPartialSync && (await deps.barrier.read(lastCheck))?.corrupted === true;
 
     const { promotion, isSuspended } = await change({
       transition: 'promote',
@@ -106,6 +108,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     return accepted(
       WARNING.promote,
       isPartialSync ? TEXT.promotedPartialSync : undefined,
+      isDamaged ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
       replaces,
       isSuspended ? SAFETY_TEXT.suspendedByPromotion : undefined,

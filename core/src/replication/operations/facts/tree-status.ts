@@ -1,7 +1,7 @@
 /** Vault's status fields of this cluster's Merkle tree. Pure. */
 import type { ReindexStatus, TreeStatus } from '@holdfast/api/dr-status';
 import type { Ledger } from '../../../ledger/ledger.ts';
-import type { LastCheck } from './last-check.ts';
+import type { LastCheck } from '../../dr/facts/last-check.ts';
 
 /** Go's zero time, in Unix seconds. */
 const NEVER_CHECKED = '-62135596800';

@@ -7,6 +7,7 @@ import type { Signal } from '../../../base/env.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { CheckStep } from '../../../ledger/ledger.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { lastCheck } from '../../dr/facts/last-check.ts';
 import { WARNING } from '../../dr/texts.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
@@ -61,6 +62,8 @@ export class CopyVerifier {
       while (state.role() === 'syncing' || state.role() === 'bootstrapping')
         await timers.sleep(SYNC_POLL_MS, signal);
       if (copy.progress() === undefined) return;
+      // A repair begins by indexing the data as it is. Where no sync has followed, a scan would pass over the damage.
+      if (state.role() !== 'secondary' && (await deps.barrier.read(lastCheck))?.corrupted) return;
       try {
         // A repair waits for the command lock, which sealing holds while it waits for this task.
         if ((await orAborted(this.#verify(signal), signal)) === 'ended') return;

@@ -6,11 +6,11 @@ import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../logical/request.ts';
 import { repairFromPrimary } from '../../dr/commands/repair.ts';
 import type { Dr } from '../../dr/dr.ts';
+import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { mustAllow } from '../../dr/role.ts';
 import { CHECK_KEY } from '../../dr/rows.ts';
 import { WARNING } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
-import type { LastCheck } from '../facts/last-check.ts';
 import { Tasks } from '../tasks.ts';
 import { isCorrupted, merkleReport } from './merkle-report.ts';
 

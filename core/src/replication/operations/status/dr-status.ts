@@ -25,6 +25,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import type { Epoch } from '../../../ledger/ledger.ts';
 import { detailFor } from '../../dr/facts/detail.ts';
+import type { LastCheck } from '../../dr/facts/last-check.ts';
 import {
   lagRecords,
   lagUnknownSince,
@@ -58,7 +59,6 @@ import { rateOf } from '../../sync/progress.ts';
 import { shownRoot } from '../../sync/shown-root.ts';
 import { strandedKept } from '../facts/former-primary.ts';
 import { canaryAgeMs, lagSeconds, shownSeconds } from '../facts/lag.ts';
-import type { LastCheck } from '../facts/last-check.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { clusterView } from '../facts/peers.ts';
 import { protectionOf, protectionView } from '../facts/protection.ts';

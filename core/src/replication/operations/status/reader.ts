@@ -3,11 +3,11 @@
 import type { DrStatus, TreeStatus } from '@holdfast/api/dr-status';
 import type { Json } from '../../../logical/request.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { lastCheck } from '../../dr/facts/last-check.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { buildOf } from '../../link/program.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { canaryAgeMs } from '../facts/lag.ts';
-import { lastCheck } from '../facts/last-check.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { treeStatus } from '../facts/tree-status.ts';

@@ -2,7 +2,7 @@
 
 import { getJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
-import { CHECK_KEY } from '../../dr/rows.ts';
+import { CHECK_KEY } from '../rows.ts';
 
 export type LastCheck = { readonly time: number; readonly corrupted: boolean };
 
