@@ -45,6 +45,8 @@ const DEFAULTS = new Map([
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
   ['--external-memory-accounted-in-global-limit', '--no-external-memory-accounted-in-global-limit'],
   ['--no-allocation-site-pretenuring', '--allocation-site-pretenuring'],
+  ['--no-memory-reducer-favors-memory', '--memory-reducer-favors-memory'],
+  ['--retain-maps-for-n-gc=1000', '--retain-maps-for-n-gc=2'],
   ['--no-regexp-peephole-optimization', '--regexp-peephole-optimization'],
 ]);
 
