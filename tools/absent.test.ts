@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import {
-  ABSENT_AUDIT_DEVICES,
   ABSENT_AUTH_METHODS,
   ABSENT_COMMANDS,
   ABSENT_ENGINES,
@@ -39,7 +38,6 @@ test('docs/clients.md shows everything that is known to be missing', () => {
     table('command', ABSENT_COMMANDS),
     table('secrets engine', ABSENT_ENGINES),
     table('auth method', ABSENT_AUTH_METHODS),
-    table('audit device', ABSENT_AUDIT_DEVICES),
     table('option of "server"', ABSENT_SERVER_OPTIONS),
     table('path', ABSENT_PATHS),
   ];

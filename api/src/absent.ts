@@ -80,12 +80,6 @@ export const ABSENT_AUTH_METHODS: readonly Absent[] = [
   })),
 ];
 
-/** Types of `audit enable`. */
-export const ABSENT_AUDIT_DEVICES: readonly Absent[] = ['socket', 'syslog'].map((name) => ({
-  name,
-  instead: 'enable a file device, and let a log shipper forward its entries',
-}));
-
 /** Options of `server`. */
 export const ABSENT_SERVER_OPTIONS: readonly Absent[] = ['-dev-four-cluster', '-dev-three-node'].map(
   (name) => ({ name, instead: MORE_NODES }),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright-core';
+import { Collector } from '../../server/src/testing/collector.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { fromUrl } from '../src/places.ts';
 import { violations } from './accessibility.ts';
@@ -527,6 +528,20 @@ describe('daily work', () => {
     await accessible();
     await visitor.press('Disable');
     await visitor.confirm('Disable', 'file/');
+    await visitor.see('No audit device is enabled');
+  });
+
+  test('a socket audit device is enabled at the path of its type', async (t) => {
+    const collector = await Collector.start(t);
+    await visitor.follow('Enable a device');
+    await visitor.page.getByLabel('Type', { exact: true }).selectOption('socket');
+    await visitor.fill('Address', collector.address);
+    await accessible();
+    await visitor.press('Enable device');
+    await visitor.see('Only one audit device is enabled');
+    await until('the collector has entries', async () => collector.lines.length > 1);
+    await visitor.press('Disable');
+    await visitor.confirm('Disable', 'socket/');
     await visitor.see('No audit device is enabled');
   });
 

@@ -34,10 +34,25 @@ Options of every type:
 
 Options of the type "file":
   file_path              where to append; "stdout" and "discard" are known too
-  mode                   permissions of the file in octal; 0600`,
+  mode                   permissions of the file in octal; 0600
+
+Options of the type "socket":
+  address                HOST:PORT, or the path of a Unix socket
+  socket_type            tcp, udp, unix, unixgram or unixpacket; tcp
+  write_timeout          limit of a connection attempt and of one entry; 2s
+
+Options of the type "syslog":
+  facility               AUTH
+  tag                    vault
+  address                path of the local agent's socket; /dev/log
+  write_timeout          2s`,
   fields: {
     path: PATH,
-    type: { type: 'string', required: true, description: 'Type of the device: "file".' },
+    type: {
+      type: 'string',
+      required: true,
+      description: 'Type of the device: "file", "socket" or "syslog".',
+    },
     description: { type: 'string', default: '', description: 'Description of the device.' },
     options: { type: 'kvpairs', description: 'Options of the device.' },
     local: {

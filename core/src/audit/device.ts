@@ -1,4 +1,6 @@
 /** A place where audit lines go. `server/src/audit` has the real ones. */
+import { Fault } from '../base/refusal.ts';
+
 export interface AuditDevice {
   /** Where the lines end up, however the device was told of it; undefined when that is nowhere. */
   readonly place?: string | undefined;
@@ -13,3 +15,6 @@ export interface AuditDevice {
 
 /** Opens a device of `type` with the options of the audit table. Rejects with a text that may be shown. */
 export type OpenDevice = (type: string, options: Readonly<Record<string, string>>) => Promise<AuditDevice>;
+
+/** The options are right, and the collector that they name does not accept a connection now. */
+export class Unreachable extends Fault {}

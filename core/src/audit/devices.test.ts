@@ -5,6 +5,7 @@ import { Fault } from '../base/refusal.ts';
 import { testEnv } from '../base/testing/env.ts';
 import { mapStore } from '../storage/testing/map-store.ts';
 import type { AuditRecord } from './broker.ts';
+import { type AuditDevice, Unreachable } from './device.ts';
 import { createAuditBroker } from './devices.ts';
 import { addAuditEntry, newAuditEntry } from './table.ts';
 
@@ -60,4 +61,32 @@ test('while a device cannot be opened the log repeats why once a minute, with th
       ['audit device recovered', { path: 'file/', failed: 6 }],
     ],
   );
+});
+
+test('no request waits while an unreachable collector is tried again', async () => {
+  const env = testEnv();
+  const store = mapStore();
+  for (const type of ['file', 'socket']) {
+    const fields = { path: type, type, description: '', local: false, options: {} };
+    await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
+  }
+  const written: string[] = [];
+  const deviceOf = (type: string): AuditDevice => ({
+    write: async () => void written.push(type),
+    reopen: async () => {},
+    close: async () => {},
+  });
+  let connecting: Promise<void> | undefined;
+  const openDevice = async (type: string) => {
+    if (type === 'socket') await (connecting ?? Promise.reject(new Unreachable('timed out')));
+    return deviceOf(type);
+  };
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  connecting = env.timers.sleep(2 * AUDIT_REOPEN_MS);
+  await env.clock.advance(AUDIT_REOPEN_MS);
+  await broker.request(RECORD);
+  await env.clock.advance(AUDIT_REOPEN_MS);
+  await broker.request(RECORD);
+  assert.deepEqual(written, ['file', 'file', 'socket']);
 });

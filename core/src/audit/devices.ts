@@ -23,7 +23,7 @@ import { RecentlyUsed } from '../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { Reloader } from '../base/reloader.ts';
 import type { AuditBroker, AuditRecord, DeviceState } from './broker.ts';
-import type { AuditDevice, OpenDevice } from './device.ts';
+import { type AuditDevice, type OpenDevice, Unreachable } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
 import type { CompileRegex } from './expression.ts';
 import {
@@ -316,6 +316,7 @@ class Broker implements AuditBroker {
   async prepare(entry: AuditEntry): Promise<void> {
     const { env } = this.#deps;
     const selection = await parseSelection(entry.options, this.#deps.loadRegex);
+    const skipsTest = entry.options['skip_test'] === 'true';
     const opened = this.#closedDevice(entry, selection);
     const before = this.#prepared.get(entry.path);
     if (before !== undefined) await this.#close(before);
@@ -324,9 +325,10 @@ class Broker implements AuditBroker {
       this.#refuseSecondFallback(opened);
       const device = await this.#open(opened);
       this.#refuseSecond(opened);
-      if (entry.options['skip_test'] !== 'true' && (selection.filter?.(TEST_INPUT) ?? true))
+      if (!skipsTest && (selection.filter?.(TEST_INPUT) ?? true))
         await device.write(atOnce(withoutExcluded(testLine(uuid(env.entropy), env.clock.now()), selection)));
     } catch (error) {
+      if (skipsTest && error instanceof Unreachable) return;
       this.#prepared.delete(entry.path);
       await this.#close(opened);
       throw error instanceof Refusal
@@ -441,7 +443,10 @@ class Broker implements AuditBroker {
     opened.opening ??= this.#tryOpen(opened).finally(() => {
       opened.opening = undefined;
     });
-    return opened.opening;
+    if (!(opened.problem instanceof Unreachable)) return opened.opening;
+    // Each attempt may take seconds, and would hold up the requests that another device logs.
+    opened.opening.catch(() => undefined);
+    return Promise.reject(opened.problem);
   }
 
   async #tryOpen(opened: Opened): Promise<AuditDevice> {
@@ -452,7 +457,7 @@ class Broker implements AuditBroker {
     }
     if (env.clock.monotonic() < opened.nextTry) throw opened.problem;
     opened.nextTry = env.clock.monotonic() + AUDIT_REOPEN_MS;
-    opened.problem = new Fault('audit device is not open');
+    if (!(opened.problem instanceof Unreachable)) opened.problem = new Fault('audit device is not open');
     const device = await openDevice(opened.entry.type, opened.entry.options).catch((error: unknown) => {
       opened.problem = error;
       throw error;

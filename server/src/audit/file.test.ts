@@ -226,10 +226,6 @@ test('a device file is refused with what would do', async () => {
 });
 
 test('unknown types and missing paths are refused; discard and stdout need no file', async () => {
-  await assert.rejects(
-    open('syslog', {}),
-    refused(/^unknown backend type: "syslog"; not in Holdfast: enable a file device/),
-  );
   await assert.rejects(open('pigeon', {}), refused(/^unknown backend type: "pigeon"$/));
   await assert.rejects(open('file', {}), refused(/^file_path is required$/));
   const device = await open('file', { file_path: 'DISCARD' });

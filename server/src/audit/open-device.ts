@@ -1,5 +1,4 @@
 /** Opens audit devices by type, for core's audit broker. */
-import { ABSENT_AUDIT_DEVICES, absentAt, notInHoldfast } from '@holdfast/api/absent';
 import type { OpenDevice } from '@holdfast/core/audit/device';
 import { badRequest } from '@holdfast/core/base/refusal';
 import { openFileDevice } from './file.ts';
@@ -9,11 +8,9 @@ import { discardDevice, standardDevice } from './streams.ts';
 /** The types of this server. Refusal 400 for an unknown one and for options that cannot be. */
 export function auditDevices(rules: Rules): OpenDevice {
   return async (type, options) => {
-    if (type !== 'file') {
-      const absent = absentAt(ABSENT_AUDIT_DEVICES, type, '/');
-      const why = absent === undefined ? '' : `; ${notInHoldfast(absent)}`;
-      throw badRequest(`unknown backend type: "${type}"${why}`);
-    }
+    if (type === 'socket') return (await import('./sockets/socket.ts')).openSocketDevice(options, rules);
+    if (type === 'syslog') return (await import('./sockets/syslog.ts')).openSyslogDevice(options, rules);
+    if (type !== 'file') throw badRequest(`unknown backend type: "${type}"`);
     const path = options['file_path'] ?? options['path'];
     if (path === undefined || path === '') throw badRequest('file_path is required');
     switch (path.toLowerCase()) {

@@ -59,9 +59,14 @@ class StreamDevice implements AuditDevice {
   }
 }
 
+/** Lines go to `stream`, which stays the caller's to close. */
+export function streamDevice(stream: Writable, place: string, readerMsMax: number): AuditDevice {
+  return new StreamDevice(stream, place, readerMsMax);
+}
+
 /** Lines go to a standard stream of the process. */
 export function standardDevice(name: 'stdout' | 'stderr', readerMsMax: number = READER_MS_MAX): AuditDevice {
-  return new StreamDevice(process[name], name, readerMsMax);
+  return streamDevice(process[name], name, readerMsMax);
 }
 
 /**

@@ -1,9 +1,9 @@
-/** Enabling an audit device that writes a file. */
+/** Enabling an audit device. */
 import { sysAuditPath } from '@holdfast/api/endpoints/sys-audit';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { CheckboxField, TextField } from '../../components/field.tsx';
+import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
@@ -11,60 +11,119 @@ import { member, useTyped } from '../../leaving/use-typed.ts';
 import { LOCAL_HELP } from '../secrets/mounts.ts';
 import { checkPath } from '../secrets/path.ts';
 
+const TYPES = [
+  { value: 'file', label: 'File' },
+  { value: 'socket', label: 'Socket' },
+  { value: 'syslog', label: 'Syslog' },
+];
+const SOCKET_TYPES = ['tcp', 'udp', 'unix', 'unixgram'].map((value) => ({ value, label: value }));
+
 export default function EnableDevice() {
   const go = useGo();
   const typed = useTyped('device', {
+    type: 'file',
     name: 'file',
     file: '',
     mode: '',
+    address: '',
+    socketType: 'tcp',
+    facility: '',
+    tag: '',
     description: '',
     local: false,
     raw: false,
     elide: false,
   });
-  const { name, file, mode, description, local, raw, elide } = typed.value;
+  const { type, name, file, mode, address, socketType, facility, tag, description, local, raw, elide } =
+    typed.value;
   const path = name.trim().replace(/\/+$/, '');
   const wrong = checkPath(path);
   const request = `sys/audit/${path}`;
   const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
   const why =
-    wrong ?? (file.trim() === '' ? 'Enter a file path.' : undefined) ?? whyNot(request, 'update', 'sudo');
+    wrong ??
+    (type === 'file' && file.trim() === '' ? 'Enter a file path.' : undefined) ??
+    (type === 'socket' && address.trim() === '' ? 'Enter an address.' : undefined) ??
+    whyNot(request, 'update', 'sudo');
+  const chooseType = (chosen: string): void =>
+    typed.set({ ...typed.value, type: chosen, name: name === type ? chosen : name });
   const enable = async (): Promise<void> => {
+    const ofType = {
+      ...(type === 'file' && { file_path: file, mode }),
+      ...(type === 'socket' && { address, socket_type: socketType }),
+      ...(type === 'syslog' && { facility, tag }),
+    };
+    const entered = Object.entries(ofType).map(([option, text]) => [option, text.trim()] as const);
     const options = {
-      file_path: file.trim(),
-      ...(mode.trim() !== '' && { mode: mode.trim() }),
+      ...Object.fromEntries(entered.filter(([, text]) => text !== '')),
       ...(raw && { log_raw: 'true' }),
       ...(elide && { elide_list_responses: 'true' }),
     };
-    await call(sysAuditPath, 'update', { path, type: 'file', description, local, options });
+    await call(sysAuditPath, 'update', { path, type, description, local, options });
     go('/audit');
   };
   return (
     <>
       <PageHeader title="Enable an audit device" crumbs={[{ to: '/audit', label: 'Audit devices' }]}>
-        Logs to a file on the server.
+        Logs every request to a file on the server, to a socket, or to the server's syslog agent.
       </PageHeader>
-      <Card title="New device of type file">
+      <Card title="New device">
         <Form
           submit="Enable device"
           why={why}
           act={enable}
           cancel={<ButtonLink to="/audit">Cancel</ButtonLink>}
         >
+          <SelectField label="Type" value={type} onChange={chooseType} options={TYPES} />
           <TextField label="Path" {...member(typed, 'name')} error={wrong} help="The name of the device." />
-          <TextField
-            label="File"
-            {...member(typed, 'file')}
-            help={
-              'File to append to, for example /var/log/holdfast/audit.log; "stdout" writes to the server\'s standard output.'
-            }
-          />
-          <TextField
-            label="Permissions"
-            optional
-            {...member(typed, 'mode')}
-            help="File mode in octal. The default is 0600."
-          />
+          {type === 'socket' && (
+            <>
+              <TextField
+                label="Address"
+                {...member(typed, 'address')}
+                help="Host and port of the collector, for example logs.example.com:9090, or the path of a Unix socket."
+              />
+              <SelectField
+                label="Socket type"
+                {...member(typed, 'socketType')}
+                options={SOCKET_TYPES}
+                help="UDP loses entries without an error."
+              />
+            </>
+          )}
+          {type === 'syslog' && (
+            <>
+              <TextField
+                label="Facility"
+                optional
+                {...member(typed, 'facility')}
+                help="For example LOCAL0. The default is AUTH."
+              />
+              <TextField
+                label="Tag"
+                optional
+                {...member(typed, 'tag')}
+                help="The program name in each message. The default is vault."
+              />
+            </>
+          )}
+          {type === 'file' && (
+            <>
+              <TextField
+                label="File"
+                {...member(typed, 'file')}
+                help={
+                  'File to append to, for example /var/log/holdfast/audit.log; "stdout" writes to the server\'s standard output.'
+                }
+              />
+              <TextField
+                label="Permissions"
+                optional
+                {...member(typed, 'mode')}
+                help="File mode in octal. The default is 0600."
+              />
+            </>
+          )}
           <TextField label="Description" optional {...member(typed, 'description')} />
           <CheckboxField
             label="Local"

@@ -72,7 +72,7 @@ function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
       ? `The audit device cannot be opened on this host (${problem}). No other device works, so every request would fail after a promotion.`
       : `The audit device cannot be opened on this host (${problem}). Other devices will receive the audit log.`;
     const remedy =
-      'Make its path writable for this server, or enable another audit device on the primary and disable this one there.';
+      'Make its path writable or its collector reachable for this server, or enable another audit device on the primary and disable this one there.';
     return { name: 'audit', subject: path, state: allFail ? 'stop' : 'warn', reason, remedy };
   });
 }

@@ -1,5 +1,5 @@
 /** Policies and the settings below sys/, and what no import brings. */
-import { ABSENT_AUDIT_DEVICES, ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
 import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
 import { sysQuotasConfig, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
@@ -109,9 +109,6 @@ function auditDevices(place: Place): Section {
     async load(name) {
       const path = `sys/audit/${name}`;
       const content = mapOf((await rows(place.source)).get(name));
-      const absent = ABSENT_AUDIT_DEVICES.find((device) => device.name === content.get('type'));
-      if (absent !== undefined)
-        return place.report.leave(path, `the type ${absent.name} is ${notInHoldfast(absent)}`);
       return {
         content,
         async write(present) {

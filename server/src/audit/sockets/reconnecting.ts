@@ -1,0 +1,84 @@
+/** An audit device over a connection that may end. While the collector is down, lines fail at once: no request waits for it. */
+import { messageOf } from '@holdfast/api/values';
+import { type AuditDevice, Unreachable } from '@holdfast/core/audit/device';
+import type { Connect, Connection } from './connection.ts';
+
+const RETRY_MS = 250;
+
+type State =
+  | { readonly kind: 'connected'; readonly connection: Connection }
+  /** The first attempt after a connection has ended. Lines wait for it. */
+  | { readonly kind: 'connecting'; readonly attempt: Promise<void> }
+  | { readonly kind: 'down'; readonly failure: Unreachable }
+  | { readonly kind: 'closed' };
+
+/** `name` is the collector's, for errors. Rejects with Unreachable. */
+export async function reconnectingDevice(name: string, connect: Connect): Promise<AuditDevice> {
+  const named = () =>
+    connect().catch((error: unknown) => {
+      throw new Unreachable(`could not connect to ${name}: ${messageOf(error)}`, error);
+    });
+  return new ReconnectingDevice(named, await named());
+}
+
+class ReconnectingDevice implements AuditDevice {
+  readonly #connect: Connect;
+  #state: State;
+  #retry: NodeJS.Timeout | undefined;
+
+  constructor(connect: Connect, connection: Connection) {
+    this.#connect = connect;
+    this.#state = { kind: 'connected', connection };
+  }
+
+  /** A line that meets the end of its connection is sent once more, so a collector may get it twice. */
+  async write(line: string): Promise<void> {
+    const connection = await this.#current();
+    try {
+      await connection.write(line);
+    } catch (error) {
+      if (!connection.isBroken) throw error;
+      await (await this.#current()).write(line);
+    }
+  }
+
+  /** The collector's name may lead elsewhere by now. */
+  async reopen(): Promise<void> {
+    if (this.#state.kind === 'connected') this.#replace(this.#state.connection);
+    await this.#current();
+  }
+
+  async close(): Promise<void> {
+    clearTimeout(this.#retry);
+    if (this.#state.kind === 'connected') this.#state.connection.close();
+    this.#state = { kind: 'closed' };
+  }
+
+  async #current(): Promise<Connection> {
+    if (this.#state.kind === 'connected' && this.#state.connection.isBroken)
+      this.#replace(this.#state.connection);
+    if (this.#state.kind === 'connecting') await this.#state.attempt;
+    const state = this.#state;
+    if (state.kind === 'connected') return state.connection;
+    throw state.kind === 'down' ? state.failure : new Unreachable('the audit device has no connection');
+  }
+
+  #replace(connection: Connection): void {
+    connection.close();
+    this.#state = { kind: 'connecting', attempt: this.#attempt() };
+  }
+
+  #attempt(): Promise<void> {
+    return this.#connect().then(
+      (connection) => {
+        if (this.#state.kind === 'closed') connection.close();
+        else this.#state = { kind: 'connected', connection };
+      },
+      (failure: Unreachable) => {
+        if (this.#state.kind === 'closed') return;
+        this.#state = { kind: 'down', failure };
+        this.#retry = setTimeout(() => void this.#attempt(), RETRY_MS).unref();
+      },
+    );
+  }
+}

@@ -1,0 +1,50 @@
+/** The audit device of type `socket`, from its options. */
+import type { AuditDevice } from '@holdfast/core/audit/device';
+import { badRequest } from '@holdfast/core/base/refusal';
+import { parseDuration } from '@holdfast/core/base/time';
+import type { Rules } from '../place.ts';
+import type { Connect } from './connection.ts';
+import { reconnectingDevice } from './reconnecting.ts';
+import { connectStream } from './stream.ts';
+import { connectUdp, type HostAndPort } from './udp.ts';
+import { UNIX_TYPES, unixConnect } from './unix.ts';
+
+type Options = Readonly<Record<string, string>>;
+
+const FAMILIES = { '': 0, '4': 4, '6': 6 } as const;
+const TIMER_MS_MAX = 2 ** 31 - 1;
+const PORT_MAX = 65_535;
+
+/** Refusal 400 for options that cannot be, Unreachable when the collector does not accept the connection. */
+export async function openSocketDevice(options: Options, rules: Rules): Promise<AuditDevice> {
+  const address = options['address']?.trim() ?? '';
+  if (address === '') throw badRequest('address is required');
+  const type = (options['socket_type'] ?? 'tcp').trim();
+  return reconnectingDevice(address, await connectOf(type, address, writeTimeoutOf(options), rules));
+}
+
+/** Of a connection attempt, and of one line. As in Vault, 0 is no limit. */
+export function writeTimeoutOf(options: Options): number {
+  const ms = parseDuration(options['write_timeout']?.trim() || '2s');
+  if (ms === undefined || ms < 0) throw badRequest('write_timeout must be a duration, such as "2s"');
+  return ms === 0 ? TIMER_MS_MAX : Math.min(ms, TIMER_MS_MAX);
+}
+
+async function connectOf(type: string, address: string, timeoutMs: number, rules: Rules): Promise<Connect> {
+  const unix = UNIX_TYPES.find((known) => known === type);
+  if (unix !== undefined) return unixConnect(unix, address, timeoutMs, rules);
+  const [, protocol, version] = /^(tcp|udp)([46]?)$/.exec(type) ?? [];
+  if (protocol === undefined)
+    throw badRequest(`socket_type must be one of tcp, tcp4, tcp6, udp, udp4, udp6, ${UNIX_TYPES.join(', ')}`);
+  const target = { ...hostAndPortOf(address), family: FAMILIES[version as keyof typeof FAMILIES] };
+  return protocol === 'tcp' ? () => connectStream(target, address, timeoutMs) : () => connectUdp(target);
+}
+
+/** As in Go, an empty host is this machine. */
+function hostAndPortOf(address: string): Omit<HostAndPort, 'family'> {
+  const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:/\s]*)):(\d{1,5})$/.exec(address) ?? [];
+  const port = Number(digits);
+  if (!(port >= 1 && port <= PORT_MAX))
+    throw badRequest('address must be HOST:PORT without a scheme; a path needs socket_type=unix');
+  return { host: bracketed ?? (plain || 'localhost'), port };
+}

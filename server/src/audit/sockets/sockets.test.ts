@@ -1,0 +1,191 @@
+import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { closeSync, mkdirSync, mkdtempSync, readSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Unreachable } from '@holdfast/core/audit/device';
+import koffi from 'koffi';
+import { Collector } from '../../testing/collector.ts';
+import { auditDevices } from '../open-device.ts';
+import { openSyslogDevice } from './syslog.ts';
+
+const RULES = { forbidden: [] };
+
+async function open(t: TestContext, type: string, options: Record<string, string>) {
+  const device = await auditDevices(RULES)(type, options);
+  t.after(() => device.close());
+  return device;
+}
+
+function folder(t: TestContext): string {
+  const path = mkdtempSync(join(tmpdir(), 'audit-'));
+  t.after(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+async function eventually(work: () => Promise<void>): Promise<void> {
+  for (let left = 2000; ; left--) {
+    try {
+      return await work();
+    } catch (error) {
+      if (left === 0) throw error;
+      await pause(10);
+    }
+  }
+}
+
+/** A Unix datagram socket at `path`, as a syslog agent has one. */
+function datagramAgent(path: string) {
+  const libc = koffi.load(null);
+  const descriptor: number = libc.func('int socket(int, int, int)')(1, 2 | 0o4000, 0);
+  const address = Buffer.concat([Buffer.from(Uint16Array.of(1).buffer), Buffer.from(path)]);
+  assert.equal(
+    libc.func('int bind(int, const void *, unsigned int)')(descriptor, address, address.length),
+    0,
+  );
+  const room = Buffer.alloc(65_536);
+  return {
+    take(): readonly string[] {
+      const messages: string[] = [];
+      try {
+        for (;;) messages.push(room.toString('utf8', 0, readSync(descriptor, room)));
+      } catch (error) {
+        assert.match(String(error), /EAGAIN/);
+        return messages;
+      }
+    },
+    close() {
+      closeSync(descriptor);
+      rmSync(path, { force: true });
+    },
+  };
+}
+
+test('lines arrive in order over TCP and over a Unix socket', async (t) => {
+  const lines = Array.from({ length: 200 }, (_, n) => `{"n":${n},"text":"ü"}`);
+  for (const path of [undefined, join(folder(t), 'collector')]) {
+    const collector = await Collector.start(t, path);
+    const device = await open(t, 'socket', {
+      address: collector.address,
+      ...(path && { socket_type: 'unix' }),
+    });
+    await Promise.all(lines.map((line) => device.write(line)));
+    await eventually(async () => assert.deepEqual(collector.lines, lines));
+  }
+});
+
+test('lines fail while the collector is down, and arrive again when it is back', async (t) => {
+  const collector = await Collector.start(t);
+  const device = await open(t, 'socket', { address: collector.address });
+  await collector.stop();
+  await eventually(() =>
+    assert.rejects(device.write('lost'), /could not connect to 127.0.0.1.*ECONNREFUSED/),
+  );
+  await assert.rejects(open(t, 'socket', { address: collector.address }), Unreachable);
+  await collector.listen();
+  await eventually(() => device.write('back'));
+  await device.reopen();
+  await device.write('reopened');
+  await eventually(async () => assert.deepEqual(collector.lines.toSorted(), ['back', 'reopened']));
+});
+
+test('a collector that stops reading fails the lines, and later gets all that were acknowledged', async (t) => {
+  const collector = await Collector.start(t);
+  collector.pause();
+  const device = await open(t, 'socket', { address: collector.address, write_timeout: '50ms' });
+  let acknowledged = 0;
+  const flood = async () => {
+    for (; ; acknowledged++) await device.write('x'.repeat(500_000));
+  };
+  await assert.rejects(flood(), /nobody reads/);
+  await assert.rejects(device.write('refused'), /nobody reads/);
+  collector.resume();
+  await eventually(() => device.write('last'));
+  await eventually(async () => assert.equal(collector.lines.at(-1), 'last'));
+  assert.ok(collector.lines.length > acknowledged && !collector.lines.includes('refused'));
+});
+
+test('over UDP each line is a datagram, and one that is too long fails alone', async (t) => {
+  const collector = createSocket('udp4').bind(0, '127.0.0.1');
+  t.after(() => collector.close());
+  await once(collector, 'listening');
+  const device = await open(t, 'socket', {
+    address: `127.0.0.1:${collector.address().port}`,
+    socket_type: 'udp',
+  });
+  const received = once(collector, 'message');
+  await assert.rejects(device.write('x'.repeat(70_000)), /EMSGSIZE/);
+  await device.write('short');
+  assert.equal(String((await received)[0]), 'short\n');
+});
+
+test('syslog messages have priority, time and tag, and reach an agent that was restarted', async (t) => {
+  const path = join(folder(t), 'log');
+  let agent = datagramAgent(path);
+  t.after(() => agent.close());
+  const device = await openSyslogDevice({}, RULES, [`${path}-absent`, path]);
+  t.after(() => device.close());
+  await device.write('{"a":"ü"}');
+  const head = '[A-Z][a-z]{2} [ \\d]\\d \\d\\d:\\d\\d:\\d\\d';
+  assert.match(agent.take().join(), new RegExp(`^<38>${head} vault\\[${process.pid}\\]: \\{"a":"ü"\\}\n$`));
+  await assert.rejects(device.write('x'.repeat(20_000_000)), /too long for one message/);
+  agent.close();
+  agent = datagramAgent(path);
+  await device.write('again');
+  await (await open(t, 'syslog', { address: path, facility: 'local3', tag: 'secrets' })).write('other');
+  assert.match(agent.take().join(''), /: again\n<158>.* secrets\[\d+\]: other\n$/);
+});
+
+test('a syslog agent with a full queue fails the lines until it reads again', async (t) => {
+  const path = join(folder(t), 'log');
+  const agent = datagramAgent(path);
+  t.after(() => agent.close());
+  const device = await open(t, 'syslog', { address: path, write_timeout: '20ms' });
+  const results = await Promise.allSettled(Array.from({ length: 2000 }, () => device.write('line')));
+  const acknowledged = results.filter(({ status }) => status === 'fulfilled').length;
+  assert.ok(acknowledged > 0 && acknowledged < results.length);
+  assert.equal(agent.take().length, acknowledged);
+  await device.write('again');
+});
+
+test('a syslog agent may listen on a stream socket', async (t) => {
+  const collector = await Collector.start(t, join(folder(t), 'log'));
+  await (await open(t, 'syslog', { address: collector.address })).write('line');
+  await eventually(async () => assert.match(collector.lines.join(), /^<38>.*: line$/));
+});
+
+test('wrong options are refused with what would do', async (t) => {
+  const absent = join(folder(t), 'absent');
+  const cases: readonly [string, Record<string, string>, RegExp][] = [
+    ['socket', {}, /^address is required$/],
+    ['socket', { address: 'tcp://127.0.0.1:1' }, /HOST:PORT without a scheme/],
+    ['socket', { address: '127.0.0.1:70000' }, /HOST:PORT/],
+    ['socket', { address: absent }, /a path needs socket_type=unix/],
+    ['socket', { address: absent, socket_type: 'sctp' }, /socket_type must be one of/],
+    ['socket', { address: absent, socket_type: 'unix', write_timeout: 'soon' }, /must be a duration/],
+    ['socket', { address: absent + 'x'.repeat(120), socket_type: 'unix' }, /at most 107 bytes/],
+    ['syslog', { address: absent, facility: 'LOCAL8' }, /facility must be one of KERN/],
+    ['syslog', { address: absent, tag: 'a\n<0>forged' }, /tag must not contain/],
+  ];
+  for (const [type, options, message] of cases)
+    await assert.rejects(open(t, type, options), { status: 400, message });
+  await assert.rejects(
+    open(t, 'syslog', { address: absent }),
+    /could not connect to the syslog agent at .*: ENOENT/,
+  );
+});
+
+test("sockets in the server's own directories are out of bounds, also through a link", async (t) => {
+  const data = join(folder(t), 'data');
+  mkdirSync(data);
+  const collector = await Collector.start(t, join(data, 'member'));
+  symlinkSync(collector.address, `${data}-alias`);
+  const guarded = auditDevices({ forbidden: [data] });
+  for (const type of ['socket', 'syslog']) {
+    for (const address of [collector.address, `${data}-alias`])
+      await assert.rejects(guarded(type, { address, socket_type: 'unix' }), /the server's own directories/);
+  }
+});

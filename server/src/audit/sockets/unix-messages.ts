@@ -1,0 +1,98 @@
+/** Connections over Unix datagram and packet sockets, which Node lacks, through the C library. Each line is one message. Loaded on demand. */
+import { closeSync, writeSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { getSystemErrorName } from 'node:util';
+import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
+import { Mutex } from '@holdfast/core/base/mutex';
+import { Fault } from '@holdfast/core/base/refusal';
+import koffi from 'koffi';
+import type { Connection } from './connection.ts';
+
+/** Of Linux. */
+const AF_UNIX = 1;
+const TYPES = { unixgram: 2, unixpacket: 5 } as const;
+const SOCK_NONBLOCK = 0o4000;
+const SOCK_CLOEXEC = 0o2000000;
+
+const libc = koffi.load(null);
+const socket = libc.func('int socket(int domain, int type, int protocol)');
+const connect = libc.func('int connect(int descriptor, const void *address, unsigned int length)');
+
+export function connectUnixMessages(
+  type: keyof typeof TYPES,
+  path: string,
+  name: string,
+  timeoutMs: number,
+): Connection {
+  const descriptor: number = socket(AF_UNIX, TYPES[type] | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (descriptor < 0) throw lastError();
+  const address = Buffer.concat([Buffer.from(Uint16Array.of(AF_UNIX).buffer), Buffer.from(path)]);
+  if (connect(descriptor, address, address.length) === 0)
+    return new MessageConnection(descriptor, name, timeoutMs);
+  const error = lastError();
+  closeSync(descriptor);
+  throw error;
+}
+
+function lastError(): Error {
+  return new Error(getSystemErrorName(-koffi.errno()));
+}
+
+class MessageConnection implements Connection {
+  readonly #name: string;
+  readonly #timeoutMs: number;
+  readonly #turns = new Mutex();
+  #descriptor: number | undefined;
+  #waiting = 0;
+  /** A line has timed out. Until one gets through, none waits. */
+  #isStalled = false;
+
+  constructor(descriptor: number, name: string, timeoutMs: number) {
+    this.#descriptor = descriptor;
+    this.#name = name;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  get isBroken(): boolean {
+    return this.#descriptor === undefined;
+  }
+
+  async write(line: string): Promise<void> {
+    if (this.#waiting >= AUDIT_LINES_WAITING_MAX) throw new Fault(`nobody reads ${this.#name}`);
+    const deadline = performance.now() + this.#timeoutMs;
+    this.#waiting += 1;
+    await this.#turns
+      .run(async () => {
+        // The kernel queues as few as ten messages, and Node cannot poll this descriptor.
+        while (!this.#trySend(`${line}\n`)) {
+          this.#isStalled ||= performance.now() >= deadline;
+          if (this.#isStalled) throw new Fault(`nobody reads ${this.#name}`);
+          await pause(1);
+        }
+        this.#isStalled = false;
+      })
+      .finally(() => {
+        this.#waiting -= 1;
+      });
+  }
+
+  close(): void {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+  }
+
+  /** False while the collector's queue is full. */
+  #trySend(message: string): boolean {
+    if (this.#descriptor === undefined) throw new Fault(`the connection to ${this.#name} has ended`);
+    try {
+      writeSync(this.#descriptor, message);
+      return true;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'EAGAIN') return false;
+      if (code === 'EMSGSIZE') throw new Fault(`the entry is too long for one message to ${this.#name}`);
+      this.close();
+      throw error;
+    }
+  }
+}
