@@ -1,5 +1,7 @@
 /** Socket and syslog audit devices on real servers. */
 import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Collector } from '../../server/src/testing/collector.ts';
@@ -70,4 +72,24 @@ test('an import brings a socket device, and a performance secondary logs to it',
     return json?.data?.state === 'stream-wals';
   });
   await expectLogged(secondary, 'in-the-region', collector);
+});
+
+test('on request workers, an entry that exceeds a datagram fails only its own request', async (t) => {
+  const site = await startSite(t, 'workers', { extraConfig: 'request_workers = 2' });
+  const collector = createSocket('udp4').bind(0, '127.0.0.1');
+  t.after(() => collector.close());
+  await once(collector, 'listening');
+  const options = { address: `127.0.0.1:${collector.address().port}`, socket_type: 'udp' };
+  await site.must('PUT', 'sys/audit/udp', { type: 'socket', options });
+  const large = { ['k'.repeat(70_000)]: 'v' };
+  const statuses = await Promise.all(
+    Array.from(
+      { length: 120 },
+      async (_, n) => (await site.call('PUT', `cubbyhole/${n}`, n % 4 === 0 ? large : { a: 'b' })).status,
+    ),
+  );
+  assert.deepEqual(
+    statuses,
+    statuses.map((_, n) => (n % 4 === 0 ? 500 : 204)),
+  );
 });

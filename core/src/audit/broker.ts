@@ -40,6 +40,9 @@ export type LineHead = {
 /** A device fails from an error until it takes a line again. */
 export type DeviceState = { readonly path: string; readonly isFailing: boolean };
 
+/** False when the device is no longer in the table. A device that takes lines one by one says for each whether it did. */
+export type Relayed = boolean | readonly boolean[];
+
 export interface AuditBroker {
   /** Before `start` and after `stop`. Then `request` and `response` reject with Refusal 503. */
   readonly isStopped: boolean;
@@ -51,8 +54,8 @@ export interface AuditBroker {
   request(record: AuditRecord): Promise<void>;
   /** Likewise the response line. */
   response(record: AuditRecord): Promise<void>;
-  /** Writes lines that a request worker has built. False when the device is no longer in the table; rejects when it fails. */
-  writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<boolean>;
+  /** Writes lines that a request worker has built. Rejects when they fail together. */
+  writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
   /**
    * Keeps one line about a DR operation, or `what` it is else, on this node, outside of replicated devices; in the server's log when the
    * record takes none. Throws when that does not either: the operation must not run (R25).

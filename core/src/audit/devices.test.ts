@@ -63,7 +63,7 @@ test('while a device cannot be opened the log repeats why once a minute, with th
   );
 });
 
-test('no request waits while an unreachable collector is tried again', async () => {
+test('an unreachable collector is tried again by itself, and no request waits for that', async () => {
   const env = testEnv();
   const store = mapStore();
   for (const type of ['file', 'socket']) {
@@ -89,4 +89,25 @@ test('no request waits while an unreachable collector is tried again', async () 
   await env.clock.advance(AUDIT_REOPEN_MS);
   await broker.request(RECORD);
   assert.deepEqual(written, ['file', 'file', 'socket']);
+});
+
+test("of a worker's lines, one that the device refuses fails alone", async () => {
+  const env = testEnv();
+  const store = mapStore();
+  const entry = newAuditEntry(env, {
+    path: 'udp',
+    type: 'socket',
+    description: '',
+    local: false,
+    options: {},
+  });
+  await store.transact((tx) => addAuditEntry(tx, entry));
+  const openDevice = async (): Promise<AuditDevice> => ({
+    write: (line) => (line === 'long' ? Promise.reject(new Fault('too long')) : Promise.resolve()),
+    reopen: async () => {},
+    close: async () => {},
+  });
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  assert.deepEqual(await broker.writeRelayed(entry.uuid, ['a', 'long', 'b']), [true, false, true]);
 });

@@ -12,7 +12,7 @@
  *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker takes none.
  */
 
-import { messageOf } from '@holdfast/api/values';
+import { messageOf, parseBool } from '@holdfast/api/values';
 import type { Store } from '../barrier/store.ts';
 import type { Env, Log, LogLevel } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
@@ -22,7 +22,7 @@ import { atOnce, inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { RecentlyUsed } from '../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { Reloader } from '../base/reloader.ts';
-import type { AuditBroker, AuditRecord, DeviceState } from './broker.ts';
+import type { AuditBroker, AuditRecord, DeviceState, Relayed } from './broker.ts';
 import { type AuditDevice, type OpenDevice, Unreachable } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
 import type { CompileRegex } from './expression.ts';
@@ -170,26 +170,28 @@ class Broker implements AuditBroker {
     return this.#writeAll('response', record);
   }
 
-  async writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<boolean> {
+  async writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed> {
     const loading = this.#settings?.current();
     if (loading !== undefined) await loading;
     if (this.isStopped) throw new Refusal(503, STOPPED);
     for (const opened of this.#opened.values()) {
       if (opened.entry.uuid !== deviceUuid) continue;
-      try {
-        const device = opened.device ?? (await this.#open(opened));
-        await (device.takesBlocks
-          ? device.write(lines.join('\n'))
-          : Promise.all(lines.map((line) => device.write(line))));
-      } catch (error) {
-        const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
-        this.#logFailure(opened, 'write', error, hasOther ? '' : NONE_WORKS);
-        throw error;
-      }
-      this.#noteSuccess(opened);
-      return true;
+      if (opened.device?.takesBlocks) return this.#writeOfWorker(opened, lines.join('\n')).then(() => true);
+      const results = await Promise.allSettled(lines.map((line) => this.#writeOfWorker(opened, line)));
+      return results.map(({ status }) => status === 'fulfilled');
     }
     return false;
+  }
+
+  async #writeOfWorker(opened: Opened, text: string): Promise<void> {
+    try {
+      await (opened.device ?? (await this.#open(opened))).write(text);
+    } catch (error) {
+      const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
+      this.#logFailure(opened, 'write', error, hasOther ? '' : NONE_WORKS);
+      throw error;
+    }
+    this.#noteSuccess(opened);
   }
 
   localRecord(record: AuditRecord, what = 'DR operation'): Promise<void> {
@@ -316,7 +318,7 @@ class Broker implements AuditBroker {
   async prepare(entry: AuditEntry): Promise<void> {
     const { env } = this.#deps;
     const selection = await parseSelection(entry.options, this.#deps.loadRegex);
-    const skipsTest = entry.options['skip_test'] === 'true';
+    const skipsTest = parseBool(entry.options['skip_test'] ?? '') === true;
     const opened = this.#closedDevice(entry, selection);
     const before = this.#prepared.get(entry.path);
     if (before !== undefined) await this.#close(before);
@@ -440,13 +442,19 @@ class Broker implements AuditBroker {
   /** The device, opened when it is not yet; rejects at once while the last failure is fresh. */
   #open(opened: Opened): Promise<AuditDevice> {
     if (opened.device !== undefined) return Promise.resolve(opened.device);
+    // Each attempt may take seconds, and would hold up the requests that another device logs.
+    if (opened.problem instanceof Unreachable) return Promise.reject(opened.problem);
     opened.opening ??= this.#tryOpen(opened).finally(() => {
       opened.opening = undefined;
     });
-    if (!(opened.problem instanceof Unreachable)) return opened.opening;
-    // Each attempt may take seconds, and would hold up the requests that another device logs.
-    opened.opening.catch(() => undefined);
-    return Promise.reject(opened.problem);
+    return opened.opening;
+  }
+
+  /** An unreachable device is tried again here, and by no line. */
+  async #reopenLater(opened: Opened): Promise<void> {
+    await this.#deps.env.timers.sleep(AUDIT_REOPEN_MS);
+    opened.nextTry = 0;
+    if (!opened.closed) await this.#tryOpen(opened);
   }
 
   async #tryOpen(opened: Opened): Promise<AuditDevice> {
@@ -460,6 +468,7 @@ class Broker implements AuditBroker {
     if (!(opened.problem instanceof Unreachable)) opened.problem = new Fault('audit device is not open');
     const device = await openDevice(opened.entry.type, opened.entry.options).catch((error: unknown) => {
       opened.problem = error;
+      if (error instanceof Unreachable) this.#reopenLater(opened).catch(() => undefined);
       throw error;
     });
     if (opened.closed) {

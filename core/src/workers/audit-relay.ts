@@ -1,7 +1,9 @@
 /** Sends a worker's audit lines to the writer's devices. The lines of a cohort share one call and one write for each device. */
+import type { Relayed } from '../audit/broker.ts';
+import { Fault } from '../base/refusal.ts';
 import type { ToWriter } from './calls.ts';
 
-type Batch = { readonly lines: string[]; readonly isTaken: Promise<boolean> };
+type Batch = { readonly lines: string[]; readonly isTaken: Promise<Relayed> };
 
 export class AuditRelay {
   readonly #writer: ToWriter;
@@ -16,13 +18,16 @@ export class AuditRelay {
     this.#deviceGone = deviceGone;
   }
 
-  /** As `AuditBroker.writeRelayed`. */
-  write(deviceUuid: string, line: string): Promise<boolean> {
+  /** False when the device is no longer in the table; rejects when it fails. */
+  async write(deviceUuid: string, line: string): Promise<boolean> {
     if (this.#message !== this.#writer.nextMessage) this.#batches.clear();
     this.#message = this.#writer.nextMessage;
     const batch = this.#batches.get(deviceUuid) ?? this.#begin(deviceUuid);
-    batch.lines.push(line);
-    return batch.isTaken;
+    const at = batch.lines.push(line) - 1;
+    const taken = await batch.isTaken;
+    if (typeof taken === 'boolean') return taken;
+    if (taken[at] !== true) throw new Fault('the audit device did not take the entry');
+    return true;
   }
 
   #begin(deviceUuid: string): Batch {

@@ -1,4 +1,5 @@
 /** The calls between the writer and a request worker. Arguments and results are plain data. */
+import type { Relayed } from '../audit/broker.ts';
 import type { Attempt } from '../auth/lockout/lockout.ts';
 import type { Bytes } from '../base/bytes.ts';
 import type { Core, CoreConfig } from '../kernel/core.ts';
@@ -60,7 +61,7 @@ export type WriterCalls = {
   /** The value of X-Vault-Index for a write that has ended. */
   indexHeader(): Promise<string | undefined>;
   /** As `AuditBroker.writeRelayed`. */
-  audit(deviceUuid: string, lines: readonly string[]): Promise<boolean>;
+  audit(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
   countRequest(path: string, remoteAddress: string): Promise<Verdict | undefined>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** These two are those of `WriteGuard`. */

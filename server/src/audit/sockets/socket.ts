@@ -1,4 +1,5 @@
 /** The audit device of type `socket`, from its options. */
+import { isIP } from 'node:net';
 import type { AuditDevice } from '@holdfast/core/audit/device';
 import { badRequest } from '@holdfast/core/base/refusal';
 import { parseDuration } from '@holdfast/core/base/time';
@@ -12,7 +13,8 @@ import { UNIX_TYPES, unixConnect } from './unix.ts';
 type Options = Readonly<Record<string, string>>;
 
 const FAMILIES = { '': 0, '4': 4, '6': 6 } as const;
-const TIMER_MS_MAX = 2 ** 31 - 1;
+/** A stalled collector holds up every request for this long, also the one that would disable its device. */
+const TIMEOUT_MS_MAX = 30_000;
 const PORT_MAX = 65_535;
 
 /** Refusal 400 for options that cannot be, Unreachable when the collector does not accept the connection. */
@@ -23,11 +25,11 @@ export async function openSocketDevice(options: Options, rules: Rules): Promise<
   return reconnectingDevice(address, await connectOf(type, address, writeTimeoutOf(options), rules));
 }
 
-/** Of a connection attempt, and of one line. As in Vault, 0 is no limit. */
+/** Of a connection attempt, and of one line. Vault's 0, for no limit, gives the longest. */
 export function writeTimeoutOf(options: Options): number {
   const ms = parseDuration(options['write_timeout']?.trim() || '2s');
   if (ms === undefined || ms < 0) throw badRequest('write_timeout must be a duration, such as "2s"');
-  return ms === 0 ? TIMER_MS_MAX : Math.min(ms, TIMER_MS_MAX);
+  return ms === 0 ? TIMEOUT_MS_MAX : Math.min(ms, TIMEOUT_MS_MAX);
 }
 
 async function connectOf(type: string, address: string, timeoutMs: number, rules: Rules): Promise<Connect> {
@@ -37,6 +39,8 @@ async function connectOf(type: string, address: string, timeoutMs: number, rules
   if (protocol === undefined)
     throw badRequest(`socket_type must be one of tcp, tcp4, tcp6, udp, udp4, udp6, ${UNIX_TYPES.join(', ')}`);
   const target = { ...hostAndPortOf(address), family: FAMILIES[version as keyof typeof FAMILIES] };
+  if (target.family !== 0 && isIP(target.host) !== 0 && isIP(target.host) !== target.family)
+    throw badRequest(`socket_type ${type} needs an IPv${version} address`);
   return protocol === 'tcp' ? () => connectStream(target, address, timeoutMs) : () => connectUdp(target);
 }
 
@@ -44,7 +48,8 @@ async function connectOf(type: string, address: string, timeoutMs: number, rules
 function hostAndPortOf(address: string): Omit<HostAndPort, 'family'> {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:/\s]*)):(\d{1,5})$/.exec(address) ?? [];
   const port = Number(digits);
-  if (!(port >= 1 && port <= PORT_MAX))
+  if (digits === undefined)
     throw badRequest('address must be HOST:PORT without a scheme; a path needs socket_type=unix');
+  if (port < 1 || port > PORT_MAX) throw badRequest(`the port of address must be between 1 and ${PORT_MAX}`);
   return { host: bracketed ?? (plain || 'localhost'), port };
 }

@@ -117,7 +117,7 @@ test('over UDP each line is a datagram, and one that is too long fails alone', a
     socket_type: 'udp',
   });
   const received = once(collector, 'message');
-  await assert.rejects(device.write('x'.repeat(70_000)), /EMSGSIZE/);
+  await assert.rejects(device.write('x'.repeat(70_000)), /too long for one UDP datagram/);
   await device.write('short');
   assert.equal(String((await received)[0]), 'short\n');
 });
@@ -162,7 +162,8 @@ test('wrong options are refused with what would do', async (t) => {
   const cases: readonly [string, Record<string, string>, RegExp][] = [
     ['socket', {}, /^address is required$/],
     ['socket', { address: 'tcp://127.0.0.1:1' }, /HOST:PORT without a scheme/],
-    ['socket', { address: '127.0.0.1:70000' }, /HOST:PORT/],
+    ['socket', { address: '127.0.0.1:70000' }, /between 1 and 65535/],
+    ['socket', { address: '127.0.0.1:1', socket_type: 'udp6' }, /needs an IPv6 address/],
     ['socket', { address: absent }, /a path needs socket_type=unix/],
     ['socket', { address: absent, socket_type: 'sctp' }, /socket_type must be one of/],
     ['socket', { address: absent, socket_type: 'unix', write_timeout: 'soon' }, /must be a duration/],

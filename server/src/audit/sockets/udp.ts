@@ -2,6 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
+import { Fault } from '@holdfast/core/base/refusal';
 import type { Connection } from './connection.ts';
 
 export type HostAndPort = { readonly host: string; readonly port: number; readonly family: 0 | 4 | 6 };
@@ -23,11 +24,15 @@ export async function connectUdp({ host, port, family }: HostAndPort): Promise<C
     },
     write: (line) =>
       new Promise((resolve, reject) =>
-        socket.send(`${line}\n`, (error) => (error ? reject(error) : resolve())),
+        socket.send(`${line}\n`, (error) => (error ? reject(explained(error)) : resolve())),
       ),
     close() {
       if (!isClosed) socket.close();
       isClosed = true;
     },
   };
+}
+
+function explained(error: NodeJS.ErrnoException): Error {
+  return error.code === 'EMSGSIZE' ? new Fault('the entry is too long for one UDP datagram') : error;
 }

@@ -16,7 +16,10 @@ const TYPES = [
   { value: 'socket', label: 'Socket' },
   { value: 'syslog', label: 'Syslog' },
 ];
-const SOCKET_TYPES = ['tcp', 'udp', 'unix', 'unixgram'].map((value) => ({ value, label: value }));
+const SOCKET_TYPES = ['tcp', 'udp', 'unix', 'unixgram', 'unixpacket'].map((value) => ({
+  value,
+  label: value,
+}));
 
 export default function EnableDevice() {
   const go = useGo();
