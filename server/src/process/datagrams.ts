@@ -1,18 +1,21 @@
 /**
- * Datagrams to a unix socket, for systemd and for the Datadog agent. Node has no such sockets, so this calls the C
- * library (docs/decisions/0025-systemd.md). Loaded on demand.
+ * Datagrams to a unix socket, for systemd, the Datadog agent and audit devices. Node has no such sockets, so this
+ * calls the C library (docs/decisions/0025-systemd.md). Loaded on demand.
  */
 import { closeSync } from 'node:fs';
 import koffi from 'koffi';
 
 const AF_UNIX = 1;
-const SOCK_DGRAM = 2;
+const TYPES = { unixgram: 2, unixpacket: 5 } as const;
+const SOCK_NONBLOCK = 0o4000;
 const SOCK_CLOEXEC = 0o2000000;
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
 
 /** Bytes of `sun_path`. */
 const PATH_BYTES_MAX = 108;
+
+export type MessageSocketType = keyof typeof TYPES;
 
 export type Datagrams = {
   /** Sends without waiting. False when the receiver has no room now; throws when the address takes nothing. */
@@ -22,14 +25,13 @@ export type Datagrams = {
 
 /** A socket that sends to `address`: a path, or `@name` of the abstract namespace of Linux. */
 export function openDatagrams(address: string): Datagrams {
-  const library = koffi.load(null);
-  const socket = library.func('int socket(int domain, int type, int protocol)');
-  const sendto = library.func(
-    'intptr_t sendto(int socket, const void *message, size_t length, int flags, const void *address, uint32_t addressLength)',
-  );
+  const sendto = koffi
+    .load(null)
+    .func(
+      'intptr_t sendto(int socket, const void *message, size_t length, int flags, const void *address, uint32_t addressLength)',
+    );
   const target = socketAddress(address);
-  const file: number = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (file < 0) throw new Error(`no socket: ${errorName()}`);
+  const file = newSocket(TYPES.unixgram);
   return {
     send(text) {
       const message = Buffer.from(text);
@@ -41,6 +43,26 @@ export function openDatagrams(address: string): Datagrams {
     },
     close: () => closeSync(file),
   };
+}
+
+/** The descriptor of a non-blocking socket that is connected to `address`. Each write to it is one message. */
+export function connectMessages(type: MessageSocketType, address: string): number {
+  const connect = koffi
+    .load(null)
+    .func('int connect(int socket, const void *address, uint32_t addressLength)');
+  const target = socketAddress(address);
+  const file = newSocket(TYPES[type] | SOCK_NONBLOCK);
+  if (connect(file, target, target.length) === 0) return file;
+  const error = new Error(errorName());
+  closeSync(file);
+  throw error;
+}
+
+function newSocket(type: number): number {
+  const socket = koffi.load(null).func('int socket(int domain, int type, int protocol)');
+  const file: number = socket(AF_UNIX, type | SOCK_CLOEXEC, 0);
+  if (file < 0) throw new Error(`no socket: ${errorName()}`);
+  return file;
 }
 
 /** `struct sockaddr_un`: the family in the order of this machine, then the path. */

@@ -1,22 +1,14 @@
 /** Connections over UDP. Each line is one datagram. */
-import { createSocket } from 'node:dgram';
-import { lookup } from 'node:dns/promises';
-import { once } from 'node:events';
 import { Fault } from '@holdfast/core/base/refusal';
+import { openUdp } from '../../process/udp.ts';
 import type { Connection } from './connection.ts';
 
 export type HostAndPort = { readonly host: string; readonly port: number; readonly family: 0 | 4 | 6 };
 
 export async function connectUdp({ host, port, family }: HostAndPort): Promise<Connection> {
-  const found = await lookup(host, { family });
-  const socket = createSocket(found.family === 6 ? 'udp6' : 'udp4').unref();
+  const socket = await openUdp(host, port, family);
   // "Port unreachable" arrives after the line that caused it has been acknowledged.
   socket.on('error', () => undefined);
-  socket.connect(port, found.address);
-  await once(socket, 'connect').catch((error: unknown) => {
-    socket.close();
-    throw error;
-  });
   let isClosed = false;
   return {
     get isBroken() {

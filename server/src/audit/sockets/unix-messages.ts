@@ -1,41 +1,14 @@
-/** Connections over Unix datagram and packet sockets, which Node lacks, through the C library. Each line is one message. Loaded on demand. */
+/** Connections over Unix datagram and packet sockets. Each line is one message. Loaded on demand. */
 import { closeSync, writeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { getSystemErrorName } from 'node:util';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
-import koffi from 'koffi';
+import { connectMessages, type MessageSocketType } from '../../process/datagrams.ts';
 import type { Connection } from './connection.ts';
 
-/** Of Linux. */
-const AF_UNIX = 1;
-const TYPES = { unixgram: 2, unixpacket: 5 } as const;
-const SOCK_NONBLOCK = 0o4000;
-const SOCK_CLOEXEC = 0o2000000;
-
-const libc = koffi.load(null);
-const socket = libc.func('int socket(int domain, int type, int protocol)');
-const connect = libc.func('int connect(int descriptor, const void *address, unsigned int length)');
-
-export function connectUnixMessages(
-  type: keyof typeof TYPES,
-  path: string,
-  name: string,
-  timeoutMs: number,
-): Connection {
-  const descriptor: number = socket(AF_UNIX, TYPES[type] | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) throw lastError();
-  const address = Buffer.concat([Buffer.from(Uint16Array.of(AF_UNIX).buffer), Buffer.from(path)]);
-  if (connect(descriptor, address, address.length) === 0)
-    return new MessageConnection(descriptor, name, timeoutMs);
-  const error = lastError();
-  closeSync(descriptor);
-  throw error;
-}
-
-function lastError(): Error {
-  return new Error(getSystemErrorName(-koffi.errno()));
+export function connectUnixMessages(type: MessageSocketType, address: string, timeoutMs: number): Connection {
+  return new MessageConnection(connectMessages(type, address), address, timeoutMs);
 }
 
 class MessageConnection implements Connection {

@@ -27,6 +27,6 @@ export async function unixConnect(
   if (type === 'unix') return () => connectStream({ path }, address, timeoutMs);
   return async () => {
     if (process.platform !== 'linux') throw new Error(`the socket type ${type} needs Linux`);
-    return (await import('./unix-messages.ts')).connectUnixMessages(type, path, address, timeoutMs);
+    return (await import('./unix-messages.ts')).connectUnixMessages(type, address, timeoutMs);
   };
 }

@@ -1,9 +1,9 @@
 /** The sockets to a collector of metrics. None waits: what cannot be sent now is dropped. */
-import { createSocket } from 'node:dgram';
-import { lookup } from 'node:dns/promises';
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { HostPort } from '../../config/address.ts';
+import { openUdp } from '../udp.ts';
 
 export type Transport = {
   send(packet: string): void;
@@ -18,14 +18,7 @@ const CONNECT_MS_MAX = 5000;
 
 export function overUdp({ host, port }: HostPort): OpenTransport {
   return async (failed) => {
-    // Go prefers IPv4 too, and a collector at "localhost" often listens only there.
-    const { address, family } = await lookup(host, { order: 'ipv4first' });
-    const socket = createSocket(family === 6 ? 'udp6' : 'udp4').unref();
-    socket.connect(port, address);
-    await once(socket, 'connect').catch((error: unknown) => {
-      socket.close();
-      throw error;
-    });
+    const socket = await openUdp(host, port);
     socket.on('error', failed);
     return {
       send(packet) {
