@@ -6,12 +6,14 @@
 import { DatabaseFailure, failedAs } from '../../base/databases.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
 import { generatePassword } from '../../policy/password-policy.ts';
-import type { Task } from './agenda.ts';
-import { type Connection, failure } from './connection.ts';
+import type { Task } from '../accounts/agenda.ts';
+import { failure } from '../accounts/failure.ts';
+import { exclusively } from '../accounts/locks.ts';
+import { getPassword, type Password, passwordPolicy, putPassword } from '../accounts/password.ts';
+import { AFTERMATH_MS, currentEpoch, derivedEntropy } from '../accounts/seed.ts';
+import type { Connection } from './connection.ts';
 import { getKept, getSeedOfUsers } from './kept.ts';
-import { exclusively, memoryOf } from './memory.ts';
-import { getPassword, type Password, passwordPolicy, putPassword } from './password.ts';
-import { AFTERMATH_MS, currentEpoch, derivedEntropy } from './seed.ts';
+import { memoryOf } from './memory.ts';
 import { inSession, logIn, type SessionOptions, type Work } from './session.ts';
 
 export type Account = {

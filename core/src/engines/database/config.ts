@@ -15,7 +15,11 @@ import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { AT_ONCE, setPlan } from './agenda.ts';
+import { AT_ONCE, setPlan } from '../accounts/agenda.ts';
+import { templateWarnings } from '../accounts/names/mark.ts';
+import { getPassword, passwordPolicy, putPassword } from '../accounts/password.ts';
+import { changedSchedule, seconds } from '../accounts/schedule.ts';
+import { currentEpoch, ensureSeed } from '../accounts/seed.ts';
 import {
   CONNECTIONS,
   type Connection,
@@ -27,11 +31,7 @@ import {
 } from './connection.ts';
 import { checkPlaceholders, PLACEHOLDERS, withTidyPlaceholders } from './dialects/statements.ts';
 import { checkEntry } from './entry.ts';
-import { templateWarnings } from './names/mark.ts';
-import { getPassword, passwordPolicy, putPassword } from './password.ts';
 import type { PluginName } from './plugins.ts';
-import { changedSchedule, seconds } from './schedule.ts';
-import { currentEpoch, ensureSeed } from './seed.ts';
 import { logIn } from './session.ts';
 import { sharedRootWarnings, staticRolesOf } from './shared-users.ts';
 

@@ -1,18 +1,17 @@
 /** A connection as it is stored. The password of its root user has an entry of its own (password.ts). */
 import type { Fields } from '@holdfast/api';
 import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
-import { messageOf } from '@holdfast/api/values';
 import { type DocumentFormat, getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { matchesAny } from '../../base/glob.ts';
-import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
+import { badRequest } from '../../base/refusal.ts';
 import type { Json } from '../../logical/request.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
+import { deletePassword } from '../accounts/password.ts';
+import type { Schedule } from '../accounts/schedule.ts';
+import { hasUsers } from '../accounts/serials.ts';
 import type { Dialect } from './dialects/dialect.ts';
-import { deletePassword } from './password.ts';
 import { PLUGINS, type PluginName } from './plugins.ts';
-import type { Schedule } from './schedule.ts';
-import { hasUsers } from './serials.ts';
 
 export type Details = Partial<
   Pick<Fields<typeof databaseConnection>, Exclude<keyof typeof CONNECTION_DETAILS, 'password'>>
@@ -99,16 +98,4 @@ export function dialectOf({ plugin }: Connection): Dialect {
 
 export function usernameTemplateOf({ plugin, details }: Connection): string {
   return details.username_template || PLUGINS[plugin].usernameTemplate;
-}
-
-/** Vault answers with this status and form when an engine cannot do its work. */
-export function failure(reason: string): Refusal {
-  return new Refusal(500, errorList([reason]));
-}
-
-/** The bare text of any error. */
-export function reasonOf(error: unknown): string {
-  return messageOf(error)
-    .replace(/^1 error occurred:\s+\* /, '')
-    .trim();
 }

@@ -8,10 +8,10 @@ import { type Bytes, fromBase64, toBase64 } from '../../base/bytes.ts';
 import { sameJson } from '../../logical/lost-writes.ts';
 import type { World } from '../../logical/reach.ts';
 import { isSplit } from '../../mounts/split-view.ts';
+import { getPassword, type Password } from '../accounts/password.ts';
+import { findSeed, getSeed } from '../accounts/seed.ts';
+import { connectionsWithUsers, hasUsers } from '../accounts/serials.ts';
 import { type Connection, getConnectionOrRetired } from './connection.ts';
-import { getPassword, type Password } from './password.ts';
-import { findSeed, getSeed } from './seed.ts';
-import { connectionsWithUsers, hasUsers } from './serials.ts';
 
 export const KEPT = 'kept/';
 

@@ -1,66 +1,25 @@
-/**
- * Finds the users that a former primary made and this cluster has no lease of, by the marks in their names, and gives each a
- * lease. Applications are using them, so they end when their own leases would have ended, and no earlier.
- */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-
+/** The search for users whose leases a failover has lost: lists those of a database, and tells their roles and ends. */
 import type { Bytes } from '../../base/bytes.ts';
-import { type Pace, paceOf } from '../../base/pace.ts';
-import { registerOrphanLease } from '../../leases/register.ts';
+import type { Pace } from '../../base/pace.ts';
 import type { World } from '../../logical/reach.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
+import { type LostUser, type Suspect, searchLost } from '../accounts/lost-users.ts';
+import { likeness } from '../accounts/names/mark.ts';
 import { asRoot } from './account.ts';
 import { type Connection, dialectOf } from './connection.ts';
 import type { DatabaseUser } from './dialects/dialect.ts';
-import { likeness, MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
 import { getRole, lifeOf, ROLES, type Role, templateOf } from './role.ts';
-import { AFTERMATH_MS, getSeed } from './seed.ts';
-import { getSeries, isAccountedFor, putSeries, type SeriesId, setUserState, type UserId } from './serials.ts';
 import { endOfLost, type User } from './user.ts';
-
-/** When a connection was last searched, and how many users all searches found. */
-export type Findings = { readonly time: number; readonly count: number };
 
 type Search = {
   readonly world: World;
-  readonly mount: MountEntry;
   readonly connection: Connection;
   readonly pace: Pace;
   readonly roles: readonly Role[];
   readonly limits: TtlLimits;
-  /** The latest time at which the former primary made or renewed the users, ms since 1970. */
   readonly madeBy: number;
-  /** By every run of letters in their names that could begin a mark. */
-  readonly users: ReadonlyMap<string, DatabaseUser>;
-  adopted: number;
 };
-
-/** A user whose name has the beginning of a mark in it. */
-type Suspect = { readonly id: UserId; readonly hash: Bytes; readonly found: DatabaseUser };
-
-type LostUser = { readonly user: User; readonly expireTime: number };
-
-/** A search ends after so many serial numbers in a row without a user; a repeated one after one for each SERIAL_MS since. */
-const GAP_MAX = 20_000;
-const SERIAL_MS = 10;
-/** Their new leases are one record. */
-const SERIALS_PER_STEP = 128;
-/** On a busy node a search takes several tasks, each well within the deadline. */
-const TASK_MS_MAX = 10_000;
-/** Below the last reservation: its block, and the requests that were under way. */
-const LOOK_BACK = 5000;
-const EPOCHS_MAX = 8;
-/** A first search that begins so soon after a promotion sees the users as they were at the promotion. */
-const PROMPT_MS = 10_000;
-/** The pause between two searches is as long as the failover is past, within these bounds. */
-const PAUSE_MS_MIN = 5000;
-const PAUSE_MS_MAX = 3_600_000;
-
-export function getFindings(view: ReadTx, connection: string): Promise<Findings | undefined> {
-  return getJson(view, `findings/${connection}`);
-}
 
 /** Gives the time of the next search; undefined when none is needed. */
 export async function searchLostUsers(
@@ -68,67 +27,21 @@ export async function searchLostUsers(
   mount: MountEntry,
   connection: Connection,
 ): Promise<number | undefined> {
-  const open = await openSeries(world, connection);
-  if (open.length === 0 || connection.details.self_managed) return undefined;
-  const pace = paceOf(world.env);
-  const begun = world.env.clock.now();
-  const users = await indexed(
-    await asRoot(world, connection, (session) => dialectOf(connection).users(session), { isAside: true }),
-    pace,
-  );
+  if (connection.details.self_managed) return undefined;
   const limits = {
     defaultTtlMs: mount.config.defaultLeaseTtlMs || connection.limits.defaultTtlMs,
     maxTtlMs: mount.config.maxLeaseTtlMs || connection.limits.maxTtlMs,
   };
-  const promotion = world.epochs().at(-1)?.time ?? 0;
-  const listed = world.env.clock.now();
-  const isFirst = ((await world.read((view) => getFindings(view, connection.name)))?.time ?? 0) <= promotion;
-  const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
-  const search = {
-    world,
-    mount,
-    connection,
-    pace,
-    users,
-    limits,
-    madeBy,
-    adopted: 0,
-    roles: await rolesOf(world, connection, pace),
-  };
-  const deadline = world.env.clock.monotonic() + TASK_MS_MAX;
-  for (const id of open) {
-    if (!(await searchSeries(search, id, deadline))) return world.env.clock.now();
-  }
-  const now = world.env.clock.now();
-  await world.write((view) => addFindings(view, connection.name, now, 0));
-  return now + Math.min(Math.max(now - promotion, PAUSE_MS_MIN), PAUSE_MS_MAX);
-}
-
-/** The past epochs that no search has seen after their aftermath, the longest unsearched first. */
-async function openSeries(world: World, { name }: Connection): Promise<readonly SeriesId[]> {
-  const epochs = world.epochs().slice(-EPOCHS_MAX - 1);
-  const open: (readonly [SeriesId, number])[] = [];
-  for (const [at, next] of epochs.slice(1).entries()) {
-    const id = { connection: name, epoch: epochs[at]?.id ?? '' };
-    const { searchTime = 0 } = await world.read((view) => getSeries(view, id));
-    if (searchTime < next.time + AFTERMATH_MS) open.unshift([id, searchTime]);
-  }
-  return open.sort((a, b) => a[1] - b[1]).map(([id]) => id);
-}
-
-async function indexed(users: readonly DatabaseUser[], pace: Pace): Promise<Search['users']> {
-  const index = new Map<string, DatabaseUser>();
-  for (const user of users) {
-    for (const run of user.name.toLowerCase().split(/[^a-z0-9]/)) {
-      for (let at = 0; at + MARK_LENGTH_MIN <= run.length; at++) {
-        const letters = run.slice(at, at + MARK_LENGTH_MIN);
-        // Statements may derive the names of further roles from that of the user.
-        if (user.name.length <= (index.get(letters) ?? user).name.length) index.set(letters, user);
-      }
-    }
-    await pace();
-  }
-  return index;
+  return searchLost(world, mount, {
+    engine: 'database',
+    connection: connection.name,
+    list: () =>
+      asRoot(world, connection, (session) => dialectOf(connection).users(session), { isAside: true }),
+    async identifier(madeBy, pace) {
+      const roles = await rolesOf(world, connection, pace);
+      return (suspect) => identify({ world, connection, pace, roles, limits, madeBy }, suspect);
+    },
+  });
 }
 
 /** The last one stands for a role that the failover lost too: it has the times of the mount. */
@@ -147,82 +60,17 @@ async function rolesOf(world: World, connection: Connection, pace: Pace): Promis
   return [...roles, unknown];
 }
 
-/** False when the time ran out. */
-async function searchSeries(search: Search, series: SeriesId, deadline: number): Promise<boolean> {
-  const { world, users, pace } = search;
-  const { crypto, clock } = world.env;
-  const hashOf = serialHasher(crypto, await world.read(getSeed), series.connection, series.epoch);
-  const { searchTime = 0, ...stored } = await world.read((view) => getSeries(view, series));
-  const gap = Math.min(GAP_MAX, Math.max(PAUSE_MS_MIN, clock.now() - searchTime) / SERIAL_MS);
-  let { reserved, resumeAt: serial = Math.max(0, reserved - LOOK_BACK) } = stored;
-  const isDone = () => users.size === 0 || serial >= reserved + gap;
-  while (!isDone() && clock.monotonic() < deadline && !world.signal.aborted) {
-    const suspects: Suspect[] = [];
-    for (const end = serial + SERIALS_PER_STEP; serial < end; serial++) {
-      const hash = hashOf(serial);
-      const [ofRandom, ofUuid] = markBeginnings(hash);
-      const found = users.get(ofRandom) ?? users.get(ofUuid);
-      if (found !== undefined) suspects.push({ id: { ...series, serial }, hash, found });
-    }
-    if (suspects.length > 0) {
-      await adoptUnknown(search, suspects);
-      reserved = Math.max(reserved, serial);
-    }
-    await pace();
-  }
-  const progress = isDone() ? { searchTime: clock.now() } : { searchTime, resumeAt: serial };
-  await world.write(async (view) => putSeries(view, series, { reserved, ...progress }));
-  return isDone();
-}
-
-async function adoptUnknown(search: Search, suspects: readonly Suspect[]): Promise<void> {
-  const { world, mount, connection } = search;
-  const { env } = world;
-  const storage = world.instance.prefix;
-  const known = await world.read((view) => Promise.all(suspects.map(({ id }) => isAccountedFor(view, id))));
-  const lost: LostUser[] = [];
-  for (const suspect of suspects.filter((_, at) => !known[at])) {
-    const identified = await identify(search, suspect);
-    if (identified !== undefined) lost.push(identified);
-  }
-  if (lost.length === 0) return;
-  await world.writeAll(async (tx) => {
-    const view = await world.instance.view(tx);
-    const origin = { mountPath: mount.path, mountType: mount.type, storage };
-    for (const [at, { user, expireTime }] of lost.entries()) {
-      setUserState(view, user, 'leased');
-      registerOrphanLease(
-        tx,
-        env,
-        { ...origin, path: `${mount.path}creds/${user.role}`, internal: user },
-        // Many get the same end. A millisecond between them has the oldest dropped first.
-        expireTime + search.adopted + at,
-      );
-    }
-    await addFindings(view, connection.name, env.clock.now(), lost.length);
-  });
-  search.adopted += lost.length;
-  env.metrics.increment('holdfast.database.recovered_users', lost.length);
-  for (const { user } of lost) {
-    env.log
-      .named('database')
-      .write('warn', 'found a database user whose lease was lost, and created a new lease', {
-        username: user.name,
-        role: user.role,
-      });
-  }
-}
-
 /** Undefined for a name that only begins like a mark. */
-async function identify(search: Search, { id, hash, found }: Suspect): Promise<LostUser | undefined> {
+async function identify(
+  search: Search,
+  { id, hash, found }: Suspect<DatabaseUser>,
+): Promise<LostUser | undefined> {
   const best = await likeliestRole(search, hash, found.name);
   if (best === undefined) return undefined;
   const { name: role, revocation } = best.role;
   const maxTime = search.madeBy + search.limits.maxTtlMs;
-  return {
-    user: { ...id, name: found.name, isUnique: true, role, revocation, maxTime },
-    expireTime: endOfLost(found, maxTime, best.life.expireTime),
-  };
+  const user: User = { ...id, name: found.name, isUnique: true, role, revocation, maxTime };
+  return { user, expireTime: endOfLost(found, maxTime, best.life.expireTime) };
 }
 
 /** Among equally likely roles the one with the longest TTL, so that no user ends early. */
@@ -246,9 +94,4 @@ async function likeliestRole(
   return candidates.sort(
     (a, b) => b.score - a.score || Number(b.isKnown) - Number(a.isKnown) || b.life.ttlMs - a.life.ttlMs,
   )[0];
-}
-
-async function addFindings(view: Tx, connection: string, time: number, count: number): Promise<void> {
-  const before = await getFindings(view, connection);
-  putJson(view, `findings/${connection}`, { time, count: (before?.count ?? 0) + count } satisfies Findings);
 }

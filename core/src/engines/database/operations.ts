@@ -13,13 +13,13 @@ import { type Context, route } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { isWritable } from '../../mounts/layout.ts';
+import { AT_ONCE, agendaOf, getPlan, setPlan } from '../accounts/agenda.ts';
+import { getFindings } from '../accounts/lost-users.ts';
+import { getPassword } from '../accounts/password.ts';
+import { nextRotation } from '../accounts/schedule.ts';
 import { asRoot, rootAccount } from './account.ts';
-import { AT_ONCE, agendaOf, getPlan, setPlan } from './agenda.ts';
 import { CONNECTIONS, type Connection, dialectOf, getConnection, needConnection } from './connection.ts';
-import { getFindings } from './lost-users.ts';
-import { getPassword } from './password.ts';
 import { rotate } from './rotation.ts';
-import { nextRotation } from './schedule.ts';
 import { refuseWith, unlessRefused } from './session.ts';
 import { sharedRootWarnings } from './shared-users.ts';
 

@@ -16,7 +16,9 @@ import {
   type PutBack,
   type PutBackPlan,
 } from '../../logical/lost-writes.ts';
-import { AT_ONCE, setPlan, type Task } from './agenda.ts';
+import { AT_ONCE, setPlan, type Task } from '../accounts/agenda.ts';
+import { deletePassword, getPassword, type Password, putPassword } from '../accounts/password.ts';
+import { ensureSeed } from '../accounts/seed.ts';
 import {
   CONNECTIONS,
   type Connection,
@@ -24,9 +26,7 @@ import {
   putConnection,
   retireConnection,
 } from './connection.ts';
-import { deletePassword, getPassword, type Password, putPassword } from './password.ts';
 import { getRole, getStaticRole, ROLES, refuseNamesake, STATIC_ROLES, type StaticRole } from './role.ts';
-import { ensureSeed } from './seed.ts';
 import { refuseSharedUser } from './shared-users.ts';
 
 /** A connection or a static role: a document, and the password of its user. */

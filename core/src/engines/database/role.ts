@@ -3,10 +3,10 @@ import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../tokens/ttl.ts';
+import type { Schedule } from '../accounts/schedule.ts';
 import { type Account, rootAccount } from './account.ts';
 import { type Connection, usernameTemplateOf } from './connection.ts';
 import type { Credential } from './credential.ts';
-import type { Schedule } from './schedule.ts';
 
 type AnyRole = { readonly name: string; readonly connection: string; readonly credential: Credential };
 

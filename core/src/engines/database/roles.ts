@@ -5,13 +5,13 @@ import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { templateWarnings } from '../accounts/names/mark.ts';
+import { seconds } from '../accounts/schedule.ts';
 import { getConnection } from './connection.ts';
 import { changedCredential, shownCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS } from './dialects/statements.ts';
 import { checkEntry } from './entry.ts';
-import { templateWarnings } from './names/mark.ts';
 import { getRole, getStaticRole, ROLES, type Role, refuseNamesake } from './role.ts';
-import { seconds } from './schedule.ts';
 
 type Call = Context<typeof databaseRole>;
 

@@ -3,6 +3,10 @@ import { SharedWrite } from '../../barrier/set-keys.ts';
 import { DatabaseFailure, failedAs } from '../../base/databases.ts';
 import { base62 } from '../../base/ids.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
+import { exclusively } from '../accounts/locks.ts';
+import type { Password } from '../accounts/password.ts';
+import { nextRotation, type Schedule } from '../accounts/schedule.ts';
+import { currentEpoch } from '../accounts/seed.ts';
 import {
   type Account,
   adopt,
@@ -17,10 +21,6 @@ import {
   successor,
 } from './account.ts';
 import { dialectOf } from './connection.ts';
-import { exclusively } from './memory.ts';
-import type { Password } from './password.ts';
-import { nextRotation, type Schedule } from './schedule.ts';
-import { currentEpoch } from './seed.ts';
 import { inSession, type Work } from './session.ts';
 
 /** The database may have another password than the stored one. */

@@ -10,12 +10,13 @@ import { type Context, route } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
 import { isWritable } from '../../mounts/layout.ts';
-import { AT_ONCE, getPlan, setPlan } from './agenda.ts';
-import { connectionFor, reasonOf } from './connection.ts';
-import { getPassword } from './password.ts';
+import { AT_ONCE, getPlan, setPlan } from '../accounts/agenda.ts';
+import { reasonOf } from '../accounts/failure.ts';
+import { getPassword } from '../accounts/password.ts';
+import { nextRotation, seconds } from '../accounts/schedule.ts';
+import { connectionFor } from './connection.ts';
 import { accountOf, getStaticRole, type StaticRole } from './role.ts';
 import { attend, isInDoubt, rotate } from './rotation.ts';
-import { nextRotation, seconds } from './schedule.ts';
 import { refuseWith } from './session.ts';
 
 type Call = Context<typeof databaseStaticCreds | typeof databaseRotateRole>;

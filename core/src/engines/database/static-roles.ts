@@ -10,13 +10,21 @@ import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { AT_ONCE, setPlan } from './agenda.ts';
+import { AT_ONCE, setPlan } from '../accounts/agenda.ts';
+import { exclusively } from '../accounts/locks.ts';
+import {
+  deletePassword,
+  getPassword,
+  type Password,
+  passwordPolicy,
+  putPassword,
+} from '../accounts/password.ts';
+import { changedSchedule } from '../accounts/schedule.ts';
+import { currentEpoch } from '../accounts/seed.ts';
 import { type Connection, connectionFor, getConnection } from './connection.ts';
 import { changedCredential, shownCredential, unsupportedCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS, setsPassword, unpacked } from './dialects/statements.ts';
 import { checkEntry } from './entry.ts';
-import { exclusively } from './memory.ts';
-import { deletePassword, getPassword, type Password, passwordPolicy, putPassword } from './password.ts';
 import {
   accountOf,
   getRole,
@@ -27,8 +35,6 @@ import {
   type StaticRole,
 } from './role.ts';
 import { rotate } from './rotation.ts';
-import { changedSchedule } from './schedule.ts';
-import { currentEpoch } from './seed.ts';
 import { refuseWith } from './session.ts';
 import { refuseSharedUser, refuseUserOfOtherMount } from './shared-users.ts';
 import { rotationWarnings, shownSchedule } from './static-creds.ts';

@@ -5,13 +5,13 @@ import { failedAs } from '../../base/databases.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend } from '../../logical/backend.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
+import { currentEpoch } from '../accounts/seed.ts';
+import { getUserState, noteLeftBehind, setUserState, type UserId } from '../accounts/serials.ts';
 import { asRoot } from './account.ts';
 import { dialectOf, needConnection, purgeRetired } from './connection.ts';
 import type { DatabaseUser, Dialect, OwnUser, Session } from './dialects/dialect.ts';
 import { getConnectionOfUsers } from './kept.ts';
 import { getRole, type Role } from './role.ts';
-import { currentEpoch } from './seed.ts';
-import { getUserState, noteLeftBehind, setUserState, type UserId } from './serials.ts';
 import { refuseWith, unlessRefused } from './session.ts';
 
 export type User = UserId &

@@ -5,10 +5,8 @@ import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { viewOf } from '../../barrier/view.ts';
 import { EMPTY } from '../../base/bytes.ts';
 
-export type TaskKind = 'root' | 'static' | 'search';
-
-/** With the name of a connection, or of a static role. */
-export type Task = `${TaskKind}/${string}`;
+/** The kind of duty, and the name of what it is about, such as a static role. That name may hold slashes. */
+export type Task = `${string}/${string}`;
 
 export type Plan = {
   /** ms since 1970. */

@@ -1,12 +1,16 @@
-/** Runs a template for names, with the functions that Vault documents. */
+/** Runs a template for names or documents, with the functions that Vault documents. */
 import { toBase64, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
 import { goTime } from './go-time.ts';
 import { type Node, type Operand, parseTemplate, TemplateError, type Value } from './template-syntax.ts';
 
-export type NameInput = {
-  readonly displayName: string;
-  readonly roleName: string;
+export type TemplateInput = {
+  /** By their names without the dot. */
+  readonly variables: Readonly<Record<string, Value>>;
+  /** Beside those of Go and Vault. */
+  readonly functions?: Functions;
+  /** Of the template and of each text that it produces. Absent: that of names. */
+  readonly lengthMax?: number;
   readonly now: number;
   readonly crypto: Crypto;
   readonly random: (length: number) => string;
@@ -17,26 +21,25 @@ export type NameInput = {
 const TEXT_LENGTH_MAX = 2048;
 const HASH_LETTERS = 8;
 
-type Functions = Readonly<Record<string, (...values: Value[]) => Value>>;
+export type Functions = Readonly<Record<string, (...values: Value[]) => Value>>;
 
 /** Throws TemplateError. */
-export function render(source: string, input: NameInput): string {
-  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(input) };
-  const variables = new Map<string, Value>([
-    ['.DisplayName', input.displayName],
-    ['.RoleName', input.roleName],
-  ]);
+export function render(source: string, input: TemplateInput): string {
+  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(input), ...input.functions };
+  const { lengthMax = TEXT_LENGTH_MAX } = input;
+  const variables = new Map(Object.entries(input.variables).map(([name, value]) => [`.${name}`, value]));
+  const known = [...variables.keys()].join(', ').replace(/, (?=\S+$)/, ' and ');
 
   function evaluate(operand: Operand): Value {
     if (operand.kind === 'constant') return operand.value;
     const { name } = operand;
     if (operand.kind === 'variable')
-      return variables.get(name) ?? wrong(`${name} is unknown; there are .DisplayName and .RoleName`);
+      return variables.get(name) ?? wrong(`${name} is unknown; there are ${known}`);
     const called =
       (Object.hasOwn(functions, name) && functions[name]) || wrong(`function "${name}" not defined`);
     if (operand.operands.length < called.length)
       wrong(`wrong number of args for ${name}: want ${called.length}`);
-    return bounded(called(...operand.operands.map(evaluate)));
+    return bounded(called(...operand.operands.map(evaluate)), lengthMax);
   }
 
   function output(node: Node): string {
@@ -47,7 +50,7 @@ export function render(source: string, input: NameInput): string {
     return '';
   }
 
-  return bounded(parseTemplate(source).map(output).join(''));
+  return bounded(parseTemplate(source, lengthMax).map(output).join(''), lengthMax);
 }
 
 const GO_FUNCTIONS: Functions = {
@@ -66,7 +69,7 @@ const GO_FUNCTIONS: Functions = {
   ge: (a, b) => a >= b,
 };
 
-function vaultFunctions({ now, crypto, random, uuid }: NameInput): Functions {
+function vaultFunctions({ now, crypto, random, uuid }: TemplateInput): Functions {
   const sha256 = (text: Value) => toHex(crypto.sha256(utf8(String(text))));
   return {
     random: (length) => random(lengthOf(length)),
@@ -111,10 +114,8 @@ function lengthOf(value: Value, least = 1): number {
   return fits ? value : wrong(`a length must be a number from ${least} to ${TEXT_LENGTH_MAX}`);
 }
 
-function bounded<T extends Value>(value: T): T {
-  return String(value).length <= TEXT_LENGTH_MAX
-    ? value
-    : wrong(`it produces more than ${TEXT_LENGTH_MAX} characters`);
+function bounded<T extends Value>(value: T, lengthMax: number): T {
+  return String(value).length <= lengthMax ? value : wrong(`it produces more than ${lengthMax} characters`);
 }
 
 function wrong(why: string): never {

@@ -1,11 +1,12 @@
 /**
  * Each dynamic user has a serial number, counted by connection and epoch, and an entry for as long as it may exist.
- * Numbers are reserved in blocks, so that concurrent requests seldom write the same entry.
+ * Numbers are reserved in blocks, so that concurrent requests seldom write the same entry. An engine with one
+ * connection for each mount gives it a constant name.
  */
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
+import type { Slot } from '../../base/memory.ts';
 import type { Context } from '../../logical/context.ts';
-import { memoryOf } from './memory.ts';
 import { currentEpoch } from './seed.ts';
 
 export type SeriesId = { readonly connection: string; readonly epoch: string };
@@ -28,13 +29,16 @@ type UserState = 'intended' | 'leased' | { readonly renewedUntil: number };
 
 const BLOCK = 256;
 
+/** By the storage key of the series. */
+const NEXT_SERIALS: Slot<Map<string, number>> = { create: () => new Map() };
+
 export async function takeSerial(
   context: Pick<Context, 'view' | 'instance' | 'epochs'>,
   connection: string,
 ): Promise<UserId> {
   const id = { connection, epoch: currentEpoch(context) };
   const { reserved } = await getSeries(context.view, id);
-  const { nextSerials } = memoryOf(context.instance);
+  const nextSerials = context.instance.memory(NEXT_SERIALS);
   const key = seriesKey(id);
   const next = nextSerials.get(key);
   // After a start, or after another node has served, the rest of the last block may be in use.

@@ -22,16 +22,17 @@ export type Node =
       readonly no: readonly Node[];
     };
 
-/** Also bounds the depth of every recursion here. */
-const TEMPLATE_LENGTH_MAX = 2048;
+/** In all actions together. It bounds the depth of every recursion here. */
+const WORDS_MAX = 2048;
 
 /** Plain text, or the words of an action. */
 type Piece = string | string[];
 
-export function parseTemplate(source: string): readonly Node[] {
-  if (source.length > TEMPLATE_LENGTH_MAX)
-    throw new TemplateError(`it is longer than ${TEMPLATE_LENGTH_MAX} characters`);
+export function parseTemplate(source: string, lengthMax: number): readonly Node[] {
+  if (source.length > lengthMax) throw new TemplateError(`it is longer than ${lengthMax} characters`);
   const pieces = piecesOf(source);
+  if (pieces.filter((piece) => typeof piece !== 'string').flat().length > WORDS_MAX)
+    throw new TemplateError(`its actions have more than ${WORDS_MAX} words`);
   const nodes = block(pieces);
   if (pieces.length > 0) throw new TemplateError('{{else}} or {{end}} has no {{if}}');
   return nodes;

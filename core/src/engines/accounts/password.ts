@@ -12,14 +12,14 @@ import type { Task } from './agenda.ts';
 export type Password = {
   /** '' while the engine knows none. */
   readonly current: string;
-  /** Stored before the database is told: it may have either of the two. */
+  /** Stored before the other system is told: it may have either of the two. */
   readonly pending?: string;
   /** Keeps a static role that is created again from repeating its passwords. */
   readonly salt: string;
   /** When it was given or rotated, ms since 1970. */
   readonly time: number;
   readonly isRotated: boolean;
-  /** The last epoch in which it was known to be the one that the database has. */
+  /** The last epoch in which it was known to be the one that the other system has. */
   readonly epoch: string;
 };
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { testEnv } from '../../../base/testing/env.ts';
-import { generatePassword } from '../../../policy/password-policy.ts';
-import { PLUGINS } from '../plugins.ts';
-import { derivedEntropy } from '../seed.ts';
-import { likeness, nameOf, serialHasher, templateWarnings } from './mark.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { generatePassword } from '../../policy/password-policy.ts';
+import { likeness, nameOf, serialHasher, templateWarnings } from '../accounts/names/mark.ts';
+import { derivedEntropy } from '../accounts/seed.ts';
+import { PLUGINS } from './plugins.ts';
 
 const env = testEnv();
 const seed = new Uint8Array(32);

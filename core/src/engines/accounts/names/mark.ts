@@ -25,6 +25,8 @@ export type Naming = {
   /** Of the serial number. */
   readonly hash: Bytes;
   readonly roleName: string;
+  /** Beside DisplayName and RoleName. */
+  readonly variables?: Readonly<Record<string, string>>;
 };
 
 export function serialHasher(
@@ -45,10 +47,15 @@ export function markBeginnings(hash: Bytes): readonly [string, string] {
   ];
 }
 
+/** Callers choose their display names, and statements may put a name where no escape is sure. */
+export function plainDisplayName(displayName: string): string {
+  return displayName.slice(0, 256).replace(/[^\w.@+-]/g, '-');
+}
+
 /** Refusal 400 for a template that fails. */
 export function nameOf(
   { crypto, clock }: Env,
-  { template, hash, roleName }: Naming,
+  { template, hash, roleName, variables }: Naming,
   displayName: string,
 ): string {
   const entropy = derivedEntropy(crypto, hash, roleName);
@@ -57,9 +64,7 @@ export function nameOf(
   let drawn = 0;
   try {
     return render(template, {
-      // Callers choose their display names, and statements may put a name where no escape is sure.
-      displayName: displayName.slice(0, 256).replace(/[^\w.@+-]/g, '-'),
-      roleName,
+      variables: { DisplayName: plainDisplayName(displayName), RoleName: roleName, ...variables },
       now: clock.now(),
       crypto,
       random(length) {
@@ -95,8 +100,12 @@ export function likeness(env: Env, naming: Naming, name: string): number {
 }
 
 /** Tries a template. Refusal 400 when it fails; a warning when its names carry no mark. */
-export function templateWarnings(env: Env, template: string): readonly string[] {
-  const naming = { template, hash: env.crypto.sha256(utf8('sample')), roleName: 'readonly' };
+export function templateWarnings(
+  env: Env,
+  template: string,
+  variables: Naming['variables'] = {},
+): readonly string[] {
+  const naming = { template, hash: env.crypto.sha256(utf8('sample')), roleName: 'readonly', variables };
   return likeness(env, naming, nameOf(env, naming, 'token')) > 0
     ? []
     : [

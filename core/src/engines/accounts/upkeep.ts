@@ -1,0 +1,158 @@
+/**
+ * The job of an engine that manages accounts: works off the agenda of each mount. A new epoch puts every task on it. A
+ * performance secondary rotates nothing, and searches only for the users that its own DR failovers have lost.
+ */
+
+import { getJson, putJson } from '../../barrier/json-entry.ts';
+import { toHex, utf8 } from '../../base/bytes.ts';
+import type { Slot } from '../../base/memory.ts';
+import type { BackendJob } from '../../logical/backend.ts';
+import type { JobContext } from '../../logical/instance.ts';
+import { type World, writesMount } from '../../logical/reach.ts';
+import type { MountEntry } from '../../mounts/mount.ts';
+import { AT_ONCE, agendaOf, dueTasks, getPlan, type Plan, setPlan, type Task } from './agenda.ts';
+import { reasonOf } from './failure.ts';
+import { currentEpoch } from './seed.ts';
+
+export type Duty = {
+  /** Each entry below it has such a task, named by the rest of its key. */
+  readonly prefix: string;
+  readonly runsOnSecondary?: true;
+  /** Gives the time at which it is due again. It is retried when it throws. */
+  readonly run: (world: World, name: string, mount: MountEntry) => Promise<number | undefined>;
+};
+
+export type Upkeep = {
+  /** Names the log and the metric. */
+  readonly engine: string;
+  /** By the kind of task. */
+  readonly duties: Readonly<Record<string, Duty>>;
+  /** Runs at the start of each step. */
+  readonly before?: (world: World) => Promise<void>;
+};
+
+type Duties = readonly (readonly [kind: string, duty: Duty])[];
+
+const INTERVAL_MS = 1000;
+/** Without a mount of this type. No rotation period is shorter. */
+const IDLE_INTERVAL_MS = 5000;
+const RUNNING_OF_MOUNT_MAX = 64;
+/** A task that began is due again after this time, which is longer than it may run. */
+const CLAIM_MS = 35_000;
+const RETRY_FIRST_MS = 2000;
+const RETRY_MS_MAX = 60_000;
+const PLANS_PER_RECORD_MAX = 100;
+const EPOCH_KEY = 'planned-epoch';
+
+const RUNNING: Slot<{ count: number }> = { create: () => ({ count: 0 }) };
+
+export function upkeepJob(upkeep: Upkeep): BackendJob {
+  return {
+    what: `${upkeep.engine} maintenance`,
+    intervalMs: IDLE_INTERVAL_MS,
+    runs: 'everywhere',
+    async step({ instance, reach, spawn, isWritable }) {
+      const running = instance.memory(RUNNING);
+      const due = await reach(async (world) => {
+        await upkeep.before?.(world);
+        return claimDue(upkeep, world, isWritable, RUNNING_OF_MOUNT_MAX - running.count);
+      });
+      for (const [task, claim] of due) {
+        running.count += 1;
+        // The job waits for no other system. A task whose outcome cannot be stored is due again when its claim ends.
+        spawn((job) =>
+          carryOut(upkeep, job, task, claim).finally(() => {
+            running.count -= 1;
+          }),
+        );
+      }
+      return INTERVAL_MS;
+    },
+  };
+}
+
+async function claimDue(
+  upkeep: Upkeep,
+  world: World,
+  isWritable: boolean,
+  limit: number,
+): Promise<readonly (readonly [Task, Plan])[]> {
+  if (!isWritable && world.epochs().length <= 1) return [];
+  const duties = Object.entries(upkeep.duties).filter(([, duty]) => isWritable || duty.runsOnSecondary);
+  const occasion = isWritable ? currentEpoch(world) : await occasionOfSecondary(world, duties);
+  if ((await world.read((view) => getJson(agendaOf(view, isWritable), EPOCH_KEY))) !== occasion)
+    await planEverything(world, duties, isWritable, occasion);
+  const now = world.env.clock.now();
+  if (limit === 0 || (await world.read((view) => dueTasks(agendaOf(view, isWritable), now, 1))).length === 0)
+    return [];
+  return world.write(async (view) => {
+    const agenda = agendaOf(view, isWritable);
+    const claimed: (readonly [Task, Plan])[] = [];
+    for (const task of await dueTasks(agenda, now, limit)) {
+      const claim = { ...(await getPlan(agenda, task)), time: now + CLAIM_MS };
+      await setPlan(agenda, task, claim);
+      claimed.push([task, claim]);
+    }
+    return claimed;
+  });
+}
+
+/** No handler plans a search there for a connection that arrives after the failover, so that is a reason to plan too. */
+async function occasionOfSecondary(world: World, duties: Duties): Promise<string> {
+  const names = (
+    await world.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
+  ).flat();
+  return `${currentEpoch(world)}/${toHex(world.env.crypto.sha256(utf8(names.join('/'))))}`;
+}
+
+async function planEverything(
+  world: World,
+  duties: Duties,
+  isWritable: boolean,
+  occasion: string,
+): Promise<void> {
+  for (const [kind, { prefix }] of duties) {
+    for (let last: string | undefined = ''; last !== undefined; ) {
+      const after: string = last;
+      last = await world.write(async (view) => {
+        const keys = await view.scan(prefix, PLANS_PER_RECORD_MAX, after || undefined);
+        for (const key of keys)
+          await setPlan(agendaOf(view, isWritable), `${kind}/${key.slice(prefix.length)}`, AT_ONCE);
+        return keys.at(-1);
+      });
+    }
+  }
+  await world.write(async (view) => putJson(agendaOf(view, isWritable), EPOCH_KEY, occasion));
+}
+
+async function carryOut(
+  { engine, duties }: Upkeep,
+  { reach, mount, isWritable }: JobContext,
+  task: Task,
+  claim: Plan,
+): Promise<void> {
+  const [kind = ''] = task.split('/');
+  const outcome = await reach(async (world) =>
+    duties[kind]?.run(world, task.slice(kind.length + 1), mount),
+  ).catch(reasonOf);
+  await reach(async (world) => {
+    if (world.signal.aborted || (isWritable && !(await writesMount(world)))) return;
+    const next = typeof outcome === 'number' ? { time: outcome } : undefined;
+    const plan = typeof outcome === 'string' ? retry(world, engine, mount.path + task, claim, outcome) : next;
+    await world.write(async (view) => {
+      const agenda = agendaOf(view, isWritable);
+      // A request that planned it anew meanwhile knows better.
+      if ((await getPlan(agenda, task))?.time === claim.time) await setPlan(agenda, task, plan);
+    });
+  });
+}
+
+function retry({ env }: World, engine: string, task: string, { failures = 0 }: Plan, error: string): Plan {
+  env.metrics.increment(`holdfast.${engine}.upkeep_failures`);
+  env.log.named(engine).write('error', 'a rotation or search failed; retrying', { task, reason: error });
+  return {
+    time: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** failures, RETRY_MS_MAX),
+    failures: failures + 1,
+    error,
+  };
+}
