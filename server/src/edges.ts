@@ -13,6 +13,7 @@ import type { VaultEdges } from './compose.ts';
 import { CLUSTER_PORT, distinctSockets, parseHostPort } from './config/address.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { NO_CLUSTERING } from './no-clustering.ts';
+import { awsOnDemand } from './outside/aws/on-demand.ts';
 import { createDatabases } from './outside/databases/lanes.ts';
 import { httpOutside } from './outside/http.ts';
 import { descriptorLimit, shareDescriptors } from './process/descriptors.ts';
@@ -53,7 +54,7 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port, requests),
     unwrapAtPrimary: unwrapOverHttp(log),
     prober: networkProber(),
-    outside: { ...httpOutside, databases: createDatabases() },
+    outside: { ...httpOutside, aws: awsOnDemand, databases: createDatabases() },
     openAuditDevice: auditDevices({ forbidden: ownPaths(config) }),
     backupEdge: backupEdge(env, storage),
     openLocalRecord:

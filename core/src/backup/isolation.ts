@@ -3,6 +3,7 @@
  * no cluster, database, audit device, backup, log or metric.
  */
 import type { OpenDevice } from '../audit/device.ts';
+import { AwsFailure } from '../base/aws.ts';
 import { DatabaseFailure } from '../base/databases.ts';
 import type { Env, Log } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
@@ -41,6 +42,9 @@ export function isolationOf(
     network: { connect: refuse, listen: async () => ({ close: done }) },
     unwrapAtPrimary: refuse,
     outside: {
+      aws: {
+        call: () => refuse().catch(({ message }) => Promise.reject(new AwsFailure('refused', message))),
+      },
       podFiles: async () => ({ caPem: undefined, token: undefined }),
       http: refuse,
       databases: {

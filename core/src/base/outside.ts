@@ -1,4 +1,5 @@
 /** What stands beyond this cluster: issuers of tokens, reviewers of tokens, and the like. */
+import type { Aws } from './aws.ts';
 import type { Bytes } from './bytes.ts';
 import type { Databases } from './databases.ts';
 import type { Signal } from './env.ts';
@@ -56,6 +57,8 @@ export interface Validation {
 }
 
 export interface Outside {
+  /** Absent in a world without AWS. */
+  readonly aws?: Aws;
   /** Absent in a world without a network. */
   readonly validation?: Validation;
   /** Absent where this vault may touch no database, as in a copy for a drill. */

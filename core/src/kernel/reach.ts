@@ -1,5 +1,6 @@
 /** Runs what reaches beyond the cluster: with a deadline, and no longer than this node has its role. */
 import type { Store } from '../barrier/store.ts';
+import { type Aws, changesNothing } from '../base/aws.ts';
 import type { Databases } from '../base/databases.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
@@ -12,6 +13,8 @@ import { Uncovered } from '../replication/dr/safety/write-guard.ts';
 
 /** Clients of Vault wait 60 s for an answer, and try again after a 5xx. */
 export const REACH_MS_MAX = 30_000;
+
+const NO_LEASE_FOR_AWS = 'the write lease of this primary has lapsed: it changes nothing in AWS';
 
 const LATE = `the request took longer than ${REACH_MS_MAX / 1000} s: a server outside of this cluster is slow, or this one is busy`;
 
@@ -32,7 +35,7 @@ export function reachFrom(deps: ReachDeps, instance: MountInstance, owner: Signa
   const { env, epochs, mayWrite } = deps;
   return async (work, onlyLooks) => {
     if (owner.aborted) throw roleLeft();
-    const outside = onlyLooks ? deps.outside : leased(deps.outside, mayWrite);
+    const outside = onlyLooks ? deps.outside : leasedAws(leased(deps.outside, mayWrite), mayWrite);
     const store = deps.reachStore(instance.store);
     const scope = createScope(owner);
     const { signal } = scope;
@@ -90,6 +93,17 @@ function leased(outside: Outside, mayWrite: () => boolean): Outside {
       ),
     );
   return { ...outside, databases: { session } };
+}
+
+/** The same for each call that changes an AWS account. */
+function leasedAws(outside: Outside, mayWrite: () => boolean): Outside {
+  const { aws } = outside;
+  if (aws === undefined) return outside;
+  const call: Aws['call'] = (one, signal) =>
+    changesNothing(one) || mayWrite()
+      ? aws.call(one, signal)
+      : Promise.reject(new Uncovered(503, NO_LEASE_FOR_AWS));
+  return { ...outside, aws: { ...aws, call } };
 }
 
 /** What a request hears that has to be sent again. */

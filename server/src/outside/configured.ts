@@ -53,22 +53,6 @@ export function jsonObjectOf(bytes: Bytes): Readonly<Record<string, unknown>> {
   }
 }
 
-/** The value at `path` below `json`, or undefined. */
-export function fieldOf(json: unknown, ...path: readonly string[]): unknown {
-  return path.reduce((value, name) => (isObject(value) ? value[name] : undefined), json);
-}
-
-/** The string at `path` below `json`, or ''. */
-export function textAt(json: unknown, ...path: readonly string[]): string {
-  const value = fieldOf(json, ...path);
-  return typeof value === 'string' ? value : '';
-}
-
-/** The list at `path` below `json`. A single value counts as a list of one, which is how XML is parsed. */
-export function itemsAt(json: unknown, ...path: readonly string[]): readonly unknown[] {
-  return [fieldOf(json, ...path) ?? []].flat();
-}
-
 /** A service's own words, on one line of bounded length. */
 export function quoted(reason: unknown): string {
   const text = typeof reason === 'string' ? reason.replace(/\s+/g, ' ').trim() : '';

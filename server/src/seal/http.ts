@@ -2,8 +2,9 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { HttpReply } from '@holdfast/core/base/outside';
+import { fieldOf } from '@holdfast/core/base/parsed';
 import { SealError, type SealErrorKind } from '@holdfast/core/seal/key-wrapper';
-import { askConfigured, fieldOf, jsonObjectOf, type Question } from '../outside/configured.ts';
+import { askConfigured, jsonObjectOf, type Question } from '../outside/configured.ts';
 
 export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {
   /** Empty when the body is not a JSON object. */

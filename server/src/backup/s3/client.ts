@@ -3,6 +3,7 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { messageOf } from '@holdfast/api/values';
 import { type Settings, usesPathStyle } from '@holdfast/core/backup/settings';
 import { Fault } from '@holdfast/core/base/refusal';
+import { isInTheClear } from '../../outside/aws/on-demand.ts';
 import { serverCredentials } from './credentials.ts';
 import { sdkTransport } from './transport.ts';
 
@@ -19,11 +20,7 @@ export function s3Client(settings: Settings): S3Client {
   } = settings;
   const endpoint = endpointOf(settings);
   const hasKeys = accessKeyId !== '';
-  if (
-    !hasKeys &&
-    endpoint?.protocol === 'http:' &&
-    !/^(?:localhost|127\.[\d.]+|\[::1\])$/.test(endpoint.hostname)
-  ) {
+  if (!hasKeys && isInTheClear(endpoint)) {
     throw new Fault(
       "the server's own AWS credentials are not used over plain http: give keys, use https, or set AWS_ENDPOINT_URL_S3 on the server in place of aws_s3_endpoint",
     );

@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { ConnectionOptions } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
+import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { trusting, trustingMachine } from '../authorities.ts';
-import { fieldOf, itemsAt, textAt } from '../configured.ts';
 import type { ApiAccess } from './api.ts';
 
 /** Throws Fault when the file cannot be used. */

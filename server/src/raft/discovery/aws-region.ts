@@ -1,8 +1,9 @@
 /** The AWS region of this machine, for an `auto_join` that names none. */
 import { messageOf, parseBool } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
+import { textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
-import { askConfigured, jsonObjectOf, textAt } from '../../outside/configured.ts';
+import { askConfigured, jsonObjectOf } from '../../outside/configured.ts';
 import type { Variables } from '../../outside/proxy.ts';
 
 const METADATA_ENDPOINT = 'http://169.254.169.254';

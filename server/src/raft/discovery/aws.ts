@@ -2,21 +2,19 @@
  * `provider=aws`: the running EC2 instances with a tag. Credentials, signature and XML are the SDK's. Its client for
  * EC2 is not used: it is larger than this whole server, and one call is needed.
  */
-import { parseXML } from '@aws-sdk/xml-builder';
 import { parseBool } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
+import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import { Hash } from '@smithy/core/serde';
-import { SignatureV4 } from '@smithy/signature-v4';
 import { forgetServerCredentials, serverCredentials } from '../../backup/s3/credentials.ts';
-import { askConfigured, fieldOf, itemsAt, quoted, textAt } from '../../outside/configured.ts';
+import { formOf, type Signing, signedHeaders, xmlOf } from '../../outside/aws/query.ts';
+import { askConfigured, quoted } from '../../outside/configured.ts';
 import type { Variables } from '../../outside/proxy.ts';
 import type { Query } from './auto-join.ts';
 import { regionOfMachine } from './aws-region.ts';
 import { allPages, PAGE_BYTES_MAX } from './pages.ts';
 
-const API_VERSION = '2016-11-15';
 const INSTANCES_PER_PAGE = 200;
 
 export async function discoverEc2(
@@ -31,13 +29,13 @@ export async function discoverEc2(
     secret_access_key: secretAccessKey,
     session_token: sessionToken,
   } = query;
-  const credentials =
+  const keys =
     accessKeyId === ''
       ? await orAborted(serverCredentials('access_key_id'), signal)
       : { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
-  const signer = new SignatureV4({ service: 'ec2', region, credentials, sha256: Hash.bind(null, 'sha256') });
+  const signing = { service: 'ec2', region, keys } as const;
   return allPages(async (position) => {
-    const response = await describeInstances(signer, url, formOf(query, position), signal);
+    const response = await describeInstances(signing, url, pageForm(query, position), signal);
     const instances = itemsAt(response, 'reservationSet', 'item').flatMap((reservation) =>
       itemsAt(reservation, 'instancesSet', 'item'),
     );
@@ -60,48 +58,30 @@ function endpointOf(query: Query<'aws'>, region: string, environment: Variables)
   return url;
 }
 
-function formOf(query: Query<'aws'>, position: string): string {
-  return new URLSearchParams({
-    Action: 'DescribeInstances',
-    Version: API_VERSION,
-    'Filter.1.Name': `tag:${query.tag_key}`,
-    'Filter.1.Value.1': query.tag_value,
-    'Filter.2.Name': 'instance-state-name',
-    'Filter.2.Value.1': 'running',
-    MaxResults: String(INSTANCES_PER_PAGE),
-    ...(position && { NextToken: position }),
-  }).toString();
+function pageForm(query: Query<'aws'>, position: string): string {
+  return formOf('ec2', 'DescribeInstances', {
+    Filter: [
+      { Name: `tag:${query.tag_key}`, Value: [query.tag_value] },
+      { Name: 'instance-state-name', Value: ['running'] },
+    ],
+    MaxResults: INSTANCES_PER_PAGE,
+    NextToken: position || undefined,
+  });
 }
 
-async function describeInstances(
-  signer: SignatureV4,
-  url: URL,
-  body: string,
-  signal: Signal,
-): Promise<unknown> {
-  const { headers } = await signer.sign({
-    ...{ method: 'POST', protocol: url.protocol, hostname: url.hostname, path: url.pathname, body },
-    headers: { host: url.host, 'content-type': 'application/x-www-form-urlencoded' },
-  });
+async function describeInstances(signing: Signing, url: URL, body: string, signal: Signal): Promise<unknown> {
+  const headers = await signedHeaders(signing, url, body);
   const reply = await askConfigured(
     { method: 'POST', url, headers, body, replyBytesMax: PAGE_BYTES_MAX },
     signal,
   );
-  const document = xmlOf(new TextDecoder().decode(reply.body));
+  const document = xmlOf(reply.body);
   const response = fieldOf(document, 'DescribeInstancesResponse');
   if (reply.status === 200 && response !== undefined) return response;
   if (reply.status === 401 || reply.status === 403) forgetServerCredentials();
   const [error] = itemsAt(document, 'Response', 'Errors', 'Error');
   const reason = error === undefined ? '' : `${textAt(error, 'Code')}: ${textAt(error, 'Message')}`;
   throw new Fault(`DescribeInstances at ${url.host} returned status ${reply.status}: ${quoted(reason)}`);
-}
-
-function xmlOf(text: string): unknown {
-  try {
-    return parseXML(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Like go-discover, this takes any other `type` for private_v4. */

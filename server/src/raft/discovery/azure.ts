@@ -1,8 +1,8 @@
 /** `provider=azure`: the network interfaces with a tag, or those of a scale set. */
 import type { Signal } from '@holdfast/core/base/env';
+import { itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import { itemsAt, textAt } from '../../outside/configured.ts';
 import type { Variables } from '../../outside/proxy.ts';
 import { azureTokens } from '../../seal/azurekeyvault/credentials.ts';
 import type { AzureIdentity } from '../../seal/azurekeyvault/settings.ts';

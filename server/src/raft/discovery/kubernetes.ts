@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parseBool } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
+import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { hostPortText } from '../../config/address.ts';
-import { fieldOf, itemsAt, textAt } from '../../outside/configured.ts';
 import {
   type ApiAccess,
   askKubernetes,

@@ -1,7 +1,8 @@
 /** Lists that a provider returns in pages. */
 import type { Signal } from '@holdfast/core/base/env';
+import { textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
-import { askConfigured, jsonObjectOf, quoted, textAt } from '../../outside/configured.ts';
+import { askConfigured, jsonObjectOf, quoted } from '../../outside/configured.ts';
 
 export type Page = {
   readonly values: readonly string[];

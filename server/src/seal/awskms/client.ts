@@ -2,6 +2,7 @@
 import { DecryptCommand, DescribeKeyCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { fieldOf } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
   type KeyScope,
@@ -10,7 +11,7 @@ import {
   type WrappedKey,
 } from '@holdfast/core/seal/key-wrapper';
 import { sdkTransport } from '../../backup/s3/transport.ts';
-import { fieldOf, quoted } from '../../outside/configured.ts';
+import { quoted } from '../../outside/configured.ts';
 import { regionOfMachine } from '../../raft/discovery/aws-region.ts';
 import { kindOfStatus } from '../http.ts';
 import { decryptWithEither, type KeyService } from '../key-service.ts';

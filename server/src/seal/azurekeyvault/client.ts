@@ -1,12 +1,13 @@
 /** Wraps with an RSA key of Azure Key Vault or Managed HSM, through the REST API. The key ID is the URL of the key version. */
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { textAt } from '@holdfast/core/base/parsed';
 import {
   type KeyScope,
   SealError,
   type SealErrorKind,
   type WrappedKey,
 } from '@holdfast/core/seal/key-wrapper';
-import { quoted, textAt } from '../../outside/configured.ts';
+import { quoted } from '../../outside/configured.ts';
 import {
   fromBase64,
   getJson,

@@ -1,9 +1,10 @@
 /** Encrypts with a symmetric key of Google Cloud KMS, through its REST API. The key ID is the name of the key version. */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { fieldOf, textAt } from '@holdfast/core/base/parsed';
 import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/seal/key-wrapper';
 import type { AuthClient } from 'google-auth-library';
-import { fieldOf, quoted, textAt } from '../../outside/configured.ts';
+import { quoted } from '../../outside/configured.ts';
 import { fromBase64, type JsonReply, kindOfStatus, postJson, requiredText, toBase64 } from '../http.ts';
 import { decryptWithEither, type KeyService } from '../key-service.ts';
 import { crc32c } from './crc32c.ts';

@@ -1,6 +1,8 @@
 /** Access tokens from Google's library. Its requests go through our HTTP client, for the server's proxy rules and CAs. */
+
+import { textAt } from '@holdfast/core/base/parsed';
 import { type AuthClient, Compute, GoogleAuth, gaxios, JWT } from 'google-auth-library';
-import { askConfigured, textAt } from '../../outside/configured.ts';
+import { askConfigured } from '../../outside/configured.ts';
 import type { GcpConfig } from './settings.ts';
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
-import { fieldOf } from '../../outside/configured.ts';
+import { fieldOf } from '@holdfast/core/base/parsed';
 import { reasonOf, type TransitConnection } from './connection.ts';
 
 const PAUSE_MS_MIN = 250;

@@ -1,0 +1,76 @@
+/** One call of a mount to AWS. The endpoint is a client's choice, so its address is checked and no redirect is followed. */
+import { messageOf } from '@holdfast/api/values';
+import { type AwsAnswer, type AwsCall, AwsFailure, type AwsFailureKind } from '@holdfast/core/base/aws';
+import type { Signal } from '@holdfast/core/base/env';
+import { HTTP_REPLY_BYTES_MAX, type HttpReply } from '@holdfast/core/base/outside';
+import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
+import { Fault } from '@holdfast/core/base/refusal';
+import { createScope } from '@holdfast/core/base/scope';
+import { quoted } from '../configured.ts';
+import { exchange, trustFor } from '../exchange.ts';
+import { destinationOf } from './endpoints.ts';
+import { formOf, signedHeaders, xmlOf } from './query.ts';
+
+/** Leaves a request time for a second attempt. */
+const ATTEMPT_MS_MAX = 10_000;
+
+const KINDS: readonly (readonly [RegExp, AwsFailureKind])[] = [
+  [/^(?:InvalidClientTokenId|InvalidAccessKeyId|SignatureDoesNotMatch|AuthFailure|ExpiredToken)/, 'denied'],
+  [/^(?:Throttling|RequestThrottled|RequestLimitExceeded|TooManyRequests)/, 'throttled'],
+];
+
+/** Errors of a connection that was never established, besides those of the system call `connect`. */
+const BEFORE_SENDING = /CERT|^ERR_TLS_|^UNABLE_TO_|^ERR_INVALID_CHAR$/;
+
+export async function callAws(call: AwsCall, signal: Signal): Promise<AwsAnswer> {
+  const { service, action, parameters, keys } = call;
+  const { url, region } = destinationOf(call);
+  const body = formOf(service, action, parameters);
+  const headers = await signedHeaders({ service, region, keys }, url, body);
+  const question = { method: 'POST', url, headers, body, replyBytesMax: HTTP_REPLY_BYTES_MAX };
+  const attempt = createScope(signal);
+  const timer = setTimeout(() => attempt.end(), ATTEMPT_MS_MAX);
+  let reply: HttpReply;
+  try {
+    reply = await exchange({ ...question, tls: await trustFor(url, undefined) }, attempt.signal);
+  } catch (error) {
+    if (attempt.signal.aborted && !signal.aborted)
+      throw new AwsFailure('lost', `${url.host} did not respond within ${ATTEMPT_MS_MAX / 1000} s`);
+    throw new AwsFailure(wasNotSent(error) ? 'unreached' : 'lost', messageOf(error));
+  } finally {
+    clearTimeout(timer);
+    await attempt.end();
+  }
+  return answerOf(call, url, reply);
+}
+
+function answerOf({ service, action }: AwsCall, url: URL, { status, body }: HttpReply): AwsAnswer {
+  const document = xmlOf(body);
+  const response = fieldOf(document, `${action}Response`);
+  if (status === 200 && response !== undefined)
+    return (service === 'ec2' ? response : fieldOf(response, `${action}Result`)) || {};
+  const [error] = [
+    ...itemsAt(document, 'ErrorResponse', 'Error'),
+    ...itemsAt(document, 'ErrorResponse', 'Errors', 'Error'),
+    ...itemsAt(document, 'Response', 'Errors', 'Error'),
+  ];
+  const code = textAt(error, 'Code');
+  const ofStatus = status === 429 ? 'throttled' : status >= 300 && status < 500 ? 'refused' : 'lost';
+  if (!/^[\w.]{1,100}$/.test(code))
+    throw new AwsFailure(
+      ofStatus,
+      `${url.host} returned status ${status} with a response that is not from AWS`,
+    );
+  const kind = KINDS.find(([pattern]) => pattern.test(code))?.[1] ?? ofStatus;
+  // After a wrong signature AWS quotes the request, with its session token.
+  const [reason] = textAt(error, 'Message').split('The Canonical String');
+  throw new AwsFailure(kind, `${code}: ${quoted(reason)}`, code);
+}
+
+/** A Fault without a cause, or as the cause, is a refusal of the address check or of the resolver. */
+function wasNotSent(error: unknown): boolean {
+  const cause = fieldOf(error, 'cause');
+  if (cause === undefined || cause instanceof Fault) return error instanceof Fault;
+  const first: unknown = cause instanceof AggregateError ? cause.errors[0] : cause;
+  return textAt(first, 'syscall') === 'connect' || BEFORE_SENDING.test(textAt(first, 'code'));
+}

@@ -1,0 +1,32 @@
+/** The port to AWS. The SDK is loaded by the first call. */
+import { messageOf } from '@holdfast/api/values';
+import { type Aws, AwsFailure } from '@holdfast/core/base/aws';
+import { endpointUrl } from './endpoints.ts';
+
+const credentials = () => import('../../backup/s3/credentials.ts');
+
+export const awsOnDemand: Aws = {
+  call: async (call, signal) => (await import('./call.ts')).callAws(call, signal),
+  ambient: {
+    region: () => process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || undefined,
+    async keys(endpoint) {
+      if (isInTheClear(endpointUrl(endpoint))) {
+        throw new AwsFailure(
+          'unreached',
+          "the server's own AWS credentials are not used over plain http: set access_key, or use https",
+        );
+      }
+      const { serverCredentials } = await credentials();
+      const { accessKeyId, secretAccessKey, sessionToken } = await serverCredentials('access_key').catch(
+        (error: unknown) => Promise.reject(new AwsFailure('unreached', messageOf(error))),
+      );
+      return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
+    },
+    forget: () => void credentials().then(({ forgetServerCredentials }) => forgetServerCredentials()),
+  },
+};
+
+/** Whether a request to `endpoint` crosses the network unencrypted. */
+export function isInTheClear(endpoint: URL | undefined): boolean {
+  return endpoint?.protocol === 'http:' && !/^(?:localhost|127\.[\d.]+|\[::1\])$/.test(endpoint.hostname);
+}
