@@ -48,7 +48,10 @@ export type BackendJob = {
 export type MigrationStep = { readonly moved: number; readonly cursor: string | undefined };
 
 /** A token renewal. `instance` is that of the mount that issued the token. */
-export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'>;
+export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'> & {
+  /** For `renewedTimes`: what the `renewalCheck` of this renewal has returned. */
+  readonly checked?: unknown;
+};
 
 export type Backend = Plugin & {
   /** Its handlers need the restores among `epochs`. */
@@ -80,7 +83,7 @@ export type Backend = Plugin & {
     view: Tx,
     token: TokenEntry,
     call: RenewalCall,
-  ) => Promise<((world: World) => Promise<void>) | undefined>;
+  ) => Promise<((world: World) => Promise<unknown>) | undefined>;
   /** Engines with dynamic secrets: without it no secret gets a lease. */
   readonly secrets?: {
     /**

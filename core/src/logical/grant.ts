@@ -83,6 +83,7 @@ export function grantToSpec(
       mountPath: mountRequestPath(context.mount),
       ...(!batch && { maxTtlMs: grant.maxTtlMs }),
       ...(!batch && context.groupAliases && { groupAliases: context.groupAliases }),
+      ...(!batch && grant.internal !== undefined && { internal: grant.internal }),
     },
     warnings,
   };

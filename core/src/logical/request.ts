@@ -87,7 +87,7 @@ export type Grant = {
    * leaves the others of the same mount. Absent: it is in none.
    */
   readonly groupAliases?: readonly string[];
-  /** Kept with the lease for renewal (never shown). */
+  /** Kept with a service token for its renewals, and never shown. */
   readonly internal?: Json;
 };
 

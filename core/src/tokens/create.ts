@@ -48,6 +48,7 @@ export type TokenSpec = {
   /** What an auth method allows at most in renewals; absent or 0 leaves it to the mount. */
   readonly maxTtlMs?: number;
   readonly groupAliases?: readonly string[];
+  readonly internal?: unknown;
   /** A requested token text (`id` of auth/token/create). */
   readonly text?: string;
 };
@@ -117,6 +118,7 @@ export async function createToken(
     accessor: base62(deps.env.entropy, RANDOM_LETTERS),
     renewable: spec.renewable && expires,
     numUses: spec.numUses,
+    ...(spec.internal !== undefined && { internal: spec.internal }),
   };
   putJson(tx, tokenKey(id), entry);
   putJson(tx, accessorKey(entry.accessor), { id });

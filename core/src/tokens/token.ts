@@ -38,4 +38,6 @@ export type TokenEntry = {
   readonly maxTtlMs?: number;
   /** External groups that the login brought, as the auth method calls them: renewals bring them again. */
   readonly groupAliases?: readonly string[];
+  /** What the auth method needs to repeat its check at a renewal, such as the credential of the login. Secret. */
+  readonly internal?: unknown;
 };

@@ -57,11 +57,8 @@ async function askedOf(call: Context, entry: TokenEntry, text: string, increment
 function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>): Handler<E> {
   return reaching({
     ask: async (call: Context<E>) => outsideCheck(await find(call)),
-    async reach(check, world) {
-      await check?.(world);
-      return 'checked';
-    },
-    handle: async (call) => renewed(await find(call)),
+    reach: async (check, world) => ({ checked: await check?.(world) }),
+    handle: async (call, { checked }) => renewed(await find(call), checked),
     async atOnce(call) {
       const asked = await find(call);
       return (await outsideCheck(asked)) === undefined ? renewed(asked) : undefined;
@@ -83,10 +80,10 @@ function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined
   return backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
 }
 
-async function renewed({ call, entry, text, increment, mount }: Asked): Promise<Response> {
+async function renewed({ call, entry, text, increment, mount }: Asked, checked?: unknown): Promise<Response> {
   const { tx } = call;
   const { groupAliases = entry.groupAliases, ...times } = await (entry.role === ''
-    ? timesOfLogin(call, mount, entry)
+    ? timesOfLogin(call, mount, entry, checked)
     : timesOfRole(call, entry));
   const renewal: TokenRenewal = {
     incrementMs: Math.min(Math.max(0, increment), DURATION_MS_MAX),
@@ -118,9 +115,10 @@ async function timesOfLogin(
   call: Context,
   mount: MountEntry | undefined,
   entry: TokenEntry,
+  checked: unknown,
 ): Promise<RenewedTimes> {
   if (mount === undefined || entry.type === 'batch') return {};
-  const renewal = renewalAt(call, mount);
+  const renewal = { ...renewalAt(call, mount), checked };
   return methodOf(call, mount)?.renewedTimes?.(await renewal.instance.view(call.tx), entry, renewal) ?? {};
 }
 
