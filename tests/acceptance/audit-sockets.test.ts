@@ -49,6 +49,10 @@ test('requests fail while the only collector is down, and skip_test enables a de
   await collector.listen();
   await until('it serves again', async () => (await site.call('GET', 'sys/mounts')).status === 200);
   await expectLogged(site, 'back', collector);
+  await collector.stop();
+  await until('it refuses', async () => (await site.call('GET', 'sys/mounts')).status === 500);
+  await collector.listen();
+  await until('it reconnects', async () => (await site.call('GET', 'sys/mounts')).status === 200);
 });
 
 test('an import brings a socket device, and a performance secondary logs to it', async (t) => {

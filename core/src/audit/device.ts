@@ -16,5 +16,8 @@ export interface AuditDevice {
 /** Opens a device of `type` with the options of the audit table. Rejects with a text that may be shown. */
 export type OpenDevice = (type: string, options: Readonly<Record<string, string>>) => Promise<AuditDevice>;
 
-/** The options are right, and the collector that they name does not accept a connection now. */
+/**
+ * The options are right, and the collector that they name does not accept a connection now. A device that throws it has ended:
+ * the broker closes it, and opens another one later.
+ */
 export class Unreachable extends Fault {}

@@ -91,6 +91,41 @@ test('an unreachable collector is tried again by itself, and no request waits fo
   assert.deepEqual(written, ['file', 'file', 'socket']);
 });
 
+test('a device that loses its collector is closed once, and opened again by itself', async () => {
+  const env = testEnv();
+  const store = mapStore();
+  const fields = { path: 'socket', type: 'socket', description: '', local: false, options: {} };
+  await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
+  const events: string[] = [];
+  let isUp = true;
+  const attempt = async (event: string) => {
+    if (!isUp) throw new Unreachable('refused');
+    events.push(event);
+  };
+  const openDevice = async (): Promise<AuditDevice> => {
+    await attempt('open');
+    return {
+      write: () => attempt('write'),
+      reopen: () => attempt('reopen'),
+      close: async () => void events.push('close'),
+    };
+  };
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  const twoLines = () => Promise.all([1, 2].map(() => assert.rejects(broker.request(RECORD))));
+  for (const notice of [twoLines, () => broker.reload()]) {
+    events.length = 0;
+    isUp = false;
+    await notice();
+    await env.clock.advance(AUDIT_REOPEN_MS);
+    isUp = true;
+    await assert.rejects(broker.request(RECORD));
+    await env.clock.advance(AUDIT_REOPEN_MS);
+    assert.deepEqual(events, ['close', 'open']);
+    await broker.request(RECORD);
+  }
+});
+
 test("of a worker's lines, one that the device refuses fails alone", async () => {
   const env = testEnv();
   const store = mapStore();

@@ -184,9 +184,12 @@ class Broker implements AuditBroker {
   }
 
   async #writeOfWorker(opened: Opened, text: string): Promise<void> {
+    let { device } = opened;
     try {
-      await (opened.device ?? (await this.#open(opened))).write(text);
+      device ??= await this.#open(opened);
+      await device.write(text);
     } catch (error) {
+      this.#dropUnreachable(opened, device, error);
       const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
       this.#logFailure(opened, 'write', error, hasOther ? '' : NONE_WORKS);
       throw error;
@@ -302,7 +305,11 @@ class Broker implements AuditBroker {
   async reload(): Promise<void> {
     for (const opened of this.#opened.values()) {
       opened.nextTry = 0;
-      await opened.device?.reopen().catch((error: unknown) => this.#logFailure(opened, 'reopen', error));
+      const { device } = opened;
+      await device?.reopen().catch((error: unknown) => {
+        this.#dropUnreachable(opened, device, error);
+        this.#logFailure(opened, 'reopen', error);
+      });
     }
     const record = this.#localRecord;
     await record
@@ -380,8 +387,9 @@ class Broker implements AuditBroker {
     if (devices.length === 0) return metrics.increment(FALLBACK_METRICS.miss);
     const failures: [Opened, unknown][] = [];
     const writes = devices.map(async (opened) => {
+      let { device } = opened;
       try {
-        const device = opened.device ?? (await this.#open(opened));
+        device ??= await this.#open(opened);
         const style = this.#styleOf(opened);
         const pace = paceOf(this.#deps.env);
         const data = dataOf(record, knownHead(record, style, now) === undefined);
@@ -397,6 +405,7 @@ class Broker implements AuditBroker {
         this.#noteSuccess(opened);
         if (opened.selection.isFallback) metrics.increment(FALLBACK_METRICS.success);
       } catch (error) {
+        this.#dropUnreachable(opened, device, error);
         failures.push([opened, error]);
       }
     });
@@ -448,6 +457,15 @@ class Broker implements AuditBroker {
       opened.opening = undefined;
     });
     return opened.opening;
+  }
+
+  /** A device that has lost its collector is treated like one that never reached it. */
+  #dropUnreachable(opened: Opened, device: AuditDevice | undefined, error: unknown): void {
+    if (!(error instanceof Unreachable) || device === undefined || device !== opened.device) return;
+    opened.device = undefined;
+    opened.problem = error;
+    device.close().catch((failure: unknown) => this.#logFailure(opened, 'close', failure));
+    this.#reopenLater(opened).catch(() => undefined);
   }
 
   /** An unreachable device is tried again here, and by no line. */

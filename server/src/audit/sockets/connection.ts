@@ -4,6 +4,8 @@ export interface Connection {
   readonly isBroken: boolean;
   /** Sends `line` and a line break. Resolves when the operating system has them. */
   write(line: string): Promise<void>;
+  /** Of a stream, which may hold the rest of a line: takes no more, and ends when the collector has read all. */
+  retire?(): void;
   close(): void;
 }
 

@@ -1,9 +1,10 @@
-/** An audit device over a connection that may end. While the collector is down, lines fail at once: no request waits for it. */
+/** An audit device over a connection that may end. It reconnects once; if that fails, further attempts are the broker's. */
 import { messageOf } from '@holdfast/api/values';
 import { type AuditDevice, Unreachable } from '@holdfast/core/audit/device';
 import type { Connect, Connection } from './connection.ts';
 
-const RETRY_MS = 250;
+/** Replaced connections that may still be delivering to a stalled collector. */
+const RETIRED_MAX = 4;
 
 type State =
   | { readonly kind: 'connected'; readonly connection: Connection }
@@ -24,7 +25,7 @@ export async function reconnectingDevice(name: string, connect: Connect): Promis
 class ReconnectingDevice implements AuditDevice {
   readonly #connect: Connect;
   #state: State;
-  #retry: NodeJS.Timeout | undefined;
+  readonly #retired: Connection[] = [];
 
   constructor(connect: Connect, connection: Connection) {
     this.#connect = connect;
@@ -49,7 +50,7 @@ class ReconnectingDevice implements AuditDevice {
   }
 
   async close(): Promise<void> {
-    clearTimeout(this.#retry);
+    for (const connection of this.#retired.splice(0)) connection.close();
     if (this.#state.kind === 'connected') this.#state.connection.close();
     this.#state = { kind: 'closed' };
   }
@@ -64,7 +65,11 @@ class ReconnectingDevice implements AuditDevice {
   }
 
   #replace(connection: Connection): void {
-    connection.close();
+    if (connection.retire === undefined || connection.isBroken) connection.close();
+    else {
+      connection.retire();
+      if (this.#retired.push(connection) > RETIRED_MAX) this.#retired.shift()?.close();
+    }
     this.#state = { kind: 'connecting', attempt: this.#attempt() };
   }
 
@@ -75,9 +80,7 @@ class ReconnectingDevice implements AuditDevice {
         else this.#state = { kind: 'connected', connection };
       },
       (failure: Unreachable) => {
-        if (this.#state.kind === 'closed') return;
-        this.#state = { kind: 'down', failure };
-        this.#retry = setTimeout(() => void this.#attempt(), RETRY_MS).unref();
+        if (this.#state.kind !== 'closed') this.#state = { kind: 'down', failure };
       },
     );
   }

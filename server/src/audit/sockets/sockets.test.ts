@@ -77,19 +77,18 @@ test('lines arrive in order over TCP and over a Unix socket', async (t) => {
   }
 });
 
-test('lines fail while the collector is down, and arrive again when it is back', async (t) => {
+test('a device replaces its connection on SIGHUP, and is unreachable when its collector is down', async (t) => {
   const collector = await Collector.start(t);
   const device = await open(t, 'socket', { address: collector.address });
+  await device.reopen();
+  await device.write('reopened');
+  await eventually(async () => assert.deepEqual(collector.lines, ['reopened']));
   await collector.stop();
   await eventually(() =>
     assert.rejects(device.write('lost'), /could not connect to 127.0.0.1.*ECONNREFUSED/),
   );
   await assert.rejects(open(t, 'socket', { address: collector.address }), Unreachable);
-  await collector.listen();
-  await eventually(() => device.write('back'));
-  await device.reopen();
-  await device.write('reopened');
-  await eventually(async () => assert.deepEqual(collector.lines.toSorted(), ['back', 'reopened']));
+  await assert.rejects(device.write('lost'), Unreachable);
 });
 
 test('a collector that stops reading fails the lines, and later gets all that were acknowledged', async (t) => {
@@ -106,6 +105,21 @@ test('a collector that stops reading fails the lines, and later gets all that we
   await eventually(() => device.write('last'));
   await eventually(async () => assert.equal(collector.lines.at(-1), 'last'));
   assert.ok(collector.lines.length > acknowledged && !collector.lines.includes('refused'));
+});
+
+test('SIGHUP during a stall does not cut the entry that has timed out', async (t) => {
+  const collector = await Collector.start(t, join(folder(t), 'collector'));
+  collector.pause();
+  const options = { address: collector.address, socket_type: 'unix', write_timeout: '200ms' };
+  const device = await open(t, 'socket', options);
+  const line = 'x'.repeat(2_000_000);
+  await assert.rejects(device.write(line), /nobody reads/);
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  await device.reopen();
+  t.mock.timers.tick(3_600_000);
+  t.mock.timers.reset();
+  collector.resume();
+  await eventually(async () => assert.ok(collector.lines.includes(line)));
 });
 
 test('over UDP each line is a datagram, and one that is too long fails alone', async (t) => {

@@ -22,14 +22,16 @@ export async function connectStream(
   // Only a socket that is read notices that the collector has closed it.
   socket.resume().unref();
   const device = streamDevice(socket, name, timeoutMs);
+  const linger = () => void setTimeout(() => socket.destroy(), LINGER_MS).unref();
   return {
     get isBroken() {
       return !socket.writable;
     },
     write: (line) => device.write(line),
+    retire: () => void socket.end(linger),
     close() {
       socket.end();
-      setTimeout(() => socket.destroy(), LINGER_MS).unref();
+      linger();
     },
   };
 }
