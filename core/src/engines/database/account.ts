@@ -3,14 +3,14 @@
  * So a cluster that missed some rotations finds the present password by trying the successors of the one that it has.
  */
 
+import type { Task } from '../../accounts/agenda.ts';
+import { failure } from '../../accounts/failure.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import { getPassword, type Password, passwordPolicy, putPassword } from '../../accounts/password.ts';
+import { AFTERMATH_MS, currentEpoch, derivedEntropy } from '../../accounts/seed.ts';
 import { DatabaseFailure, failedAs } from '../../base/databases.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
 import { generatePassword } from '../../policy/password-policy.ts';
-import type { Task } from '../accounts/agenda.ts';
-import { failure } from '../accounts/failure.ts';
-import { exclusively } from '../accounts/locks.ts';
-import { getPassword, type Password, passwordPolicy, putPassword } from '../accounts/password.ts';
-import { AFTERMATH_MS, currentEpoch, derivedEntropy } from '../accounts/seed.ts';
 import type { Connection } from './connection.ts';
 import { getKept, getSeedOfUsers } from './kept.ts';
 import { memoryOf } from './memory.ts';

@@ -1,9 +1,9 @@
 /** Users of databases that end with their leases, and passwords that rotate. */
 
+import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import type { Backend } from '../../logical/backend.ts';
 import { keysAt } from '../../logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
-import { SECONDARY_AGENDA } from '../accounts/agenda.ts';
 import { configRoutes } from './config.ts';
 import { credsRoute } from './creds.ts';
 import { KEPT } from './kept.ts';

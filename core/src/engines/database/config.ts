@@ -6,6 +6,11 @@ import {
   databaseConnection,
   databaseConnections,
 } from '@holdfast/api/endpoints/database';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { templateWarnings } from '../../accounts/names/mark.ts';
+import { getPassword, passwordPolicy, putPassword } from '../../accounts/password.ts';
+import { changedSchedule, seconds } from '../../accounts/schedule.ts';
+import { currentEpoch, ensureSeed } from '../../accounts/seed.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '../../base/database-url.ts';
 import { DatabaseFailure } from '../../base/databases.ts';
@@ -15,11 +20,6 @@ import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { AT_ONCE, setPlan } from '../accounts/agenda.ts';
-import { templateWarnings } from '../accounts/names/mark.ts';
-import { getPassword, passwordPolicy, putPassword } from '../accounts/password.ts';
-import { changedSchedule, seconds } from '../accounts/schedule.ts';
-import { currentEpoch, ensureSeed } from '../accounts/seed.ts';
 import {
   CONNECTIONS,
   type Connection,

@@ -1,15 +1,15 @@
 /** A connection as it is stored. The password of its root user has an entry of its own (password.ts). */
 import type { Fields } from '@holdfast/api';
 import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
+import { deletePassword } from '../../accounts/password.ts';
+import type { Schedule } from '../../accounts/schedule.ts';
+import { hasUsers } from '../../accounts/serials.ts';
 import { type DocumentFormat, getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { matchesAny } from '../../base/glob.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Json } from '../../logical/request.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
-import { deletePassword } from '../accounts/password.ts';
-import type { Schedule } from '../accounts/schedule.ts';
-import { hasUsers } from '../accounts/serials.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { PLUGINS, type PluginName } from './plugins.ts';
 

@@ -1,17 +1,17 @@
 /** creds/{name}: makes a dynamic user. Its lease is stored first (docs/decisions/0027-secrets-made-outside.md). */
 
 import { databaseCreds } from '@holdfast/api/endpoints/database';
+import { failure } from '../../accounts/failure.ts';
+import { likeness, nameOf, serialHasher } from '../../accounts/names/mark.ts';
+import { passwordPolicy } from '../../accounts/password.ts';
+import { getSeed } from '../../accounts/seed.ts';
+import { setUserState, takeSerial } from '../../accounts/serials.ts';
 import { DatabaseFailure, failedAs } from '../../base/databases.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { NothingMade, reaching, type World } from '../../logical/reach.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import { generatePassword } from '../../policy/password-policy.ts';
-import { failure } from '../accounts/failure.ts';
-import { likeness, nameOf, serialHasher } from '../accounts/names/mark.ts';
-import { passwordPolicy } from '../accounts/password.ts';
-import { getSeed } from '../accounts/seed.ts';
-import { setUserState, takeSerial } from '../accounts/serials.ts';
 import { asRoot } from './account.ts';
 import { clientCertificate } from './certificate.ts';
 import { type Connection, connectionFor, dialectOf } from './connection.ts';

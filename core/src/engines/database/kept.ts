@@ -2,15 +2,16 @@
  * A cluster's own copy of each connection that it has users of. In a performance replication set the primary may delete the
  * connection or the mount, or filter the mount away, and does not know of these users. They must still be dropped.
  */
+
+import { getPassword, type Password } from '../../accounts/password.ts';
+import { findSeed, getSeed } from '../../accounts/seed.ts';
+import { connectionsWithUsers, hasUsers } from '../../accounts/serials.ts';
 import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { type Bytes, fromBase64, toBase64 } from '../../base/bytes.ts';
 import { sameJson } from '../../logical/lost-writes.ts';
 import type { World } from '../../logical/reach.ts';
 import { isSplit } from '../../mounts/split-view.ts';
-import { getPassword, type Password } from '../accounts/password.ts';
-import { findSeed, getSeed } from '../accounts/seed.ts';
-import { connectionsWithUsers, hasUsers } from '../accounts/serials.ts';
 import { type Connection, getConnectionOrRetired } from './connection.ts';
 
 export const KEPT = 'kept/';

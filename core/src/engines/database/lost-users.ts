@@ -1,11 +1,12 @@
 /** The search for users whose leases a failover has lost: lists those of a database, and tells their roles and ends. */
+
+import { type LostUser, type Suspect, searchLost } from '../../accounts/lost-users.ts';
+import { likeness } from '../../accounts/names/mark.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { World } from '../../logical/reach.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
-import { type LostUser, type Suspect, searchLost } from '../accounts/lost-users.ts';
-import { likeness } from '../accounts/names/mark.ts';
 import { asRoot } from './account.ts';
 import { type Connection, dialectOf } from './connection.ts';
 import type { DatabaseUser } from './dialects/dialect.ts';

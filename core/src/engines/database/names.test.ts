@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { likeness, nameOf, serialHasher, templateWarnings } from '../../accounts/names/mark.ts';
+import { derivedEntropy } from '../../accounts/seed.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { generatePassword } from '../../policy/password-policy.ts';
-import { likeness, nameOf, serialHasher, templateWarnings } from '../accounts/names/mark.ts';
-import { derivedEntropy } from '../accounts/seed.ts';
 import { PLUGINS } from './plugins.ts';
 
 const env = testEnv();

@@ -6,6 +6,10 @@ import {
   databaseRotateRoot,
   databaseStatus,
 } from '@holdfast/api/endpoints/database';
+import { AT_ONCE, agendaOf, getPlan, setPlan } from '../../accounts/agenda.ts';
+import { getFindings } from '../../accounts/lost-users.ts';
+import { getPassword } from '../../accounts/password.ts';
+import { nextRotation } from '../../accounts/schedule.ts';
 import { DatabaseFailure } from '../../base/databases.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
@@ -13,10 +17,6 @@ import { type Context, route } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { isWritable } from '../../mounts/layout.ts';
-import { AT_ONCE, agendaOf, getPlan, setPlan } from '../accounts/agenda.ts';
-import { getFindings } from '../accounts/lost-users.ts';
-import { getPassword } from '../accounts/password.ts';
-import { nextRotation } from '../accounts/schedule.ts';
 import { asRoot, rootAccount } from './account.ts';
 import { CONNECTIONS, type Connection, dialectOf, getConnection, needConnection } from './connection.ts';
 import { rotate } from './rotation.ts';

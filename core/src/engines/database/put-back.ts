@@ -2,6 +2,10 @@
  * Lost connections and roles. The database has the password that was set last, by either cluster, so the newer one stays.
  * The engine checks a password that comes back against the database, as it does after every failover.
  */
+
+import { AT_ONCE, setPlan, type Task } from '../../accounts/agenda.ts';
+import { deletePassword, getPassword, type Password, putPassword } from '../../accounts/password.ts';
+import { ensureSeed } from '../../accounts/seed.ts';
 import { parseJsonEntry } from '../../barrier/json-entry.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -16,9 +20,6 @@ import {
   type PutBack,
   type PutBackPlan,
 } from '../../logical/lost-writes.ts';
-import { AT_ONCE, setPlan, type Task } from '../accounts/agenda.ts';
-import { deletePassword, getPassword, type Password, putPassword } from '../accounts/password.ts';
-import { ensureSeed } from '../accounts/seed.ts';
 import {
   CONNECTIONS,
   type Connection,

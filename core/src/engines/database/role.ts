@@ -1,9 +1,10 @@
 /** Dynamic and static roles as they are stored. The two kinds share one space of names. */
+
+import type { Schedule } from '../../accounts/schedule.ts';
 import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../tokens/ttl.ts';
-import type { Schedule } from '../accounts/schedule.ts';
 import { type Account, rootAccount } from './account.ts';
 import { type Connection, usernameTemplateOf } from './connection.ts';
 import type { Credential } from './credential.ts';

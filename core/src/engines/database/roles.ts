@@ -1,12 +1,12 @@
 /** roles/{name}: dynamic roles. */
 import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
+import { templateWarnings } from '../../accounts/names/mark.ts';
+import { seconds } from '../../accounts/schedule.ts';
 import { putJson } from '../../barrier/json-entry.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { templateWarnings } from '../accounts/names/mark.ts';
-import { seconds } from '../accounts/schedule.ts';
 import { getConnection } from './connection.ts';
 import { changedCredential, shownCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS } from './dialects/statements.ts';

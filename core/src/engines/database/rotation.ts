@@ -1,12 +1,13 @@
 /** Changes the password of an account, and brings store and database to agree after a crash or a failover. */
+
+import { exclusively } from '../../accounts/locks.ts';
+import type { Password } from '../../accounts/password.ts';
+import { nextRotation, type Schedule } from '../../accounts/schedule.ts';
+import { currentEpoch } from '../../accounts/seed.ts';
 import { SharedWrite } from '../../barrier/set-keys.ts';
 import { DatabaseFailure, failedAs } from '../../base/databases.ts';
 import { base62 } from '../../base/ids.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
-import { exclusively } from '../accounts/locks.ts';
-import type { Password } from '../accounts/password.ts';
-import { nextRotation, type Schedule } from '../accounts/schedule.ts';
-import { currentEpoch } from '../accounts/seed.ts';
 import {
   type Account,
   adopt,

@@ -1,7 +1,8 @@
 /** A session with the database of a connection, under a given login. No password leaves it in an error. */
+
+import { failure } from '../../accounts/failure.ts';
 import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../base/databases.ts';
 import type { World } from '../../logical/reach.ts';
-import { failure } from '../accounts/failure.ts';
 import { type Connection, type Details, dialectOf } from './connection.ts';
 import type { Login, Session } from './dialects/dialect.ts';
 import { withTidyPlaceholders } from './dialects/statements.ts';

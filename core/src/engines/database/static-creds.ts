@@ -1,6 +1,10 @@
 /** static-creds/{name} and rotate-role/{name}. */
 
 import { databaseRotateRole, databaseStaticCreds } from '@holdfast/api/endpoints/database';
+import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
+import { reasonOf } from '../../accounts/failure.ts';
+import { getPassword } from '../../accounts/password.ts';
+import { nextRotation, seconds } from '../../accounts/schedule.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import { DatabaseFailure } from '../../base/databases.ts';
@@ -10,10 +14,6 @@ import { type Context, route } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
 import { isWritable } from '../../mounts/layout.ts';
-import { AT_ONCE, getPlan, setPlan } from '../accounts/agenda.ts';
-import { reasonOf } from '../accounts/failure.ts';
-import { getPassword } from '../accounts/password.ts';
-import { nextRotation, seconds } from '../accounts/schedule.ts';
 import { connectionFor } from './connection.ts';
 import { accountOf, getStaticRole, type StaticRole } from './role.ts';
 import { attend, isInDoubt, rotate } from './rotation.ts';

@@ -1,5 +1,16 @@
 /** static-roles/{name}. */
 import { databaseStaticRole, databaseStaticRoles } from '@holdfast/api/endpoints/database';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import {
+  deletePassword,
+  getPassword,
+  type Password,
+  passwordPolicy,
+  putPassword,
+} from '../../accounts/password.ts';
+import { changedSchedule } from '../../accounts/schedule.ts';
+import { currentEpoch } from '../../accounts/seed.ts';
 import { putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { failedAs } from '../../base/databases.ts';
@@ -10,17 +21,6 @@ import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { AT_ONCE, setPlan } from '../accounts/agenda.ts';
-import { exclusively } from '../accounts/locks.ts';
-import {
-  deletePassword,
-  getPassword,
-  type Password,
-  passwordPolicy,
-  putPassword,
-} from '../accounts/password.ts';
-import { changedSchedule } from '../accounts/schedule.ts';
-import { currentEpoch } from '../accounts/seed.ts';
 import { type Connection, connectionFor, getConnection } from './connection.ts';
 import { changedCredential, shownCredential, unsupportedCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS, setsPassword, unpacked } from './dialects/statements.ts';

@@ -1,8 +1,8 @@
 /** The job of the engine: rotates root and static passwords, and searches for lost users. */
 
+import { exclusively } from '../../accounts/locks.ts';
+import { type Duty, upkeepJob } from '../../accounts/upkeep.ts';
 import type { BackendJob } from '../../logical/backend.ts';
-import { exclusively } from '../accounts/locks.ts';
-import { type Duty, upkeepJob } from '../accounts/upkeep.ts';
 import { rootAccount, storedPassword } from './account.ts';
 import { CONNECTIONS, connectionFor, getConnection } from './connection.ts';
 import { refreshKept } from './kept.ts';

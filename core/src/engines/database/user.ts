@@ -1,12 +1,12 @@
 /** A dynamic user as its lease knows it: renewed, dropped, and kept for as long as a former primary promised. */
 
+import { currentEpoch } from '../../accounts/seed.ts';
+import { getUserState, noteLeftBehind, setUserState, type UserId } from '../../accounts/serials.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { failedAs } from '../../base/databases.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend } from '../../logical/backend.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
-import { currentEpoch } from '../accounts/seed.ts';
-import { getUserState, noteLeftBehind, setUserState, type UserId } from '../accounts/serials.ts';
 import { asRoot } from './account.ts';
 import { dialectOf, needConnection, purgeRetired } from './connection.ts';
 import type { DatabaseUser, Dialect, OwnUser, Session } from './dialects/dialect.ts';

@@ -3,10 +3,10 @@
  * Numbers are reserved in blocks, so that concurrent requests seldom write the same entry. An engine with one
  * connection for each mount gives it a constant name.
  */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import type { Slot } from '../../base/memory.ts';
-import type { Context } from '../../logical/context.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import type { Slot } from '../base/memory.ts';
+import type { Context } from '../logical/context.ts';
 import { currentEpoch } from './seed.ts';
 
 export type SeriesId = { readonly connection: string; readonly epoch: string };

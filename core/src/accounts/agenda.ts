@@ -1,9 +1,9 @@
 /** When the engine next attends to each of its tasks. An index by time spares the job a look at every role. */
 
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { viewOf } from '../../barrier/view.ts';
-import { EMPTY } from '../../base/bytes.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import { viewOf } from '../barrier/view.ts';
+import { EMPTY } from '../base/bytes.ts';
 
 /** The kind of duty, and the name of what it is about, such as a static role. That name may hold slashes. */
 export type Task = `${string}/${string}`;

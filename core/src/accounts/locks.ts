@@ -1,6 +1,6 @@
 /** Named locks of a mount, which keep two changes of one account apart. */
-import type { Slot } from '../../base/memory.ts';
-import type { World } from '../../logical/reach.ts';
+import type { Slot } from '../base/memory.ts';
+import type { World } from '../logical/reach.ts';
 
 const LOCKS: Slot<Map<string, Promise<unknown>>> = { create: () => new Map() };
 

@@ -1,6 +1,6 @@
 /** Runs a template for names or documents, with the functions that Vault documents. */
-import { toBase64, toHex, utf8 } from '../../../base/bytes.ts';
-import type { Crypto } from '../../../base/crypto.ts';
+import { toBase64, toHex, utf8 } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
 import { goTime } from './go-time.ts';
 import { type Node, type Operand, parseTemplate, TemplateError, type Value } from './template-syntax.ts';
 

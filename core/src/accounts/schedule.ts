@@ -1,8 +1,8 @@
 /** When a password is rotated: after a period, or on the dates of a cron schedule. */
-import type { Slot } from '../../base/memory.ts';
-import { RecentlyUsed } from '../../base/recently-used.ts';
-import { badRequest } from '../../base/refusal.ts';
-import type { World } from '../../logical/reach.ts';
+import type { Slot } from '../base/memory.ts';
+import { RecentlyUsed } from '../base/recently-used.ts';
+import { badRequest } from '../base/refusal.ts';
+import type { World } from '../logical/reach.ts';
 
 export type Schedule = {
   /** 0 and '' where they are not in use. */

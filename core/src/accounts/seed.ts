@@ -2,12 +2,12 @@
  * One secret of a mount, stored with its first connection. Names of users and rotated passwords derive from it, so a
  * promoted cluster can compute what the former primary did last (docs/decisions/0047-databases-through-a-failover.md).
  */
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { assert } from '../../base/assert.ts';
-import { type Bytes, utf8 } from '../../base/bytes.ts';
-import type { Crypto } from '../../base/crypto.ts';
-import type { Entropy } from '../../base/env.ts';
-import type { World } from '../../logical/reach.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import { assert } from '../base/assert.ts';
+import { type Bytes, utf8 } from '../base/bytes.ts';
+import type { Crypto } from '../base/crypto.ts';
+import type { Entropy } from '../base/env.ts';
+import type { World } from '../logical/reach.ts';
 
 const KEY = 'seed';
 

@@ -2,14 +2,14 @@
  * Finds the users that a former primary made and this cluster has no lease of, by the marks in their names, and gives each a
  * lease. Applications are using them, so they end when their own leases would have ended, and no earlier.
  */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import type { Bytes } from '../../base/bytes.ts';
-import { type Pace, paceOf } from '../../base/pace.ts';
-import { registerOrphanLease } from '../../leases/register.ts';
-import type { World } from '../../logical/reach.ts';
-import type { Json } from '../../logical/request.ts';
-import type { MountEntry } from '../../mounts/mount.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { type Pace, paceOf } from '../base/pace.ts';
+import { registerOrphanLease } from '../leases/register.ts';
+import type { World } from '../logical/reach.ts';
+import type { Json } from '../logical/request.ts';
+import type { MountEntry } from '../mounts/mount.ts';
 import { MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
 import { AFTERMATH_MS, getSeed } from './seed.ts';
 import { getSeries, isAccountedFor, putSeries, type SeriesId, setUserState, type UserId } from './serials.ts';

@@ -3,13 +3,13 @@
  * performance secondary rotates nothing, and searches only for the users that its own DR failovers have lost.
  */
 
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import { toHex, utf8 } from '../../base/bytes.ts';
-import type { Slot } from '../../base/memory.ts';
-import type { BackendJob } from '../../logical/backend.ts';
-import type { JobContext } from '../../logical/instance.ts';
-import { type World, writesMount } from '../../logical/reach.ts';
-import type { MountEntry } from '../../mounts/mount.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import { toHex, utf8 } from '../base/bytes.ts';
+import type { Slot } from '../base/memory.ts';
+import type { BackendJob } from '../logical/backend.ts';
+import type { JobContext } from '../logical/instance.ts';
+import { type World, writesMount } from '../logical/reach.ts';
+import type { MountEntry } from '../mounts/mount.ts';
 import { AT_ONCE, agendaOf, dueTasks, getPlan, type Plan, setPlan, type Task } from './agenda.ts';
 import { reasonOf } from './failure.ts';
 import { currentEpoch } from './seed.ts';

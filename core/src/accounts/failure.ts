@@ -1,6 +1,6 @@
 /** Errors of engines that manage accounts in another system. */
 import { messageOf } from '@holdfast/api/values';
-import { errorList, Refusal } from '../../base/refusal.ts';
+import { errorList, Refusal } from '../base/refusal.ts';
 
 /** Vault answers with this status and form when an engine cannot do its work. */
 export function failure(reason: string): Refusal {

@@ -1,12 +1,8 @@
 /** The stored password of a root user or a static role, and the rules for new ones. */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
-import {
-  type PasswordPolicy,
-  parsePasswordPolicy,
-  passwordPolicyText,
-} from '../../policy/password-policy.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
+import { type PasswordPolicy, parsePasswordPolicy, passwordPolicyText } from '../policy/password-policy.ts';
 import type { Task } from './agenda.ts';
 
 export type Password = {

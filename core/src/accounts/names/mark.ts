@@ -4,11 +4,11 @@
  *
  * The derivation is a stored format: a newer version has to recognise the users of an older one.
  */
-import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
-import type { Crypto } from '../../../base/crypto.ts';
-import type { Env } from '../../../base/env.ts';
-import { base62, uuid, uuidText } from '../../../base/ids.ts';
-import { badRequest } from '../../../base/refusal.ts';
+import { type Bytes, toHex, utf8 } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+import type { Env } from '../../base/env.ts';
+import { base62, uuid, uuidText } from '../../base/ids.ts';
+import { badRequest } from '../../base/refusal.ts';
 import { derivedEntropy } from '../seed.ts';
 import { render } from './template.ts';
 import { TemplateError } from './template-syntax.ts';
