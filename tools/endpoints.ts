@@ -41,7 +41,7 @@ export function placeOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
     const kind = BACKENDS.find(({ routes }) =>
       routes.some((route) => route.endpoint.backend === backend),
     )?.kind;
-    return `core/src/${kind === 'auth' ? 'auth' : 'engines'}/${backend}/`;
+    return `core/src/${kind === 'auth' ? 'auth' : 'engines'}/${backend.replace(/-auth$/, '')}/`;
   }
   const literal = path
     .split('/')

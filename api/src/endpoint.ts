@@ -144,7 +144,8 @@ export function accessIn(declaration: OperationDeclaration, state: NodeState): A
 
 /**
  * What serves a path: `sys` at `sys/`, `token` at `auth/token/`; the others wherever they are mounted. The type of the
- * mount, but for the two versions of kv, which are `kv-v1` and `kv-v2`.
+ * mount, but for the two versions of kv, which are `kv-v1` and `kv-v2`. An auth method with the type of a secrets engine
+ * is `<type>-auth`.
  */
 export type BackendName = string;
 

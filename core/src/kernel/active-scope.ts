@@ -18,6 +18,7 @@ import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../leases/usage.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { Mounts } from '../logical/instance.ts';
+import { engineNamed } from '../mounts/catalog.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../seal/rotation.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
@@ -92,14 +93,14 @@ export async function revokeSecret(
   mounts: Mounts,
   lease: SecretLease,
 ): Promise<void> {
-  const secrets = backends.find(({ name }) => name === lease.mountType)?.secrets;
+  const secrets = engineNamed(backends, lease.mountType)?.secrets;
   if (secrets === undefined)
     throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
   await mounts.at(lease).reach((world) => secrets.revoke(lease.internal, world));
 }
 
 async function promisedUntil(backends: readonly Backend[], mounts: Mounts, lease: SecretLease) {
-  const ask = backends.find(({ name }) => name === lease.mountType)?.secrets?.promisedUntil;
+  const ask = engineNamed(backends, lease.mountType)?.secrets?.promisedUntil;
   return ask && mounts.at(lease).reach((world) => ask(lease.internal, lease.expireTime, world));
 }
 

@@ -1,9 +1,10 @@
 /** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34). */
+
 import { KEYRING_KEY } from '../barrier/barrier.ts';
 import { type ReadTx, withoutWrites } from '../barrier/store.ts';
 import { type Touched, TrackedTx } from '../barrier/tracked-tx.ts';
-
 import type { World } from '../logical/reach.ts';
+import { engineNamed } from '../mounts/catalog.ts';
 
 import { KEY_TEXT } from '../replication/dr/keys/texts.ts';
 import { demandOfMount } from './demand.ts';
@@ -52,7 +53,7 @@ async function cover(pass: Pass, { read, written }: Touched): Promise<void> {
 function onlyDescribes({ request, target, core }: Pass): boolean {
   if (request.operation !== 'read') return request.operation === 'list';
   if (target.declaration.access === 'unauthenticated') return true;
-  const backend = core.backends.find(({ name }) => name === target.mount.type);
+  const backend = engineNamed(core.backends, target.mount.type);
   return backend?.keyMaterial?.describedAt.includes(target.route.endpoint.path) === true;
 }
 

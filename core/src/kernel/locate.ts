@@ -5,6 +5,7 @@ import type { ReadTx } from '../barrier/store.ts';
 import { Refusal } from '../base/refusal.ts';
 import type { Route } from '../logical/context.ts';
 import { NO_CONTENT, type Request } from '../logical/request.ts';
+import { backendAt } from '../mounts/catalog.ts';
 import { lackingMountOver } from '../mounts/hidden.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import { backendOf, findMount } from '../mounts/table.ts';
@@ -89,7 +90,7 @@ function noHandler(path: string): string {
 
 /** False for a mount type that only a later version knows. */
 function isServed(core: Core, mount: MountEntry): boolean {
-  return mount === SYSTEM_MOUNT || core.backends.some(({ name }) => name === mount.type);
+  return mount === SYSTEM_MOUNT || backendAt(core.backends, mount) !== undefined;
 }
 
 /** Clients that probe for features continue after a 404, whatever its text. */

@@ -13,6 +13,7 @@ import { authBlock, noteFirstLogin } from '../logical/auth-block.ts';
 import { callerOf } from '../logical/caller.ts';
 import type { Caller, Handler } from '../logical/context.ts';
 import { grantToSpec, loginOf } from '../logical/grant.ts';
+import { engineNamed } from '../mounts/catalog.ts';
 import { mountPrefix, mountRequestPath } from '../mounts/mount.ts';
 import { createToken } from '../tokens/create.ts';
 import { countCreation } from '../tokens/creation-metric.ts';
@@ -237,7 +238,7 @@ async function grantToken(pass: Pass): Promise<void> {
 function leaseOrigin({ core, request, caller, target }: Pass) {
   if (caller === undefined) throw new AssertionError('a secret with a lease needs a caller');
   const { mount } = target;
-  if (core.backends.find(({ name }) => name === mount.type)?.secrets === undefined) {
+  if (engineNamed(core.backends, mount.type)?.secrets === undefined) {
     throw new AssertionError(`nobody could revoke a secret of type ${mount.type}`);
   }
   return {

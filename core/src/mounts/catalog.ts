@@ -56,6 +56,11 @@ export function findPlugin(catalog: Catalog, kind: PluginKind, name: string): Pl
   return mountable(catalog).find((plugin) => plugin.kind === kind && plugin.name === name);
 }
 
+/** The secrets engine of that type. An auth method may have the same name. */
+export function engineNamed<P extends Plugin>(catalog: readonly P[], type: string): P | undefined {
+  return backendAt(catalog, { table: 'mounts', type });
+}
+
 /** The type of a mount; undefined when this version does not know it. */
 export function backendAt<P extends Plugin>(
   catalog: readonly P[],

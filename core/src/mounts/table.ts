@@ -123,6 +123,8 @@ async function sharedBehind(
 export function backendOf(mount: MountEntry): string {
   if (mount.type === 'system') return 'sys';
   if (mount.type === 'oidc') return 'jwt';
+  // These types are secrets engines too, with other endpoints.
+  if (mount.table === 'auth' && (mount.type === 'aws' || mount.type === 'ldap')) return `${mount.type}-auth`;
   if (mount.type !== 'kv') return mount.type;
   return mount.options?.['version'] === '2' ? 'kv-v2' : 'kv-v1';
 }

@@ -1,4 +1,5 @@
 /** sys/leases/renew, and its old path sys/renew. */
+
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -9,6 +10,7 @@ import { getLease } from '../../leases/lease.ts';
 import { intendRenewal, renewedLease, renewLease, type SecretRenewal } from '../../leases/renew.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
+import { engineNamed } from '../../mounts/catalog.ts';
 import { findMount } from '../../mounts/table.ts';
 
 type RenewFields = {
@@ -30,7 +32,7 @@ async function renewalOf(call: Call): Promise<SecretRenewal> {
   const lease = await getLease(tx, tokenDeps(core), idOf(call));
   const mount = (await findMount(tx, lease?.path ?? ''))?.mount ?? call.mount;
   const ttls = effectiveTtls(core, mount);
-  const times = core.backends.find(({ name }) => name === mount.type)?.secrets?.times;
+  const times = engineNamed(core.backends, mount.type)?.secrets?.times;
   return {
     ...(lease?.kind === 'secret' && (await times?.(lease.internal, await core.mounts.at(lease).view(tx)))),
     incrementMs: Math.min(Math.max(0, fields.increment), DURATION_MS_MAX),
@@ -50,7 +52,7 @@ async function reach(
   { core, lease }: Awaited<ReturnType<typeof ask>>,
   { writeAll }: World,
 ): Promise<number | undefined> {
-  const renew = core.backends.find(({ name }) => name === lease.mountType)?.secrets?.renew;
+  const renew = engineNamed(core.backends, lease.mountType)?.secrets?.renew;
   if (renew === undefined) return undefined;
   await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
   await core.mounts.at(lease).reach((world) => renew(lease.internal, lease.expireTime, world));

@@ -1,8 +1,10 @@
 /** Which stored entries are key material: their loss cannot be repaired by writing them again. Engines declare their own. */
+
 import { KEYRING_KEY, SEALED_ROOT_KEY, SET_KEYRING_KEY } from '../../../barrier/barrier.ts';
 import { isSetReadOnly } from '../../../barrier/set-keys.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import type { Backend } from '../../../logical/backend.ts';
+import { engineNamed } from '../../../mounts/catalog.ts';
 import { durabilityOf } from '../../../mounts/durability.ts';
 import { mountRequestPath } from '../../../mounts/mount.ts';
 import { mountAt, mountByUuid } from '../../../mounts/table.ts';
@@ -44,7 +46,7 @@ export async function keyMaterialAt(
   const mount = await (uuid === undefined
     ? mountAt(tx, 'mounts', 'identity/')
     : mountByUuid(tx, { table: 'mounts', local: keyClass === 'local' }, uuid));
-  const below = backends.find(({ name }) => name === mount?.type)?.keyMaterial?.pathOf(rest);
+  const below = engineNamed(backends, mount?.type ?? '')?.keyMaterial?.pathOf(rest);
   if (mount === undefined || below === undefined) return undefined;
   const path = mountRequestPath(mount);
   const secondaries = durabilityOf(mount, await isSetReadOnly(tx));
