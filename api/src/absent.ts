@@ -87,7 +87,11 @@ export const ABSENT_SERVER_OPTIONS: readonly Absent[] = ['-dev-four-cluster', '-
 
 /** Begins of paths, whole segments. */
 export const ABSENT_PATHS: readonly Absent[] = [
-  { name: 'identity/mfa', instead: 'require the second factor in a proxy in front of the server' },
+  ...['duo', 'okta', 'pingid'].map((name) => ({
+    name: `identity/mfa/method/${name}`,
+    instead:
+      'use identity/mfa/method/totp, or oidc with an identity provider that asks for the second factor',
+  })),
   ...['assignment', 'client', 'provider', 'scope'].map((name) => ({
     name: `identity/oidc/${name}`,
     instead:
@@ -105,7 +109,7 @@ export const ABSENT_PATHS: readonly Absent[] = [
   { name: 'sys/internal/inspect', instead: 'sys/mounts and sys/auth show where each path leads' },
   { name: 'sys/license', instead: NO_LICENSE },
   { name: 'sys/managed-keys', instead: OTHER_SERVER },
-  { name: 'sys/mfa', instead: 'require the second factor in a proxy in front of the server' },
+  { name: 'sys/mfa/method', instead: 'require the second factor at login (identity/mfa)' },
   { name: 'sys/namespaces', instead: NO_NAMESPACES },
   { name: 'sys/plugins/pins', instead: BUILT_IN },
   { name: 'sys/plugins/runtimes', instead: BUILT_IN },

@@ -95,7 +95,7 @@ export const identityEntityMerge = declare({
   backend: 'identity',
   path: 'entity/merge',
   synopsis: 'Merges entities into one.',
-  description: `The aliases, groups and tokens of the other entities move to to_entity_id. Their own policies and
+  description: `The aliases, groups, MFA secrets and tokens of the other entities move to to_entity_id. Their own policies and
 metadata are deleted with them. An entity has one alias per auth method: if both sides have one, merge one entity at a
 time and specify the aliases to keep.`,
   fields: {
@@ -106,7 +106,10 @@ time and specify the aliases to keep.`,
       uuid: true,
       description: 'IDs of the aliases to keep where both sides have one on the same auth method.',
     },
-    force: { type: 'bool', description: 'Has no effect: it applies only to MFA.' },
+    force: {
+      type: 'bool',
+      description: 'Where both sides have a secret of one MFA method, keeps that of to_entity_id.',
+    },
   },
   operations: { update: { summary: 'Merge entities into one.', access: 'token', status: 204 } },
 });

@@ -1,6 +1,8 @@
 /** The identity writes of logins and token operations, which a performance secondary has its primary make. */
+
 import { Refusal } from '../base/refusal.ts';
 import type { StringMap } from './alias.ts';
+import type { MfaSecrets } from './mfa/secrets.ts';
 
 /** Who logged in, as the auth method tells it. */
 export type Login = {
@@ -17,6 +19,8 @@ export type IdentityChange =
   | ({ readonly kind: 'login' } & Login)
   /** An entity for a local alias. The alias itself stays on the secondary. */
   | { readonly kind: 'entity' }
+  /** A self-enrollment in login MFA. */
+  | { readonly kind: 'enrollment'; readonly entityId: string; readonly secrets: MfaSecrets }
   | {
       readonly kind: 'groups';
       readonly entityId: string;

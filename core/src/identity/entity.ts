@@ -13,6 +13,7 @@ import { type Alias, aliasKeys, type StringMap } from './alias.ts';
 import { type Group, groupsOfEntity, leaveGroups } from './group.ts';
 import { aliasKey, entityKey, entityNameKey, factorKey, localKey, mergedKey } from './keys.ts';
 import { storeLocalAliases, withLocalAliases } from './local-aliases.ts';
+import { deleteSecrets } from './mfa/secrets.ts';
 
 export type Entity = {
   readonly id: string;
@@ -169,9 +170,10 @@ async function saveShared(tx: Tx, entity: Entity, before: Entity | undefined): P
   putJson(tx, entityKey(entity.id), { ...entity, policies });
 }
 
-/** Removes the entity with its aliases and memberships. Each cluster removes its local aliases in the background. */
+/** Removes the entity with its aliases, memberships and MFA secrets. Each cluster removes its local aliases in the background. */
 export async function deleteEntity(tx: Tx, entity: Entity, pace: Pace = UNPACED): Promise<void> {
   await leaveGroups(tx, entity.id, pace);
+  await deleteSecrets(tx, entity.id);
   for (const alias of entity.aliases) dropAlias(tx, alias, new Set());
   for (const id of entity.mergedEntityIds ?? []) tx.delete(mergedKey(id));
   tx.delete(entityNameKey(entity.name));

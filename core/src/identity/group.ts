@@ -274,7 +274,7 @@ async function checkMembers(
 }
 
 /** Ids of all groups above those of `ids`. */
-async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<readonly string[]> {
+export async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<readonly string[]> {
   const seen = new Set<string>();
   const queue = [...ids];
   const nested = ids.length < NESTED_ASKED_MIN ? undefined : await nestedGroups(tx);

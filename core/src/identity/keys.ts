@@ -13,6 +13,7 @@
  *   group-alias/<id>               the id of the group that the alias belongs to
  *   group-factor/<accessor>/<name> likewise, by mount and by what the auth method calls the group
  *   group-parent/<group>/<parent>  membership of groups in groups
+ *   mfa/…                          login MFA (mfa/), which also has entries below `local/identity/mfa/` on every cluster
  *
  * Below `local/identity/`, only on a cluster that has been in a performance replication set:
  *

@@ -2,6 +2,7 @@
  * The entity and the external groups of a login. A login that changes nothing writes nothing: logins of one entity would
  * conflict with each other, and a performance secondary would need its primary.
  */
+
 import { isSetReadOnly } from '../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
@@ -20,6 +21,8 @@ import {
 } from './entity.ts';
 import { externalGroupChanges, joinExternalGroup, leaveExternalGroup } from './group.ts';
 import { storeLoginMetadata } from './local-aliases.ts';
+import { methodById } from './mfa/methods.ts';
+import { addSecrets } from './mfa/secrets.ts';
 
 /** `identityChanged` is set when the performance primary has made this request's change. */
 export type LoginCall = {
@@ -103,6 +106,14 @@ export async function applyIdentityChange(
       const entity = newEntity(env);
       await saveEntity(tx, entity, undefined);
       return { createdEntityId: entity.id };
+    }
+    case 'enrollment': {
+      const entity = await entityOfToken(tx, change.entityId);
+      if (entity === undefined || entity.disabled) throw permissionDenied();
+      for (const id of Object.keys(change.secrets))
+        if (!(await methodById(tx, id))?.selfEnrollment) throw permissionDenied();
+      await addSecrets(tx, entity.id, change.secrets);
+      return {};
     }
     case 'groups': {
       const entity = await entityOfToken(tx, change.entityId);

@@ -53,7 +53,9 @@ export function afterIntent(pass: Pass, failure: unknown): unknown {
 }
 
 function isGuarded(pass: Pass): boolean {
-  const { mount, declaration, route } = pass.target;
+  const { declaration, route } = pass.target;
+  // The token of sys/mfa/validate is as durable as those of its auth mount.
+  const mount = pass.response?.admitted?.mount ?? pass.target.mount;
   if (!pass.core.replication.guard.guardsAll)
     return mount.config.durability !== undefined || changesOtherMounts(route.endpoint);
   if (mount !== SYSTEM_MOUNT) return true;

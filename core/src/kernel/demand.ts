@@ -29,9 +29,9 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
   return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
 }
 
-export async function demandsOf({ core, target, validated }: Pass): Promise<readonly Demand[]> {
+export async function demandsOf({ core, target, validated, response }: Pass): Promise<readonly Demand[]> {
   const { endpoint } = target.route;
-  const own = demandOfMount(core, target.mount);
+  const own = demandOfMount(core, response?.admitted?.mount ?? target.mount);
   if (!changesOtherMounts(endpoint)) return [own];
   if (endpoint.revokes === 'token')
     return own.secondaries === 0 ? [own] : [own, ...(await core.store.read(issuers))];

@@ -14,9 +14,16 @@ export type EnvelopeParts = {
   readonly mountType: string;
 };
 
+/** The `auth` block of a login that waits for its second factor. */
+const NO_TOKEN = {
+  ...{ client_token: '', accessor: '', policies: null, metadata: null, lease_duration: 0, renewable: false },
+  ...{ entity_id: '', token_type: 'default', orphan: false, num_uses: 0 },
+} as const;
+
 /** The members in Vault's order. */
 export function envelope(parts: EnvelopeParts): Envelope {
   const { response } = parts;
+  const { mfaRequirement } = response;
   const members = {
     request_id: parts.requestId,
     lease_id: parts.leaseId,
@@ -25,7 +32,7 @@ export function envelope(parts: EnvelopeParts): Envelope {
     data: response.data ?? null,
     wrap_info: null,
     warnings: parts.warnings.length === 0 ? null : parts.warnings,
-    auth: parts.auth ?? null,
+    auth: parts.auth ?? (mfaRequirement ? { ...NO_TOKEN, mfa_requirement: mfaRequirement } : null),
     mount_type: parts.mountType,
   };
   // The data first, so that a mount called `data` cannot hide the envelope's own members.

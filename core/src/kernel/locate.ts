@@ -50,7 +50,8 @@ export async function locate(deps: HelpDeps, request: Request, facts: RoutingFac
   const { mount, rest } = found;
   if (request.forwarded?.kind === 'identity') return identityCall(mount);
   const match = router.find(mount === SYSTEM_MOUNT ? 'sys' : backendOf(mount), rest);
-  if (match === undefined) {
+  // identity/mfa/method/duo would pass for the ID of a method.
+  if (match === undefined || (mount.type === 'identity' && absentAt(ABSENT_PATHS, bare, '/'))) {
     return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
   }
   const declaration = match.route.endpoint.operations[operation];

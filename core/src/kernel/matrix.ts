@@ -59,12 +59,14 @@ export type Step =
   | 'confirmWhole'
   | 'writeIdentity'
   | 'forgetFailures'
+  | 'requireMfa'
   | 'grantToken'
   | 'registerLease'
   | 'compose'
   | 'composeForwarded'
   | 'wrap'
   | 'wrapLate'
+  | 'refuseCommitted'
   | 'awaitSecondaries'
   | 'awaitKeys'
   | 'auditResponse'
@@ -100,12 +102,13 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'handle',
       'confirmWhole',
       'forgetFailures',
+      'requireMfa',
       'grantToken',
       'registerLease',
       'compose',
       'wrap',
     ],
-    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
+    after: ['refuseCommitted', 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['countFailedLogin', 'auditRefusal'],
   },
   token: {
@@ -183,8 +186,8 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   'forward-open': {
     before: [],
     ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'describe'],
-    inside: ['takeResponse', 'forgetFailures', 'grantToken', 'compose', 'wrap'],
-    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
+    inside: ['takeResponse', 'forgetFailures', 'requireMfa', 'grantToken', 'compose', 'wrap'],
+    after: ['refuseCommitted', 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['auditRefusal'],
   },
   'forwarded-token': {

@@ -265,6 +265,7 @@ export function contextOf(pass: Pass): SystemContext<Endpoint> {
     epochs: core.epochs,
     node: `${core.identity()?.clusterId ?? ''}/${core.config.raftNodeId ?? ''}`,
     backends: core.backends,
+    useFeature: (feature) => core.replication.versionGate.use(tx, feature),
     core,
   };
 }

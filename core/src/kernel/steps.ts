@@ -7,12 +7,11 @@ import { AssertionError, assert } from '../base/assert.ts';
 import { inRanges } from '../base/cidr.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, deniedByPolicy, invalidToken, permissionDenied, Refusal } from '../base/refusal.ts';
-import { entityOfLogin } from '../identity/login.ts';
 import { confirmLease, registerLease } from '../leases/register.ts';
 import { authBlock, noteFirstLogin } from '../logical/auth-block.ts';
 import { callerOf } from '../logical/caller.ts';
 import type { Caller, Handler } from '../logical/context.ts';
-import { grantToSpec, loginOf } from '../logical/grant.ts';
+import { grantToSpec } from '../logical/grant.ts';
 import { engineNamed } from '../mounts/catalog.ts';
 import { mountPrefix, mountRequestPath } from '../mounts/mount.ts';
 import { createToken } from '../tokens/create.ts';
@@ -34,6 +33,7 @@ import { describe, takeResponse } from './forwarding/to-primary.ts';
 import { awaitKeys } from './key-cover.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
 import type { Step } from './matrix.ts';
+import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditRecord, contextOf, effectiveTtls, isStandbyRead, type Pass } from './pass.ts';
 import { REACH_MS_MAX } from './reach.ts';
 import { checkRequestSyntax } from './strict-parsing.ts';
@@ -80,6 +80,9 @@ function fieldsOf({ target, request }: Pass): Validated {
 function validate(pass: Pass): void {
   checkRequestSyntax(pass.core.config, pass.request);
   refuseUnsupportedHeaders(pass.request);
+  // Refused after the credentials were checked, it would tell right ones from wrong ones.
+  if (pass.request.wrapTtlMs && pass.target.declaration.access === 'login')
+    checkWrapTtl(pass.request.wrapTtlMs);
   pass.validated ??= fieldsOf(pass);
   pass.warnings.push(...pass.validated.warnings);
 }
@@ -206,21 +209,18 @@ async function handle(pass: Pass): Promise<void> {
 
 /** Makes the token of a login. */
 async function grantToken(pass: Pass): Promise<void> {
-  const { core, target, response } = pass;
+  const { core, response } = pass;
   pass.auth = response?.auth;
   if (response?.grant === undefined) return;
-  const { grant } = response;
+  const { grant, admitted } = response;
+  assert(admitted !== undefined, 'no login gets a token past the step requireMfa');
   const tx = txOf(pass);
-  const { mount } = target;
-  const login = mount.local && core.config.disableLocalEntities ? undefined : loginOf(grant, mount);
-  const entity =
-    login &&
-    (await entityOfLogin({ tx, env: core.env, identityChanged: pass.identityChanged }, login, mount.local));
+  const { mount, path, identity: entity } = admitted;
   const now = core.env.clock.now();
-  const ttls = effectiveTtls(core, target.mount);
+  const ttls = effectiveTtls(core, mount);
   const granted = grantToSpec(grant, {
-    mount: target.mount,
-    path: pass.request.path,
+    mount,
+    path,
     limits: { defaultTtlMs: ttls.defaultLeaseTtlMs, maxTtlMs: ttls.maxLeaseTtlMs },
     entityId: entity?.entityId ?? '',
     identityPolicies: entity?.policies ?? [],
@@ -228,7 +228,7 @@ async function grantToken(pass: Pass): Promise<void> {
     now,
   });
   const { text, entry } = await createToken(tx, tokenDeps(core), granted.spec);
-  countCreation(tx, core.env.metrics, entry, target.mount.type);
+  countCreation(tx, core.env.metrics, entry, mount.type);
   pass.auth = authBlock(text, entry, entity?.policies ?? [], now);
   if (entity?.isNew) noteFirstLogin(pass.auth);
   pass.warnings.push(...granted.warnings);
@@ -285,7 +285,7 @@ function compose(pass: Pass): void {
   const { operation } = request;
   const response = pass.response;
   if (response === undefined) throw new AssertionError('nothing to answer');
-  if (response.bare !== undefined || response.raw !== undefined) return;
+  if ((response.bare ?? response.raw ?? response.refusal) !== undefined) return;
   if (response.status === 204) {
     // Clients repeat the path's name and send fields of other versions, and Vault still answers 204. Other warnings get a body.
     const routine = pass.validated?.isMisspelt === false ? pass.validated.warnings : [];
@@ -419,12 +419,14 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   confirmWhole,
   writeIdentity,
   forgetFailures,
+  requireMfa,
   grantToken,
   registerLease: registerSecretLease,
   compose,
   composeForwarded,
   wrap,
   wrapLate,
+  refuseCommitted,
   awaitSecondaries,
   awaitKeys,
   auditResponse,

@@ -5,6 +5,7 @@ import type { BarrierCipher } from '../barrier/cipher.ts';
 import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import type { IdentityChanged } from '../identity/change.ts';
+import type { Feature } from '../ledger/features.ts';
 import type { Epoch } from '../ledger/ledger.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { Acl } from '../policy/acl.ts';
@@ -60,6 +61,8 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly epochs: () => readonly EpochStart[];
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
+  /** Passes the version gate in this transaction. Refusal 400 while a node or secondary lacks the feature. */
+  readonly useFeature: (feature: Feature) => Promise<void>;
 };
 
 /** `reaching` makes one that asks outside of this cluster before its transaction. */

@@ -1,8 +1,12 @@
 /** A request and an answer between the kernel and the backends, free of HTTP. */
 
 import type { OperationName } from '@holdfast/api';
+import type { MfaRequirement } from '@holdfast/api/mfa';
 import type { Archive, ArchiveFile } from '../archive/archive.ts';
 import type { Bytes } from '../base/bytes.ts';
+import type { Refusal } from '../base/refusal.ts';
+import type { LoginIdentity } from '../identity/login.ts';
+import type { MountEntry } from '../mounts/mount.ts';
 import type { Forwarded } from './forwarded.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -34,6 +38,8 @@ export type Request = {
   readonly query: Readonly<Record<string, readonly string[]>>;
   /** X-Vault-Token or the bearer token; undefined when none came. Secret. */
   readonly token: string | undefined;
+  /** The values of X-Vault-MFA; undefined when none came. Secret. */
+  readonly mfa?: readonly string[] | undefined;
   /** X-Vault-Wrap-TTL in ms; undefined when not asked for. */
   readonly wrapTtlMs: number | undefined;
   /** X-Vault-Wrap-Format: jwt. */
@@ -91,6 +97,14 @@ export type Grant = {
   readonly internal?: Json;
 };
 
+/** Where a grant was made, and for whom. In a response: MFA asks nothing more of it. */
+export type AdmittedLogin = {
+  readonly mount: MountEntry;
+  /** Of the login request. */
+  readonly path: string;
+  readonly identity: LoginIdentity | undefined;
+};
+
 /** An `auth` block as clients see it, for a token that already exists. */
 export type AuthBlock = {
   readonly client_token: string;
@@ -132,6 +146,12 @@ export type Response = {
   readonly topLevel?: true;
   /** A login: the kernel makes the token. */
   readonly grant?: Grant;
+  /** Set by login MFA alone. */
+  readonly admitted?: AdmittedLogin;
+  /** In place of a grant, while its second factor is missing. */
+  readonly mfaRequirement?: MfaRequirement;
+  /** A login is refused with this after its transaction is committed. */
+  readonly refusal?: Refusal;
   /** A token that the handler made or renewed itself (auth/token/*). */
   readonly auth?: AuthBlock;
   /** A secret with a lease; `leaseDurationSeconds` alone (KV v1) makes no lease. */

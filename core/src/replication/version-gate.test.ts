@@ -4,6 +4,7 @@ import { messagesIn } from '../archive/message.ts';
 import { text } from '../base/bytes.ts';
 import { testEnv } from '../base/testing/env.ts';
 import { candidate } from '../ha/testing/memory-raft.ts';
+import { FEATURES } from '../ledger/features.ts';
 import type { Json } from '../logical/request.ts';
 import { errorsOf, RaftNodes } from '../raft/testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
@@ -44,7 +45,7 @@ test('an older or unknown DR secondary blocks the first use, and is refused afte
   const features = async () => (await a.read('sys/features')).at('data');
   const refusal = async () => (await sites.settle(a.send('update', ENABLE))).text('errors');
   await a.write(`${DR}/primary/secondary-token`, { id: 'never-used' });
-  assert.deepEqual(await features(), { in_use: {}, available: [FEATURE], blocked: {} });
+  assert.deepEqual(await features(), { in_use: {}, available: FEATURES, blocked: {} });
 
   await withOlderSecondaries(async () => {
     sites.network.reset(a.address, b.address);
@@ -58,7 +59,8 @@ test('an older or unknown DR secondary blocks the first use, and is refused afte
   await a.restart();
   await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
   const unknown = 'DR secondary "b" is not connected, so its version is unknown';
-  assert.deepEqual(await features(), { in_use: {}, available: [], blocked: { [FEATURE]: [unknown] } });
+  const blocked = Object.fromEntries(FEATURES.map((name) => [name, [unknown]]));
+  assert.deepEqual(await features(), { in_use: {}, available: [], blocked });
   assert.ok((await refusal()).includes(unknown));
   assert.deepEqual(await snapshotBegin(a), { format: 1, software: '0.1.0' });
 

@@ -37,6 +37,7 @@ import { unlockRoute } from './locked-users/unlock.ts';
 import { lockedUsersRoute } from './locked-users.ts';
 import { loggerRoute, loggersRoute } from './loggers.ts';
 import { metricsRoute } from './metrics.ts';
+import { mfaValidateRoute } from './mfa/validate.ts';
 import { monitorRoute } from './monitor.ts';
 import { mountTuneRoute } from './mounts/tune.ts';
 import { mountRoute, mountsRoute } from './mounts.ts';
@@ -122,6 +123,7 @@ export const systemRoutes: readonly Route[] = [
   loggerRoute,
   loggersRoute,
   metricsRoute,
+  mfaValidateRoute,
   monitorRoute,
   mountRoute,
   mountTuneRoute,

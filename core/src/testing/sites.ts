@@ -189,6 +189,7 @@ export class Site {
       body,
       query: {},
       token,
+      mfa: headers['x-vault-mfa']?.split('\n'),
       wrapTtlMs,
       wrapFormat: 'token',
       remoteAddress: '127.0.0.1',

@@ -75,6 +75,7 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
     warnings,
     query: rest,
     token: token(incoming),
+    mfa: mfaValues(incoming),
     wrapTtlMs,
     wrapFormat: header(incoming, 'x-vault-wrap-format') === 'jwt' ? 'jwt' : 'token',
     remoteAddress: incoming.remoteAddress,
@@ -125,6 +126,11 @@ function token(incoming: Incoming): string | undefined {
   return undefined;
 }
 
+function mfaValues({ headers }: Incoming): readonly string[] | undefined {
+  const values = headers['x-vault-mfa']?.filter((value) => value !== '');
+  return values?.length ? values : undefined;
+}
+
 function wrapTtl(value: string | undefined): number | undefined {
   if (value === undefined || value === '') return undefined;
   const ms = parseDuration(value);
@@ -141,6 +147,7 @@ function wrapTtl(value: string | undefined): number | undefined {
 /** Headers that carry a secret never reach core's request as headers. */
 const SECRET_HEADERS: ReadonlySet<string> = new Set([
   'x-vault-token',
+  'x-vault-mfa',
   'authorization',
   'proxy-authorization',
   'cookie',

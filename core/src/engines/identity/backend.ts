@@ -5,6 +5,7 @@ import type { Backend } from '../../logical/backend.ts';
 import { keysAt } from '../../logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { localAliasCleanup, moveLocalAliases } from './local-aliases.ts';
+import { mfaCleanup } from './mfa/cleanup.ts';
 import { oidcPutBack } from './oidc/put-back.ts';
 import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
@@ -29,6 +30,7 @@ export const identityBackend: Backend = {
       step: ({ instance, signal }) => forgetLeftMembers(instance.store, signal),
     },
     localAliasCleanup,
+    mfaCleanup,
   ],
   migrate: moveLocalAliases,
   putBack: oidcPutBack,

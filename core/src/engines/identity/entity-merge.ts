@@ -8,6 +8,7 @@ import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import type { Alias } from '../../identity/alias.ts';
 import { deleteEntity, type Entity, getEntity, saveEntity } from '../../identity/entity.ts';
 import { inheritMemberships } from '../../identity/group.ts';
+import { inheritSecrets } from '../../identity/mfa/secrets.ts';
 import { route } from '../../logical/context.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
 import { type Mounts, mountOf, mountsOf } from './shown.ts';
@@ -19,7 +20,7 @@ export const entityMergeRoute = route(identityEntityMerge, {
     if (fromIds.length === 0) throw badRequest('missing entity ids to merge from');
     const to = await getEntity(tx, toId);
     if (to === undefined) throw badRequest('entity id to merge to is invalid');
-    await merge(tx, env, to, [...new Set(fromIds)], kept ?? []);
+    await merge(tx, env, to, [...new Set(fromIds)], kept ?? [], fields.force === true);
     return NO_CONTENT;
   },
 });
@@ -30,6 +31,7 @@ async function merge(
   to: Entity,
   fromIds: readonly string[],
   kept: readonly string[],
+  force: boolean,
 ): Promise<void> {
   if (fromIds.length > 1 && kept.length > 1) {
     throw badRequest(
@@ -50,6 +52,11 @@ async function merge(
   const ended = others.flatMap((from) => [...(from.mergedEntityIds ?? []), from.id]);
   const pace = paceOf(env);
   for (const from of others) {
+    const [clash] = await inheritSecrets(tx, from.id, to.id);
+    if (clash !== undefined && !force)
+      throw badRequest(
+        `conflicting MFA config ID "${clash}" in entity ID "${from.id}"; force=true keeps the secret of to_entity_id`,
+      );
     await inheritMemberships(tx, from.id, to.id, pace);
     await deleteEntity(tx, from);
   }

@@ -1,4 +1,5 @@
 /** Every endpoint of the identity store. */
+
 import type { Route } from '../../logical/context.ts';
 import {
   entityBatchDeleteRoute,
@@ -13,6 +14,7 @@ import { entityMergeRoute } from './entity-merge.ts';
 import { groupIdRoute, groupIdsRoute, groupNameRoute, groupNamesRoute, groupRoute } from './group.ts';
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
 import { lookupEntityRoute, lookupGroupRoute } from './lookup.ts';
+import { mfaRoutes } from './mfa/routes.ts';
 import { oidcRoutes } from './oidc/routes.ts';
 
 export const identityRoutes: readonly Route[] = [
@@ -36,6 +38,7 @@ export const identityRoutes: readonly Route[] = [
   groupRoute,
   lookupEntityRoute,
   lookupGroupRoute,
+  ...mfaRoutes,
   ...oldAliasRoutes,
   ...oidcRoutes,
 ];

@@ -10,15 +10,13 @@ import { pageOf } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { accountName } from '../account-name.ts';
 import { fromBase32, toBase32 } from './base32.ts';
-import { getKey, HASHES, KEYS, type Key } from './key.ts';
+import { getKey, isAlgorithm, KEY_BYTES_MAX, KEYS, type Key } from './key.ts';
 import { type Given, keyUrl, withUrl } from './key-url.ts';
 import { qrCode } from './qr-code.ts';
 import { deleteSpent } from './spent.ts';
 
 type Call = Context<typeof totpKey>;
 
-/** HMAC hashes every key beyond 128 bytes down to 64 at most. */
-const KEY_BYTES_MAX = 1024;
 /** More than any QR code holds. */
 const TEXT_LETTERS_MAX = 8192;
 
@@ -69,10 +67,6 @@ function checkTexts(given: Given): void {
   for (const name of ['key', 'url'] as const) {
     if (given.generate && given[name]) throw badRequest(`a ${name} should not be passed if generate is true`);
   }
-}
-
-function isAlgorithm(name: string): name is Key['algorithm'] {
-  return Object.hasOwn(HASHES, name);
 }
 
 function settingsOf(given: Given): Omit<Key, 'secret'> {

@@ -82,7 +82,7 @@ export async function writeIdentity(pass: Pass): Promise<void> {
   const change: IdentityChange | undefined =
     forwarded.kind === 'identity' ? forwarded.change : login && { ...login, kind: 'login' };
   if (change === undefined) return;
-  if (change.kind !== 'entity') {
+  if (change.kind === 'login' || change.kind === 'groups') {
     const mount = await mountByAccessor(tx, change.mountAccessor);
     // A login at a secondary's local mount may leave external groups that have no alias, and joins none.
     const onlyLeaves = mount === undefined && change.kind === 'groups' && change.groupAliases.length === 0;

@@ -75,6 +75,16 @@ const CHANGES: readonly Check[] = [
     groupAliases: optional(isTexts),
   }),
   shaped({ kind: oneOf('entity') }),
+  shaped({
+    kind: oneOf('enrollment'),
+    entityId: isText,
+    secrets: mapOf(
+      shaped({
+        ...{ id: isText, secret: isText, creationTime: isNumber, periodSeconds: isNumber },
+        ...{ algorithm: oneOf('SHA1', 'SHA256', 'SHA512'), digits: oneOf(6, 8), skew: oneOf(0, 1) },
+      }),
+    ),
+  }),
   shaped({ kind: oneOf('groups'), entityId: isText, mountAccessor: isText, groupAliases: isTexts }),
 ];
 

@@ -125,6 +125,7 @@ export function handlerWorld(
         defaultLeaseTtlMs: 768 * HOUR_MS,
         maxLeaseTtlMs: 768 * HOUR_MS,
         apiAddress: 'http://127.0.0.1:8200',
+        useFeature: async () => undefined,
         node: 'a',
         epochs: () => [],
         ...what.at,

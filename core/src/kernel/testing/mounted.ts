@@ -149,6 +149,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
         defaultLeaseTtlMs: mount.config.defaultLeaseTtlMs || SYSTEM_TTL_MS,
         maxLeaseTtlMs: mount.config.maxLeaseTtlMs || SYSTEM_TTL_MS,
         apiAddress: 'http://127.0.0.1:8200',
+        useFeature: async () => undefined,
         node: 'a',
         epochs: () => [],
         backends: BACKENDS,

@@ -23,6 +23,7 @@ import {
   type Group,
   getGroup,
   groupByName,
+  groupsAbove,
   inheritMemberships,
   leaveExternalGroup,
   saveGroup,
@@ -36,6 +37,8 @@ import {
   mergedKey,
 } from '../../../../identity/keys.ts';
 import { type LocalRow, localRow } from '../../../../identity/local-aliases.ts';
+import { allEnforcements } from '../../../../identity/mfa/enforcements.ts';
+import { inheritSecrets } from '../../../../identity/mfa/secrets.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import {
   bookkeeping,
@@ -207,8 +210,14 @@ async function groupRestrictions({ tx }: Mending, rows: LostRows): Promise<reado
     (here !== undefined && !sameJson(factsOf(here), factsOf(lost))) ||
     (await narrows(tx, here?.policies ?? [], lost.policies)) ||
     // New members come under what its policies deny.
-    (after.size > before.size && (await narrows(tx, [], lost.policies)));
+    (after.size > before.size && (await narrows(tx, [], lost.policies))) ||
+    (after.size > before.size && (await requiresMfa(tx, lost.id)));
   return isNarrower ? [{}] : [];
+}
+
+async function requiresMfa(tx: ReadTx, groupId: string): Promise<boolean> {
+  const ids = [groupId, ...(await groupsAbove(tx, [groupId]))];
+  return (await allEnforcements(tx)).some(({ groupIds }) => ids.some((id) => groupIds.includes(id)));
 }
 
 async function narrows(tx: ReadTx, before: readonly string[], after: readonly string[]): Promise<boolean> {
@@ -246,6 +255,7 @@ async function absorb(
   const interim = successors.length === 0 ? here : { ...lost, aliases: [], mergedEntityIds: [] };
   if (interim !== undefined && interim !== here) await saveEntity(tx, interim, here);
   for (const successor of successors) {
+    await inheritSecrets(tx, successor.id, lost.id);
     await inheritMemberships(tx, successor.id, lost.id, pace);
     await deleteEntity(tx, successor, pace);
   }

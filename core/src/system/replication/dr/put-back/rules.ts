@@ -1,10 +1,12 @@
 /** Finds the rule for a storage key. Every key has one: the last rule names it as sys/raw does. */
+
 import type { Core } from '../../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../../kernel/system-mount.ts';
 import type { Collection, LostRule, PutBack, StaysLost } from '../../../../logical/lost-writes.ts';
 import { type MountEntry, mountRequestPath } from '../../../../mounts/mount.ts';
 import type { LostOp, Owner } from '../stranded/lost-changes.ts';
 import { MEMBER_RULES } from './of-identity.ts';
+import { mfaRules } from './of-mfa.ts';
 import { mountRules } from './of-mounts.ts';
 import { systemRules } from './of-system.ts';
 
@@ -27,17 +29,19 @@ const OF_REMOVED_MOUNT = {
 
 export class Rules {
   readonly #system: readonly LostRule[];
+  readonly #identity: readonly LostRule[];
   readonly #known = new Map<Owner['backend'], readonly LostRule[]>();
 
   constructor(core: Core) {
     this.#system = [...mountRules(core), ...systemRules(core)];
+    this.#identity = [...MEMBER_RULES, ...mfaRules(core)];
   }
 
   of({ mount, backend }: Owner): readonly LostRule[] {
     if (mount === SYSTEM_MOUNT) return this.#system;
     const rules = this.#known.get(backend) ?? [
       ...(backend?.putBack ?? []),
-      ...(mount.type === 'identity' ? MEMBER_RULES : []),
+      ...(mount.type === 'identity' ? this.#identity : []),
     ];
     this.#known.set(backend, rules);
     return rules;

@@ -55,6 +55,8 @@ const secretId = (secret_id: string) => ({
   name: 'auth/approle/role/ids/secret-id',
   probe: post('auth/approle/role/ids/secret-id/lookup', { secret_id }),
 });
+const TOTP_METHODS = 'identity/mfa/method/totp';
+const MFA_METHOD = { issuer: 'i', qr_size: 0 };
 const EC = { key_type: 'ec' };
 const REDIS = { plugin_name: 'redis-database-plugin', port: 6379, password: 'first', allowed_roles: '*' };
 const JWT_ROLE = { role_type: 'jwt', user_claim: 'sub', bound_subject: 'me' };
@@ -152,6 +154,11 @@ export const BEFORE: readonly Request[] = [
       { [`${name}a`]: 'data.id' },
     ),
   ),
+  ...each('m1 m2 m3', (name) => post(TOTP_METHODS, MFA_METHOD, { [name]: 'data.method_id' })),
+  ...each('narrow gone', (name) =>
+    post(`identity/mfa/login-enforcement/${name}`, { mfa_method_ids: '$m1', identity_entity_ids: '$e1' }),
+  ),
+  post(`${TOTP_METHODS}/admin-generate`, { method_id: '$m1', entity_id: '$e1' }),
   ...each('narrow gone leaked', (name) =>
     post(`identity/oidc/key/${name}`, { algorithm: 'ES256', allowed_client_ids: '*' }),
   ),
@@ -435,6 +442,25 @@ export const LOST: readonly Step[] = [
   ),
   nothing('POST identity/lookup/entity', { name: 'e1' }),
   nothing('POST identity/lookup/group', { name: 'g1' }),
+  back(`POST ${TOTP_METHODS}`, MFA_METHOD, { name: `${TOTP_METHODS}/$m0`, keep: { m0: 'data.method_id' } }),
+  tightens(`POST ${TOTP_METHODS}/$m2`, { ...MFA_METHOD, max_validation_attempts: 2 }),
+  back(`DELETE ${TOTP_METHODS}/$m3`),
+  back(
+    `POST ${TOTP_METHODS}/admin-generate`,
+    { method_id: '$m1', entity_id: '$e12' },
+    { name: 'identity/entity/id/$e12/mfa/$m1', probe: null },
+  ),
+  tightens(
+    `POST ${TOTP_METHODS}/admin-destroy`,
+    { method_id: '$m1', entity_id: '$e1' },
+    { name: 'identity/entity/id/$e1/mfa/$m1', probe: null },
+  ),
+  tightens('POST identity/mfa/login-enforcement/new', { mfa_method_ids: '$m0', identity_entity_ids: '$e1' }),
+  tightens('POST identity/mfa/login-enforcement/narrow', {
+    mfa_method_ids: '$m1',
+    identity_group_ids: '$g1',
+  }),
+  back('DELETE identity/mfa/login-enforcement/gone'),
   back('POST identity/oidc/config', { issuer: 'https://id.test' }),
   tightens('POST identity/oidc/key/narrow', { allowed_client_ids: 'one' }),
   tightens('DELETE identity/oidc/key/gone'),

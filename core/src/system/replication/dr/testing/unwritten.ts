@@ -87,6 +87,8 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
         'leases/renew locked-users/{mount_accessor}/unlock/{alias_identifier...} replication/dr/backup/config/{name} storage/raft/snapshot-auto/config/{name}',
       ),
     ],
+  'It needs a user who logs in. Its writes are put back, and have a test of their own in engines/identity/mfa/replication.test.ts.':
+    [...of('sys', 'mfa/validate'), ...of('identity', 'mfa/method/totp/generate mfa/method/totp/self-enroll')],
   'It needs a performance primary. It is put back, and has a test of its own in replication/performance/filters.test.ts.':
     of('sys', 'replication/performance/primary/paths-filter/{id}'),
   'ACME accounts and certificates are put back. Orders stay lost with a reason: clients order again.': of(

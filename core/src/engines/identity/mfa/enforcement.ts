@@ -1,0 +1,96 @@
+/** identity/mfa/login-enforcement. */
+import { mfaEnforcement, mfaEnforcements } from '@holdfast/api/endpoints/identity-mfa';
+import { putJson } from '../../../barrier/json-entry.ts';
+import type { ReadTx } from '../../../barrier/store.ts';
+import { uuid } from '../../../base/ids.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { sharedEntity } from '../../../identity/entity.ts';
+import { getGroup } from '../../../identity/group.ts';
+import {
+  allEnforcements,
+  ENFORCEMENTS,
+  type Enforcement,
+  enforcementByName,
+} from '../../../identity/mfa/enforcements.ts';
+import { methodById } from '../../../identity/mfa/methods.ts';
+import { type Context, route } from '../../../logical/context.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
+import { mountByAccessor, mountsBehind } from '../../../mounts/table.ts';
+import { NAMESPACE_FIELDS } from './method.ts';
+
+/** Each login reads all of them. */
+const ENFORCEMENTS_MAX = 1024;
+
+/** The lists of an enforcement: their fields, how an item is found, and Vault's text when it is not. */
+const LISTS = [
+  ['methodIds', 'mfa_method_ids', methodById, "one of the provided method ids doesn't exist"],
+  ['accessors', 'auth_method_accessors', authMount, 'one of the auth method accessors provided is invalid'],
+  ['types', 'auth_method_types', mountOfType, 'one of the auth method types provided is invalid'],
+  ['groupIds', 'identity_group_ids', getGroup, "one of the provided group ids doesn't exist"],
+  ['entityIds', 'identity_entity_ids', sharedEntity, "one of the provided entity ids doesn't exist"],
+] as const;
+
+const NO_LISTS = { methodIds: [], accessors: [], types: [], groupIds: [], entityIds: [] };
+
+const NO_TARGET =
+  'One of auth_method_accessors, auth_method_types, identity_group_ids, identity_entity_ids must be specified';
+
+export const mfaEnforcementsRoute = route(mfaEnforcements, {
+  async list({ tx }) {
+    const all = await allEnforcements(tx);
+    const infos = Object.fromEntries(all.map((one) => [one.name, shown(one)]));
+    return { data: { keys: all.map(({ name }) => name), key_info: infos } };
+  },
+});
+
+export const mfaEnforcementRoute = route(mfaEnforcement, {
+  async read({ tx, fields }) {
+    const enforcement = await enforcementByName(tx, fields.name);
+    return enforcement === undefined ? {} : { data: shown(enforcement) };
+  },
+  update,
+  async delete({ tx, fields }) {
+    tx.delete(ENFORCEMENTS + fields.name);
+    return NO_CONTENT;
+  },
+});
+
+async function update({ tx, env, fields, useFeature }: Context<typeof mfaEnforcement>): Promise<Response> {
+  const { name } = fields;
+  if (!fields.mfa_method_ids?.length) throw badRequest('missing method ids');
+  if (LISTS.slice(1).every(([, field]) => fields[field] === undefined)) throw badRequest(NO_TARGET);
+  const before = await enforcementByName(tx, name);
+  if (before === undefined && (await tx.list(ENFORCEMENTS)).length >= ENFORCEMENTS_MAX)
+    throw badRequest(`the limit of ${ENFORCEMENTS_MAX} login enforcements is reached`);
+  const pace = paceOf(env);
+  let enforcement: Enforcement = before ?? { id: uuid(env.entropy), name, ...NO_LISTS };
+  for (const [list, field, find, missing] of LISTS) {
+    const items = new Set(fields[field] ?? enforcement[list]);
+    // What was deleted since the last write may stay: a client sends back what it has read.
+    const known = new Set(list === 'methodIds' ? [] : enforcement[list]);
+    for (const item of items) {
+      if (!known.has(item) && (await find(tx, item)) === undefined) throw badRequest(missing);
+      await pace();
+    }
+    enforcement = { ...enforcement, [list]: [...items] };
+  }
+  await useFeature('login-mfa');
+  putJson(tx, ENFORCEMENTS + name, enforcement);
+  return NO_CONTENT;
+}
+
+function shown(enforcement: Enforcement): Json {
+  const lists = Object.fromEntries(LISTS.map(([list, field]) => [field, enforcement[list]]));
+  return { id: enforcement.id, name: enforcement.name, ...lists, ...NAMESPACE_FIELDS };
+}
+
+async function authMount(tx: ReadTx, accessor: string): Promise<unknown> {
+  const mount = await mountByAccessor(tx, accessor);
+  return mount?.table === 'auth' ? mount : undefined;
+}
+
+async function mountOfType(tx: ReadTx, type: string): Promise<unknown> {
+  const [mount] = await mountsBehind(tx, 'auth', { order: 'type', value: type }, '', 1);
+  return mount?.type === type ? mount : undefined;
+}

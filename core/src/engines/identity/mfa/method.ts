@@ -1,0 +1,127 @@
+/** identity/mfa/method and identity/mfa/method/totp. */
+import type { Fields } from '@holdfast/api';
+import { mfaMethod, mfaMethods, mfaTotpMethod, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
+import { putJson } from '../../../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import { uuid } from '../../../base/ids.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { allEnforcements } from '../../../identity/mfa/enforcements.ts';
+import { allMethods, METHODS, type MfaMethod, methodById } from '../../../identity/mfa/methods.ts';
+import { route } from '../../../logical/context.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
+import { isAlgorithm, KEY_BYTES_MAX } from '../../totp/key.ts';
+import { newSecret } from './new-secret.ts';
+import type { MfaCall } from './passcode.ts';
+
+type Given = Fields<typeof mfaTotpMethods>;
+
+/** A list reads all of them in one transaction. */
+const METHODS_MAX = 1024;
+const TEXT_LETTERS_MAX = 256;
+
+export const NAMESPACE_FIELDS = { namespace_id: 'root', namespace_path: '' } as const;
+
+export const mfaMethodsRoute = route(mfaMethods, { list });
+
+export const mfaMethodRoute = route(mfaMethod, { read });
+
+export const mfaTotpMethodsRoute = route(mfaTotpMethods, {
+  list,
+  async update(call) {
+    const { tx, env, fields } = call;
+    const named = (await allMethods(tx)).find(({ name }) => name !== '' && name === fields.method_name);
+    const id = named?.id ?? uuid(env.entropy);
+    await writeMethod(call, id, fields);
+    return { data: { method_id: id } };
+  },
+});
+
+export const mfaTotpMethodRoute = route(mfaTotpMethod, {
+  read,
+  async update(call) {
+    const { tx, fields } = call;
+    if ((await methodById(tx, fields.method_id)) === undefined)
+      throw new Refusal(404, 'there is no MFA method with this ID');
+    await writeMethod(call, fields.method_id, fields);
+    return NO_CONTENT;
+  },
+  async delete({ tx, fields }) {
+    if ((await methodById(tx, fields.method_id)) !== undefined) await deleteMethod(tx, fields.method_id);
+    return NO_CONTENT;
+  },
+});
+
+/** Creates the method `id`, or replaces its settings. */
+export async function writeMethod({ tx, env }: MfaCall, id: string, given: Given): Promise<void> {
+  const name = given.method_name || ((await methodById(tx, id))?.name ?? '');
+  const method = { id, name, ...settingsOf(given) };
+  // Settings whose QR code cannot be drawn are refused now, and not at each enrollment.
+  await newSecret(env, method, id);
+  await saveMethod(tx, method);
+}
+
+/** Refusal 400 when another method has the name. */
+export async function saveMethod(tx: Tx, method: MfaMethod): Promise<void> {
+  const others = (await allMethods(tx)).filter(({ id }) => id !== method.id);
+  if (method.name !== '' && others.some(({ name }) => name === method.name))
+    throw badRequest(`a login MFA method configuration with the method name ${method.name} already exists`);
+  if (others.length >= METHODS_MAX) throw badRequest(`the limit of ${METHODS_MAX} MFA methods is reached`);
+  putJson(tx, METHODS + method.id, method);
+}
+
+/** Refusal 400 while an enforcement uses it. */
+export async function deleteMethod(tx: Tx, id: string): Promise<void> {
+  const user = (await allEnforcements(tx)).find(({ methodIds }) => methodIds.includes(id));
+  if (user !== undefined)
+    throw badRequest(
+      `methodID is still used by an enforcement configuration with ID: ${user.id} (${user.name})`,
+    );
+  tx.delete(METHODS + id);
+}
+
+async function read(call: { tx: ReadTx; fields: { method_id: string } }): Promise<Response> {
+  const method = await methodById(call.tx, call.fields.method_id);
+  return method === undefined ? {} : { data: shown(method) };
+}
+
+async function list({ tx }: { tx: ReadTx }): Promise<Response> {
+  const infos = Object.fromEntries((await allMethods(tx)).map((method) => [method.id, shown(method)]));
+  return { data: { keys: Object.keys(infos), key_info: infos } };
+}
+
+function shown(method: MfaMethod): Json {
+  const { algorithm, digits, id, issuer, name, skew } = method;
+  return {
+    ...{ algorithm, digits, id, issuer, name, skew, type: 'totp' },
+    enable_self_enrollment: method.selfEnrollment,
+    key_size: method.keyBytes,
+    max_validation_attempts: method.attemptsMax,
+    period: method.periodSeconds,
+    qr_size: method.qrPixels,
+    ...NAMESPACE_FIELDS,
+  };
+}
+
+function settingsOf(given: Given): Omit<MfaMethod, 'id' | 'name'> {
+  const { algorithm, digits, skew, issuer = '', key_size: keyBytes, qr_size: qrPixels } = given;
+  const periodSeconds = Math.floor(given.period / 1000);
+  if (!isAlgorithm(algorithm)) throw badRequest('unrecognized algorithm');
+  if (digits !== 6 && digits !== 8) throw badRequest('digits can only be 6 or 8');
+  if (periodSeconds <= 0) throw badRequest('period must be greater than zero');
+  if (skew !== 0 && skew !== 1) throw badRequest('skew must be 0 or 1');
+  if (keyBytes <= 0) throw badRequest('key_size must be greater than zero');
+  if (keyBytes > KEY_BYTES_MAX) throw badRequest(`key_size must be at most ${KEY_BYTES_MAX}`);
+  if (qrPixels < 0) throw badRequest('qr_size must not be negative');
+  if (issuer === '') throw badRequest('issuer must be set');
+  if (given.max_validation_attempts < 0)
+    throw badRequest('max_validation_attempts must be greater than zero');
+  for (const name of ['issuer', 'method_name'] as const) {
+    if ((given[name] ?? '').length > TEXT_LETTERS_MAX)
+      throw badRequest(`${name} is longer than ${TEXT_LETTERS_MAX} characters`);
+  }
+  return {
+    ...{ issuer, periodSeconds, algorithm, digits, skew, keyBytes, qrPixels },
+    attemptsMax: given.max_validation_attempts || mfaTotpMethods.fields.max_validation_attempts.default,
+    selfEnrollment: given.enable_self_enrollment,
+  };
+}

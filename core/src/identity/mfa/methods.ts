@@ -1,0 +1,35 @@
+/** The MFA methods, at `shared/identity/mfa/method/<id>`. */
+import { getFrozenJson } from '../../barrier/json-entry.ts';
+import type { ReadTx } from '../../barrier/store.ts';
+import { ROOT } from '../keys.ts';
+
+export const METHODS = `${ROOT}mfa/method/`;
+
+/** How passcodes are made of a secret. */
+export type TotpSettings = {
+  readonly periodSeconds: number;
+  readonly algorithm: 'SHA1' | 'SHA256' | 'SHA512';
+  readonly digits: number;
+  readonly skew: number;
+};
+
+export type MfaMethod = TotpSettings & {
+  readonly id: string;
+  /** '' for none. */
+  readonly name: string;
+  readonly issuer: string;
+  readonly keyBytes: number;
+  readonly qrPixels: number;
+  readonly attemptsMax: number;
+  readonly selfEnrollment: boolean;
+};
+
+/** `id` may be any text of a client. */
+export async function methodById(tx: ReadTx, id: string): Promise<MfaMethod | undefined> {
+  return /^[0-9a-f-]{36}$/.test(id) ? getFrozenJson<MfaMethod>(tx, METHODS + id) : undefined;
+}
+
+export async function allMethods(tx: ReadTx): Promise<readonly MfaMethod[]> {
+  const methods = await Promise.all((await tx.list(METHODS)).map((id) => methodById(tx, id)));
+  return methods.filter((method) => method !== undefined);
+}
