@@ -545,6 +545,25 @@ describe('daily work', () => {
     await visitor.see('No audit device is enabled');
   });
 
+  test('a syslog audit device takes the socket of its agent, a timeout, and skip_test', async (t) => {
+    const agent = await Collector.start(t, join(server.folder, 'agent'));
+    await visitor.follow('Enable a device');
+    await visitor.page.getByLabel('Type', { exact: true }).selectOption('syslog');
+    await visitor.fill(/^Agent socket/, agent.address);
+    await visitor.page.getByText('More options').click();
+    await visitor.fill(/^Write timeout/, '5s');
+    await visitor.page.getByLabel('Skip the test message').check();
+    await accessible();
+    await visitor.press('Enable device');
+    await visitor.see('Only one audit device is enabled');
+    const { data } = await server.call('GET', 'sys/audit');
+    const options = { address: agent.address, write_timeout: '5s', skip_test: 'true' };
+    assert.deepEqual(Object(data)['syslog/'].options, options);
+    await visitor.press('Disable');
+    await visitor.confirm('Disable', 'syslog/');
+    await visitor.see('No audit device is enabled');
+  });
+
   test('a hundred hostile texts as keys and values, stored and shown as they are', async () => {
     assert.ok(HOSTILE.length >= 100);
     const document = Object.fromEntries(HOSTILE.map((text) => [text, text]));

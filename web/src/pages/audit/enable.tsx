@@ -32,6 +32,9 @@ export default function EnableDevice() {
     socketType: 'tcp',
     facility: '',
     tag: '',
+    agent: '',
+    timeout: '',
+    skipTest: false,
     description: '',
     local: false,
     raw: false,
@@ -39,6 +42,7 @@ export default function EnableDevice() {
   });
   const { type, name, file, mode, address, socketType, facility, tag, description, local, raw, elide } =
     typed.value;
+  const { agent, timeout, skipTest } = typed.value;
   const path = name.trim().replace(/\/+$/, '');
   const wrong = checkPath(path);
   const request = `sys/audit/${path}`;
@@ -53,12 +57,13 @@ export default function EnableDevice() {
   const enable = async (): Promise<void> => {
     const ofType = {
       ...(type === 'file' && { file_path: file, mode }),
-      ...(type === 'socket' && { address, socket_type: socketType }),
-      ...(type === 'syslog' && { facility, tag }),
+      ...(type === 'socket' && { address, socket_type: socketType, write_timeout: timeout }),
+      ...(type === 'syslog' && { facility, tag, address: agent, write_timeout: timeout }),
     };
     const entered = Object.entries(ofType).map(([option, text]) => [option, text.trim()] as const);
     const options = {
       ...Object.fromEntries(entered.filter(([, text]) => text !== '')),
+      ...(type !== 'file' && skipTest && { skip_test: 'true' }),
       ...(raw && { log_raw: 'true' }),
       ...(elide && { elide_list_responses: 'true' }),
     };
@@ -108,6 +113,12 @@ export default function EnableDevice() {
                 {...member(typed, 'tag')}
                 help="The program name in each message. The default is vault."
               />
+              <TextField
+                label="Agent socket"
+                optional
+                {...member(typed, 'agent')}
+                help="Path of the syslog agent's Unix socket. The default is the system's, usually /dev/log."
+              />
             </>
           )}
           {type === 'file' && (
@@ -137,6 +148,22 @@ export default function EnableDevice() {
           <details className="more">
             <summary>More options</summary>
             <div className="stack">
+              {type !== 'file' && (
+                <>
+                  <TextField
+                    label="Write timeout"
+                    optional
+                    {...member(typed, 'timeout')}
+                    help="How long a request waits for the collector. The default is 2s, and the maximum 30s."
+                  />
+                  <CheckboxField
+                    label="Skip the test message"
+                    help="Enables the device even if its collector is down. Without another device, requests fail until it is up."
+                    checked={skipTest}
+                    onChange={member(typed, 'skipTest').onChange}
+                  />
+                </>
+              )}
               <CheckboxField
                 label="Log secrets in plaintext"
                 help="Otherwise strings are hashed with the device's HMAC key, and you can search for a secret only if you know it."
