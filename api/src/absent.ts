@@ -74,7 +74,7 @@ export const ABSENT_AUTH_METHODS: readonly Absent[] = [
     name,
     instead: FOR_MACHINES,
   })),
-  ...['github', 'kerberos', 'ldap', 'okta', 'radius', 'saml'].map((name) => ({
+  ...['kerberos', 'ldap', 'okta', 'radius', 'saml'].map((name) => ({
     name,
     instead: FOR_PEOPLE,
   })),

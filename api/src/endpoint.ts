@@ -47,6 +47,8 @@ export type Comparison =
   | 'caseless'
   /** A policy name: letter case and surrounding spaces mean nothing. */
   | 'policy'
+  /** A string of policy names that the handler splits at commas. */
+  | 'policies'
   /** A name, which has letter case, or a UUID or "default", which have none. */
   | 'reference'
   /** A mount path: a leading slash means nothing. */

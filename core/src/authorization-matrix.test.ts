@@ -451,6 +451,7 @@ test('the other endpoints that ask for no token are exactly these', () => {
     'read sys/wrapping/pubkey',
     'update auth/approle/login',
     'update auth/cert/login',
+    'update auth/github/login',
     'update auth/jwt/login',
     'update auth/jwt/oidc/auth_url',
     'update auth/jwt/oidc/callback',

@@ -1,6 +1,7 @@
 /** Every type of auth method and secrets engine. A new one is a folder, its declarations in `api`, and a line here. */
 import { approleBackend } from './auth/approle/backend.ts';
 import { certBackend } from './auth/cert/backend.ts';
+import { githubBackend } from './auth/github/backend.ts';
 import { jwtBackend, oidcBackend } from './auth/jwt/backend.ts';
 import { kubernetesBackend } from './auth/kubernetes/backend.ts';
 import { tokenBackend } from './auth/token/backend.ts';
@@ -19,6 +20,7 @@ import type { Backend } from './logical/backend.ts';
 export const BACKENDS: readonly Backend[] = [
   approleBackend,
   certBackend,
+  githubBackend,
   jwtBackend,
   kubernetesBackend,
   oidcBackend,

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { Collector } from '../../server/src/testing/collector.ts';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, promote, type Site, startPair, startSite } from './site.ts';
+import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 /** Makes a request on `site` that nothing else makes, and waits for both of its lines. */
 async function expectLogged(site: Site, name: string, ...collectors: readonly Collector[]): Promise<void> {
@@ -67,14 +67,7 @@ test('an import brings a socket device, and a performance secondary logs to it',
   const env = { ...primary.node.clientEnv(primary.rootToken), VAULT_SOURCE_TOKEN: source.rootToken };
   assert.equal((await runCli(['operator', 'import', ...from], { env })).status, 0);
   await expectLogged(primary, 'imported', collector);
-  const set = 'sys/replication/performance';
-  await primary.must('POST', `${set}/primary/enable`, {});
-  const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' })).wrap_info;
-  await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
-  await until('it streams', async () => {
-    const { json } = await secondary.call('GET', `${set}/status`, undefined, { token: '' });
-    return json?.data?.state === 'stream-wals';
-  });
+  await joinPerformanceSet(primary, secondary);
   await expectLogged(secondary, 'in-the-region', collector);
 });
 

@@ -1,5 +1,6 @@
-/** Puts an issuer or an API server of the tests behind a socket with TLS, where a real server asks it. */
+/** Puts an issuer or an API server of the tests behind a socket with TLS or without, where a real server asks it. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer as createPlainServer, type RequestListener } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -14,30 +15,30 @@ type Answering = { answer(question: HttpQuestion): Promise<HttpReply> };
 export async function serveOutside<T extends Answering>(
   t: Cleanup,
   make: (url: string) => T | Promise<T>,
+  scheme: 'https' | 'http' = 'https',
 ): Promise<{ readonly server: T; readonly caPem: string }> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-outside-'));
   const tls = await writeTlsFiles(folder, { hosts: ['127.0.0.1'] });
   let made: T | undefined;
-  const listener = createServer(
-    { cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) },
-    async (request, response) => {
-      let body = '';
-      for await (const chunk of request) body += chunk;
-      const headers = Object.fromEntries(
-        Object.entries(request.headers).map(([name, value]) => [name, String(value)]),
-      );
-      const method = request.method === 'POST' ? 'POST' : 'GET';
-      const reply = await made
-        ?.answer({ method, url: url + request.url, headers, body })
-        .catch(() => undefined);
-      // A stand-in that plays dead says nothing.
-      if (reply === undefined) return void request.socket.destroy();
-      response.writeHead(reply.status, { ...reply.headers, 'content-type': 'application/json' });
-      response.end(reply.body);
-    },
-  );
+  const serve: RequestListener = async (request, response) => {
+    let body = '';
+    for await (const chunk of request) body += chunk;
+    const headers = Object.fromEntries(
+      Object.entries(request.headers).map(([name, value]) => [name, String(value)]),
+    );
+    const method = request.method === 'POST' ? 'POST' : 'GET';
+    const reply = await made
+      ?.answer({ method, url: url + request.url, headers, body })
+      .catch(() => undefined);
+    // A stand-in that plays dead says nothing.
+    if (reply === undefined) return void request.socket.destroy();
+    response.writeHead(reply.status, { ...reply.headers, 'content-type': 'application/json' });
+    response.end(reply.body);
+  };
+  const identity = { cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) };
+  const listener = scheme === 'http' ? createPlainServer(serve) : createServer(identity, serve);
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-  const url = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
+  const url = `${scheme}://127.0.0.1:${(listener.address() as AddressInfo).port}`;
   t.after(async () => {
     listener.close();
     listener.closeAllConnections();

@@ -268,3 +268,15 @@ export async function get(site: Site, path: string, token?: string): Promise<unk
   assert.equal(answer.status, 200, answer.text);
   return answer.json.data.data.value;
 }
+
+/** Makes `secondary` a performance secondary of `primary`, and waits until it streams. Its root token ends with that. */
+export async function joinPerformanceSet(primary: Site, secondary: Site): Promise<void> {
+  const set = 'sys/replication/performance';
+  await primary.must('POST', `${set}/primary/enable`, {});
+  const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' })).wrap_info;
+  await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
+  await until('it streams', async () => {
+    const { json } = await secondary.call('GET', `${set}/status`, undefined, { token: '' });
+    return json?.data?.state === 'stream-wals';
+  });
+}

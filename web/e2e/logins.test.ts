@@ -1,6 +1,7 @@
 /** Every way to log in, in a real browser, at a server that asks a real issuer and a real reviewer of tokens. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { ANNS_TOKEN, testGitHub } from '@holdfast/core/auth/github/testing/github';
 import { CLIENT, signer, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/auth/kubernetes/testing/api-server';
 import { certify } from '@holdfast/core/x509/testing/authority';
@@ -8,6 +9,7 @@ import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser, Route } from 'playwright-core';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { startSite } from '../../tests/acceptance/site.ts';
+import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
@@ -106,6 +108,45 @@ describe('logins', () => {
       assert.deepEqual(visitor.complaints, []);
       await visitor.close();
     }
+  });
+
+  test('GitHub: set up in the forms, then a member logs in', async () => {
+    const { server: github } = await serveOutside(cleanup, testGitHub, 'http');
+    await server.call('POST', 'sys/auth/github', { type: 'github' });
+    const admin = await Visitor.open(browser, server.address, '/auth/mount/github/config');
+    await admin.fill('Token', server.rootToken);
+    await admin.press('Log in');
+    await admin.fill(/^Base URL/, github.url);
+    // The form must not send the ID of the first organization with the name of the second.
+    for (const [name, id] of [
+      ['rival', '8'],
+      ['acme', '7'],
+    ] as const) {
+      await admin.fill(/^Organization(?! ID)/, name);
+      await admin.press('Save');
+      const shown = () => admin.page.getByLabel(/^Organization ID/).inputValue();
+      await until('the ID is shown', async () => (await shown()) === id);
+    }
+    await admin.follow('Team mappings');
+    await admin.follow('Create team mapping');
+    await admin.fill('Name', 'Site-Ops');
+    await admin.fill(/^Policies/, 'ops, deploy');
+    await admin.press('Create team mapping');
+    await admin.see('Later logins do not get its policies.');
+    assert.deepEqual([await violations(admin), admin.complaints], [[], []]);
+    await admin.close();
+
+    const visitor = await at('GitHub');
+    await visitor.see('Enter the token.');
+    await visitor.fill('Token', 'ghp_wrong');
+    await visitor.press('Log in');
+    await visitor.alert.getByText('401 Bad credentials').waitFor();
+    await visitor.fill('Token', ANNS_TOKEN);
+    await visitor.press('Log in');
+    await visitor.heading('Overview');
+    await visitor.see('github-Ann');
+    assert.deepEqual(visitor.complaints, []);
+    await visitor.close();
   });
 
   test('a client certificate, over TLS', async () => {

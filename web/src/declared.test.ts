@@ -14,6 +14,7 @@ test('lists, configuration and login of a type follow from its declarations', as
     ['approle', ['role by role_name'], false, 'login'],
     ['jwt', ['role by name'], true, 'login'],
     ['kubernetes', ['role by name'], true, 'login'],
+    ['github', ['map/teams by key', 'map/users by key'], true, 'login'],
     ['cert', ['certs by name', 'crls by name'], true, 'login'],
     ['transit', ['keys by name'], false, undefined],
     ['unknown', [], false, undefined],

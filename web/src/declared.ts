@@ -57,13 +57,20 @@ export function settingsTitle({ path }: Endpoint): string {
   return path === 'config' ? 'Configuration' : fieldLabel(path.replace(/^config\//, '').replace(/\W/g, '_'));
 }
 
-type Noun = { readonly one: string; readonly many: string };
+type Noun = {
+  readonly one: string;
+  readonly many: string;
+  /** It adds policies to logins that also work without it. */
+  readonly isMapping?: true;
+};
 
 const NOUNS: Readonly<Record<string, Noun>> = {
   users: { one: 'user', many: 'Users' },
   role: { one: 'role', many: 'Roles' },
   certs: { one: 'role', many: 'Roles' },
   crls: { one: 'revocation list', many: 'Revocation lists' },
+  'map/teams': { one: 'team mapping', many: 'Team mappings', isMapping: true },
+  'map/users': { one: 'user mapping', many: 'User mappings', isMapping: true },
   keys: { one: 'key', many: 'Keys' },
 };
 

@@ -73,6 +73,13 @@ const TYPES: Readonly<Record<string, MountType>> = {
     login: 'OIDC',
     declared: jwt,
   },
+  github: {
+    label: 'GitHub',
+    text: 'Members of a GitHub organization log in with a personal access token.',
+    login: 'GitHub',
+    loginHelp: 'Use a personal access token of GitHub with the scope read:org.',
+    declared: () => import('@holdfast/api/endpoints/github'),
+  },
   jwt: {
     label: 'JSON Web Token',
     text: 'Pipelines and services log in with a JWT signed by their platform.',

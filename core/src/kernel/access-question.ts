@@ -85,7 +85,7 @@ function caseFold({ compared, uuid }: Field): ((text: string) => string) | undef
 }
 
 function comparable(field: Field, text: string): string {
-  if (field.compared === 'policy') return policyName(text);
+  if (field.compared === 'policy' || field.compared === 'policies') return policyName(text);
   if (field.compared === 'mount') return text.replace(/^\/+/, '');
   return caseFold(field)?.(text) ?? text;
 }
@@ -153,12 +153,16 @@ function readingOf({ backend, fields }: Endpoint, name: string): Reading | undef
   if (field === undefined) return undefined;
   const current = currentName(fields, name);
   const names = Object.keys(fields).filter((other) => currentName(fields, other) === current);
-  const isList = field.type === 'list' || field.compared === 'commas';
+  const isList = field.type === 'list' || isSplit(field);
   const kind = isList ? 'items' : field.type === 'map' || field.type === 'kvpairs' ? 'pairs' : 'one';
   // A token without policies of its own gets those of its parent, and a token role without lists allows all.
   const isEmptyHarmless = field.onlyAdds === true || (field.compared === 'policy' && backend !== 'token');
   // An old name may have another type, such as seconds for a duration.
   return { names, kind, isEmptyHarmless, read: (value) => textsOf(current, fields[current] ?? field, value) };
+}
+
+function isSplit({ compared }: Field): boolean {
+  return compared === 'commas' || compared === 'policies';
 }
 
 function currentName(fields: Endpoint['fields'], name: string): string {
@@ -167,7 +171,7 @@ function currentName(fields: Endpoint['fields'], name: string): string {
 }
 
 function textsOf(name: string, field: Field, value: unknown): readonly string[] | undefined {
-  const as = field.compared === 'commas' ? ({ ...field, type: 'list' } as const) : field;
+  const as = isSplit(field) ? ({ ...field, type: 'list' } as const) : field;
   if (value === null) return as.type === 'list' || as.type === 'kvpairs' ? [] : undefined;
   const read = valueAsRead(name, as, value);
   if (read === undefined) return undefined;

@@ -40,7 +40,8 @@ async function userpass(path: string, user: object = {}): Promise<string> {
 
 test('an ordinary item of each kind arrives, with the lockout and the lease TTLs of the old server', async () => {
   for (const type of ['pki', 'ssh', 'transit', 'database']) await old(`sys/mounts/${type}`, { type });
-  for (const type of ['approle', 'cert', 'jwt', 'kubernetes']) await old(`sys/auth/${type}`, { type });
+  for (const type of ['approle', 'cert', 'github', 'jwt', 'kubernetes'])
+    await old(`sys/auth/${type}`, { type });
   const certificate = readFileSync(vault.caFile, 'utf8');
   const items = {
     'pki/root/generate/internal': { common_name: 'root', key_type: 'ec' },
@@ -65,6 +66,14 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
     'secret/data/a': { data: { b: 'c' } },
     'auth/approle/role/r': { token_bound_cidrs: '10.0.0.0/8' },
     'auth/cert/certs/r': { certificate, allowed_common_names: 'a' },
+    'auth/github/config': {
+      organization: 'acme',
+      organization_id: 7,
+      base_url: 'http://127.0.0.1:1',
+      ttl: '1h',
+    },
+    'auth/github/map/teams/Ops': { value: 'default', unused: 'field' },
+    'auth/github/map/users/ann': {},
     'auth/jwt/config': { jwt_validation_pubkeys: [certificate] },
     'auth/jwt/role/r': { role_type: 'jwt', user_claim: 'sub', bound_subject: 's' },
     'auth/kubernetes/config': {
@@ -84,6 +93,11 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
   await old('sys/mounts/pki/tune', { trim_request_trailing_slashes: true });
   const { status, report, omitted } = await moveIn();
   assert.deepEqual([status, report.failed, omitted], [0, [], []]);
+  assert.deepEqual((await site.must('GET', 'auth/github/map/teams/ops')).data, {
+    key: 'Ops',
+    value: 'default',
+  });
+  assert.equal((await site.must('GET', 'auth/github/config')).data.organization_id, 7);
   const tune = (await site.must('GET', 'sys/auth/plain/tune')).data;
   assert.deepEqual(
     [tune.user_lockout_threshold, tune.default_lease_ttl, tune.max_lease_ttl],
@@ -106,6 +120,9 @@ test('a policy with a control group holds back its roles, and the logins of its 
     policy: `path "secret/*" { capabilities = ["read"]\n${approval} }`,
   });
   await old('auth/approle/role/guarded', { token_policies: 'guarded' });
+  await old('sys/auth/hub', { type: 'github' });
+  await old('auth/hub/config', { organization: 'acme', organization_id: 7, base_url: 'http://127.0.0.1:1' });
+  await old('auth/hub/map/users/guarded', { value: 'a, Guarded' });
   const { id } = await old('identity/entity/name/guarded', { policies: 'guarded' });
   await old('identity/entity-alias', {
     name: 'ann',
@@ -113,8 +130,9 @@ test('a policy with a control group holds back its roles, and the logins of its 
     mount_accessor: await userpass('people'),
   });
   const { status, failed } = await moveIn();
-  const held = ['auth/approle/role/guarded', 'auth/people/users/ann'];
-  assert.deepEqual([status, failed], [2, [...held, 'identity/entity/id/ID', 'sys/policies/acl/guarded']]);
+  const held = ['auth/approle/role/guarded', 'auth/hub/config', 'auth/people/users/ann'];
+  const causes = ['auth/hub/map/users/guarded', 'identity/entity/id/ID', 'sys/policies/acl/guarded'];
+  assert.deepEqual([status, failed], [2, [...held, ...causes].sort()]);
   for (const path of held) assert.equal(await isHere(path), false, path);
   assert.equal((await moveIn('-exclude=sys/policies/acl/guarded')).status, 0);
   for (const path of held) assert.equal(await isHere(path), true, path);

@@ -10,8 +10,8 @@ export async function isThere(
   options: CallOptions = {},
 ): Promise<boolean> {
   try {
-    await call(endpoint, 'read', values, options);
-    return true;
+    // A missing GitHub mapping is a 200 without data.
+    return Object.keys((await call(endpoint, 'read', values, options)).data).length > 0;
   } catch (error) {
     // A token that may not read it can still be allowed to create one.
     if (error instanceof ServerError && (error.status === 404 || error.status === 403)) return false;

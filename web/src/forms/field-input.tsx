@@ -27,7 +27,7 @@ const LONG =
 
 export function FieldInput(props: FieldInputProps) {
   const { name, field, value, onChange, error } = props;
-  const label = props.label ?? fieldLabel(name);
+  const label = props.label ?? fieldLabel(field.compared === 'policies' ? 'policies' : name);
   const help = props.help ?? field.description;
   const isChosen = field.choices !== undefined && field.default !== undefined && field.default !== '';
   const optional = field.required !== true && props.required !== true && !isChosen;

@@ -4,6 +4,7 @@ import type { Secret } from '../../client/secret.ts';
 import type { BaseCall } from '../../command.ts';
 import { approleMethod } from './approle.ts';
 import { certMethod } from './cert.ts';
+import { githubMethod } from './github.ts';
 import { jwtMethod, kubernetesMethod } from './jwt.ts';
 import { oidcMethod } from './oidc.ts';
 import { tokenMethod } from './token.ts';
@@ -28,6 +29,7 @@ export type LoginMethod = {
 export const loginMethods: Readonly<Record<string, LoginMethod>> = {
   approle: approleMethod,
   cert: certMethod,
+  github: githubMethod,
   jwt: jwtMethod,
   kubernetes: kubernetesMethod,
   oidc: oidcMethod,

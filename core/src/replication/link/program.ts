@@ -26,7 +26,7 @@ const FORMAT_2: Abilities = {
   types: [
     ...FORMAT_1.types,
     ...['database', 'pki', 'ssh', 'totp', 'transit'],
-    ...['auth/approle', 'auth/cert', 'auth/jwt', 'auth/kubernetes', 'auth/oidc'],
+    ...['auth/approle', 'auth/cert', 'auth/github', 'auth/jwt', 'auth/kubernetes', 'auth/oidc'],
   ],
   features: [],
 };

@@ -10,7 +10,7 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
   assert.deepEqual(
     [auth, secret],
     [
-      ['approle', 'cert', 'jwt', 'kubernetes', 'oidc', 'userpass'],
+      ['approle', 'cert', 'github', 'jwt', 'kubernetes', 'oidc', 'userpass'],
       ['database', 'kv', 'pki', 'ssh', 'totp', 'transit'],
     ],
   );

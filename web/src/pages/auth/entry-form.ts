@@ -55,3 +55,11 @@ export function layoutOf(endpoint: Endpoint, kept?: string): Layout {
     help: Object.fromEntries(secrets.map(({ name, field }) => [name, `${field.description} ${kept}`])),
   };
 }
+
+type Values = Readonly<Record<string, unknown>>;
+
+/** An untouched `organization_id` beside a new GitHub organization would go on admitting the old one. The server looks it up. */
+export function withoutStaleId(values: Values, stored: Values): Values {
+  const { organization_id: id, ...others } = values;
+  return id === stored['organization_id'] ? others : values;
+}

@@ -122,7 +122,7 @@ function Change({
 function Leave(entry: EntryProps) {
   const { method, list, name } = entry;
   const { path: mount } = method.mount;
-  const { one } = nounOf(list.path);
+  const { one, isMapping } = nounOf(list.path);
   const go = useGo();
   const [ended, setEnded] = useState(false);
   const request = requestOf(entry);
@@ -154,7 +154,7 @@ function Leave(entry: EntryProps) {
         <DeleteAction
           what={one}
           name={name}
-          text={`Logins with this ${one} stop working. Existing tokens stay valid.`}
+          text={`${isMapping ? 'Later logins do not get its policies' : `Logins with this ${one} stop working`}. Existing tokens stay valid.`}
           why={whyNot(request, 'delete')}
           act={async () => {
             await call(list.item, 'delete', { [list.key]: name }, { mount: `auth/${mount}` });

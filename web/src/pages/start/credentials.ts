@@ -37,4 +37,5 @@ const WORDS: Readonly<Record<string, string>> = {
   secret_id: 'secret ID',
   role: 'the role',
   jwt: 'the token',
+  token: 'the token',
 };

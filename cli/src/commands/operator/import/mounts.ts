@@ -5,6 +5,7 @@ import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { isSet, pick, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
 import { database } from './parts/database.ts';
+import { github } from './parts/github.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
 import { cert, jwt, kubernetes, token, userpass } from './parts/logins.ts';
 import { pki } from './parts/pki.ts';
@@ -40,7 +41,7 @@ const TABLES: readonly Table[] = [
     prefix: 'auth/',
     storage: 'auth/',
     absent: ABSENT_AUTH_METHODS,
-    types: { approle, cert, jwt, kubernetes, oidc: jwt, token, userpass },
+    types: { approle, cert, github, jwt, kubernetes, oidc: jwt, token, userpass },
   },
 ];
 

@@ -127,6 +127,11 @@ export const BEFORE: readonly Request[] = [
   post('auth/cert/crls/gone', { crl: '$crl' }),
   post('auth/jwt/config', { jwt_validation_pubkeys: ['$publicKey'] }),
   ...each('narrow gone', (name) => post(`auth/jwt/role/${name}`, JWT_ROLE)),
+  post('sys/auth/github', { type: 'github' }),
+  post('auth/github/config', { organization: 'old', organization_id: 1 }),
+  ...each('teams/narrow teams/gone users/narrow users/gone', (path) =>
+    post(`auth/github/map/${path}`, { value: 'a,b' }),
+  ),
   post('auth/kubernetes/config', { kubernetes_host: 'https://old.test', disable_local_ca_jwt: true }),
   ...each('narrow gone', (name) => post(`auth/kubernetes/role/${name}`, POD_ROLE)),
   ...each('narrow gone leaked demoted', (name) =>
@@ -380,6 +385,12 @@ export const LOST: readonly Step[] = [
   tightens('POST auth/jwt/config', { jwt_validation_pubkeys: ['$publicKey'], bound_issuer: 'only' }),
   tightens('POST auth/jwt/role/narrow', { ...JWT_ROLE, bound_audiences: 'only' }),
   tightens('DELETE auth/jwt/role/gone'),
+  tightens('POST auth/github/config', { organization: 'new', organization_id: 2 }),
+  back('POST auth/github/map/teams/new', { value: 'default' }),
+  tightens('POST auth/github/map/teams/narrow', { value: 'a' }),
+  tightens('DELETE auth/github/map/teams/gone'),
+  tightens('POST auth/github/map/users/narrow', { value: 'a' }),
+  tightens('DELETE auth/github/map/users/gone'),
   tightens('POST auth/kubernetes/config', {
     kubernetes_host: 'https://new.test',
     disable_local_ca_jwt: true,

@@ -54,6 +54,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   'It creates a token, which stays lost with a reason, and may create an entity, which is put back.': [
     ...of('sys', 'generate-root/update'),
     ...of('cert', 'login'),
+    ...of('github', 'login'),
     ...of('jwt', 'login oidc/callback'),
     ...of('kubernetes', 'login'),
     ...of('userpass', 'login/{username}'),

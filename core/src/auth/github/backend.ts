@@ -1,0 +1,17 @@
+/** Logins of the members of a GitHub organization. */
+
+import type { Backend } from '../../logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
+import { githubPutBack } from './put-back.ts';
+import { githubRenewal, githubRenewalCheck } from './renewal.ts';
+import { githubRoutes } from './routes.ts';
+
+export const githubBackend: Backend = {
+  name: 'github',
+  kind: 'auth',
+  version: CORE_PLUGIN_VERSION,
+  routes: githubRoutes,
+  renewalCheck: githubRenewalCheck,
+  renewedTimes: githubRenewal,
+  putBack: githubPutBack,
+};
