@@ -68,9 +68,14 @@ export const configRoute = route(githubConfig, {
   }),
 });
 
-function store({ view }: Call, config: Config): Response {
+/** Terraform repeats the ID that it has read, also beside a new name. That is right only for a renamed organization. */
+async function store({ view, given }: Call, config: Config): Promise<Response> {
+  const before = await getConfig(view);
   putJson(view, CONFIG, config);
-  return NO_CONTENT;
+  const repeatsId = given.has('organization_id') && before?.organizationId === config.organizationId;
+  if (!repeatsId || isSameOrganization(before, config)) return NO_CONTENT;
+  const warning = `organization_id is still that of "${before.organization}", and logins check only the ID; write organization_id=0 to look it up again`;
+  return { warnings: [warning] };
 }
 
 /** The stored configuration with the given fields. Its `organizationId` is 0 when it must be looked up. Refusal 400. */

@@ -150,6 +150,8 @@ test('a write changes only its fields, and another organization or server is loo
     [organization_id, base_url, token_policies, token_ttl, ttl, max_ttl, github.asked.length],
     [ACME, `${URL}/`, ['B', 'a'], 1800, undefined, 7200, 1],
   );
+  const stale = await write('config', { organization: 'acme-inc', organization_id: ACME });
+  assert.match(String(stale.warnings), /organization_id is still that of "ACME"/);
   await write('config', { organization: 'rival' });
   const before = await read('config');
   assert.equal(before['organization_id'], RIVAL);

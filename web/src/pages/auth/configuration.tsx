@@ -9,7 +9,7 @@ import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { oidcRedirectUri } from '../../session/oidc.ts';
-import { FIRST_VALUES, layoutOf, withoutStaleId } from './entry-form.ts';
+import { FIRST_VALUES, layoutOf, neededFor, withoutStaleId } from './entry-form.ts';
 import type { Method } from './use-method.ts';
 
 export function Configuration({
@@ -51,6 +51,7 @@ export function Configuration({
           fields={fields}
           initial={settled}
           shape={(values) => withoutStaleId(values, settled)}
+          required={neededFor(endpoint)}
           groups={groups}
           help={help}
           options={options}

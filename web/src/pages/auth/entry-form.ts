@@ -13,7 +13,7 @@ export type Layout = {
  * Without these nothing can log in, though the server says so only when the whole is known: a user may have a hash instead
  * of a password, a role is also changed in parts.
  */
-const NEEDED: ReadonlySet<string> = new Set(['password', 'user_claim']);
+const NEEDED: ReadonlySet<string> = new Set(['password', 'user_claim', 'organization']);
 
 export function neededFor(endpoint: Endpoint): readonly string[] {
   return Object.keys(endpoint.fields).filter((name) => NEEDED.has(name));
