@@ -44,7 +44,8 @@ test('requests fail while the only collector is down, and skip_test enables a de
       options: { address: collector.address, ...options },
     });
   assert.match((await enable({})).text, /failed test message: could not connect/);
-  await enable({ skip_test: 'true' });
+  assert.match((await enable({ skip_test: 'maybe' })).text, /skip_test.* must be true or false/);
+  await enable({ skip_test: 'true', socket_type: '' });
   assert.equal((await site.call('GET', 'sys/mounts')).status, 500);
   await collector.listen();
   await until('it serves again', async () => (await site.call('GET', 'sys/mounts')).status === 200);

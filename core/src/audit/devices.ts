@@ -12,7 +12,7 @@
  *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker takes none.
  */
 
-import { messageOf, parseBool } from '@holdfast/api/values';
+import { messageOf } from '@holdfast/api/values';
 import type { Store } from '../barrier/store.ts';
 import type { Env, Log, LogLevel } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
@@ -33,7 +33,7 @@ import {
   KEY as HEADERS_KEY,
 } from './headers.ts';
 import { type Hashing, hashingOf } from './hmac.ts';
-import { lineOptions } from './options.ts';
+import { boolOption, lineOptions } from './options.ts';
 import {
   EVERYTHING,
   filterInput,
@@ -325,7 +325,7 @@ class Broker implements AuditBroker {
   async prepare(entry: AuditEntry): Promise<void> {
     const { env } = this.#deps;
     const selection = await parseSelection(entry.options, this.#deps.loadRegex);
-    const skipsTest = parseBool(entry.options['skip_test'] ?? '') === true;
+    const skipsTest = entry.options['skip_test'] !== '' && boolOption(entry.options, 'skip_test', false);
     const opened = this.#closedDevice(entry, selection);
     const before = this.#prepared.get(entry.path);
     if (before !== undefined) await this.#close(before);

@@ -21,11 +21,11 @@ const PORT_MAX = 65_535;
 export async function openSocketDevice(options: Options, rules: Rules): Promise<AuditDevice> {
   const address = options['address']?.trim() ?? '';
   if (address === '') throw badRequest('address is required');
-  const type = (options['socket_type'] ?? 'tcp').trim();
+  const type = options['socket_type']?.trim() || 'tcp';
   return reconnectingDevice(address, await connectOf(type, address, writeTimeoutOf(options), rules));
 }
 
-/** Of a connection attempt, and of one line. Vault's 0, for no limit, gives the longest. */
+/** Of a connection attempt, and of one line. 0, which Vault documents as no limit, gives the longest. */
 export function writeTimeoutOf(options: Options): number {
   const ms = parseDuration(options['write_timeout']?.trim() || '2s');
   if (ms === undefined || ms < 0) throw badRequest('write_timeout must be a duration, such as "2s"');
