@@ -33,6 +33,7 @@ export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly
   { folders: ['logical'], what: 'requests, responses and backends, free of HTTP' },
   { folders: ['tokens', 'identity'], what: 'tokens · entities and groups' },
   { folders: ['mounts', 'policy'], what: 'mount tables · ACL policies' },
+  { folders: ['namespaces'], what: 'which namespaces exist' },
   { folders: ['seal'], what: 'Shamir shares, auto-unseal, rekey, generate-root' },
   { folders: ['barrier'], what: 'keyring and envelopes: nothing below sees plaintext' },
   { folders: ['archive'], what: 'the data as a stream, for snapshots' },

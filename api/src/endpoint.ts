@@ -163,6 +163,8 @@ export type Endpoint = {
   readonly description: string;
   readonly fields: Readonly<Record<string, Field>>;
   readonly operations: { readonly [operation in OperationName]?: OperationDeclaration };
+  /** Of `sys/`: it answers in every namespace, and reaches nothing outside that one. Absent: in the root namespace only. */
+  readonly inNamespaces?: true;
   /** The body is the client's own document (KV v1, cubbyhole): no unknown-parameter warning. */
   readonly freeForm?: true;
   /** Of `sys/`: the mount that the request changes, where that is always the same. */

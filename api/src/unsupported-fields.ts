@@ -76,13 +76,6 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     reason: 'plugin versions cannot be pinned',
   },
   {
-    at: ['sys capabilities-self'],
-    names: ['namespace'],
-    kind: 'refused',
-    defaults: ['root', 'root/', '/'],
-    reason: 'there are no namespaces',
-  },
-  {
     at: ['sys config/cors'],
     names: ['enable'],
     kind: 'harmless',

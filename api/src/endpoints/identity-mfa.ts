@@ -180,6 +180,7 @@ a passcode of one of its methods. A write keeps the lists that it does not give.
 export const sysMfaValidate = declare({
   backend: 'sys',
   path: 'mfa/validate',
+  inNamespaces: true,
   synopsis: 'Completes a login that requires MFA.',
   description: 'Send it within five minutes, to the cluster that answered the login. It returns the token.',
   fields: {

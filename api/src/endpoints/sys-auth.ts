@@ -12,6 +12,7 @@ const AUTH_PATH = {
 export const sysAuth = declare({
   backend: 'sys',
   path: 'auth',
+  inNamespaces: true,
   synopsis: 'Lists the enabled auth methods.',
   description: 'Shows every auth method by its path below auth/, with its type, accessor and settings.',
   fields: {},
@@ -23,6 +24,7 @@ export const sysAuth = declare({
 export const sysAuthMount = declare({
   backend: 'sys',
   path: 'auth/{path...}',
+  inNamespaces: true,
   synopsis: 'Enables, shows and disables an auth method.',
   description: `Enables an auth method at a path below auth/, shows one, or disables it.
 
@@ -48,6 +50,7 @@ Disabling revokes every token that came from the method and deletes all its data
 export const sysAuthTune = declare({
   backend: 'sys',
   path: 'auth/{path...}/tune',
+  inNamespaces: true,
   synopsis: 'Settings of an auth method.',
   description: 'Shows or changes the settings of the auth method at a path below auth/.',
   fields: { path: AUTH_PATH, ...TUNE_FIELDS },

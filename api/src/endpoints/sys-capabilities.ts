@@ -17,6 +17,7 @@ const ANSWER = `The response has one list of capabilities for each path, and for
 export const sysCapabilities = declare({
   backend: 'sys',
   path: 'capabilities',
+  inNamespaces: true,
   synopsis: 'Shows what a token may do on paths.',
   description: ANSWER,
   fields: {
@@ -36,6 +37,7 @@ export const sysCapabilities = declare({
 export const sysCapabilitiesSelf = declare({
   backend: 'sys',
   path: 'capabilities-self',
+  inNamespaces: true,
   synopsis: 'Shows what the calling token may do on paths.',
   description: ANSWER,
   fields: {
@@ -46,6 +48,7 @@ export const sysCapabilitiesSelf = declare({
       sensitive: true,
       deprecated: true,
     },
+    namespace: { type: 'string', default: '', description: 'A descendant namespace in which the paths are.' },
     ...PATHS,
   },
   operations: {
@@ -61,6 +64,7 @@ export const sysCapabilitiesSelf = declare({
 export const sysCapabilitiesAccessor = declare({
   backend: 'sys',
   path: 'capabilities-accessor',
+  inNamespaces: true,
   synopsis: 'Shows what the token behind an accessor may do on paths.',
   description: ANSWER,
   fields: {

@@ -29,6 +29,7 @@ const MEMBER = {
 export const sysImportJournal = declare({
   backend: 'sys',
   path: 'import/journal/{section}',
+  inNamespaces: true,
   synopsis: 'Stores the journal of an import.',
   description:
     'Keeps a short text for each imported item, by which a later run knows what changed on either server.',
@@ -54,6 +55,7 @@ export const sysImportJournal = declare({
 export const sysImportAccessor = declare({
   backend: 'sys',
   path: 'import/accessor',
+  inNamespaces: true,
   synopsis: 'Gives a mount its old accessor.',
   description:
     'Aliases and templates of policies name a mount by its accessor. Those that name the current one lose their mount.',
@@ -69,6 +71,7 @@ export const sysImportAccessor = declare({
 export const sysImportSecret = declare({
   backend: 'sys',
   path: 'import/secret',
+  inNamespaces: true,
   synopsis: 'Stores a KV secret with its old history.',
   description: `Replaces the metadata of a secret. A version keeps its stored data while its time of creation stays, so the data
 may come in several requests. A version without data counts as destroyed.`,
@@ -86,6 +89,7 @@ may come in several requests. A version without data counts as destroyed.`,
 export const sysImportEntity = declare({
   backend: 'sys',
   path: 'import/entity',
+  inNamespaces: true,
   changesMount: 'identity/',
   synopsis: 'Stores an entity with its old IDs.',
   description: 'Creates or replaces an entity with its aliases.',
@@ -103,6 +107,7 @@ export const sysImportEntity = declare({
 export const sysImportGroup = declare({
   backend: 'sys',
   path: 'import/group',
+  inNamespaces: true,
   changesMount: 'identity/',
   synopsis: 'Stores a group with its old IDs.',
   description:
@@ -124,6 +129,7 @@ export const sysImportGroup = declare({
 export const sysImportSecretId = declare({
   backend: 'sys',
   path: 'import/secret-id',
+  inNamespaces: true,
   synopsis: 'Stores a secret ID of AppRole by its hash.',
   description: 'The role adopts the key of the old hashes, unless it has secret IDs under a key of its own.',
   fields: {
@@ -165,6 +171,7 @@ const KEY = {
 export const sysImportSshIssuer = declare({
   backend: 'sys',
   path: 'import/ssh-issuer',
+  inNamespaces: true,
   synopsis: 'Stores an SSH issuer with its old ID.',
   description: 'Roles may name their issuer by its ID.',
   fields: {
@@ -179,6 +186,7 @@ export const sysImportSshIssuer = declare({
 export const sysImportPkiKey = declare({
   backend: 'sys',
   path: 'import/pki-key',
+  inNamespaces: true,
   synopsis: 'Stores a PKI key with its old ID.',
   description: 'The issuers of this key can sign once the private key is here.',
   fields: {
@@ -207,6 +215,7 @@ const CERTIFICATE = {
 export const sysImportPkiIssuer = declare({
   backend: 'sys',
   path: 'import/pki-issuer',
+  inNamespaces: true,
   synopsis: 'Stores a PKI issuer with its old ID.',
   description: 'Roles, policies and the addresses within certificates may name an issuer by its ID.',
   fields: {
@@ -226,6 +235,7 @@ export const sysImportPkiIssuer = declare({
 export const sysImportPkiCertificate = declare({
   backend: 'sys',
   path: 'import/pki-certificate',
+  inNamespaces: true,
   synopsis: 'Stores an issued certificate with its old revocation.',
   description: 'A certificate that is revoked here stays revoked.',
   fields: { ...CERTIFICATE, revocation_time: TIME },
@@ -237,6 +247,7 @@ export const sysImportPkiCertificate = declare({
 export const sysImportRevocationList = declare({
   backend: 'sys',
   path: 'import/revocation-list',
+  inNamespaces: true,
   synopsis: 'Stores a revocation list of certificate logins by its serial numbers.',
   description: 'The source server keeps only the serial numbers of a list that was given as text.',
   fields: {

@@ -4,6 +4,7 @@ import { declare } from '../endpoint.ts';
 export const sysInternalUiMounts = declare({
   backend: 'sys',
   path: 'internal/ui/mounts',
+  inNamespaces: true,
   synopsis: 'Mounts that the caller can see.',
   description: `Shows the secrets engines and auth methods that the caller's policies reach. Without a token only mounts
 whose listing_visibility is "unauth" are shown, with little about them.`,
@@ -20,6 +21,7 @@ whose listing_visibility is "unauth" are shown, with little about them.`,
 export const sysInternalUiMount = declare({
   backend: 'sys',
   path: 'internal/ui/mounts/{path...}',
+  inNamespaces: true,
   synopsis: 'The mount that serves a path.',
   description: `Shows the mount below which a path lies, for a caller whose policies reach anything below that mount.
 Clients ask it to learn which version of kv they talk to.`,
@@ -36,8 +38,9 @@ Clients ask it to learn which version of kv they talk to.`,
 export const sysInternalUiNamespaces = declare({
   backend: 'sys',
   path: 'internal/ui/namespaces',
+  inNamespaces: true,
   synopsis: 'Namespaces that the caller can see.',
-  description: 'This server has the root namespace only, so the list is empty.',
+  description: 'Lists the descendants in which the caller has any capability.',
   fields: {},
   operations: { read: { summary: 'List namespaces.', access: 'unauthenticated' } },
 });
@@ -45,6 +48,7 @@ export const sysInternalUiNamespaces = declare({
 export const sysInternalUiResultantAcl = declare({
   backend: 'sys',
   path: 'internal/ui/resultant-acl',
+  inNamespaces: true,
   synopsis: 'The combined ACL of the caller.',
   description: 'Shows the rules that follow from all policies of the calling token.',
   fields: {},
@@ -54,6 +58,7 @@ export const sysInternalUiResultantAcl = declare({
 export const sysInternalUiFeatureFlags = declare({
   backend: 'sys',
   path: 'internal/ui/feature-flags',
+  inNamespaces: true,
   synopsis: 'Features that a user interface may ask for.',
   description: 'Lists the names of enabled features. There are none.',
   fields: {},
@@ -71,6 +76,7 @@ export const sysInternalUiFeatureFlags = declare({
 export const sysInternalSpecsOpenapi = declare({
   backend: 'sys',
   path: 'internal/specs/openapi',
+  inNamespaces: true,
   synopsis: 'The OpenAPI document of this server.',
   description: 'Describes, as OpenAPI 3, every endpoint below the mounts that the caller can see.',
   fields: {

@@ -39,7 +39,7 @@ const TYPE = {
 const INCLUDE_CHILD_NAMESPACES = {
   type: 'bool',
   default: false,
-  description: 'Whether leases of namespaces below count. There are none.',
+  description: 'Whether leases of descendant namespaces count.',
 } as const satisfies Field;
 
 const RENEW_SYNOPSIS = 'Renews a lease.';
@@ -80,6 +80,7 @@ const REVOKE_FORCE = {
 export const sysLeasesLookup = declare({
   backend: 'sys',
   path: 'leases/lookup',
+  inNamespaces: true,
   synopsis: 'Shows a lease.',
   description: 'Shows the times of a lease. LIST shows the first segments of all lease IDs.',
   fields: { lease_id: LEASE_ID },
@@ -97,6 +98,7 @@ export const sysLeasesLookup = declare({
 export const sysLeasesLookupPrefix = declare({
   backend: 'sys',
   path: 'leases/lookup/{prefix...}',
+  inNamespaces: true,
   synopsis: 'Lists lease IDs below a prefix.',
   description: 'Lists the names directly below a prefix of lease IDs.',
   fields: { prefix: PREFIX },
@@ -106,6 +108,7 @@ export const sysLeasesLookupPrefix = declare({
 export const sysLeasesRenew = declare({
   backend: 'sys',
   path: 'leases/renew',
+  inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: RENEW_DESCRIPTION,
   fields: { lease_id: LEASE_ID, increment: INCREMENT },
@@ -115,6 +118,7 @@ export const sysLeasesRenew = declare({
 export const sysLeasesRenewId = declare({
   backend: 'sys',
   path: 'leases/renew/{url_lease_id...}',
+  inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: RENEW_DESCRIPTION,
   fields: { url_lease_id: URL_LEASE_ID, lease_id: LEASE_ID, increment: INCREMENT },
@@ -124,6 +128,7 @@ export const sysLeasesRenewId = declare({
 export const sysRenew = declare({
   backend: 'sys',
   path: 'renew',
+  inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: `Old path of sys/leases/renew. ${RENEW_DESCRIPTION}`,
   fields: { lease_id: LEASE_ID, increment: INCREMENT },
@@ -133,6 +138,7 @@ export const sysRenew = declare({
 export const sysRenewId = declare({
   backend: 'sys',
   path: 'renew/{url_lease_id...}',
+  inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: `Old path of sys/leases/renew. ${RENEW_DESCRIPTION}`,
   fields: { url_lease_id: URL_LEASE_ID, lease_id: LEASE_ID, increment: INCREMENT },
@@ -142,6 +148,7 @@ export const sysRenewId = declare({
 export const sysLeasesRevoke = declare({
   backend: 'sys',
   path: 'leases/revoke',
+  inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
   description: REVOKE_DESCRIPTION,
   fields: { lease_id: LEASE_ID, sync: SYNC },
@@ -151,6 +158,7 @@ export const sysLeasesRevoke = declare({
 export const sysLeasesRevokeId = declare({
   backend: 'sys',
   path: 'leases/revoke/{url_lease_id...}',
+  inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
   description: REVOKE_DESCRIPTION,
   fields: { url_lease_id: URL_LEASE_ID, lease_id: LEASE_ID, sync: SYNC },
@@ -160,6 +168,7 @@ export const sysLeasesRevokeId = declare({
 export const sysRevoke = declare({
   backend: 'sys',
   path: 'revoke',
+  inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
   description: `Old path of sys/leases/revoke. ${REVOKE_DESCRIPTION}`,
   fields: { lease_id: LEASE_ID, sync: SYNC },
@@ -169,6 +178,7 @@ export const sysRevoke = declare({
 export const sysRevokeId = declare({
   backend: 'sys',
   path: 'revoke/{url_lease_id...}',
+  inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
   description: `Old path of sys/leases/revoke. ${REVOKE_DESCRIPTION}`,
   fields: { url_lease_id: URL_LEASE_ID, lease_id: LEASE_ID, sync: SYNC },
@@ -178,6 +188,7 @@ export const sysRevokeId = declare({
 export const sysLeasesRevokePrefix = declare({
   backend: 'sys',
   path: 'leases/revoke-prefix/{prefix...}',
+  inNamespaces: true,
   synopsis: PREFIX_SYNOPSIS,
   description: PREFIX_DESCRIPTION,
   fields: { prefix: PREFIX, sync: SYNC },
@@ -187,6 +198,7 @@ export const sysLeasesRevokePrefix = declare({
 export const sysRevokePrefix = declare({
   backend: 'sys',
   path: 'revoke-prefix/{prefix...}',
+  inNamespaces: true,
   synopsis: PREFIX_SYNOPSIS,
   description: `Old path of sys/leases/revoke-prefix. ${PREFIX_DESCRIPTION}`,
   fields: { prefix: PREFIX, sync: SYNC },
@@ -196,6 +208,7 @@ export const sysRevokePrefix = declare({
 export const sysLeasesRevokeForce = declare({
   backend: 'sys',
   path: 'leases/revoke-force/{prefix...}',
+  inNamespaces: true,
   synopsis: FORCE_SYNOPSIS,
   description: FORCE_DESCRIPTION,
   fields: { prefix: PREFIX },
@@ -205,6 +218,7 @@ export const sysLeasesRevokeForce = declare({
 export const sysRevokeForce = declare({
   backend: 'sys',
   path: 'revoke-force/{prefix...}',
+  inNamespaces: true,
   synopsis: FORCE_SYNOPSIS,
   description: `Old path of sys/leases/revoke-force. ${FORCE_DESCRIPTION}`,
   fields: { prefix: PREFIX },
@@ -214,6 +228,7 @@ export const sysRevokeForce = declare({
 export const sysLeasesTidy = declare({
   backend: 'sys',
   path: 'leases/tidy',
+  inNamespaces: true,
   synopsis: 'Removes index rows that point to no lease.',
   description: `Starts a background scan of the lease and token indexes. Index entries are written and removed
 atomically with their leases, so it should find nothing; the server log shows what it removed.`,
@@ -224,6 +239,7 @@ atomically with their leases, so it should find nothing; the server log shows wh
 export const sysLeasesCount = declare({
   backend: 'sys',
   path: 'leases/count',
+  inNamespaces: true,
   synopsis: 'Counts leases whose engines could not revoke them.',
   description:
     'Counts irrevocable leases, by mount. Their revocation failed repeatedly; sys/leases/revoke-force drops it.',
@@ -234,6 +250,7 @@ export const sysLeasesCount = declare({
 export const sysLeases = declare({
   backend: 'sys',
   path: 'leases',
+  inNamespaces: true,
   synopsis: 'Lists leases whose engines could not revoke them.',
   description: `Lists irrevocable leases with the last error of each.`,
   fields: {

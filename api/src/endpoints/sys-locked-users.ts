@@ -4,6 +4,7 @@ import { declare } from '../endpoint.ts';
 export const sysLockedUsers = declare({
   backend: 'sys',
   path: 'locked-users',
+  inNamespaces: true,
   synopsis: 'Lists the users that are locked out.',
   description: 'Lists the users that are locked out now, by the accessor of their auth method.',
   fields: {
@@ -19,6 +20,7 @@ export const sysLockedUsers = declare({
 export const sysLockedUserUnlock = declare({
   backend: 'sys',
   path: 'locked-users/{mount_accessor}/unlock/{alias_identifier...}',
+  inNamespaces: true,
   synopsis: 'Unlocks a user.',
   description: 'Unlocks a user and resets the count of failed logins.',
   fields: {

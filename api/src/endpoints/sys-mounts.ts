@@ -90,6 +90,7 @@ const MOUNT_PATH = {
 export const sysMounts = declare({
   backend: 'sys',
   path: 'mounts',
+  inNamespaces: true,
   synopsis: 'Lists the mounted secrets engines.',
   description: 'Shows every secrets engine by its path, with its type, accessor, options and settings.',
   fields: {},
@@ -101,6 +102,7 @@ export const sysMounts = declare({
 export const sysMount = declare({
   backend: 'sys',
   path: 'mounts/{path...}',
+  inNamespaces: true,
   synopsis: 'Mounts, shows and unmounts a secrets engine.',
   description: `Mounts a secrets engine at a path, shows one, or unmounts it. Mounts do not nest.
 
@@ -126,6 +128,7 @@ Unmounting revokes all leases of the mount and deletes all its data.`,
 export const sysMountTune = declare({
   backend: 'sys',
   path: 'mounts/{path...}/tune',
+  inNamespaces: true,
   synopsis: 'Settings of a mount.',
   description:
     'Shows or changes the settings of the mount at a path; auth methods are reached as auth/<path>.',

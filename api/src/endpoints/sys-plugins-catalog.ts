@@ -4,6 +4,7 @@ import { declare } from '../endpoint.ts';
 export const sysPluginsCatalog = declare({
   backend: 'sys',
   path: 'plugins/catalog',
+  inNamespaces: true,
   synopsis: 'Lists the backends that can be mounted.',
   description: 'Lists auth methods and secrets engines by kind, and each with its version.',
   fields: {},
@@ -18,6 +19,7 @@ const KIND = { type: 'string', in: 'path', description: '"auth", "database" or "
 export const sysPluginsCatalogOfType = declare({
   backend: 'sys',
   path: 'plugins/catalog/{type}',
+  inNamespaces: true,
   synopsis: 'Lists the backends of one kind.',
   description: 'Lists the names of the backends of one kind.',
   fields: { type: KIND },
@@ -30,6 +32,7 @@ export const sysPluginsCatalogOfType = declare({
 export const sysPluginsCatalogEntry = declare({
   backend: 'sys',
   path: 'plugins/catalog/{type}/{name}',
+  inNamespaces: true,
   synopsis: 'Shows one backend.',
   description: 'Shows a backend that can be mounted.',
   fields: { type: KIND, name: { type: 'string', in: 'path', description: 'Name of the backend.' } },
@@ -39,6 +42,7 @@ export const sysPluginsCatalogEntry = declare({
 export const sysPluginsReloadBackend = declare({
   backend: 'sys',
   path: 'plugins/reload/backend',
+  inNamespaces: true,
   synopsis: 'Reloads mounts.',
   description: `Tools call it after changing settings that Vault reads only when an engine starts. Here every
 setting applies immediately, so it has no effect.`,

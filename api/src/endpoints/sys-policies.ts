@@ -16,6 +16,7 @@ const POLICY = {
 export const sysPoliciesAcl = declare({
   backend: 'sys',
   path: 'policies/acl',
+  inNamespaces: true,
   synopsis: 'Lists the ACL policies.',
   description: 'Lists every ACL policy that can be given to a token, "root" included.',
   fields: {},
@@ -25,6 +26,7 @@ export const sysPoliciesAcl = declare({
 export const sysPoliciesAclName = declare({
   backend: 'sys',
   path: 'policies/acl/{name...}',
+  inNamespaces: true,
   synopsis: 'Reads, writes and deletes an ACL policy.',
   description: `An ACL policy defines which paths may be used, and how:
 
@@ -55,6 +57,7 @@ A changed policy applies immediately to every token that has it. The policies "r
 export const sysPolicy = declare({
   backend: 'sys',
   path: 'policy',
+  inNamespaces: true,
   synopsis: 'Lists the ACL policies (old path).',
   description: 'Does what sys/policies/acl does, for older clients.',
   fields: {},
@@ -67,6 +70,7 @@ export const sysPolicy = declare({
 export const sysPolicyName = declare({
   backend: 'sys',
   path: 'policy/{name...}',
+  inNamespaces: true,
   synopsis: 'Reads, writes and deletes an ACL policy (old path).',
   description: 'Does what sys/policies/acl/<name> does, for older clients. Shows the text as "rules".',
   fields: {
@@ -94,6 +98,7 @@ export const sysPolicyName = declare({
 export const sysPoliciesPassword = declare({
   backend: 'sys',
   path: 'policies/password',
+  inNamespaces: true,
   synopsis: 'Lists the password policies.',
   description: 'Lists every password policy.',
   fields: {},
@@ -109,6 +114,7 @@ const PASSWORD_NAME = {
 export const sysPoliciesPasswordName = declare({
   backend: 'sys',
   path: 'policies/password/{name}',
+  inNamespaces: true,
   synopsis: 'Reads, writes and deletes a password policy.',
   description: `A password policy defines the format of generated passwords:
 
@@ -140,6 +146,7 @@ Passwords use the characters of all rules; each rule can require a minimum numbe
 export const sysPoliciesPasswordGenerate = declare({
   backend: 'sys',
   path: 'policies/password/{name}/generate',
+  inNamespaces: true,
   synopsis: 'Generates a password.',
   description: 'Generates a password that follows the policy. It is not stored.',
   fields: { name: PASSWORD_NAME },

@@ -4,6 +4,7 @@ import { declare } from '../endpoint.ts';
 export const sysRemount = declare({
   backend: 'sys',
   path: 'remount',
+  inNamespaces: true,
   synopsis: 'Moves a mount to another path.',
   description: `Moves a secrets engine or auth method. Its data moves with it; its leases are revoked. Policies that
 name the old path are not changed.`,
@@ -17,6 +18,7 @@ name the old path are not changed.`,
 export const sysRemountStatus = declare({
   backend: 'sys',
   path: 'remount/status/{migration_id}',
+  inNamespaces: true,
   synopsis: 'Status of a mount move.',
   description: 'Shows the move for which sys/remount returned this ID.',
   fields: {

@@ -147,6 +147,7 @@ unsealed at sys/unseal. A DR secondary requires a DR operation token.`,
 export const sysSealStatus = declare({
   backend: 'sys',
   path: 'seal-status',
+  inNamespaces: true,
   synopsis: 'Shows whether this node is sealed, and the unseal progress.',
   description: `Shows whether the node is initialized and sealed, the number of shares (n), the threshold (t), and
 the number submitted (progress). With an auto seal, n and t count recovery keys, and seal_state and seal_reason say why

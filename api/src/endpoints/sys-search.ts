@@ -3,6 +3,7 @@ import { declare } from '../endpoint.ts';
 export const sysSearch = declare({
   backend: 'sys',
   path: 'search',
+  inNamespaces: true,
   synopsis: 'Finds secrets by name.',
   description: `Looks through the names in all key-value engines, and shows those that the calling token could find
 by listing folder after folder. It needs a token and no rule for this path. It reads no values. A response whose

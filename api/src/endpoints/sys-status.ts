@@ -7,6 +7,7 @@ const HEALTH_CODE = { type: 'string', in: 'query' } as const;
 export const sysHealth = declare({
   backend: 'sys',
   path: 'health',
+  inNamespaces: true,
   synopsis: 'Reports the state of this node as an HTTP status, for load balancers.',
   description: `200 active · 429 standby node · 472 node of a DR secondary · 473 performance standby · 501 not initialized ·
 503 sealed or fenced. Each can be replaced by a query parameter. The body says more, such as the replication mode and the
@@ -50,6 +51,7 @@ last WAL index.`,
 export const sysLeader = declare({
   backend: 'sys',
   path: 'leader',
+  inNamespaces: true,
   synopsis: 'Shows which node of this cluster is active.',
   description: `Gives the addresses of the active node, whether it is this one, and since when.`,
   fields: {},

@@ -16,6 +16,7 @@ export const RANDOM_SOURCE = '"platform", "seal" or "all"; here they are the sam
 export const sysToolsRandom = declare({
   backend: 'sys',
   path: 'tools/random',
+  inNamespaces: true,
   synopsis: 'Generates random bytes.',
   description: 'Returns unpredictable bytes from the system.',
   fields: { ...RANDOM_FIELDS, source: { type: 'string', default: 'platform', description: RANDOM_SOURCE } },
@@ -32,6 +33,7 @@ export const sysToolsRandom = declare({
 export const sysToolsRandomBytes = declare({
   backend: 'sys',
   path: 'tools/random/{source}',
+  inNamespaces: true,
   synopsis: 'Generates random bytes.',
   description: 'Returns unpredictable bytes from the system. The path names their number or their source.',
   fields: {
@@ -51,6 +53,7 @@ export const sysToolsRandomBytes = declare({
 export const sysToolsRandomSourceBytes = declare({
   backend: 'sys',
   path: 'tools/random/{source}/{urlbytes}',
+  inNamespaces: true,
   synopsis: 'Generates random bytes.',
   description: 'Returns unpredictable bytes from the system. The path names their source and number.',
   fields: {
@@ -91,6 +94,7 @@ export const HASH_ALGORITHM = {
 export const sysToolsHash = declare({
   backend: 'sys',
   path: 'tools/hash',
+  inNamespaces: true,
   synopsis: 'Hashes bytes.',
   description: 'Returns the cryptographic hash of the given bytes.',
   fields: { ...HASH_FIELDS, algorithm: HASH_ALGORITHM },
@@ -107,6 +111,7 @@ export const sysToolsHash = declare({
 export const sysToolsHashAlgorithm = declare({
   backend: 'sys',
   path: 'tools/hash/{urlalgorithm}',
+  inNamespaces: true,
   synopsis: 'Hashes bytes.',
   description: 'Returns the cryptographic hash of the given bytes. The path names the algorithm.',
   fields: {

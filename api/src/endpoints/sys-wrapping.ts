@@ -11,6 +11,7 @@ const TOKEN = {
 export const sysWrappingWrap = declare({
   backend: 'sys',
   path: 'wrapping/wrap',
+  inNamespaces: true,
   synopsis: 'Wraps the body of the request.',
   description: 'Returns the body of the request, wrapped. The header X-Vault-Wrap-TTL sets the TTL.',
   freeForm: true,
@@ -21,6 +22,7 @@ export const sysWrappingWrap = declare({
 export const sysWrappingUnwrap = declare({
   backend: 'sys',
   path: 'wrapping/unwrap',
+  inNamespaces: true,
   synopsis: 'Returns the wrapped response and consumes the wrapping token.',
   description: `Returns the wrapped response, once. The wrapping token itself authorizes the call; send it as the
 calling token or in the body.`,
@@ -33,6 +35,7 @@ calling token or in the body.`,
 export const sysWrappingLookup = declare({
   backend: 'sys',
   path: 'wrapping/lookup',
+  inNamespaces: true,
   synopsis: 'Shows when, for how long and by which path a response was wrapped.',
   description: `Shows the properties of a wrapping token without consuming it. Check creation_path before unwrapping
 to detect a substituted token.`,
@@ -46,6 +49,7 @@ to detect a substituted token.`,
 export const sysWrappingRewrap = declare({
   backend: 'sys',
   path: 'wrapping/rewrap',
+  inNamespaces: true,
   synopsis: 'Moves a wrapped response into a new wrapping token.',
   description:
     'Revokes a wrapping token and creates another with the same response and the same TTL, starting now.',

@@ -9,7 +9,7 @@ import { type Pace, paceOf } from '../base/pace.ts';
 import { registerOrphanLease } from '../leases/register.ts';
 import type { World } from '../logical/reach.ts';
 import type { Json } from '../logical/request.ts';
-import type { MountEntry } from '../mounts/mount.ts';
+import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
 import { MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
 import { AFTERMATH_MS, getSeed } from './seed.ts';
 import { getSeries, isAccountedFor, putSeries, type SeriesId, setUserState, type UserId } from './serials.ts';
@@ -176,7 +176,7 @@ async function adoptUnknown<Found extends Listed>(
   if (lost.length === 0) return;
   await world.writeAll(async (tx) => {
     const view = await world.instance.view(tx);
-    const origin = { mountPath: mount.path, mountType: mount.type, storage };
+    const origin = { mountPath: mountRequestPath(mount), mountType: mount.type, storage };
     for (const [at, { user, expireTime }] of lost.entries()) {
       setUserState(view, user, 'leased');
       registerOrphanLease(

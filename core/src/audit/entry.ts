@@ -6,6 +6,7 @@
 import { isObject } from '@holdfast/api/values';
 import { text } from '../base/bytes.ts';
 import { jsonText, quoted } from '../base/json-text.ts';
+import { type Namespace, namespaceId, namespacePath } from '../base/namespace.ts';
 import type { Steps } from '../base/pace.ts';
 import type { RecentlyUsed } from '../base/recently-used.ts';
 import { errorList } from '../base/refusal.ts';
@@ -123,9 +124,9 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
     mountMembers(mount, 'mount_running_version') +
     (isCallers ? known.clientToken : member('client_token', secret(request.token, style))) +
     (known?.clientTokenAccessor ?? '') +
-    jsonMember('namespace', '{"id":"root"}') +
+    jsonMember('namespace', request.namespace ? JSON.stringify(request.namespace) : '{"id":"root"}') +
     member('path', request.path) +
-    member('request_uri', requestUri(request.path)) +
+    member('request_uri', requestUri(namespacePath(request.namespace) + request.path)) +
     jsonMember('data', data) +
     member('replication_cluster', request.forwarded?.secondaryId) +
     member('remote_address', request.remoteAddress) +
@@ -149,9 +150,14 @@ function policyResults({ caller, allowed, asked, operation, request }: AuditReco
   if (allowed === undefined) return '';
   const question = { path: request.path, ...asked, operation: operation ?? request.operation };
   const names = allowed ? (caller?.acl.grantingPolicies(question) ?? []) : [];
-  const granting = names.map((name) => `{"name":${quoted(name)},"namespace_id":"root","type":"acl"}`).join();
+  const granting = names.map((name) => grantingPolicy(name, caller?.token.namespace)).join();
   const more = jsonMember('granting_policies', granting && `[${granting}]`);
   return jsonMember('policy_results', `{"allowed":${allowed}${more}}`);
+}
+
+function grantingPolicy(name: string, namespace: Namespace | undefined): string {
+  const where = `"namespace_id":"${namespaceId(namespace)}"${member('namespace_path', namespace?.path)}`;
+  return `{"name":${quoted(name)},${where},"type":"acl"}`;
 }
 
 /** Three hashes and a dozen members, which are the same in every line of a token until its entry changes. */

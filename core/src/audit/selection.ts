@@ -68,10 +68,11 @@ export function selects(options: Options): boolean {
 export function filterInput({ request, mount, operation }: AuditRecord): FilterInput {
   const point = mount === undefined ? '' : mountRequestPath(mount);
   const type = mount?.type ?? '';
+  const namespace = request.namespace?.path ?? '';
   return {
     mount_point: new Set([point, point.replace(/\/$/, '')]),
     mount_type: type === 'kv' && mount?.options?.['version'] === '2' ? new Set([type, 'kv-v2']) : type,
-    namespace: '',
+    namespace: new Set([namespace, namespace.replace(/\/$/, '')]),
     operation: operation ?? request.operation,
     path: request.path,
   };

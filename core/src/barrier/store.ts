@@ -5,7 +5,9 @@
  * When something it read was changed meanwhile the work runs again, so the work must have no effect besides
  * its transaction; what must happen after the commit is handed to `tx.afterCommit`.
  */
+
 import type { Bytes } from '../base/bytes.ts';
+import type { Namespace } from '../base/namespace.ts';
 import type { Position } from '../ledger/ledger.ts';
 
 /** Makes a value of the bytes of an entry, and of nothing else. It leaves the bytes as they are. */
@@ -18,6 +20,8 @@ export type ParsedForm<T = unknown> = { readonly parse: Parse<T>; readonly build
 export interface ReadTx {
   /** True when this cluster has never been in a performance replication set, which spares reads. Anything else says nothing. */
   readonly isOutsideSet?: boolean | undefined;
+  /** Set by `inNamespace`. */
+  readonly namespace?: Namespace | undefined;
   get(key: string): Promise<Bytes | undefined>;
   /**
    * What `parse` makes of the entry; undefined when there is none. The barrier keeps the result with the cached entry, and

@@ -7,6 +7,7 @@ export function viewOf(tx: Tx, prefix: string): Tx;
 export function viewOf(tx: ReadTx, prefix: string): ReadTx;
 export function viewOf(whole: ReadTx, prefix: string): Tx {
   const tx = withoutWrites(whole);
+  if (prefix === '' && tx.namespace !== undefined) return tx;
   return {
     isOutsideSet: tx.isOutsideSet,
     get: (key: string): Promise<Bytes | undefined> => tx.get(prefix + key),

@@ -20,11 +20,13 @@ import type { Backend } from '../logical/backend.ts';
 import type { Mounts } from '../logical/instance.ts';
 import { engineNamed } from '../mounts/catalog.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
+import type { MountDeps } from '../mounts/lifecycle.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../seal/rotation.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { migrate } from './migration.ts';
 import type { MountInstances } from './mount-instances.ts';
 import { DORMANT_MS, type JobCluster, runRound } from './mount-jobs.ts';
+import { deleteNamespaces } from './namespaces/deletion.ts';
 
 export type ActiveDeps = {
   readonly env: Env;
@@ -38,6 +40,7 @@ export type ActiveDeps = {
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;
   readonly cluster: JobCluster;
+  readonly mountDeps: () => MountDeps;
 };
 
 export interface ActiveScope {
@@ -156,6 +159,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   counting('counting secrets', gaugeSecrets);
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
+    if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
     await deleteRemovedMounts(store, signal, needsStorage);
     return DELETION_INTERVAL_MS;
   });

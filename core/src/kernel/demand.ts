@@ -1,10 +1,12 @@
 /** How many secondaries a request needs, by the mounts that its declaration says it changes. */
+
 import type { Endpoint } from '@holdfast/api';
 import type { ReadTx } from '../barrier/store.ts';
+import { namespacePath } from '../base/namespace.ts';
 import { durabilityBelow, durabilityOf, synchronousMounts } from '../mounts/durability.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
-import { findMount } from '../mounts/table.ts';
+import { findMountInCluster } from '../mounts/table.ts';
 import type { Demand } from '../replication/dr/safety/write-guard.ts';
 import { LEASE_PREFIX } from '../tokens/keys.ts';
 import type { Core } from './core.ts';
@@ -29,7 +31,13 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
   return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
 }
 
-export async function demandsOf({ core, target, validated, response }: Pass): Promise<readonly Demand[]> {
+export async function demandsOf({
+  core,
+  request,
+  target,
+  validated,
+  response,
+}: Pass): Promise<readonly Demand[]> {
   const { endpoint } = target.route;
   const own = demandOfMount(core, response?.admitted?.mount ?? target.mount);
   if (!changesOtherMounts(endpoint)) return [own];
@@ -38,13 +46,15 @@ export async function demandsOf({ core, target, validated, response }: Pass): Pr
   const given = Object.entries(endpoint.fields).map(
     ([name, { locatesMount }]) => locatesMount && validated?.fields[name],
   );
-  const paths = [endpoint.changesMount, ...given].filter(Boolean).map((path) => mountPath(String(path)));
+  const paths = [endpoint.changesMount, ...given]
+    .filter(Boolean)
+    .map((path) => namespacePath(request.namespace) + mountPath(String(path)));
   if (paths.length === 0) return [own];
   return (await core.store.read((tx) => Promise.all(paths.map((path) => demandsAt(core, tx, path))))).flat();
 }
 
 async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly Demand[]> {
-  const found = await findMount(tx, path);
+  const found = await findMountInCluster(tx, path);
   if (found !== undefined) return [demandOfMount(core, found.mount)];
   // Other mounts below the prefix may follow the server.
   return [undefined, await durabilityBelow(tx, path)].map((secondaries) => ({ path, secondaries }));
@@ -59,7 +69,7 @@ async function issuers(tx: ReadTx): Promise<readonly Demand[]> {
   for (const [at, mount] of (await synchronousMounts(tx, ISSUERS_MAX + 1)).entries()) {
     if (
       at === ISSUERS_MAX ||
-      mount.path.startsWith('auth/') ||
+      /(?:^|\/)auth\//.test(mount.path) ||
       (await tx.scan(LEASE_PREFIX + mount.path, 1)).length > 0
     )
       found.push(mount);

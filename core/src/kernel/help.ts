@@ -2,6 +2,7 @@
  * `?help=1`: what a path is for. Answered to anyone with a live token, whatever its policies say, as in Vault;
  * it tells what exists in this program, and of mounts no more than that there is one.
  */
+import { inNamespace } from '../barrier/namespace-view.ts';
 import { notFound } from '../base/refusal.ts';
 import type { Route } from '../logical/context.ts';
 import type { Json, Request, Response } from '../logical/request.ts';
@@ -26,7 +27,7 @@ export function asksForHelp(request: Request): boolean {
 
 /** Where the page is answered: refusal 403 without a live token, 404 where nothing is. */
 export async function helpTarget({ core, router, help }: HelpDeps, request: Request): Promise<Target> {
-  const found = await core.store.read((tx) => findMount(tx, request.path));
+  const found = await core.store.read((tx) => findMount(inNamespace(tx, request.namespace), request.path));
   const page = async (): Promise<Response> => {
     if (found === undefined) throw notFound();
     const rest = found.rest.replace(/\/+$/, '');

@@ -1,6 +1,7 @@
 /** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34). */
 
 import { KEYRING_KEY } from '../barrier/barrier.ts';
+import { inNamespace } from '../barrier/namespace-view.ts';
 import { type ReadTx, withoutWrites } from '../barrier/store.ts';
 import { type Touched, TrackedTx } from '../barrier/tracked-tx.ts';
 import type { World } from '../logical/reach.ts';
@@ -16,18 +17,20 @@ export function awaitKeys(pass: Pass): Promise<void> | undefined {
   return touched === undefined || core.replication.keys.isIdle ? undefined : cover(pass, touched);
 }
 
-/** The world of a handler that reads or stores keys between its transactions. */
-export function trackedWorld({ touched }: Pass, world: World): World {
-  if (touched === undefined) return world;
-
-  const tracked = (tx: ReadTx) => new TrackedTx(withoutWrites(tx), touched);
+/** The world of a handler: in the namespace of its request, and with its keys tracked between its transactions too. */
+export function trackedWorld({ touched, request: { namespace } }: Pass, world: World): World {
+  if (touched === undefined && namespace === undefined) return world;
+  const tracked = (tx: ReadTx) => {
+    const root = inNamespace(withoutWrites(tx), undefined);
+    return inNamespace(touched === undefined ? root : new TrackedTx(root, touched), namespace);
+  };
   const { readAll, writeAll, instance } = world;
   return {
     ...world,
     read: (work) => readAll(async (tx) => work(await instance.view(tracked(tx)))),
     readAll: (work) => readAll((tx) => work(tracked(tx))),
-    write: (work) => writeAll(async (tx) => work(await instance.view(new TrackedTx(tx, touched)))),
-    writeAll: (work) => writeAll((tx) => work(new TrackedTx(tx, touched))),
+    write: (work) => writeAll(async (tx) => work(await instance.view(tracked(tx)))),
+    writeAll: (work) => writeAll((tx) => work(tracked(tx))),
   };
 }
 

@@ -1,6 +1,8 @@
 /** Finds the mount, the endpoint and the declaration of a request. */
+
 import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
 import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { Refusal } from '../base/refusal.ts';
 import type { Route } from '../logical/context.ts';
@@ -12,10 +14,13 @@ import { backendOf, findMount } from '../mounts/table.ts';
 import { admit } from './admission.ts';
 import type { Core } from './core.ts';
 import { asksForHelp, type HelpDeps, helpTarget } from './help.ts';
+import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from './namespaces/enter.ts';
 import { type Pass, type Target, undeclared } from './pass.ts';
 import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './router.ts';
 import type { RoutingFacts } from './routing.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
+
+const ROOT_ONLY = 'unsupported path; it is only available in root namespace';
 
 /** Needs no storage, so it works in every node state. Undefined for paths outside `sys/`. */
 export function systemDeclaration(
@@ -27,33 +32,64 @@ export function systemDeclaration(
   return router.find('sys', path.slice(4).replace(/\/+$/, ''))?.route.endpoint.operations[operation];
 }
 
-export async function locate(deps: HelpDeps, request: Request, facts: RoutingFacts): Promise<Target> {
-  const { core, router } = deps;
-  const { operation, path } = request;
+/** The request as its namespace sees it, and what answers it. */
+export type Located = { readonly request: Request; readonly target: Target };
+
+export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts): Promise<Located> {
+  const { core } = deps;
+  const { operation, path } = given;
   if (path.endsWith('/') && (operation === 'update' || operation === 'patch')) {
     throw new Refusal(400, "cannot write to a path ending in '/'");
   }
-  const bare = operation === 'list' || path.startsWith('sys/') ? path.replace(/\/+$/, '') : path;
-  const help = asksForHelp(request);
+  const help = asksForHelp(given);
   // Only an active node may read the mount table.
-  if (help || !bare.startsWith('sys/')) admit(core, { path, declaration: undefined }, facts);
-  if (help) return helpTarget(deps, request);
-  const found = bare.startsWith('sys/')
-    ? { mount: SYSTEM_MOUNT, rest: bare.slice(4) }
-    : await core.store.read((tx) => findMount(tx, bare));
+  if (help || !path.startsWith('sys/')) admit(core, { path, declaration: undefined }, facts);
+  const entered =
+    enterWithoutStorage(given, facts.node !== 'active' || isStatus(deps.router, given)) ??
+    (await core.store.read((tx) => enterNamespace(tx, given)));
+  const { request, unknown } = entered;
+  if (unknown !== undefined) {
+    const target = missing(operation, undefined, 404, `namespace not found: ${JSON.stringify(unknown)}`);
+    return { request, target: { ...target, kind: 'open' } };
+  }
+  return { request, target: await (help ? helpTarget(deps, request) : targetOf(deps, entered, facts)) };
+}
+
+/** The status of the node is the same in every namespace, and needs no storage. */
+function isStatus(router: Router, { path, operation }: Request): boolean {
+  const endpoint = path.startsWith('sys/') ? router.find('sys', path.slice(4))?.route.endpoint : undefined;
+  return endpoint?.inNamespaces === true && endpoint.operations[operation]?.outsideTransaction === true;
+}
+
+/** Endpoints below `sys/` manage the whole cluster unless they say otherwise. */
+export function answersIn({ namespace }: Request, { endpoint }: Route): boolean {
+  return namespace === undefined || endpoint.backend !== 'sys' || endpoint.inNamespaces === true;
+}
+
+async function targetOf(
+  { core, router }: HelpDeps,
+  { request, found }: Entered,
+  facts: RoutingFacts,
+): Promise<Target> {
+  const { operation, path } = request;
+  const bare = operation === 'list' || path.startsWith('sys/') ? path.replace(/\/+$/, '') : path;
   if (found === undefined) {
     // As in Vault, a read of a filtered mount finds no value.
     const reads = operation === 'read' || operation === 'list';
-    const isFiltered = reads && (await core.store.read((tx) => lackingMountOver(tx, bare))) !== undefined;
+    const isFiltered =
+      reads &&
+      (await core.store.read((tx) => lackingMountOver(inNamespace(tx, request.namespace), bare))) !==
+        undefined;
     return missing(operation, undefined, 404, isFiltered ? [] : noHandler(path));
   }
   const { mount, rest } = found;
   if (request.forwarded?.kind === 'identity') return identityCall(mount);
-  const match = router.find(mount === SYSTEM_MOUNT ? 'sys' : backendOf(mount), rest);
+  const match = router.find(backendOf(mount), rest);
   // identity/mfa/method/duo would pass for the ID of a method.
   if (match === undefined || (mount.type === 'identity' && absentAt(ABSENT_PATHS, bare, '/'))) {
     return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
   }
+  if (!answersIn(request, match.route)) return missing(operation, mount, 404, ROOT_ONLY);
   const declaration = match.route.endpoint.operations[operation];
   if (declaration === undefined) {
     if (isOpen(match.route, facts.node)) throw new Refusal(405, []);
@@ -63,10 +99,11 @@ export async function locate(deps: HelpDeps, request: Request, facts: RoutingFac
   return { mount, route: match.route, declaration, parameters: match.parameters };
 }
 
-/** The mount table may have changed since `locate`, so each transaction reads it again. */
+/** Namespace and mount table may have changed since `locate`, so each transaction reads them again. */
 export async function confirmMount({ target, request }: Pass, tx: ReadTx): Promise<void> {
+  if (request.namespace !== undefined) await confirmNamespace(tx, request);
   if (target.mount === SYSTEM_MOUNT) return;
-  const found = await findMount(tx, request.path);
+  const found = await findMount(inNamespace(tx, request.namespace), request.path);
   if (found?.mount.uuid !== target.mount.uuid) throw new Refusal(404, noHandler(request.path));
 }
 

@@ -5,10 +5,12 @@
  * to revoke a remaining lease. So each new instance is checked against the table once, by `sweep`.
  */
 
+import { storeInNamespace } from '../barrier/namespace-view.ts';
 import type { Store, Tx } from '../barrier/store.ts';
 import { assert } from '../base/assert.ts';
 import type { Signal } from '../base/env.ts';
 import { Memory, type Slot } from '../base/memory.ts';
+import { type Namespace, sameNamespace } from '../base/namespace.ts';
 import { createScope, type Scope } from '../base/scope.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { MountInstance, Mounts, PoolSlot } from '../logical/instance.ts';
@@ -28,7 +30,7 @@ export type MountInstancesDeps = ReachDeps & {
   readonly backends: readonly Backend[];
 };
 
-type TypedId = MountId & Pick<MountEntry, 'type'>;
+type TypedId = MountId & Pick<MountEntry, 'type' | 'namespace'>;
 type LeaseOrigin = Parameters<Mounts['at']>[0];
 
 /** New instances that one sweep looks up in the mount table. */
@@ -54,7 +56,8 @@ export class Instance implements MountInstance {
   readonly uuid: string;
   readonly local: boolean;
   readonly prefix: string;
-  readonly store: Store;
+  namespace: Namespace | undefined;
+  store: Store;
   readonly #localPaths: Backend['localPaths'];
   #state: State;
 
@@ -68,7 +71,8 @@ export class Instance implements MountInstance {
     this.#localPaths = backendAt(backends, id)?.localPaths;
     this.uuid = id.uuid;
     this.prefix = mountPrefix(id);
-    this.store = store;
+    this.namespace = id.namespace;
+    this.store = storeInNamespace(store, id.namespace);
     this.#state = state;
   }
 
@@ -151,11 +155,18 @@ export class MountInstances implements Mounts {
   }
 
   of(mount: TypedId): Instance {
-    return this.#byUuid.get(mount.uuid) ?? this.#create(mount);
+    const instance = this.#byUuid.get(mount.uuid) ?? this.#create(mount);
+    // A remount may have moved it.
+    if (!sameNamespace(instance.namespace, mount.namespace)) {
+      instance.namespace = mount.namespace;
+      instance.store = storeInNamespace(this.#deps.store, mount.namespace);
+    }
+    return instance;
   }
 
   at(lease: LeaseOrigin): Instance {
-    return this.of(idOf(lease));
+    const id = idOf(lease);
+    return this.#byUuid.get(id.uuid) ?? this.#create(id);
   }
 
   /** Aborted by the next `wakeJobs` for a mount of `type`, and at the end of the role. */
@@ -201,9 +212,9 @@ export class MountInstances implements Mounts {
     }
   }
 
-  #create({ table, local, uuid, type }: TypedId): Instance {
+  #create({ table, local, uuid, type, namespace }: TypedId): Instance {
     const deps = this.#deps;
-    const id = { table, local, uuid, type };
+    const id = { table, local, uuid, type, namespace };
     if (deps.role.aborted) return new Instance(id, deps, ENDED);
     const running: Running = {
       kind: 'running',
@@ -238,8 +249,8 @@ export function inactiveMounts(deps: Pick<MountInstancesDeps, 'store' | 'backend
   };
 }
 
-function idOf({ storage, mountType }: LeaseOrigin): TypedId {
-  return { ...parseMountPrefix(storage), type: mountType };
+function idOf({ storage, mountType, namespace }: LeaseOrigin): TypedId {
+  return { ...parseMountPrefix(storage), type: mountType, namespace };
 }
 
 function keptBy(state: Running): NonNullable<Running['kept']> {

@@ -2,6 +2,7 @@
 
 import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
 import type { AuditRecord, LineHead } from '../audit/broker.ts';
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { Tx } from '../barrier/store.ts';
 import { type Touched, TrackedTx } from '../barrier/tracked-tx.ts';
 import { AssertionError } from '../base/assert.ts';
@@ -9,6 +10,7 @@ import type { IdentityChanged } from '../identity/change.ts';
 import type { SecretLease } from '../leases/lease.ts';
 import type { Caller, Context, Route } from '../logical/context.ts';
 import type { AuthBlock, Json, Request, Response } from '../logical/request.ts';
+import { builtinMount } from '../mounts/builtin.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { Demand } from '../replication/dr/safety/write-guard.ts';
 import { clientId } from '../tokens/client-id.ts';
@@ -169,17 +171,21 @@ export function undeclared(
 }
 
 /** The mount that audit lines name. */
-export function auditedMount({ mount, unmounted }: Target): MountEntry | undefined {
-  return unmounted ? undefined : mount;
+export function auditedMount({
+  request: { namespace },
+  target: { mount, unmounted },
+}: Pass): MountEntry | undefined {
+  if (unmounted) return undefined;
+  return namespace !== undefined && mount === SYSTEM_MOUNT ? builtinMount(namespace, 'system') : mount;
 }
 
 /** What audit lines tell of a pass, and of its `answer` when it has one. */
 export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' | 'envelope'>): AuditRecord {
-  const { core, request, caller, target, operation, allowed } = pass;
+  const { core, request, caller, operation, allowed } = pass;
   return {
     request,
     caller,
-    mount: auditedMount(target),
+    mount: auditedMount(pass),
     operation,
     asked: pass.asked,
     allowed,
@@ -193,7 +199,8 @@ export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' 
 
 /** Enters a transaction, and forgets the answer that an earlier run of it made. */
 export function enter(pass: Pass, tx: Tx): Tx {
-  pass.tx = pass.touched === undefined ? tx : new TrackedTx(tx, pass.touched);
+  const tracked = pass.touched === undefined ? tx : new TrackedTx(tx, pass.touched);
+  pass.tx = inNamespace(tracked, pass.request.namespace);
   pass.response = undefined;
   pass.auth = undefined;
   pass.leaseId = '';

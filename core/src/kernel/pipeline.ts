@@ -13,7 +13,7 @@ import type { HelpDeps } from './help.ts';
 import type { Work } from './in-flight.ts';
 import { outcomeUnknown, underLeadership } from './leadership-loss.ts';
 import { locate, systemDeclaration } from './locate.ts';
-import { createNamespaceLog } from './namespace.ts';
+import { createNamespaceLog } from './namespaces/ignored.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from './pass.ts';
 import { answerOf, errorAnswer, refusalOf } from './respond.ts';
 import { isClusterLocal, needsWriteLease, type RoutedRequest } from './routing.ts';
@@ -32,9 +32,8 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
   const stopsReads = core.config.safety?.writeLease?.stopsReads === true;
 
   async function serve(call: Call): Promise<HttpAnswer> {
-    const { request } = call.work;
     const facts = routingFacts(core);
-    const target = await locate(deps, request, facts);
+    const { request, target } = await locate(deps, call.work.request, facts);
     const routed = { path: request.path, declaration: target.declaration };
     const needsLease = stopsReads && facts.node === 'active' && needsWriteLease(routed);
     if (needsLease) await admitUnderLease(core, routed, facts);

@@ -1,4 +1,5 @@
 /** Runs what reaches beyond the cluster: with a deadline, and no longer than this node has its role. */
+import { storeInNamespace } from '../barrier/namespace-view.ts';
 import type { Store } from '../barrier/store.ts';
 import { type Aws, changesNothing } from '../base/aws.ts';
 import type { Databases } from '../base/databases.ts';
@@ -22,7 +23,7 @@ const NO_LEASE = 'the write lease of this primary has lapsed: it sends no statem
 
 export type ReachDeps = {
   readonly env: Env;
-  /** Wraps the store of an instance, so that a write of key material returns when the secondaries have it. */
+  /** Wraps the store, so that a write of key material returns when the secondaries have it. */
   readonly reachStore: (store: Store) => Store;
   readonly outside: Outside;
   readonly epochs: () => readonly EpochStart[];
@@ -31,12 +32,16 @@ export type ReachDeps = {
 };
 
 /** The `Reach` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
-export function reachFrom(deps: ReachDeps, instance: MountInstance, owner: Signal): Reach {
+export function reachFrom(
+  deps: ReachDeps & { readonly store: Store },
+  instance: MountInstance,
+  owner: Signal,
+): Reach {
   const { env, epochs, mayWrite } = deps;
   return async (work, onlyLooks) => {
     if (owner.aborted) throw roleLeft();
     const outside = onlyLooks ? deps.outside : leasedAws(leased(deps.outside, mayWrite), mayWrite);
-    const store = deps.reachStore(instance.store);
+    const store = storeInNamespace(deps.reachStore(deps.store), instance.namespace);
     const scope = createScope(owner);
     const { signal } = scope;
     const read: World['read'] = (reading) => store.read(async (tx) => reading(await instance.view(tx)));

@@ -11,7 +11,7 @@ import type { HttpAnswer } from './answer.ts';
 import type { Core } from './core.ts';
 import { DURABILITY_HEADER } from './cover.ts';
 import { forwardedAnswer } from './forwarding/from-secondary.ts';
-import { withNamespaceWarning } from './namespace.ts';
+import { withNamespaceWarning } from './namespaces/ignored.ts';
 import type { Pass } from './pass.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };

@@ -2,9 +2,11 @@
 
 import type { Endpoint } from '@holdfast/api';
 import type { AuditRecord } from '../audit/broker.ts';
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { Tx } from '../barrier/store.ts';
 import { AssertionError, assert } from '../base/assert.ts';
 import { inRanges } from '../base/cidr.ts';
+import { isWithin, relativeTo } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, deniedByPolicy, invalidToken, permissionDenied, Refusal } from '../base/refusal.ts';
 import { confirmLease, registerLease } from '../leases/register.ts';
@@ -57,7 +59,7 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const { token, remoteAddress } = pass.request;
   if (token === undefined) return undefined;
   const tx = txOf(pass);
-  const entry = await lookupToken(tx, tokenDeps(pass.core), token);
+  const entry = await lookupToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
   if (entry === undefined) return undefined;
   if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return undefined;
   return await callerOf(tx, pass.core.memory, entry, token, paceOf(pass.core.env));
@@ -89,13 +91,20 @@ function validate(pass: Pass): void {
 
 /** Finds the caller when a good token came along; endpoints of this kind do without. */
 async function identify(pass: Pass): Promise<void> {
-  pass.caller = await findCaller(pass);
+  const caller = await findCaller(pass);
+  pass.caller = caller && mayEnter(caller, pass) ? caller : undefined;
   pass.allowed = true;
 }
 
 async function authenticate(pass: Pass): Promise<void> {
   pass.caller = await findCaller(pass);
   if (pass.caller === undefined) throw unauthenticated(pass.request);
+  if (!mayEnter(pass.caller, pass)) throw deniedByPolicy();
+}
+
+/** A token counts in its own namespace and its descendants. */
+function mayEnter({ token }: Caller, { request }: Pass): boolean {
+  return isWithin(request.namespace, token.namespace);
 }
 
 /** Why a request without a caller goes no further. */
@@ -276,7 +285,7 @@ async function registerSecretLease(pass: Pass): Promise<void> {
     intent === undefined
       ? await registerLease(txOf(pass), deps, { ...leaseOrigin(pass), ...response.lease })
       : await confirmLease(txOf(pass), deps, intent, response.lease);
-  pass.leaseId = lease.id;
+  pass.leaseId = relativeTo(lease.namespace, lease.id);
 }
 
 /** Puts the answer together; Vault's rules for what is 404 and what is 204 are here. */

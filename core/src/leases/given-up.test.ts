@@ -65,8 +65,8 @@ test('a lease that was given up is not renewed, waits for its next attempt, and 
     [other.id],
   );
   await assert.rejects(world.renew(lease.id), /lease is expired and has failed previous revocation attempts/);
-  assert.deepEqual(await world.store.read((tx) => irrevocableLeases(tx, 10)), [
-    { id: lease.id, mountPath: 'database/', error: 'away' },
+  assert.partialDeepStrictEqual(await world.store.read((tx) => irrevocableLeases(tx, 10)), [
+    { id: lease.id, mountPath: 'database/', revokeError: 'away' },
   ]);
 });
 

@@ -1,10 +1,13 @@
 /**
  * Leases: what ends at a time unless it is renewed. A token's lease is a view of the token, which holds the
  * times; a secret's lease is a row of its own. Ids are `<path>/<24 letters>`, for tokens `<path>/h<token id>`.
+ * Ids and paths count from the root namespace; clients see them from the lease's own.
  */
+
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
+import type { Namespace } from '../base/namespace.ts';
 import type { Json } from '../logical/request.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseExpiryKey, leaseKey, leaseOfTokenKey } from '../tokens/keys.ts';
@@ -14,6 +17,8 @@ import type { TokenEntry } from '../tokens/token.ts';
 export type SecretLease = {
   readonly kind: 'secret';
   readonly id: string;
+  /** Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
   /** Request path that made the secret. */
   readonly path: string;
   /** Storage id of the token it dies with; the parent's for a batch token, '' for an orphan batch token. */

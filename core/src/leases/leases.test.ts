@@ -282,7 +282,10 @@ test('a secret that cannot be revoked is tried six times with growing pauses, th
   }
   assert.deepEqual(waits, [10_000, 20_000, 40_000, 80_000, 160_000]);
   const given = await world.store.read((tx) => irrevocableLeases(tx, 10));
-  assert.deepEqual(given, [{ id: lease.id, mountPath: 'database/', error: 'the database is away' }]);
+  assert.deepEqual(
+    given.map(({ id, mountPath, revokeError }) => [id, mountPath, revokeError]),
+    [[lease.id, 'database/', 'the database is away']],
+  );
   world.env.clock.setNow(world.env.clock.now() + 90 * HOUR_MS);
   await world.expireAll();
   assert.partialDeepStrictEqual(await world.lease(lease.id), {

@@ -2,7 +2,10 @@
 
 import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx } from '../barrier/store.ts';
+import { namespacePath, sameNamespace } from '../base/namespace.ts';
+import { badRequest } from '../base/refusal.ts';
 import { parseMountPrefix } from '../mounts/mount.ts';
+import { descend } from '../namespaces/registry.ts';
 import { prefixEnd } from '../storage/engine.ts';
 import { LEASE_PREFIX } from '../tokens/keys.ts';
 import type { SecretLease } from './lease.ts';
@@ -12,30 +15,44 @@ const COUNT_ROWS_MAX = 10_000;
 /** Leases of tokens are never given up. Counting jumps over them, or they would hide the secrets behind them. */
 const OF_LOGINS = `${LEASE_PREFIX}auth/`;
 
-/** Names below a lease id prefix, folders with a trailing slash. */
-export function listLeases(tx: ReadTx, prefix: string): Promise<readonly string[]> {
-  const folder = prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`;
-  return tx.list(LEASE_PREFIX + folder);
+/** The stored form of a lease ID or prefix that a client gave. Refusal 400 when it leads into a child namespace. */
+export async function storedLeasePath(tx: ReadTx, given: string): Promise<string> {
+  const [child] = (await descend(tx, tx.namespace, `${given}/`)).chain;
+  if (child !== undefined)
+    throw badRequest(`these leases belong to the namespace "${child.path}": send the request there`);
+  return namespacePath(tx.namespace) + given;
 }
 
-/** Leases whose engine could not revoke them, at most `limit`, with the last error. */
+/** Names below a lease ID prefix that a client gave, folders with a trailing slash. */
+export async function listLeases(tx: ReadTx, prefix: string): Promise<readonly string[]> {
+  const folder = prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`;
+  const names = await tx.list(LEASE_PREFIX + (await storedLeasePath(tx, folder)));
+  if (folder !== '') return names;
+  const own: string[] = [];
+  for (const name of names) if ((await descend(tx, tx.namespace, name)).chain.length === 0) own.push(name);
+  return own;
+}
+
+/** Leases of the namespace whose engine could not revoke them, at most `limit`. */
 export async function irrevocableLeases(
   tx: ReadTx,
   limit: number,
-): Promise<readonly { readonly id: string; readonly mountPath: string; readonly error: string }[]> {
-  const found: { id: string; mountPath: string; error: string }[] = [];
+  withDescendants = false,
+): Promise<readonly SecretLease[]> {
+  const found: SecretLease[] = [];
+  const prefix = LEASE_PREFIX + namespacePath(tx.namespace);
+  const ofLogins = `${prefix}auth/`;
   let after: string | undefined;
   for (let seen = 0; seen < COUNT_ROWS_MAX && found.length < limit; ) {
-    const keys = await tx.scan(LEASE_PREFIX, 500, after);
-    for (const key of keys.filter((one) => !one.startsWith(OF_LOGINS))) {
+    const keys = await tx.scan(prefix, 500, after);
+    for (const key of keys.filter((one) => !one.startsWith(ofLogins))) {
       const lease = await getJson<SecretLease>(tx, key);
-      if (lease?.kind === 'secret' && lease.irrevocable && found.length < limit) {
-        found.push({ id: lease.id, mountPath: lease.mountPath, error: lease.revokeError ?? '' });
-      }
+      if (lease?.kind !== 'secret' || !lease.irrevocable || found.length === limit) continue;
+      if (withDescendants || sameNamespace(lease.namespace, tx.namespace)) found.push(lease);
     }
     if (keys.length < 500) break;
     seen += keys.length;
-    after = keys.at(-1)?.startsWith(OF_LOGINS) ? prefixEnd(OF_LOGINS) : keys.at(-1);
+    after = keys.at(-1)?.startsWith(ofLogins) ? prefixEnd(ofLogins) : keys.at(-1);
   }
   return found;
 }

@@ -1,10 +1,12 @@
 /** Giving leases to secrets that secrets engines make. */
+
 import { getJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { assert } from '../base/assert.ts';
 import type { Env } from '../base/env.ts';
 import { base62 } from '../base/ids.ts';
 import { DURATION_MS_MAX } from '../base/limits.ts';
+import { namespacePath, withNamespaceSuffix } from '../base/namespace.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import type { Json } from '../logical/request.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
@@ -14,7 +16,7 @@ import { RANDOM_LETTERS } from '../tokens/token-text.ts';
 import { type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
 
 export type LeaseSpec = {
-  /** Request path, `database/creds/app`. */
+  /** Request path in the namespace of the transaction, `database/creds/app`. */
   readonly path: string;
   readonly mountPath: string;
   readonly mountType: string;
@@ -31,6 +33,16 @@ export type LeaseSpec = {
   readonly unconfirmed?: true;
 };
 
+function namesOf(
+  { namespace }: Tx,
+  env: Env,
+  inNamespace: string,
+): Pick<SecretLease, 'id' | 'path' | 'namespace'> {
+  const path = namespacePath(namespace) + inNamespace;
+  const id = `${path.replace(/\/+$/, '')}/${base62(env.entropy, RANDOM_LETTERS)}`;
+  return { id: withNamespaceSuffix(id, namespace), path, ...(namespace && { namespace }) };
+}
+
 /** Writes the lease in the transaction of the request that made the secret, and returns it with its id. */
 export async function registerLease(tx: Tx, deps: TokenDeps, spec: LeaseSpec): Promise<SecretLease> {
   assert(spec.ttlMs > 0 && spec.ttlMs <= DURATION_MS_MAX, 'lease TTL out of range');
@@ -40,8 +52,7 @@ export async function registerLease(tx: Tx, deps: TokenDeps, spec: LeaseSpec): P
   const wanted = now + spec.ttlMs;
   const lease: SecretLease = {
     kind: 'secret',
-    id: `${spec.path.replace(/\/+$/, '')}/${base62(deps.env.entropy, RANDOM_LETTERS)}`,
-    path: spec.path,
+    ...namesOf(tx, deps.env, spec.path),
     tokenId: batch ? spec.token.parent : spec.token.id,
     mountPath: spec.mountPath,
     mountType: spec.mountType,
@@ -72,7 +83,7 @@ export function registerOrphanLease(
   const lease: SecretLease = {
     ...spec,
     kind: 'secret',
-    id: `${spec.path}/${base62(env.entropy, RANDOM_LETTERS)}`,
+    ...namesOf(tx, env, spec.path),
     tokenId: '',
     issueTime: now,
     expireTime: now + ttlMs,

@@ -11,6 +11,7 @@ import {
   LEASE_PREFIX,
   LEASE_TOKEN_PREFIX,
   leaseKey,
+  NAMESPACE_ACCESSOR_PREFIX,
   PARENT_PREFIX,
   tokenKey,
 } from '../tokens/keys.ts';
@@ -49,6 +50,7 @@ const PHASES: readonly Phase[] = [
   { prefix: LEASE_PREFIX, target: (tx, _rest, key) => tokenRow(tx, key) },
   { prefix: LEASE_TOKEN_PREFIX, target: async (_tx, rest) => leaseKey(afterSlash(rest)) },
   { prefix: LEASE_EXPIRES_PREFIX, target: async (_tx, rest) => leaseKey(afterSlash(rest)) },
+  { prefix: NAMESPACE_ACCESSOR_PREFIX, target: (tx, _rest, key) => tokenRow(tx, key) },
 ];
 
 /** Asks for a walk over all index rows; false when one is under way. */

@@ -2,13 +2,15 @@
  * How many tokens, leases, secrets and entities there are, for gauges. Rows are read a page at a time with a pause
  * after each, so that a cluster of any size pays the same little for it.
  */
+
 import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Store } from '../barrier/store.ts';
 import type { Env, Labels, Metrics, Signal } from '../base/env.ts';
 import { USAGE_ROWS_MAX } from '../base/limits.ts';
+import { namespaceLabel } from '../base/namespace.ts';
 import { ENTITIES } from '../identity/keys.ts';
 import { type MountEntry, mountPrefix } from '../mounts/mount.ts';
-import { backendOf, findMount } from '../mounts/table.ts';
+import { backendOf, findMountInCluster } from '../mounts/table.ts';
 import { mountsForJob } from '../mounts/walk.ts';
 import { LEASE_PREFIX, TOKEN_PREFIX } from '../tokens/keys.ts';
 import { isExpired } from '../tokens/lookup.ts';
@@ -97,7 +99,10 @@ export async function gaugeSecrets(
     signal,
     MOUNTS_PAUSE_MS,
   )) {
-    secrets.set(mount.path, await countRows(store, env, secretsPrefix(mount), signal));
+    secrets.set(
+      series(namespaceLabel(mount.namespace), mount.path),
+      await countRows(store, env, secretsPrefix(mount), signal),
+    );
     if (secrets.size === 2 * LABEL_VALUES_MAX) secrets = greatest(secrets);
   }
   gauges.set('vault.secret.kv.count', 'mount_point', secrets);
@@ -140,7 +145,7 @@ async function tokensAt(tx: ReadTx, keys: readonly string[]) {
   for (const key of keys) {
     const token = await getJson<TokenEntry>(tx, key);
     if (token === undefined) continue;
-    found.push({ token, method: (await findMount(tx, token.mountPath))?.mount.type ?? 'token' });
+    found.push({ token, method: (await findMountInCluster(tx, token.mountPath))?.mount.type ?? 'token' });
   }
   return found;
 }
@@ -154,22 +159,28 @@ async function gaugeTokens(
   const byTtl = new Map<string, number>();
   const byPolicy = new Map<string, number>();
   const byMethod = new Map<string, number>();
-  let count = 0;
+  const byNamespace = new Map([[series('root', 'root'), 0]]);
   const page = { rows: OPENED_PAGE_ROWS, pauseMs: OPENED_PAUSE_MS };
   for await (const tokens of eachPage(store, env, TOKEN_PREFIX, signal, page, tokensAt)) {
     const now = env.clock.now();
     for (const { token, method } of tokens) {
       if (isExpired(token, now)) continue;
-      count += 1;
-      add(byTtl, ttlBucket(token.creationTtlMs));
-      add(byMethod, method);
-      for (const policy of token.policies) add(byPolicy, policy);
+      const namespace = namespaceLabel(token.namespace);
+      add(byNamespace, series(namespace, namespace));
+      add(byTtl, series(namespace, ttlBucket(token.creationTtlMs)));
+      add(byMethod, series(namespace, method));
+      for (const policy of token.policies) add(byPolicy, series(namespace, policy));
     }
   }
-  env.metrics.gauge('vault.token.count', count, { namespace: 'root' });
+  gauges.set('vault.token.count', 'namespace', byNamespace);
   gauges.set('vault.token.count.by_ttl', 'creation_ttl', byTtl);
   gauges.set('vault.token.count.by_policy', 'policy', byPolicy);
   gauges.set('vault.token.count.by_auth', 'auth_method', byMethod);
+}
+
+/** Names a series by its namespace, which has no space, and the value of its other label. */
+function series(namespace: string, value: string): string {
+  return `${namespace} ${value}`;
 }
 
 function add(counts: Map<string, number>, name: string): void {
@@ -180,7 +191,7 @@ function greatest(counts: ReadonlyMap<string, number>): Map<string, number> {
   return new Map([...counts].sort(([, a], [, b]) => b - a).slice(0, LABEL_VALUES_MAX));
 }
 
-/** Gauges with one series for each value of a label. A series whose value no longer occurs is set to 0, not left stale. */
+/** Gauges with one series for each namespace and value of a label. A series whose value no longer occurs is set to 0, not left stale. */
 export class LabelledGauges {
   readonly #metrics: Metrics;
   readonly #last = new Map<string, { readonly label: string; readonly values: readonly string[] }>();
@@ -191,7 +202,10 @@ export class LabelledGauges {
 
   set(name: string, label: string, counts: ReadonlyMap<string, number>): void {
     const current = greatest(counts);
-    const labels = (value: string): Labels => ({ namespace: 'root', [label]: value });
+    const labels = (one: string): Labels => {
+      const end = one.indexOf(' ');
+      return { namespace: one.slice(0, end), [label]: one.slice(end + 1) };
+    };
     for (const value of this.#last.get(name)?.values ?? [])
       if (!current.has(value)) this.#metrics.gauge(name, 0, labels(value));
     for (const [value, count] of current) this.#metrics.gauge(name, count, labels(value));

@@ -53,8 +53,8 @@ test('a feature of a newer version is refused in a storage, by a standby node an
   const newer = await open();
   await write(newer.ledger, { [KNOWN]: '' });
   const standby = await followLedger(memoryEngine('inmem', newer.disk), newer.env);
-  await write(newer.ledger, { [featureKey('namespaces')]: '' });
-  const lacks = /uses features that this version lacks \(namespaces\)/;
+  await write(newer.ledger, { [featureKey('of-tomorrow')]: '' });
+  const lacks = /uses features that this version lacks \(of-tomorrow\)/;
   await assert.rejects(restored(newer), lacks);
   await assert.rejects(standby.follow(), lacks);
   await assert.rejects(open(newer.disk), lacks);

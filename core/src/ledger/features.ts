@@ -5,10 +5,10 @@
  */
 import type { Key } from '../storage/engine.ts';
 
-export type Feature = 'login-mfa' | 'performance-replication';
+export type Feature = 'login-mfa' | 'namespaces' | 'performance-replication';
 
 /** Those that this version supports. */
-export const FEATURES: readonly Feature[] = ['login-mfa', 'performance-replication'];
+export const FEATURES: readonly Feature[] = ['login-mfa', 'namespaces', 'performance-replication'];
 
 export const FEATURES_PREFIX: Key = 'shared/core/features/';
 

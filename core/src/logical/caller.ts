@@ -6,20 +6,27 @@
  */
 
 import { getFrozenJson } from '../barrier/json-entry.ts';
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX } from '../base/limits.ts';
 import type { Memory } from '../base/memory.ts';
+import { isWithin, namespacePath, relativeTo } from '../base/namespace.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import type { StringMap } from '../identity/alias.ts';
 import { type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
-import { findMount } from '../mounts/table.ts';
+import { findMountInCluster } from '../mounts/table.ts';
+import { aclBelow } from '../policy/acl-below.ts';
+import { emptyAcl } from '../policy/compile.ts';
 import { loadAcl } from '../policy/load.ts';
 import type { TemplateAlias } from '../policy/template.ts';
 import { tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Caller } from './context.ts';
 
-/** The caller behind a live token: its policies, those of its entity, and both compiled. */
+/**
+ * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
+ * namespace, and the Acl answers for paths in that of `tx`. Outside the token's namespace and its descendants it grants nothing.
+ */
 export async function callerOf(
   tx: ReadTx,
   memory: Memory,
@@ -41,18 +48,21 @@ export async function callerWith(
 ): Promise<Caller> {
   const inherited = entry.noIdentityPolicies ? [] : (identity?.policies ?? []);
   const policies = inherited.length === 0 ? entry.policies : [...new Set([...entry.policies, ...inherited])];
-  const acl = await loadAcl(tx, memory, policies, identity?.template, pace);
+  const { namespace } = entry;
+  if (!isWithin(tx.namespace, namespace)) return { token: entry, tokenText, policies, acl: emptyAcl() };
+  const own = await loadAcl(inNamespace(tx, namespace), memory, policies, identity?.template, pace);
+  const acl = aclBelow(own, relativeTo(namespace, namespacePath(tx.namespace)));
   return { token: entry, tokenText, policies, acl };
 }
 
 /** The identity of a token that has an entity. Refusal 403 when that is disabled or gone. */
 export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<IdentityOfToken> {
-  const { policies, template } = await identityOfToken(tx, entry.entityId);
+  const { policies, template } = await identityOfToken(inNamespace(tx, entry.namespace), entry.entityId);
   const { entity } = template;
   if (entity.aliases.every(({ metadata }) => Object.keys(metadata).length === 0))
     return { policies, template };
   const login = await loginToken(tx, entry);
-  const mount = (await findMount(tx, login.mountPath))?.mount;
+  const mount = (await findMountInCluster(tx, login.mountPath))?.mount;
   const own = entity.aliases.find(({ mountAccessor }) => mountAccessor === mount?.accessor);
   const aliases = entity.aliases.map((alias) => {
     // The login is gone, as after revoke-orphan: any alias may hold the metadata of somebody else.

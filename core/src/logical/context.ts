@@ -34,7 +34,7 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly fields: Fields<E>;
   /** Names of fields that the request really gave (defaults are not in it). */
   readonly given: ReadonlySet<string>;
-  /** The whole store. Engines use `view` only. */
+  /** The whole store, in the request's namespace. Engines use `view` only. */
   readonly tx: Tx;
   /** The mount's own storage (class by its `local` flag). */
   readonly view: Tx;

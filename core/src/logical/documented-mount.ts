@@ -1,7 +1,7 @@
 /** Which endpoints a mount shows in help and OpenAPI. */
 import type { Endpoint } from '@holdfast/api';
 import type { MountEntry } from '../mounts/mount.ts';
-import { mountRequestPath } from '../mounts/mount.ts';
+import { pathInNamespace } from '../mounts/mount.ts';
 import { backendOf } from '../mounts/table.ts';
 import type { Route } from './context.ts';
 import type { DocumentedMount } from './openapi.ts';
@@ -31,7 +31,7 @@ export function documentedMount(
 ): DocumentedMount {
   const asParameter = generic && !SINGLETONS.has(mount.type);
   return {
-    prefix: mountRequestPath(mount),
+    prefix: pathInNamespace(mount),
     tag: tagOf(mount),
     parameter: asParameter
       ? `${mount.path.slice(0, -1).replaceAll('-', '_').replaceAll('/', '_')}_mount_path`

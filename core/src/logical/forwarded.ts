@@ -1,4 +1,5 @@
 /** What a performance primary knows about a request that a secondary has forwarded. */
+import type { Namespace } from '../base/namespace.ts';
 import type { IdentityChange } from '../identity/change.ts';
 import type { MountSet } from '../mounts/mount-set.ts';
 import type { TemplateAlias } from '../policy/template.ts';
@@ -6,6 +7,7 @@ import type { TemplateAlias } from '../policy/template.ts';
 /** What the secondary vouches for. It holds nothing by which the token could be used or found. */
 export type ForwardedCaller = {
   readonly type: 'service' | 'batch';
+  readonly namespace?: Namespace | undefined;
   /** Of the token itself. The primary adds those of the entity. */
   readonly policies: readonly string[];
   readonly entityId: string;

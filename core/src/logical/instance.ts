@@ -7,9 +7,11 @@
  * Replication and the WAL change a mount's data without a handler. So memory holds nothing that is derived from an entry
  * unless its key contains all that it was derived from; `ReadTx.parsed` is the cache that follows an entry.
  */
+
 import type { ReadTx, Store, Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Slot } from '../base/memory.ts';
+import type { Namespace } from '../base/namespace.ts';
 import type { Outside } from '../base/outside.ts';
 import { type Cache, RecentlyUsed } from '../base/recently-used.ts';
 import type { MountEntry, MountId } from '../mounts/mount.ts';
@@ -25,7 +27,8 @@ export type PoolSlot<T> = Slot<T> & {
 export interface MountInstance {
   readonly uuid: string;
   readonly local: boolean;
-  /** The store that holds the mount's data. */
+  readonly namespace: Namespace | undefined;
+  /** The store that holds the mount's data, in its namespace. */
   readonly store: Store;
   /** Of the mount's keys in that store. */
   readonly prefix: string;
@@ -43,7 +46,11 @@ export interface MountInstance {
 export interface Mounts {
   of(mount: MountEntry): MountInstance;
   /** As a lease names its mount. A disabled mount keeps its storage until its leases are revoked. */
-  at(lease: { readonly storage: string; readonly mountType: string }): MountInstance;
+  at(lease: {
+    readonly storage: string;
+    readonly mountType: string;
+    readonly namespace?: Namespace | undefined;
+  }): MountInstance;
   /** Ends the pause of the jobs that serve `mount`. */
   wakeJobs(mount: MountEntry): void;
   /** Ends the instance of a mount whose removal was committed. */

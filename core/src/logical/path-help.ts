@@ -1,6 +1,6 @@
 /** What `vault path-help` and `?help=1` show: text for people and OpenAPI for programs. */
 import type { Endpoint, FieldType } from '@holdfast/api';
-import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
+import { type MountEntry, pathInNamespace } from '../mounts/mount.ts';
 import type { Route } from './context.ts';
 import { documentedMount, endpointsOf } from './documented-mount.ts';
 import { openApiDocument } from './openapi.ts';
@@ -78,7 +78,7 @@ export function pathHelp(
   requestPath: string,
   version: string,
 ): Json {
-  const rest = requestPath.slice(mountRequestPath(mount).length).replace(/\/+$/, '');
+  const rest = requestPath.slice(pathInNamespace(mount).length).replace(/\/+$/, '');
   const documented = documentedMount(routes, mount, false);
   if (route === undefined || rest === '') {
     return {

@@ -4,6 +4,7 @@ import type { OperationName } from '@holdfast/api';
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import type { Archive, ArchiveFile } from '../archive/archive.ts';
 import type { Bytes } from '../base/bytes.ts';
+import type { Namespace } from '../base/namespace.ts';
 import type { Refusal } from '../base/refusal.ts';
 import type { LoginIdentity } from '../identity/login.ts';
 import type { MountEntry } from '../mounts/mount.ts';
@@ -29,6 +30,12 @@ export type Request = {
   readonly method?: string;
   /** Canonical, without leading slash: `secret/data/a`. A trailing slash stays (LIST). */
   readonly path: string;
+  /** Set by the kernel, which also takes it off `path`. Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
+  /** The kernel took `namespace` from a token, a lease ID or a mount that the request is about. */
+  readonly isRedirected?: true;
+  /** What X-Vault-Namespace named on a cluster that has never had a namespace. */
+  readonly ignoredNamespace?: string;
   /** Parsed JSON body, an empty object when there was none. */
   readonly body: Json;
   /** What the client should know of how its request was read; goes out with the answer's warnings. */

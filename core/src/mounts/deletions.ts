@@ -3,16 +3,18 @@
  * an order is written to `<class>/core/mount-deletions/<uuid>`, and the active node works the orders off in
  * bounded transactions. A crash or a promotion in between only continues the work.
  */
+
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import { isSetReadOnly } from '../barrier/set-keys.ts';
 import type { ReadTx, Store, Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
+import { namespacePath } from '../base/namespace.ts';
 import { localPrefix, type MountEntry, type MountId, mountPrefix } from './mount.ts';
 
 type Order = {
   /** Storage prefix whose keys go, with trailing slash. */
   readonly prefix: string;
-  /** Where it was mounted, for the log. */
+  /** Where it was mounted, from the root namespace and without `auth/`. */
   readonly path: string;
   /** ms since 1970. */
   readonly removedAt: number;
@@ -29,7 +31,11 @@ const ORDERS: readonly string[] = [SHARED_ORDERS, LOCAL_ORDERS];
 /** Orders the deletion of the data of `mount`, within `tx`; also of what it keeps on this cluster alone. */
 export function scheduleDeletion(tx: Tx, env: Env, mount: MountEntry): void {
   for (const prefix of new Set([mountPrefix(mount), localPrefix(mount)])) {
-    const order: Order = { prefix, path: mount.path, removedAt: env.clock.now() };
+    const order: Order = {
+      prefix,
+      path: namespacePath(mount.namespace) + mount.path,
+      removedAt: env.clock.now(),
+    };
     const orders = prefix.startsWith('local/') ? LOCAL_ORDERS : SHARED_ORDERS;
     putJson(tx, orders + mount.uuid, order);
   }

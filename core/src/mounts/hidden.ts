@@ -4,8 +4,9 @@
  * the primary cannot know the local mounts of its secondaries. So the mounts that are not hidden never nest.
  */
 import type { ReadTx, Tx } from '../barrier/store.ts';
+import { namespacePath, sameNamespace } from '../base/namespace.ts';
 import type { Pace } from '../base/pace.ts';
-import type { MountEntry } from './mount.ts';
+import { type MountEntry, slotOf } from './mount.ts';
 import { complement, heldMounts, includesMount, mountSet, storeHeldMounts } from './mount-set.ts';
 import {
   eachOfPart,
@@ -29,7 +30,7 @@ export async function isHidden(tx: ReadTx, mount: MountEntry): Promise<boolean> 
   const local = { table: mount.table, local: true };
   return (
     !includesMount(await heldMounts(tx), mount.uuid) ||
-    (await ofPartInTheWay(tx, local, mount.path)) !== undefined ||
+    (await ofPartInTheWay(tx, local, slotOf(mount))) !== undefined ||
     (await ofPartWith(tx, local, 'accessor', mount.accessor)) !== undefined
   );
 }
@@ -47,8 +48,9 @@ export async function withoutHidden(
 /** The shared mount that would serve `requestPath`, if this cluster lacks its data. */
 export async function lackingMountOver(tx: ReadTx, requestPath: string): Promise<MountEntry | undefined> {
   if (tx.isOutsideSet) return undefined;
-  const mount = await ofPartOver(tx, false, `${requestPath}/`);
-  return mount && !includesMount(await heldMounts(tx), mount.uuid) ? mount : undefined;
+  const mount = await ofPartOver(tx, false, `${namespacePath(tx.namespace)}${requestPath}/`);
+  if (mount === undefined || !sameNamespace(mount.namespace, tx.namespace)) return undefined;
+  return includesMount(await heldMounts(tx), mount.uuid) ? undefined : mount;
 }
 
 /** The shared mounts whose data this cluster lacks, sorted by request path. */
@@ -77,10 +79,10 @@ async function* conflictsWith(tx: ReadTx, local: MountEntry, pace: Pace): AsyncG
   const part = { table: local.table, local: false };
   const twin = await ofPartWith(tx, part, 'accessor', local.accessor);
   if (twin !== undefined) yield { shared: twin, local, reason: 'accessor' };
-  const over = await mountOfPart(tx, part, local.path);
+  const over = await mountOfPart(tx, part, slotOf(local));
   if (over !== undefined) yield { shared: over, local, reason: 'path' };
-  for await (const shared of eachOfPart(tx, part, pace, local.path)) {
-    if (!shared.path.startsWith(local.path)) return;
+  for await (const shared of eachOfPart(tx, part, pace, slotOf(local))) {
+    if (!slotOf(shared).startsWith(slotOf(local))) return;
     yield { shared, local, reason: 'path' };
   }
 }

@@ -5,10 +5,11 @@ import { utf8 } from '../base/bytes.ts';
 import { Refusal } from '../base/refusal.ts';
 import { testEnv } from '../base/testing/env.ts';
 import { mapStore } from '../storage/testing/map-store.ts';
+import { createDefaultMounts } from './builtin.ts';
 import { deleteRemovedMounts } from './deletions.ts';
 import { addMount, type MountDeps, type MountInput, moveMount, removeMount } from './lifecycle.ts';
 import { mountPrefix } from './mount.ts';
-import { backendOf, createDefaultMounts, findMount, mountAt } from './table.ts';
+import { backendOf, findMount, mountAt } from './table.ts';
 import { allMounts } from './testing/mounts.ts';
 import { type MountTuning, tuneMount } from './tune.ts';
 

@@ -2,17 +2,21 @@
  * Mounting, unmounting and moving. Each is part of the caller's transaction, so tables, leases and the order to
  * delete data change in one record. The data of a removed mount is deleted afterwards (see deletions.ts).
  */
+
+import { inNamespace } from '../barrier/namespace-view.ts';
 import { isSetReadOnly } from '../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { badRequest } from '../base/refusal.ts';
+import { isNamespaceName } from '../namespaces/names.ts';
+import { childNamespace, descend } from '../namespaces/registry.ts';
 import { type Catalog, findPlugin, noPlugin, SINGLETON_TYPES } from './catalog.ts';
 import { parseMountConfig } from './config.ts';
 import { scheduleDeletion } from './deletions.ts';
 import { isHidden, lackingMountOver } from './hidden.ts';
 import { parseLockout } from './lockout.ts';
-import { type MountEntry, mountRequestPath } from './mount.ts';
+import { type MountEntry, mountRequestPath, splitTable } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
 import { quotasFollowMount } from './quotas.ts';
 import { type Part, writingOf } from './stored-table.ts';
@@ -89,13 +93,16 @@ function checkPluginVersion(catalog: Catalog, input: MountInput, type: string): 
   }
 }
 
-/** Refusal 400 when a row of the table lies at, above or below `path`. */
+/** Refusal 400 when a row of the table lies at, above or below `path`, or a child namespace above it. */
 async function checkFree(
   tx: ReadTx,
   part: Part,
   path: string,
   text: (used: string) => string,
 ): Promise<void> {
+  const [name = ''] = path.split('/');
+  if (part.table === 'mounts' && isNamespaceName(name) && (await childNamespace(tx, tx.namespace, name)))
+    throw badRequest(`${text(`${name}/`)}, by a namespace`);
   const used = await mountInTheWay(tx, part, path);
   if (used === undefined) return;
   const why = (await isHidden(tx, used)) ? ', by a shared mount that is hidden on this cluster' : '';
@@ -130,6 +137,7 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
   const userLockout = parseLockout(deps.catalog, type, input.config?.['user_lockout_config']);
   const entry: MountEntry = {
     table: input.table,
+    ...(tx.namespace && { namespace: tx.namespace }),
     path,
     type,
     description: input.description ?? '',
@@ -172,9 +180,13 @@ async function lackingMountAt(tx: ReadTx, table: MountTable, path: string): Prom
 
 /** Unmounts what is at `path`: its leases are revoked, its data is deleted soon after. */
 export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, path: string): Promise<void> {
-  const writing = writingOf(deps);
   const entry = await mountToRemove(tx, table, path);
-  if (entry === undefined) return;
+  if (entry !== undefined) await unmount(tx, deps, entry);
+}
+
+/** The same for any row, as it was read in `tx`. */
+export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promise<void> {
+  const writing = writingOf(deps);
   // Leases and quotas below the path of a hidden mount may be those of a local one.
   if (!(await isHidden(tx, entry))) {
     await deps.revokePrefix(tx, mountRequestPath(entry));
@@ -185,25 +197,19 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
   tx.afterCommit(() => deps.removed(entry));
 }
 
-/** `auth/x/` as table and path. */
-export function splitTable(path: string): { readonly table: MountTable; readonly path: string } {
-  return path.startsWith('auth/')
-    ? { table: 'auth', path: path.slice('auth/'.length) }
-    : { table: 'mounts', path };
-}
-
 /**
  * Moves a mount; its data stays where it is, its leases are revoked. Paths as requests name them, `auth/`
- * included. Refusal 400 with Vault's texts.
+ * included, and either may lead into a descendant namespace. Refusal 400 with Vault's texts.
  */
 export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
   if (from === '' || to === '') throw badRequest("both 'from' and 'to' path must be specified as a string");
   if (from.trim() !== from) throw badRequest("'from' path cannot contain trailing whitespace");
   if (to.trim() !== to) throw badRequest("'to' path cannot contain trailing whitespace");
   const writing = writingOf(deps);
-  const source = mountPath(from);
-  const target = mountPath(to);
-  if (target === '/' || target === 'auth/') throw badRequest(`invalid destination mount path ${quoted(to)}`);
+  const { tx: sourceTx, path: source } = await placeBelow(tx, from);
+  const { tx: targetTx, path: target } = await placeBelow(tx, to);
+  if (target === '' || target === '/' || target === 'auth/')
+    throw badRequest(`invalid destination mount path ${quoted(to)}`);
   try {
     checkMountPath(target);
   } catch (error) {
@@ -222,13 +228,26 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
     }
   }
   const { table, path } = splitTable(source);
-  const entry = await mountAt(tx, table, path);
+  const entry = await mountAt(sourceTx, table, path);
   if (entry === undefined) throw badRequest(`no matching mount at ${quoted(source)}`);
   const prefix = table === 'auth' ? 'auth/' : '';
-  const moved = { ...entry, path: splitTable(target).path };
-  await checkFree(tx, moved, moved.path, (used) => `path already in use at ${quoted(prefix + used)}`);
-  await deps.revokePrefix(tx, source);
+  const { namespace: _left, ...kept } = entry;
+  const { namespace } = targetTx;
+  const moved = { ...kept, ...(namespace && { namespace }), path: splitTable(target).path };
+  await checkFree(targetTx, moved, moved.path, (used) => `path already in use at ${quoted(prefix + used)}`);
+  await deps.revokePrefix(tx, mountRequestPath(entry));
   await storeMount(tx, moved, writing);
-  await quotasFollowMount(tx, source, mountRequestPath(moved));
+  await quotasFollowMount(tx, mountRequestPath(entry), mountRequestPath(moved));
   return moved;
+}
+
+/** The namespace that `given` leads into from that of `tx`, and the path there. */
+export async function placeBelow(tx: Tx, given: string): Promise<{ readonly tx: Tx; readonly path: string }> {
+  const { chain, rest } = await descend(tx, tx.namespace, mountPath(given));
+  const closed = chain.find(({ lock, isDeleting }) => lock !== undefined || isDeleting);
+  if (closed !== undefined)
+    throw badRequest(
+      `the namespace ${quoted(closed.path)} is ${closed.isDeleting ? 'being deleted' : 'locked'}`,
+    );
+  return { tx: inNamespace(tx, chain.at(-1) ?? tx.namespace), path: rest };
 }

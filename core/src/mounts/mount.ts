@@ -1,5 +1,7 @@
 /** A row of the mount table (secrets engines) or of the auth table. */
+
 import { assert } from '../base/assert.ts';
+import { type Namespace, namespacePath } from '../base/namespace.ts';
 
 /** What may be said of locking out users; what is absent is left to the configuration. */
 export type LockoutOptions = {
@@ -28,7 +30,9 @@ export type MountConfig = {
 
 export type MountEntry = {
   readonly table: 'mounts' | 'auth';
-  /** With trailing slash and without `auth/`: `secret/`, `userpass/`. */
+  /** Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
+  /** In its namespace, with trailing slash and without `auth/`: `secret/`, `userpass/`. */
   readonly path: string;
   /** Type as shown: `kv`, `cubbyhole`, `system`, `identity`, `token`, `userpass`. */
   readonly type: string;
@@ -66,7 +70,32 @@ export function localPrefix(mount: MountId): string {
   return mountPrefix({ ...mount, local: true });
 }
 
-/** Full path of a mount as requests name it: `auth/userpass/`, `secret/`. */
-export function mountRequestPath(mount: MountEntry): string {
+/** Path of a mount as requests in its namespace name it: `auth/userpass/`, `secret/`. */
+export function pathInNamespace(mount: MountEntry): string {
   return mount.table === 'auth' ? `auth/${mount.path}` : mount.path;
+}
+
+/** The same from the root namespace: `team/auth/userpass/`. Leases, quotas, filters and reports use it. */
+export function mountRequestPath(mount: MountEntry): string {
+  return namespacePath(mount.namespace) + pathInNamespace(mount);
+}
+
+/** It sorts behind every character that the path of a mount may have. */
+export const FIRST_NAMESPACE_SLOT = '\uffff';
+
+/** The place of `path` in the order of a table: first the root namespace, then each other namespace in a range of its own. */
+export function slotIn(namespace: Namespace | undefined, path: string): string {
+  if (namespace !== undefined) return `${FIRST_NAMESPACE_SLOT}${namespace.id}/${path}`;
+  return path.startsWith(FIRST_NAMESPACE_SLOT) ? `/${path}` : path;
+}
+
+export function slotOf({ namespace, path }: MountEntry): string {
+  return slotIn(namespace, path);
+}
+
+/** `auth/x/` as table and path. */
+export function splitTable(path: string): { readonly table: MountEntry['table']; readonly path: string } {
+  return path.startsWith('auth/')
+    ? { table: 'auth', path: path.slice('auth/'.length) }
+    : { table: 'mounts', path };
 }

@@ -1,5 +1,6 @@
-/** The orders in which a mount table is searched. A key begins with the name of its order and ends with the mount's path. */
-import type { MountEntry } from './mount.ts';
+/** The orders in which a mount table is searched. A key begins with the name of its order and ends with the mount's slot. */
+import { SINGLETON_TYPES } from './catalog.ts';
+import { type MountEntry, slotOf } from './mount.ts';
 import type { Item } from './page-tree.ts';
 
 /** The order by path holds the mounts themselves; the others only lead to a path. */
@@ -20,13 +21,14 @@ export const PUBLIC_MOUNTS: Selection = { order: 'visibility', value: 'unauth' }
 const VALUE_OF: { readonly [order in Order]: (mount: MountEntry) => string | undefined } = {
   accessor: (mount) => mount.accessor,
   path: () => '',
-  type: (mount) => mount.type,
+  // Jobs follow this order, and have no work in an idle namespace.
+  type: ({ type, namespace }) => (namespace !== undefined && SINGLETON_TYPES.has(type) ? undefined : type),
   uuid: (mount) => mount.uuid,
   visibility: (mount) => (mount.config.listingVisibility === 'unauth' ? 'unauth' : undefined),
 };
 
-export function keyOf({ order, value }: Selection, path: string): string {
-  return `${order}:${value}:${path}`;
+export function keyOf({ order, value }: Selection, slot: string): string {
+  return `${order}:${value}:${slot}`;
 }
 
 /** The items of `mounts` in one order, sorted. */
@@ -35,7 +37,7 @@ export function itemsOf(mounts: readonly MountEntry[], order: Order): readonly M
   for (const mount of mounts) {
     const value = VALUE_OF[order](mount);
     if (value !== undefined)
-      items.push([keyOf({ order, value }, mount.path), order === 'path' ? mount : null]);
+      items.push([keyOf({ order, value }, slotOf(mount)), order === 'path' ? mount : null]);
   }
   return items.sort((a, b) => (a[0] < b[0] ? -1 : 1));
 }

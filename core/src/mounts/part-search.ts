@@ -1,7 +1,10 @@
-/** Searches in one part of a mount table as it is stored, including the mounts that are hidden on this cluster. */
+/** Searches in one part of a mount table as it is stored, including hidden mounts. They take slots (mount.ts) for paths. */
+
 import type { ReadTx } from '../barrier/store.ts';
+import type { Namespace } from '../base/namespace.ts';
 import type { Pace } from '../base/pace.ts';
-import { type MountEntry, mountRequestPath } from './mount.ts';
+import { descend } from '../namespaces/registry.ts';
+import { type MountEntry, mountRequestPath, slotIn, slotOf, splitTable } from './mount.ts';
 import { includesMount, type MountSet } from './mount-set.ts';
 import { EVERY_MOUNT, keyOf, type Selection } from './orders.ts';
 import { itemsBehind, mountOfPart, type Part } from './stored-table.ts';
@@ -46,14 +49,18 @@ export async function ofPartWith(
 /** The first mount below `path`, or else the one at or above it. */
 export async function ofPartInTheWay(tx: ReadTx, part: Part, path: string): Promise<MountEntry | undefined> {
   const [next] = await ofPartBehind(tx, part, EVERY_MOUNT, path, 1);
-  return next?.path.startsWith(path) ? next : mountOfPart(tx, part, path);
+  return next && slotOf(next).startsWith(path) ? next : mountOfPart(tx, part, path);
 }
 
-/** The mount at or above a request path that ends with a slash. */
-export function ofPartOver(tx: ReadTx, local: boolean, requestPath: string): Promise<MountEntry | undefined> {
-  const isAuth = requestPath.startsWith('auth/');
-  const path = isAuth ? requestPath.slice('auth/'.length) : requestPath;
-  return mountOfPart(tx, { table: isAuth ? 'auth' : 'mounts', local }, path);
+/** The mount at or above a request path from the root namespace, which ends with a slash. */
+export async function ofPartOver(
+  tx: ReadTx,
+  local: boolean,
+  requestPath: string,
+): Promise<MountEntry | undefined> {
+  const { chain, rest } = await descend(tx, undefined, requestPath);
+  const { table, path } = splitTable(rest);
+  return mountOfPart(tx, { table, local }, slotIn(chain.at(-1), path));
 }
 
 /** The mounts whose paths follow `after`, sorted. */
@@ -67,7 +74,22 @@ export async function* eachOfPart(
     const batch: readonly MountEntry[] = await ofPartBehind(tx, part, EVERY_MOUNT, path, WALKED_MOUNTS_MAX);
     yield* batch;
     await pace();
-    path = batch.at(-1)?.path;
+    const last = batch.at(-1);
+    path = last && slotOf(last);
+  }
+}
+
+/** The shared mounts of one namespace. */
+export async function* sharedMountsOf(
+  tx: ReadTx,
+  namespace: Namespace,
+  pace: Pace,
+): AsyncGenerator<MountEntry> {
+  for (const table of MOUNT_TABLES) {
+    for await (const mount of eachOfPart(tx, { table, local: false }, pace, slotIn(namespace, ''))) {
+      if (mount.namespace?.id !== namespace.id) break;
+      yield mount;
+    }
   }
 }
 

@@ -3,16 +3,20 @@
  *
  * Invariants
  *   -    A filter changes in the same commit as the mount table. A shared mount passes exactly when `paths` says so.
+ *   -    A namespace passes with its built-in mounts, which hold its policies and identities: whenever anything in it does.
  *   -    No change of the mount table lets a mount pass that did not pass before.
  */
+
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
 import { SECONDARIES_MAX } from '../base/limits.ts';
+import { BUILTIN_TYPES, builtinUuid } from '../base/namespace.ts';
 import type { Pace } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
+import { descend, eachDescendant } from '../namespaces/registry.ts';
 import { SINGLETON_TYPES } from './catalog.ts';
-import { type MountEntry, mountRequestPath } from './mount.ts';
+import { type MountEntry, mountRequestPath, slotOf } from './mount.ts';
 import { mountPath, quoted } from './mount-path.ts';
 import {
   includesMount,
@@ -23,12 +27,12 @@ import {
   withMount,
   withoutMount,
 } from './mount-set.ts';
-import { ofPartOver } from './part-search.ts';
+import { ofPartOver, sharedMountsOf } from './part-search.ts';
 import type { Change } from './stored-table.ts';
 
 export type FilterRule = {
   readonly mode: 'allow' | 'deny';
-  /** Request paths of whole mounts. */
+  /** Request paths of whole mounts, and of namespaces with their descendants. */
   readonly paths: readonly string[];
 };
 
@@ -89,11 +93,23 @@ export async function resolveFilter(
   const known = new Set([...vacant, ...(present?.paths ?? [])]);
   const uuids: string[] = [];
   for (const path of mode === 'allow' ? [...paths, ...SYSTEM_PATHS] : paths) {
+    const { chain, rest } = await descend(tx, undefined, path);
+    if (mode === 'allow')
+      uuids.push(...chain.flatMap(({ id }) => BUILTIN_TYPES.map((type) => builtinUuid(type, id))));
+    const namespace = rest === '' ? chain.at(-1) : undefined;
+    if (namespace !== undefined) {
+      for await (const mount of sharedMountsOf(tx, namespace, pace)) uuids.push(mount.uuid);
+      for await (const below of eachDescendant(tx, namespace, true))
+        for await (const mount of sharedMountsOf(tx, below, pace)) uuids.push(mount.uuid);
+      continue;
+    }
     const over = [await ofPartOver(tx, false, path), await ofPartOver(tx, true, path)];
     const mount = over.find((one) => one && mountRequestPath(one) === path);
     if (mount === undefined && !known.has(path)) throw badRequest(noMountText(path, over.find(Boolean)));
     if (mode === 'deny' && SINGLETON_TYPES.has(mount?.type ?? ''))
-      throw badRequest(`${quoted(path)} is a system mount, which every secondary has: it cannot be filtered`);
+      throw badRequest(
+        `${quoted(path)} is a system mount, which ${mount?.namespace ? 'goes with its namespace' : 'every secondary has'}: it cannot be filtered`,
+      );
     if (mount?.local === false) uuids.push(mount.uuid);
     await pace();
   }
@@ -104,7 +120,8 @@ export async function resolveFilter(
 
 /** Keeps every filter in step with a change of the mount table. */
 export async function filtersFollowMount(tx: Tx, { before, after }: Change): Promise<void> {
-  if (tx.isOutsideSet || (after ?? before)?.local || before?.path === after?.path) return;
+  if (tx.isOutsideSet || (after ?? before)?.local || (before && after && slotOf(before) === slotOf(after)))
+    return;
   for (const filter of await allFilters(tx)) {
     const next = after ? placed(filter, after, before === undefined) : before && removed(filter, before);
     if (next !== undefined && next !== filter) putJson(tx, filterKey(filter.id), next);
@@ -124,16 +141,32 @@ export async function narrowFilters(tx: Tx, pace: Pace): Promise<void> {
   }
 }
 
+/** Those of `paths` that name the mount, or a namespace around it. */
+export function pathsOver(paths: readonly string[], mount: MountEntry): readonly string[] {
+  const own = mountRequestPath(mount);
+  return paths.filter((path) => path === own || mount.namespace?.path.startsWith(path));
+}
+
+function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): boolean {
+  const isListed = pathsOver(paths, mount).length > 0;
+  if (mode === 'deny') return !isListed;
+  const builtinOf = SINGLETON_TYPES.has(mount.type) ? mount.namespace : undefined;
+  return isListed || (builtinOf !== undefined && paths.some((path) => path.startsWith(builtinOf.path)));
+}
+
 function placed(filter: PathsFilter, mount: MountEntry, isNew: boolean): PathsFilter {
   const { uuid } = mount;
   const path = mountRequestPath(mount);
-  const isListed = filter.paths.includes(path);
+  const byPath = passesByPath(filter, mount);
   const mayPass = isNew ? !filter.disabled.includes(uuid) : includesMount(filter.mounts, uuid);
-  const passes = mayPass && isListed === (filter.mode === 'allow');
-  const mounts = passes ? withMount(filter.mounts, uuid) : withoutMount(filter.mounts, uuid);
-  const belongsInList = passes === (filter.mode === 'allow');
-  if (belongsInList === isListed) return sameMounts(mounts, filter.mounts) ? filter : { ...filter, mounts };
-  const paths = belongsInList ? [...filter.paths, path] : filter.paths.filter((other) => other !== path);
+  const mounts = mayPass && byPath ? withMount(filter.mounts, uuid) : withoutMount(filter.mounts, uuid);
+  if (mayPass || !byPath) return sameMounts(mounts, filter.mounts) ? filter : { ...filter, mounts };
+  const paths =
+    filter.mode === 'deny' ? [...filter.paths, path] : filter.paths.filter((other) => other !== path);
+  if (passesByPath({ mode: filter.mode, paths }, mount))
+    throw badRequest(
+      `the paths filter of a performance secondary withholds this mount, and allows the namespace of ${quoted(path)}: change the filter first`,
+    );
   return { ...filter, paths, mounts };
 }
 
@@ -150,6 +183,6 @@ function removed(filter: PathsFilter, { uuid }: MountEntry): PathsFilter {
 
 function noMountText(path: string, above: MountEntry | undefined): string {
   return above === undefined
-    ? `there is no mount at ${quoted(path)}; a filter lists mounts such as "secret/" or "auth/userpass/"`
+    ? `there is no mount at ${quoted(path)}; a filter lists namespaces, and mounts such as "secret/" or "auth/userpass/"`
     : `${quoted(path)} is inside the mount ${quoted(mountRequestPath(above))}; only whole mounts can be filtered`;
 }

@@ -1,10 +1,11 @@
 /** A restore keeps the present paths filters. They were resolved against another mount table than the restored one. */
 import type { Store, Tx } from '../barrier/store.ts';
 import type { Pace } from '../base/pace.ts';
-import { mountRequestPath } from './mount.ts';
+import { SINGLETON_TYPES } from './catalog.ts';
+import { type MountEntry, mountRequestPath } from './mount.ts';
 import { complement, difference } from './mount-set.ts';
 import { sharedMountsIn } from './part-search.ts';
-import { allFilters, type PathsFilter, resolveFilter, storeFilter } from './paths-filter.ts';
+import { allFilters, type PathsFilter, pathsOver, resolveFilter, storeFilter } from './paths-filter.ts';
 import { mountByUuid } from './table.ts';
 
 /** Resolves the filters in `tx` again. A mount that one of them withholds in `present` stays withheld, at whatever path. */
@@ -18,7 +19,10 @@ export async function resolveRestoredFilters(tx: Tx, present: Store, pace: Pace)
 }
 
 async function deniedPaths(tx: Tx, { paths, mounts }: PathsFilter, pace: Pace): Promise<readonly string[]> {
-  return [...paths, ...(await sharedMountsIn(tx, complement(mounts), pace)).map(mountRequestPath)];
+  const withheld = await sharedMountsIn(tx, complement(mounts), pace);
+  const pathOf = (mount: MountEntry) =>
+    mount.namespace && SINGLETON_TYPES.has(mount.type) ? mount.namespace.path : mountRequestPath(mount);
+  return [...paths, ...withheld.filter((mount) => pathsOver(paths, mount).length === 0).map(pathOf)];
 }
 
 async function allowedPaths(
@@ -31,7 +35,8 @@ async function allowedPaths(
   const byPath = await resolveFilter(tx, filter.id, filter, pace);
   for (const mount of await sharedMountsIn(tx, difference(byPath.mounts, filter.mounts), pace)) {
     const exists = (await present.read((now) => mountByUuid(now, mount, mount.uuid))) !== undefined;
-    if (exists || filter.disabled.includes(mount.uuid)) paths.delete(mountRequestPath(mount));
+    if (exists || filter.disabled.includes(mount.uuid))
+      for (const path of pathsOver(filter.paths, mount)) paths.delete(path);
   }
   return [...paths];
 }

@@ -17,7 +17,7 @@ import { type Bytes, concat, text, utf8 } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
-import type { MountEntry } from './mount.ts';
+import { type MountEntry, slotOf } from './mount.ts';
 import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, ORDERS, type Order } from './orders.ts';
 import { leafItems, PageTree, placeOf } from './page-tree.ts';
 
@@ -76,7 +76,7 @@ const NO_MOUNTS: List = {
   sorted: new Map(ORDERS.map((order) => [order, []])),
 };
 
-/** The mount at or above `path`, which ends with a slash. */
+/** The mount at or above `path`, a slot that ends with a slash. */
 export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise<MountEntry | undefined> {
   const key = keyOf(EVERY_MOUNT, path);
   const form = await formOf(tx, part);
@@ -92,7 +92,7 @@ export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise
   const mount = over(path, await tree.floorIn(leaf, key));
   if (mount !== undefined && mount.path.length <= HINT_LETTERS_MAX) {
     if (form.leaves.size === HINTS_MAX) form.leaves.clear();
-    form.leaves.set(mount.path, leaf);
+    form.leaves.set(slotOf(mount), leaf);
   }
   return mount;
 }
@@ -100,7 +100,7 @@ export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise
 /** Mounts never nest, so one that fits the path is the only one. */
 function over(path: string, item: MountItem | undefined): MountEntry | undefined {
   const mount = item?.[1];
-  return mount && path.startsWith(mount.path) ? mount : undefined;
+  return mount && path.startsWith(slotOf(mount)) ? mount : undefined;
 }
 
 function hintFor({ leaves }: Pages, path: string): string | undefined {
@@ -125,7 +125,7 @@ export async function itemsBehind(
   return items.slice(from, from + LIST_ITEMS_MAX);
 }
 
-/** All mounts of a table that is stored as lists, also the hidden ones, sorted by path; undefined for a larger one. */
+/** All mounts of a table that is stored as lists, also hidden ones and those of every namespace, sorted by path; undefined for a larger one. */
 export async function smallTable(
   tx: ReadTx,
   table: Part['table'],

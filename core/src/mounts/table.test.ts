@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import { BACKENDS } from '../backends.ts';
 import { testEnv } from '../base/testing/env.ts';
 import { mapStore } from '../storage/testing/map-store.ts';
+import { createDefaultMounts } from './builtin.ts';
 import { addMount, type MountDeps } from './lifecycle.ts';
 import { mountRequestPath } from './mount.ts';
-import { backendOf, createDefaultMounts, findMount, mountByAccessor } from './table.ts';
+import { backendOf, findMount, mountByAccessor } from './table.ts';
 import { allMounts } from './testing/mounts.ts';
 
 async function world() {

@@ -2,20 +2,22 @@
  * The mount tables: which backend answers below which path.
  *
  * Mounts never nest, so at most one fits a request path, and it is the last one that is sorted at or before that path.
- * Every look-up here is a search, and leaves out the mounts that are hidden on this cluster (hidden.ts).
+ * Every look-up here is a search, and leaves out the mounts that are hidden on this cluster (hidden.ts). It sees only the
+ * namespace of its transaction, unless its name says otherwise or it goes by UUID.
  * walk.ts goes through all mounts, and stored-table.ts knows how they are stored.
  */
 
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { toHex } from '../base/bytes.ts';
-import type { Entropy, Env } from '../base/env.ts';
-import { uuid } from '../base/ids.ts';
+import type { Entropy } from '../base/env.ts';
+import { sameNamespace } from '../base/namespace.ts';
 import { UNPACED } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
-import { CORE_PLUGIN_VERSION } from './catalog.ts';
+import { descend } from '../namespaces/registry.ts';
 import { indexDurability } from './durability.ts';
 import { isHidden, withoutHidden } from './hidden.ts';
-import type { MountConfig, MountEntry } from './mount.ts';
+import { type MountConfig, type MountEntry, slotIn, slotOf, splitTable } from './mount.ts';
 import { heldMounts, includesMount, storeHeldMounts, withMount } from './mount-set.ts';
 import { EVERY_MOUNT, type Selection } from './orders.ts';
 import { MOUNT_TABLES, ofPartBehind, ofPartInTheWay, ofPartWith } from './part-search.ts';
@@ -40,9 +42,10 @@ export const DEFAULT_CONFIG: MountConfig = {
 
 /** The mount at or above `path` (with trailing slash, without `auth/`). */
 async function mountOver(tx: ReadTx, table: MountTable, path: string): Promise<MountEntry | undefined> {
-  const shared = await mountOfPart(tx, { table, local: false }, path);
+  const slot = slotIn(tx.namespace, path);
+  const shared = await mountOfPart(tx, { table, local: false }, slot);
   if (shared !== undefined && (tx.isOutsideSet || !(await isHidden(tx, shared)))) return shared;
-  return mountOfPart(tx, { table, local: true }, path);
+  return mountOfPart(tx, { table, local: true }, slot);
 }
 
 /** The row whose path is exactly `path` (with trailing slash, without `auth/`), or undefined. */
@@ -59,7 +62,7 @@ export async function mountInTheWay(
 ): Promise<MountEntry | undefined> {
   const [next] = await mountsBehind(tx, table, EVERY_MOUNT, path, 1);
   const shown = next?.path.startsWith(path) ? next : await mountOver(tx, table, path);
-  return shown ?? (local ? undefined : ofPartInTheWay(tx, { table, local }, path));
+  return shown ?? (local ? undefined : ofPartInTheWay(tx, { table, local }, slotIn(tx.namespace, path)));
 }
 
 /**
@@ -67,16 +70,32 @@ export async function mountInTheWay(
  * the trailing slash of a mount (`secret`) means the mount's root.
  */
 export async function findMount(tx: ReadTx, requestPath: string): Promise<FoundMount | undefined> {
-  const isAuth = requestPath.startsWith('auth/');
-  const path = isAuth ? requestPath.slice('auth/'.length) : requestPath;
-  const mount = await mountOver(tx, isAuth ? 'auth' : 'mounts', `${path}/`);
+  const { table, path } = splitTable(requestPath);
+  const mount = await mountOver(tx, table, `${path}/`);
   return mount && { mount, rest: path.slice(mount.path.length) };
+}
+
+/** `findMount` for a path from the root namespace, as tokens, leases and quotas hold it. */
+export async function findMountInCluster(tx: ReadTx, requestPath: string): Promise<FoundMount | undefined> {
+  const inRoot = await findMount(inNamespace(tx, undefined), requestPath);
+  if (inRoot !== undefined) return inRoot;
+  const { chain, rest } = await descend(tx, undefined, requestPath);
+  return chain.length === 0 ? undefined : findMount(inNamespace(tx, chain.at(-1)), rest);
 }
 
 /** The mount with that accessor in either table, or undefined. */
 export async function mountByAccessor(tx: ReadTx, accessor: string): Promise<MountEntry | undefined> {
+  const mount = await mountByAccessorInCluster(tx, accessor);
+  return sameNamespace(mount?.namespace, tx.namespace) ? mount : undefined;
+}
+
+/** No two mounts of a cluster have the same accessor. */
+export async function mountByAccessorInCluster(
+  tx: ReadTx,
+  accessor: string,
+): Promise<MountEntry | undefined> {
   for (const table of MOUNT_TABLES) {
-    const [mount] = await mountsBehind(tx, table, { order: 'accessor', value: accessor }, '', 1);
+    const [mount] = await mountsInCluster(tx, table, { order: 'accessor', value: accessor }, '', 1);
     if (mount?.accessor === accessor) return mount;
   }
   return undefined;
@@ -95,28 +114,33 @@ export async function mountsBehind(
   path: string,
   limit: number,
 ): Promise<readonly MountEntry[]> {
-  const shared = await sharedBehind(tx, table, selection, path, limit);
-  const local = await ofPartBehind(tx, { table, local: true }, selection, path, limit);
-  const both = [...shared, ...local].sort((a, b) => (a.path < b.path ? -1 : 1));
-  // Behind the last mount that was read of one part, that part may have more.
-  const last = both.findIndex((mount) => mount === shared.at(-1) || mount === local.at(-1));
-  return both.slice(0, Math.min(limit, last + 1));
+  const isHere = (mount: MountEntry) => sameNamespace(mount.namespace, tx.namespace);
+  const slot = slotIn(tx.namespace, path);
+  return (await mountsInCluster(tx, table, selection, slot, limit, isHere)).filter(isHere);
 }
 
-async function sharedBehind(
+/** The same for all namespaces, behind a slot. A run of hidden mounts is followed only while `goesOn` holds. */
+export async function mountsInCluster(
   tx: ReadTx,
   table: MountTable,
   selection: Selection,
-  path: string,
+  slot: string,
   limit: number,
+  goesOn: (hidden: MountEntry) => boolean = () => true,
 ): Promise<readonly MountEntry[]> {
-  for (let after = path; ; ) {
+  let shared: readonly MountEntry[] = [];
+  for (let after = slot; shared.length === 0; ) {
     const stored = await ofPartBehind(tx, { table, local: false }, selection, after, limit);
-    const shown = await withoutHidden(tx, stored);
+    shared = await withoutHidden(tx, stored);
     const last = stored.at(-1);
-    if (last === undefined || shown.length > 0) return shown;
-    after = last.path;
+    if (last === undefined || !goesOn(last)) break;
+    after = slotOf(last);
   }
+  const local = await ofPartBehind(tx, { table, local: true }, selection, slot, limit);
+  const both = [...shared, ...local].sort((a, b) => (slotOf(a) < slotOf(b) ? -1 : 1));
+  // Behind the last mount that was read of one part, that part may have more.
+  const last = both.findIndex((mount) => mount === shared.at(-1) || mount === local.at(-1));
+  return both.slice(0, Math.min(limit, last + 1));
 }
 
 /** Which declared endpoints answer below the mount. There are none for a type that this version does not know. */
@@ -158,7 +182,7 @@ export async function dropMount(
 }
 
 /** `<type>_<8 hex digits>`. */
-function newAccessor(entropy: Entropy, type: string): string {
+export function newAccessor(entropy: Entropy, type: string): string {
   return `${type}_${toHex(entropy.bytes(4))}`;
 }
 
@@ -169,73 +193,7 @@ const ACCESSOR_DRAWS_MAX = 8;
 export async function freeAccessor(tx: ReadTx, entropy: Entropy, type: string): Promise<string> {
   for (let draw = 0; draw < ACCESSOR_DRAWS_MAX; draw++) {
     const accessor = newAccessor(entropy, type);
-    if ((await mountByAccessor(tx, accessor)) === undefined) return accessor;
+    if ((await mountByAccessorInCluster(tx, accessor)) === undefined) return accessor;
   }
   throw new Fault('the source of randomness gives accessors that are taken');
-}
-
-function builtin(
-  env: Env,
-  row: Pick<MountEntry, 'table' | 'path' | 'type' | 'description'> & Partial<MountEntry>,
-): MountEntry {
-  return {
-    uuid: uuid(env.entropy),
-    accessor: newAccessor(env.entropy, row.type === 'token' ? 'auth_token' : row.type),
-    local: false,
-    sealWrap: false,
-    externalEntropyAccess: false,
-    options: null,
-    config: DEFAULT_CONFIG,
-    runningVersion: CORE_PLUGIN_VERSION,
-    ...row,
-  };
-}
-
-/** `cubbyhole/`, which a new performance secondary does not get from its primary. */
-export async function createLocalMounts(tx: Tx, env: Env): Promise<void> {
-  await storeMount(
-    tx,
-    builtin(env, {
-      table: 'mounts',
-      path: 'cubbyhole/',
-      type: 'cubbyhole',
-      description: 'per-token private secret storage',
-      local: true,
-    }),
-  );
-}
-
-/** The mounts every cluster has, made at init: `cubbyhole/`, `identity/`, `sys/` and `auth/token/`. */
-export async function createDefaultMounts(tx: Tx, env: Env): Promise<void> {
-  await createLocalMounts(tx, env);
-  await storeMount(
-    tx,
-    builtin(env, {
-      table: 'mounts',
-      path: 'identity/',
-      type: 'identity',
-      description: 'identity store',
-      config: { ...DEFAULT_CONFIG, passthroughRequestHeaders: ['Authorization'] },
-    }),
-  );
-  await storeMount(
-    tx,
-    builtin(env, {
-      table: 'mounts',
-      path: 'sys/',
-      type: 'system',
-      description: 'system endpoints used for control, policy and debugging',
-      sealWrap: true,
-      config: { ...DEFAULT_CONFIG, passthroughRequestHeaders: ['Accept'] },
-    }),
-  );
-  await storeMount(
-    tx,
-    builtin(env, {
-      table: 'auth',
-      path: 'token/',
-      type: 'token',
-      description: 'token based credentials',
-    }),
-  );
 }

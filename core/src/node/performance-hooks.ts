@@ -8,7 +8,7 @@ import { MOUNT_MESSAGE_CALL, serveMountMessage } from '../kernel/mount-messages.
 import { tokenDeps } from '../kernel/steps.ts';
 import { revokePrefix } from '../leases/revoke-prefix.ts';
 import type { Json } from '../logical/request.ts';
-import { createLocalMounts } from '../mounts/table.ts';
+import { createLocalMounts } from '../mounts/builtin.ts';
 import type { PeerCall, PerformanceHooks } from '../replication/performance/deps.ts';
 import { POSITION_CALL } from '../replication/performance/position.ts';
 

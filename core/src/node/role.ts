@@ -4,6 +4,7 @@ import type { Outside } from '../base/outside.ts';
 import { paceOf } from '../base/pace.ts';
 import { type ActiveScope, enterActive } from '../kernel/active-scope.ts';
 import { type Core, roleState } from '../kernel/core.ts';
+import { mountDeps } from '../kernel/mount-deps.ts';
 import { jobCluster } from '../kernel/mount-messages.ts';
 import type { RateLimits } from '../kernel/rate-limits.ts';
 import { tokenDeps } from '../kernel/steps.ts';
@@ -114,5 +115,6 @@ function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope): Activ
     backends,
     mayWrite: () => replication.guard.mayWrite(),
     cluster: jobCluster(core),
+    mountDeps: () => mountDeps(core),
   });
 }

@@ -1,7 +1,7 @@
 /** What the seal writes at init, and how it drives the node. */
 import type { Core } from '../kernel/core.ts';
 import { tokenDeps } from '../kernel/steps.ts';
-import { createDefaultMounts } from '../mounts/table.ts';
+import { createDefaultMounts } from '../mounts/builtin.ts';
 import { createDefaultPolicies } from '../policy/policies.ts';
 import type { SealHooks } from '../seal/control.ts';
 import type { KeyProofs } from '../seal/key-proofs.ts';

@@ -30,6 +30,8 @@ export type AccessPath = {
 export type EquivalentPath = Pick<AccessPath, 'path' | 'spelling'> & {
   /** A denial counts only when it has at least so many characters before its first wildcard. */
   readonly literalMin: number;
+  /** Leading segments that name namespaces, and do not count for that. */
+  readonly depth?: number;
 };
 
 export type AccessQuestion = AccessPath & {

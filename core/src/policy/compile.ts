@@ -27,6 +27,11 @@ export const ROOT_ACL: Acl = {
   resultant: () => ({ root: true, exact_paths: {}, glob_paths: {} }),
 };
 
+/** Grants nothing. */
+export function emptyAcl(): Acl {
+  return aclOf([]);
+}
+
 /** A rule, and the name of its policy where audit lines are to show it. */
 export type NamedRule = PathRule & { readonly policy?: string };
 
@@ -204,7 +209,10 @@ class CompiledAcl implements Acl {
     return equivalents.some((other) => {
       const rule = this.#find(other, list);
       if (!rule?.value.capabilities.has('deny')) return false;
-      return rule.pattern.firstWildcard >= other.literalMin && !matchesPath(rule.pattern, path);
+      const inside = other.depth
+        ? parsePattern(rule.pattern.text.split('/').slice(other.depth).join('/'))
+        : rule.pattern;
+      return inside.firstWildcard >= other.literalMin && !matchesPath(rule.pattern, path);
     });
   }
 

@@ -31,7 +31,7 @@ const SHARED_POLICIES_MAX = 8;
 
 /**
  * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone,
- * as a root token carries it.
+ * as a root token carries it, and only in the root namespace.
  */
 export async function loadAcl(
   tx: ReadTx,
@@ -41,17 +41,18 @@ export async function loadAcl(
   pace: Pace = UNPACED,
 ): Promise<Acl> {
   const wanted = policyNames(names);
-  if (wanted.length === 1 && wanted[0] === 'root') return ROOT_ACL;
+  if (wanted.length === 1 && wanted[0] === 'root' && tx.namespace === undefined) return ROOT_ACL;
   const texts: string[] = [];
   for (const name of wanted) {
     const policy = await getPolicy(tx, name);
     texts.push(policy?.text ?? '');
   }
-  return await aclOfTexts(memory, wanted, texts, identity, pace);
+  return await aclOfTexts(memory, tx.namespace?.id ?? '', wanted, texts, identity, pace);
 }
 
 async function aclOfTexts(
   memory: Memory,
+  namespaceId: string,
   names: readonly string[],
   texts: readonly string[],
   identity: TemplateIdentity | undefined,
@@ -59,7 +60,7 @@ async function aclOfTexts(
 ): Promise<Acl> {
   const templated =
     identity !== undefined && (await parsedAll(memory, texts, pace)).some((policy) => policy.templated);
-  const key = JSON.stringify(templated ? [names, identity] : [names]);
+  const key = namespaceId + JSON.stringify(templated ? [names, identity] : [names]);
   const compiledByNames = memory.of(COMPILED_BY_NAMES);
   const known = compiledByNames.get(key);
   const isCurrent = known?.texts.every((text, i) => text === texts[i]);

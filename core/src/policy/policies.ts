@@ -25,7 +25,7 @@ function keyOf(name: string): string {
 
 /** The policy `name`; `root` has no text. Undefined when there is none. */
 export async function getPolicy(tx: ReadTx, name: string): Promise<StoredPolicy | undefined> {
-  if (policyName(name) === 'root') return { name: 'root', text: '' };
+  if (policyName(name) === 'root') return tx.namespace ? undefined : { name: 'root', text: '' };
   const stored = await getFrozenJson<{ policy: string }>(tx, keyOf(name));
   return stored === undefined ? undefined : { name: policyName(name), text: stored.policy };
 }
@@ -57,7 +57,7 @@ export async function deletePolicy(tx: Tx, name: string): Promise<void> {
   tx.delete(keyOf(lower));
 }
 
-/** Names of all policies that may be assigned, sorted, `root` at the end. */
+/** Names of all policies that may be assigned, sorted. In the root namespace `root` is at the end. */
 export async function listPolicies(tx: ReadTx): Promise<readonly string[]> {
   const names: string[] = [];
   let page: readonly string[];
@@ -66,11 +66,11 @@ export async function listPolicies(tx: ReadTx): Promise<readonly string[]> {
     page = await tx.scan(POLICY_PREFIX, SCAN_PAGE, last === undefined ? undefined : POLICY_PREFIX + last);
     names.push(...page.map((key) => key.slice(POLICY_PREFIX.length)));
   } while (page.length === SCAN_PAGE);
-  return [...names.filter((name) => !NON_ASSIGNABLE_POLICIES.has(name)), 'root'];
+  return [...names.filter((name) => !NON_ASSIGNABLE_POLICIES.has(name)), ...(tx.namespace ? [] : ['root'])];
 }
 
 /**
- * Writes the built-in policies of a new cluster. The operator's own `default` is kept; those that nobody can
+ * Writes the built-in policies of a new cluster or namespace. The operator's own `default` is kept; those that nobody can
  * change are brought to this program's text.
  */
 export async function createDefaultPolicies(tx: Tx): Promise<void> {

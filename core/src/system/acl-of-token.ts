@@ -1,6 +1,8 @@
 /** The Acl of a token that is not the caller's. */
 
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
+import { namespacePath, relativeTo } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import type { Core } from '../kernel/core.ts';
@@ -8,10 +10,28 @@ import { callerOf } from '../logical/caller.ts';
 import type { Acl } from '../policy/acl.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 
-/** Policies of the token and of its entity, compiled. Refusal 400 when the entity is disabled or gone. */
-export async function aclOfToken(tx: ReadTx, core: Core, entry: TokenEntry): Promise<Acl> {
+/** Policies of the token and of its entity, for paths in the namespace of `tx`. Refusal 400 when the entity is disabled or gone. */
+export async function aclOfToken(
+  tx: ReadTx,
+  core: Core,
+  entry: TokenEntry,
+): Promise<Pick<Acl, 'capabilities'>> {
   try {
-    return (await callerOf(tx, core.memory, entry, '', paceOf(core.env))).acl;
+    const { acl } = await callerOf(
+      inNamespace(tx, entry.namespace),
+      core.memory,
+      entry,
+      '',
+      paceOf(core.env),
+    );
+    const prefix = relativeTo(tx.namespace, namespacePath(entry.namespace));
+    if (prefix === '') return acl;
+    return {
+      capabilities(asked) {
+        const path = typeof asked === 'string' ? asked : asked.path;
+        return path.startsWith(prefix) ? acl.capabilities(path.slice(prefix.length)) : ['deny'];
+      },
+    };
   } catch (error) {
     // The question was about the token: its owner's state must not look like the caller's lack of rights.
     if (error instanceof Refusal && error.status === 403) throw badRequest('invalid token');

@@ -3,13 +3,13 @@
 import { sysAuth, sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { mountDeps } from '../kernel/mount-deps.ts';
 import { serial } from '../kernel/serial.ts';
 import { withSubject } from '../logical/context.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
 import { addMount, removeMount } from '../mounts/lifecycle.ts';
 import { mountPath } from '../mounts/mount-path.ts';
 import { mountAt } from '../mounts/table.ts';
-import { mountDeps } from './mount-deps.ts';
 import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
 import { subjectInTable } from './mount-subject.ts';

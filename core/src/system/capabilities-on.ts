@@ -20,7 +20,7 @@ type Call = Pick<SystemContext, 'tx' | 'core'> & {
 const ROUTER: Slot<{ router?: Router }> = { create: () => ({}) };
 
 /** Capabilities by path; for a single path repeated as `capabilities`. Refusal 400 without paths. */
-export async function capabilitiesOn(call: Call, acl: Acl): Promise<Response> {
+export async function capabilitiesOn(call: Call, acl: Pick<Acl, 'capabilities'>): Promise<Response> {
   const { fields } = call;
   const pace = paceOf(call.core.env);
   const paths = fields.paths?.length ? fields.paths : (fields.path ?? []);

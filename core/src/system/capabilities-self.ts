@@ -1,12 +1,21 @@
 /** sys/capabilities-self: of the calling token. */
+
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
+import { inNamespace } from '../barrier/namespace-view.ts';
 import { permissionDenied } from '../base/refusal.ts';
 import { systemRoute } from '../kernel/core.ts';
+import { aclBelow } from '../policy/acl-below.ts';
 import { capabilitiesOn } from './capabilities-on.ts';
+import { namespaceAt } from './namespaces/given.ts';
 
 export const capabilitiesSelfRoute = systemRoute(sysCapabilitiesSelf, {
   update: async ({ caller, tx, fields, core }) => {
     if (caller === undefined) throw permissionDenied();
-    return capabilitiesOn({ tx, fields, core }, caller.acl);
+    const given = fields.namespace.replace(/^\/*root(?:\/|$)/, '').replace(/^\/+|\/+$/g, '');
+    if (given === '') return capabilitiesOn({ tx, fields, core }, caller.acl);
+    // An unknown namespace gets the same answer, so that nobody learns names.
+    const below = await namespaceAt(tx, given);
+    const acl = aclBelow(caller.acl, `${given}/`);
+    return capabilitiesOn({ tx: below ? inNamespace(tx, below) : tx, fields, core }, acl);
   },
 });

@@ -1,9 +1,11 @@
 /** sys/leases: leases whose engines could not revoke them. */
+
 import { sysLeases } from '@holdfast/api/endpoints/sys-leases';
+import { relativeTo } from '../base/namespace.ts';
 import { badRequest, notFound } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { irrevocableLeases } from '../leases/list.ts';
-import { mountAt } from '../mounts/table.ts';
+import { findMountInCluster } from '../mounts/table.ts';
 
 /** As sys/leases shows a lease. */
 export type ListedLease = { readonly lease_id: string; readonly mount_id: string; readonly error: string };
@@ -16,12 +18,14 @@ export async function leasesOfType(
   context: SystemContext,
   type: string | undefined,
   limit: number,
+  withDescendants: boolean,
 ): Promise<readonly ListedLease[]> {
   if (type?.toLowerCase() !== 'irrevocable') throw notFound();
   const leases: ListedLease[] = [];
-  for (const { id, mountPath, error } of await irrevocableLeases(context.tx, limit)) {
-    const mount = await mountAt(context.tx, 'mounts', mountPath);
-    leases.push({ lease_id: id, mount_id: mount?.accessor ?? '', error });
+  for (const lease of await irrevocableLeases(context.tx, limit, withDescendants)) {
+    const mount = (await findMountInCluster(context.tx, lease.mountPath))?.mount;
+    const error = lease.revokeError ?? '';
+    leases.push({ lease_id: relativeTo(lease.namespace, lease.id), mount_id: mount?.accessor ?? '', error });
   }
   return leases;
 }
@@ -36,7 +40,12 @@ function limitOf(text: string | undefined): number {
 
 export const leasesRoute = systemRoute(sysLeases, {
   async read(context) {
-    const leases = await leasesOfType(context, context.fields.type, limitOf(context.fields.limit));
+    const leases = await leasesOfType(
+      context,
+      context.fields.type,
+      limitOf(context.fields.limit),
+      context.fields.include_child_namespaces,
+    );
     return { data: { lease_count: leases.length, leases } };
   },
 });

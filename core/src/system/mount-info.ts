@@ -60,7 +60,7 @@ export function mountInfo(mount: MountEntry): Json {
     running_plugin_version: mount.runningVersion,
     running_sha256: '',
     seal_wrap: mount.sealWrap,
-    type: mount.type,
+    type: mount.namespace && BUILT_IN.has(mount.type) ? `ns_${mount.type}` : mount.type,
     uuid: mount.uuid,
   };
 }

@@ -2,9 +2,11 @@
  * Answers that show whole mount tables. Small tables are read in the transaction of the request. Large ones are read and
  * written in steps beside it, straight into bytes: no step can enumerate an object of 100,000 members in time.
  */
+
 import type { Endpoint } from '@holdfast/api';
 import { type Bytes, concat, joined, text, utf8 } from '../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../base/limits.ts';
+import { sameNamespace } from '../base/namespace.ts';
 import { inTurns, paceOf } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
 import { envelope } from '../kernel/envelope.ts';
@@ -66,7 +68,7 @@ async function smallMembers(
   const mounts = await smallTable(tx, table);
   if (mounts === undefined) return undefined;
   const members: Record<string, Json> = {};
-  for (const mount of mounts) {
+  for (const mount of mounts.filter(({ namespace }) => sameNamespace(namespace, tx.namespace))) {
     const info = (await isHidden(tx, mount)) ? undefined : shown(mount);
     if (info !== undefined) members[mount.path] = info;
     await pace();

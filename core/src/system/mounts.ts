@@ -3,17 +3,17 @@
 import { sysMount, sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { mountDeps } from '../kernel/mount-deps.ts';
 import { serial } from '../kernel/serial.ts';
 import { withSubject } from '../logical/context.ts';
 import { reaching } from '../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
 import { isHidden } from '../mounts/hidden.ts';
 import { addMount, type MountInput, mountToRemove, removeMount } from '../mounts/lifecycle.ts';
-import type { MountEntry } from '../mounts/mount.ts';
+import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
 import { findMount } from '../mounts/table.ts';
 import { awaitedBelow, revokeAwaited } from './leases/awaited.ts';
-import { mountDeps } from './mount-deps.ts';
 import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
 import { subjectInTable } from './mount-subject.ts';
@@ -61,7 +61,11 @@ async function remove({ tx, fields, core }: Call): Promise<Response> {
 async function secretsOfMount({ tx, fields, core }: Call) {
   const mount = await mountToRemove(tx, 'mounts', fields.path);
   const hasLeases = mount !== undefined && !(await isHidden(tx, mount));
-  return { core, uuid: mount?.uuid, secrets: hasLeases ? await awaitedBelow(tx, mount.path) : [] };
+  return {
+    core,
+    uuid: mount?.uuid,
+    secrets: hasLeases ? await awaitedBelow(tx, mountRequestPath(mount)) : [],
+  };
 }
 
 /** The secrets end before the answer, as in Vault. An engine that cannot revoke keeps its data for the expiry job. */

@@ -5,16 +5,18 @@ import { getJson, putJson } from '../barrier/json-entry.ts';
 import { isInSet } from '../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { uuid } from '../base/ids.ts';
+import { relativeTo } from '../base/namespace.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { mountDeps } from '../kernel/mount-deps.ts';
 import { serial } from '../kernel/serial.ts';
 import { withSubject } from '../logical/context.ts';
 import type { Response } from '../logical/request.ts';
 import { type Subject, subjectOfMounts } from '../logical/subject.ts';
-import { moveMount, splitTable } from '../mounts/lifecycle.ts';
-import { mountRequestPath } from '../mounts/mount.ts';
+import { builtinMount } from '../mounts/builtin.ts';
+import { moveMount, placeBelow } from '../mounts/lifecycle.ts';
+import { mountRequestPath, splitTable } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
 import { findMount, mountInTheWay } from '../mounts/table.ts';
-import { mountDeps } from './mount-deps.ts';
 
 export type Migration = {
   readonly id: string;
@@ -48,7 +50,7 @@ async function update({ tx, fields, core, env }: SystemContext<typeof sysRemount
   const migration: Migration = {
     id: uuid(env.entropy),
     source: mountPath(source),
-    target: mountRequestPath(moved),
+    target: relativeTo(tx.namespace, mountRequestPath(moved)),
     time: env.clock.now(),
   };
   const prefix = moved.local && (await isInSet(tx)) ? LOCAL : SHARED;
@@ -58,9 +60,13 @@ async function update({ tx, fields, core, env }: SystemContext<typeof sysRemount
 }
 
 async function subject({ tx, fields }: SystemContext<typeof sysRemount>): Promise<Subject> {
-  const source = await findMount(tx, mountPath(fields.from ?? ''));
-  const { table, path } = splitTable(mountPath(fields.to ?? ''));
-  return subjectOfMounts(source?.mount, await mountInTheWay(tx, { table, local: false }, path));
+  const [from, to] = [await placeBelow(tx, fields.from ?? ''), await placeBelow(tx, fields.to ?? '')];
+  const { table, path } = splitTable(to.path);
+  return subjectOfMounts(
+    (await findMount(from.tx, from.path))?.mount,
+    await mountInTheWay(to.tx, { table, local: false }, path),
+    to.tx.namespace && builtinMount(to.tx.namespace, 'system'),
+  );
 }
 
 export const remountRoute = withSubject(systemRoute(sysRemount, { update: serial(update) }), subject);

@@ -41,6 +41,9 @@ import { mfaValidateRoute } from './mfa/validate.ts';
 import { monitorRoute } from './monitor.ts';
 import { mountTuneRoute } from './mounts/tune.ts';
 import { mountRoute, mountsRoute } from './mounts.ts';
+import { namespaceLockRoute } from './namespaces/api-lock/lock.ts';
+import { namespaceUnlockRoute } from './namespaces/api-lock/unlock.ts';
+import { namespaceRoute, namespacesRoute } from './namespaces.ts';
 import {
   pluginsCatalogEntryRoute,
   pluginsCatalogOfTypeRoute,
@@ -128,6 +131,10 @@ export const systemRoutes: readonly Route[] = [
   mountRoute,
   mountTuneRoute,
   mountsRoute,
+  namespaceLockRoute,
+  namespaceRoute,
+  namespaceUnlockRoute,
+  namespacesRoute,
   pluginsCatalogEntryRoute,
   pluginsCatalogOfTypeRoute,
   pluginsCatalogRoute,

@@ -35,8 +35,8 @@ async function ask(call: Call): Promise<Search> {
 }
 
 /** A position may name a secret that the caller cannot see, so it travels encrypted. */
-function purposeOf({ fields }: Call): Uint8Array {
-  return utf8(`sys/search ${fields.path}`);
+function purposeOf({ fields, request }: Call): Uint8Array {
+  return utf8(`${request.namespace?.id ?? ''}sys/search ${fields.path}`);
 }
 
 function positionOf(call: Call): SearchPosition | undefined {

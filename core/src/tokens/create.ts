@@ -1,10 +1,12 @@
 /** Making tokens. All rows of a token, its lease among them, are written in the caller's transaction. */
+
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { assert } from '../base/assert.ts';
 import { EMPTY } from '../base/bytes.ts';
 import { base62 } from '../base/ids.ts';
 import { DURATION_MS_MAX, PATH_BYTES_MAX, TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../base/limits.ts';
+import { namespacePath, withNamespaceSuffix } from '../base/namespace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { sealBatch } from './batch.ts';
 import type { TokenDeps } from './deps.ts';
@@ -27,7 +29,7 @@ export type TokenSpec = {
   readonly policies: readonly string[];
   /** Storage id of the parent, '' for an orphan. */
   readonly parent: string;
-  /** Request path, `auth/token/create`. */
+  /** Request path in the namespace of the transaction, `auth/token/create`. */
   readonly path: string;
   readonly displayName: string;
   readonly metadata: Readonly<Record<string, string>>;
@@ -72,6 +74,11 @@ export async function createToken(
   assert(Number.isInteger(spec.numUses) && spec.numUses >= 0, 'token uses out of range');
   assert(spec.path.length <= PATH_BYTES_MAX, 'token path too long');
   if (spec.path.split('/').includes('..')) throw badRequest('path cannot contain parent references');
+  const { namespace } = tx;
+  if (namespace !== undefined && root)
+    throw badRequest('root tokens may only be created in the root namespace');
+  if (namespace !== undefined && spec.text !== undefined)
+    throw badRequest('token IDs can only be manually specified in the root namespace');
   await checkParent(tx, deps, spec.parent);
 
   const now = deps.env.clock.now();
@@ -80,7 +87,8 @@ export async function createToken(
     type: spec.type,
     parent: spec.parent,
     policies,
-    path: spec.path,
+    ...(namespace && { namespace }),
+    path: namespacePath(namespace) + spec.path,
     displayName: spec.displayName,
     metadata: spec.metadata,
     creationTime: now,
@@ -106,7 +114,7 @@ export async function createToken(
   }
 
   if (spec.text !== undefined) checkRequestedText(spec.text);
-  const text = spec.text ?? newServiceText(deps);
+  const text = spec.text ?? withNamespaceSuffix(newServiceText(deps), namespace);
   const id = await ensureTokenId(tx, deps, text);
   // A random text has 142 bits, like an accessor: it is new without a look at the disk.
   if (spec.text !== undefined && (await isTaken(tx, id))) {
@@ -115,7 +123,7 @@ export async function createToken(
   const entry: TokenEntry = {
     ...shared,
     id,
-    accessor: base62(deps.env.entropy, RANDOM_LETTERS),
+    accessor: withNamespaceSuffix(base62(deps.env.entropy, RANDOM_LETTERS), namespace),
     renewable: spec.renewable && expires,
     numUses: spec.numUses,
     ...(spec.internal !== undefined && { internal: spec.internal }),

@@ -1,6 +1,8 @@
 /** Counts the tokens that are made, as Vault's `vault.token.creation` does. */
+
 import type { Tx } from '../barrier/store.ts';
 import type { Metrics } from '../base/env.ts';
+import { namespaceLabel, relativeTo } from '../base/namespace.ts';
 import type { TokenEntry } from './token.ts';
 import { ttlBucket } from './ttl.ts';
 
@@ -9,8 +11,8 @@ export function countCreation(tx: Tx, metrics: Metrics, token: TokenEntry, metho
   const labels = {
     auth_method: method,
     creation_ttl: ttlBucket(token.creationTtlMs),
-    mount_point: token.mountPath,
-    namespace: 'root',
+    mount_point: relativeTo(token.namespace, token.mountPath),
+    namespace: namespaceLabel(token.namespace),
     token_type: token.type,
   };
   tx.afterCommit(() => metrics.increment('vault.token.creation', 1, labels));

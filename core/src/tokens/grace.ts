@@ -4,7 +4,7 @@
  */
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
-import { findMount } from '../mounts/table.ts';
+import { findMountInCluster } from '../mounts/table.ts';
 import type { TokenEntry } from './token.ts';
 
 /** Times are ms since 1970. */
@@ -72,7 +72,8 @@ export async function tokenGraceEnd(
   const grace = await graceAt(tx, now);
   if (grace?.tokenMaxTtlMs === undefined) return undefined;
   const { creationTime, expireTime, lastRenewalTime: renewed = creationTime } = token;
-  const ofMount = (await findMount(tx, token.path))?.mount.config.maxLeaseTtlMs || grace.tokenMaxTtlMs;
+  const ofMount =
+    (await findMountInCluster(tx, token.path))?.mount.config.maxLeaseTtlMs || grace.tokenMaxTtlMs;
   const limits = [token.explicitMaxTtlMs, ...(token.periodMs > 0 ? [] : [token.maxTtlMs ?? 0, ofMount])];
   return endWithin(
     grace,

@@ -3,6 +3,7 @@
  *   local/token/salt                        key of the HMAC that makes storage ids
  *   local/token/id/<id>                     TokenEntry
  *   local/token/accessor/<accessor>         {id}
+ *   local/token/ns-accessor/<ns>/<accessor> the same for a namespace, by its ID
  *   local/token/parent/<parent>/<child>     empty
  *   local/token/revoked/<id>                RevokedToken: what is left to clean after a revocation
  *   local/token/revoked-prefixes            lease prefixes under revocation: what is below is dead already
@@ -12,11 +13,13 @@
  *   local/lease/expires/<ms>/<lease id>     the order in which leases end; read from its start, never scanned
  *   local/cubbyhole/<token id>/...          the token's own secrets (engines/cubbyhole)
  */
+import { namespaceSuffixOf } from '../base/namespace.ts';
 import type { TokenEntry } from './token.ts';
 
 export const SALT_KEY = 'local/token/salt';
 export const TOKEN_PREFIX = 'local/token/id/';
 export const ACCESSOR_PREFIX = 'local/token/accessor/';
+export const NAMESPACE_ACCESSOR_PREFIX = 'local/token/ns-accessor/';
 export const PARENT_PREFIX = 'local/token/parent/';
 export const REVOKED_PREFIX = 'local/token/revoked/';
 export const REVOKED_PREFIXES_KEY = 'local/token/revoked-prefixes';
@@ -29,7 +32,11 @@ export function tokenKey(id: string): string {
 }
 
 export function accessorKey(accessor: string): string {
-  return ACCESSOR_PREFIX + accessor;
+  return accessorPrefix(namespaceSuffixOf(accessor)) + accessor;
+}
+
+export function accessorPrefix(namespaceId: string | undefined): string {
+  return namespaceId === undefined ? ACCESSOR_PREFIX : `${NAMESPACE_ACCESSOR_PREFIX}${namespaceId}/`;
 }
 
 /** Index row below the parent; prefix of all children when `child` is absent. */

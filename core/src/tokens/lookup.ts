@@ -1,11 +1,14 @@
-/** Finding a token that is alive: known, not expired, and with all its ancestors alive. */
+/** Finding a token that is alive: known, not expired, in a namespace that exists, and with all its ancestors alive. */
+
 import { getFrozenJson } from '../barrier/json-entry.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../base/limits.ts';
+import { isWithin } from '../base/namespace.ts';
+import { liveChain } from '../namespaces/registry.ts';
 import { openBatch } from './batch.ts';
 import type { TokenDeps } from './deps.ts';
 import { tokenGraceEnd } from './grace.ts';
-import { ACCESSOR_PREFIX, accessorKey, revokedKey, tokenKey } from './keys.ts';
+import { accessorKey, accessorPrefix, revokedKey, tokenKey } from './keys.ts';
 import { belowRevoked, revokedPrefixes } from './revoked-prefixes.ts';
 import type { TokenEntry } from './token.ts';
 import { BATCH_PREFIX, isJwt, tokenIdOf } from './token-text.ts';
@@ -16,23 +19,27 @@ export type RevokedToken = {
   readonly children: 'die' | 'orphan';
 };
 
-/** The entry behind a token text, or undefined when the text grants nothing (any more). */
+/** The entry behind a token text; undefined when it grants nothing, or belongs above or beside the namespace of `tx`. */
 export async function lookupToken(
   tx: ReadTx,
   deps: TokenDeps,
   text: string,
 ): Promise<TokenEntry | undefined> {
   if (text === '' || text.length > TOKEN_TEXT_BYTES_MAX) return undefined;
-  if (text.startsWith(BATCH_PREFIX)) return lookupBatch(tx, deps, text);
+  if (text.startsWith(BATCH_PREFIX)) return visibleIn(tx, await lookupBatch(tx, deps, text));
   if (isJwt(text)) {
     const inner = await deps.jwtTokenText?.(tx, deps, text);
     return inner === undefined || isJwt(inner) ? undefined : lookupToken(tx, deps, inner);
   }
   const id = await tokenIdOf(tx, deps, text);
-  return id === undefined ? undefined : await lookupTokenById(tx, deps, id);
+  return id === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, id));
 }
 
-/** The live service token with this storage id. */
+function visibleIn({ namespace }: ReadTx, entry: TokenEntry | undefined): TokenEntry | undefined {
+  return isWithin(entry?.namespace, namespace) ? entry : undefined;
+}
+
+/** The live service token with this storage id, in whichever namespace. */
 export async function lookupTokenById(
   tx: ReadTx,
   deps: TokenDeps,
@@ -43,6 +50,7 @@ export async function lookupTokenById(
   if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now))))
     return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
+  if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;
 }
 
@@ -52,17 +60,17 @@ export async function lookupByAccessor(
   deps: TokenDeps,
   accessor: string,
 ): Promise<TokenEntry | undefined> {
-  if (!/^[0-9A-Za-z]{1,64}$/.test(accessor)) return undefined;
+  if (!/^[0-9A-Za-z]{1,64}(?:\.[0-9A-Za-z]{5})?$/.test(accessor)) return undefined;
   const row = await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor));
-  return row === undefined ? undefined : lookupTokenById(tx, deps, row.id);
+  return row === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, row.id));
 }
 
-/** Accessors of all stored tokens, sorted. Some may belong to tokens that died and are not cleaned yet. */
+/** Accessors of the stored tokens of the namespace, sorted. Some may belong to tokens that died and are not cleaned yet. */
 export function listAccessors(
   tx: ReadTx,
   page?: { readonly after?: string; readonly limit?: number },
 ): Promise<readonly string[]> {
-  return tx.list(ACCESSOR_PREFIX, page);
+  return tx.list(accessorPrefix(tx.namespace?.id), page);
 }
 
 /** Whether a token's time is over. A token is dead at its very expiry time. */
@@ -100,6 +108,7 @@ export async function ancestors(
 async function lookupBatch(tx: ReadTx, deps: TokenDeps, text: string): Promise<TokenEntry | undefined> {
   const entry = openBatch(deps, text);
   if (entry === undefined || isExpired(entry, deps.env.clock.now())) return undefined;
+  if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   // A batch token cannot be made an orphan later, since its parent is written inside it: its parent itself
   // must be there, as in Vault.
   if (entry.parent !== '' && (await lookupTokenById(tx, deps, entry.parent)) === undefined) return undefined;

@@ -1,3 +1,5 @@
+import type { Namespace } from '../base/namespace.ts';
+
 /** A token as it is stored (service) or carried inside itself (batch). */
 export type TokenEntry = {
   readonly type: 'service' | 'batch';
@@ -7,7 +9,9 @@ export type TokenEntry = {
   /** Storage id of the parent, '' for orphans. */
   readonly parent: string;
   readonly policies: readonly string[];
-  /** Request path that made it: `auth/token/create`. */
+  /** Where its policies and its entity are. Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
+  /** Request path that made it, from the root namespace: `auth/token/create`. */
   readonly path: string;
   readonly displayName: string;
   readonly metadata: Readonly<Record<string, string>>;

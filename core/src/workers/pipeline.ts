@@ -12,8 +12,8 @@ import { hasConsistencyHeaders, wantsActiveNode, withIndexHeader } from '../kern
 import type { Core } from '../kernel/core.ts';
 import type { Work } from '../kernel/in-flight.ts';
 import { outcomeUnknown, underLeadership } from '../kernel/leadership-loss.ts';
-import { locate } from '../kernel/locate.ts';
-import { auditRecord, hasEffect, newPass, type Pass, type Target } from '../kernel/pass.ts';
+import { type Located, locate } from '../kernel/locate.ts';
+import { auditRecord, hasEffect, newPass, type Pass } from '../kernel/pass.ts';
 import { sampleRequest, sampleRoute } from '../kernel/pipeline.ts';
 import { type RateLimits, refuseOverLimit, type Verdict, withHeaders } from '../kernel/rate-limits.ts';
 import { answerOf, errorAnswer, refusalOf } from '../kernel/respond.ts';
@@ -50,10 +50,10 @@ export async function serveOnWorker(deps: WorkerPipelineDeps, work: Work): Promi
   const { core, rateLimits, writer } = deps;
   const { request } = work;
   const started = core.env.clock.monotonic();
-  let target: Target;
+  let located: Located;
   let verdict: Verdict | undefined;
   try {
-    target = await locateAllowed(deps, request);
+    located = await locateAllowed(deps, request);
     if (rateLimits.covers(request.path))
       verdict = await writer.call('countRequest', request.path, request.remoteAddress);
   } catch {
@@ -61,7 +61,7 @@ export async function serveOnWorker(deps: WorkerPipelineDeps, work: Work): Promi
     return handOver(request);
   }
   if (verdict?.allowed === false) return refuseOverLimit(core, request, verdict);
-  const pass = newPass(core, 'active', request, target);
+  const pass = newPass(core, 'active', located.request, located.target);
   work.clientId = () => auditRecord(pass).clientId?.() ?? '';
   let answer: HttpAnswer;
   try {
@@ -75,14 +75,18 @@ export async function serveOnWorker(deps: WorkerPipelineDeps, work: Work): Promi
   return verdict === undefined ? answer : withHeaders(answer, verdict.headers);
 }
 
-async function locateAllowed({ core, scope, router }: WorkerPipelineDeps, request: Request): Promise<Target> {
+async function locateAllowed(
+  { core, scope, router }: WorkerPipelineDeps,
+  request: Request,
+): Promise<Located> {
   const loading = scope.edge.current();
   if (loading !== undefined) await loading;
   // It refuses a header that the configuration forbids. A worker is part of the active node.
   if (hasConsistencyHeaders(core)) wantsActiveNode(core, request);
-  const target = await locate({ core, router, help: needsWriter }, request, ACTIVE);
+  const located = await locate({ core, router, help: needsWriter }, request, ACTIVE);
+  const { target } = located;
   const isAllowed = target.kind === undefined && servesOnWorker(target.route.endpoint, request.operation);
-  return isAllowed ? target : needsWriter();
+  return isAllowed ? located : needsWriter();
 }
 
 async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {

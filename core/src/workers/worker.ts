@@ -5,7 +5,7 @@ import type { Env } from '../base/env.ts';
 import { repeat } from '../base/repeat.ts';
 import { createScope, type Scope } from '../base/scope.ts';
 import { createInFlight, type InFlight } from '../kernel/in-flight.ts';
-import { createNamespaceLog } from '../kernel/namespace.ts';
+import { createNamespaceLog } from '../kernel/namespaces/ignored.ts';
 import { createRouter } from '../kernel/router.ts';
 import type { FileReader } from '../ledger/pages/shared-index.ts';
 import type { Backend } from '../logical/backend.ts';

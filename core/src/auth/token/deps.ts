@@ -1,3 +1,4 @@
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { permissionDenied } from '../../base/refusal.ts';
 import { entityOfToken, policiesOf } from '../../identity/entity.ts';
@@ -31,6 +32,7 @@ export function limitsOf(context: Pick<Context, 'defaultLeaseTtlMs' | 'maxLeaseT
 /** Policies a token has by its entity, as answers show them; none when the entity is gone. */
 export async function inheritedPolicies(tx: ReadTx, entry: TokenEntry): Promise<readonly string[]> {
   if (entry.entityId === '' || entry.noIdentityPolicies) return [];
-  const entity = await entityOfToken(tx, entry.entityId);
-  return entity === undefined ? [] : policiesOf(tx, entity);
+  const own = inNamespace(tx, entry.namespace);
+  const entity = await entityOfToken(own, entry.entityId);
+  return entity === undefined ? [] : policiesOf(own, entity);
 }

@@ -1,7 +1,9 @@
 /** Making a token for a caller of auth/token/create*: every rule of Vault's token store in order. */
+
 import type { tokenCreate } from '@holdfast/api/endpoints/auth-token';
 import { matchesAny } from '../../base/glob.ts';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
+import { sameNamespace } from '../../base/namespace.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { entityByFactors } from '../../identity/entity.ts';
 import { entityOfLogin } from '../../identity/login.ts';
@@ -34,6 +36,10 @@ export async function issueToken(
   const caller = callerOf(call);
   const sudo = hasSudo(call);
   checkParent(caller);
+  // The policy names and the entity of a token mean nothing in another namespace.
+  const isForeign = !sameNamespace(caller.token.namespace, tx.namespace);
+  if (isForeign && !sudo)
+    throw badRequest('root or sudo privileges required to directly generate a token in a child namespace');
   const type = tokenType(call, role);
   if (fields.num_uses < 0) throw badRequest('number of uses cannot be negative');
   const aliasEntity = await entityOfAlias(call, role);
@@ -41,11 +47,12 @@ export async function issueToken(
   const policies = newTokenPolicies({
     policies: fields.policies ?? [],
     noDefaultPolicy: fields.no_default_policy,
-    parentPolicies: caller.token.policies,
+    parentPolicies: isForeign ? ['default'] : caller.token.policies,
     sudo,
     role,
   });
   const root = policies.includes('root');
+  if (root && isForeign) throw badRequest('root tokens may not be created from a parent namespace');
   if (root && !caller.token.policies.includes('root')) {
     throw badRequest('root tokens may not be created without parent token being root');
   }
@@ -76,7 +83,7 @@ export async function issueToken(
     renewable: type === 'service' && fields.renewable && role?.renewable !== false,
     numUses: type === 'batch' ? 0 : fewestUses(fields.num_uses, role?.numUses ?? 0),
     role: role?.name ?? '',
-    entityId: aliasEntity ?? (inherits ? caller.token.entityId : ''),
+    entityId: aliasEntity ?? (inherits && !isForeign ? caller.token.entityId : ''),
     boundCidrs: role === undefined ? (inherits ? caller.token.boundCidrs : []) : role.boundCidrs,
     noIdentityPolicies: false,
     mountPath: mountRequestPath(call.mount),

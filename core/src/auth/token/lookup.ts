@@ -1,5 +1,7 @@
 /** auth/token/lookup, lookup-self and lookup-accessor. */
+
 import { tokenLookup, tokenLookupAccessor, tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
+import { relativeTo } from '../../base/namespace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
@@ -44,7 +46,8 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
     id: text,
     accessor: entry.accessor,
     policies: entry.policies,
-    path: entry.path,
+    path: relativeTo(entry.namespace, entry.path),
+    ...(entry.namespace && { namespace_path: entry.namespace.path }),
     meta: Object.keys(entry.metadata).length > 0 ? entry.metadata : null,
     display_name: entry.displayName,
     num_uses: entry.numUses,

@@ -12,7 +12,7 @@ import { type Context, type Handler, route } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
-import { findMount } from '../../mounts/table.ts';
+import { findMountInCluster } from '../../mounts/table.ts';
 import { lookupByAccessor, lookupToken } from '../../tokens/lookup.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
@@ -50,7 +50,7 @@ async function byAccessor(call: Context<typeof tokenRenewAccessor>): Promise<Ask
 }
 
 async function askedOf(call: Context, entry: TokenEntry, text: string, increment: number): Promise<Asked> {
-  return { call, entry, text, increment, mount: (await findMount(call.tx, entry.path))?.mount };
+  return { call, entry, text, increment, mount: (await findMountInCluster(call.tx, entry.path))?.mount };
 }
 
 /** A renewal is one transaction, unless the auth method asks a server outside first. */

@@ -2,6 +2,8 @@
 
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
+import { withoutWrites } from '../../barrier/store.ts';
+import { viewOf } from '../../barrier/view.ts';
 import { type Relocation, relocatedView } from '../../mounts/split-view.ts';
 
 /** The clusters of a performance replication set share their token roles. */
@@ -50,20 +52,25 @@ export const NEW_ROLE: Omit<TokenRole, 'name'> = {
 };
 
 export async function getRole(tx: ReadTx, name: string): Promise<TokenRole | undefined> {
-  return getJson<TokenRole>(await relocatedView(tx, ROLES), name);
+  return getJson<TokenRole>(await rolesIn(tx), name);
 }
 
 export async function putRole(tx: Tx, role: TokenRole): Promise<void> {
-  putJson(await relocatedView(tx, ROLES), role.name, role);
+  putJson(await rolesIn(tx), role.name, role);
 }
 
 export async function deleteRole(tx: Tx, name: string): Promise<void> {
-  (await relocatedView(tx, ROLES)).delete(name);
+  (await rolesIn(tx)).delete(name);
 }
 
 export async function listRoles(
   tx: ReadTx,
   page?: { readonly after?: string; readonly limit?: number },
 ): Promise<readonly string[]> {
-  return (await relocatedView(tx, ROLES)).list('', page);
+  return (await rolesIn(tx)).list('', page);
+}
+
+/** Those of a namespace are shared from the start. */
+async function rolesIn(tx: ReadTx): Promise<Tx> {
+  return tx.namespace ? viewOf(withoutWrites(tx), ROLES.to) : relocatedView(withoutWrites(tx), ROLES);
 }

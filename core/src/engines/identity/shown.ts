@@ -11,7 +11,7 @@ import {
   parentIds,
 } from '../../identity/group.ts';
 import type { Json } from '../../logical/request.ts';
-import { type MountEntry, mountRequestPath } from '../../mounts/mount.ts';
+import { type MountEntry, pathInNamespace } from '../../mounts/mount.ts';
 import { mountByAccessor } from '../../mounts/table.ts';
 
 /** Go has no value for these while they are empty, and clients of Vault have seen `null` ever since. */
@@ -37,7 +37,7 @@ export function mountOf(
   accessor: string,
 ): { readonly mount_path?: string; readonly mount_type?: string } {
   const mount = mounts.get(accessor);
-  return mount === undefined ? {} : { mount_path: mountRequestPath(mount), mount_type: mount.type };
+  return mount === undefined ? {} : { mount_path: pathInNamespace(mount), mount_type: mount.type };
 }
 
 export function shownAlias(mounts: Mounts, alias: Alias, canonicalId: string): Json {

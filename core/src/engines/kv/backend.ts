@@ -3,6 +3,7 @@
 import type { Backend, StoredPlace } from '../../logical/backend.ts';
 import { settingRow, unlessDeleted } from '../../logical/lost-writes.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
+import { mountRequestPath } from '../../mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
 import { kvV2Routes } from '../kv-v2/routes.ts';
 import { kvPutBack } from './put-back.ts';
@@ -21,8 +22,11 @@ function placeOf(mount: MountEntry, key: string): StoredPlace | undefined {
   const versioned = mount.options?.['version'] === '2';
   const [, kind, below] = /^(v1|versions|metadata)\/(.+)$/s.exec(key) ?? [];
   if (kind === undefined || below === undefined) return undefined;
-  if (kind === 'metadata') return { path: `${mount.path}metadata/${below}`, version: null };
-  if (kind === 'v1') return { path: `${mount.path}${versioned ? 'data/' : ''}${below}`, version: null };
+  if (kind === 'metadata') return { path: `${mountRequestPath(mount)}metadata/${below}`, version: null };
+  if (kind === 'v1')
+    return { path: `${mountRequestPath(mount)}${versioned ? 'data/' : ''}${below}`, version: null };
   const [, path, version] = /^(.+)\/(\d+)$/s.exec(below) ?? [];
-  return path === undefined ? undefined : { path: `${mount.path}data/${path}`, version: Number(version) };
+  return path === undefined
+    ? undefined
+    : { path: `${mountRequestPath(mount)}data/${path}`, version: Number(version) };
 }

@@ -1,6 +1,8 @@
 /** Certificates that a former primary revoked, also those that it issued in the loss window: they go on the CRL again. */
+
 import { parseJsonEntry } from '../../barrier/json-entry.ts';
 import type { FindRevived } from '../../logical/lost-writes.ts';
+import { mountRequestPath } from '../../mounts/mount.ts';
 import { withColons } from './encoding.ts';
 import { recordRevocation } from './revocation.ts';
 import { getRevocation, REVOKED_PREFIX, type Revocation } from './stored.ts';
@@ -15,7 +17,7 @@ export const pkiRevived: FindRevived = async (at, key, lost) => {
   return {
     kind: 'certificate',
     name: withColons(serial),
-    path: `${at.mount.path}cert/${withColons(serial)}`,
+    path: `${mountRequestPath(at.mount)}cert/${withColons(serial)}`,
     revoke: () => recordRevocation(at, serial, { ...revocation, time: now }),
   };
 };

@@ -9,6 +9,7 @@ import type { JobContext } from '../../logical/instance.ts';
 import type { World } from '../../logical/reach.ts';
 import type { Json } from '../../logical/request.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
+import { mountRequestPath } from '../../mounts/mount.ts';
 import type { Place } from './catalog.ts';
 import { keyCount } from './counts.ts';
 import { configAt } from './settings.ts';
@@ -59,7 +60,10 @@ async function tidyMount({
     });
     if (typeof outcome === 'number') return outcome;
     if (outcome.state !== 'Finished') continue;
-    env.log.write('info', 'tidy of certificates finished', { mount: mount.path, checked: outcome.checked });
+    env.log.write('info', 'tidy of certificates finished', {
+      mount: mountRequestPath(mount),
+      checked: outcome.checked,
+    });
     env.metrics.increment('vault.secrets.pki.tidy.success');
     await storedCounts(
       { env, instance, read: (work) => store.read(async (tx) => work(await instance.view(tx))) },
@@ -104,7 +108,7 @@ export async function storedCounts(
     if (!config.maintain_stored_certificate_counts) return null;
     const total = await keyCount(world, prefix, since);
     if (config.publish_stored_certificate_count_metrics)
-      world.env.metrics.gauge(metric, total, { mount_point: mount.path });
+      world.env.metrics.gauge(metric, total, { mount_point: mountRequestPath(mount) });
     return total;
   };
   return {

@@ -15,6 +15,7 @@ import { route } from '../../logical/context.ts';
 import type { FindRevived } from '../../logical/lost-writes.ts';
 import type { World } from '../../logical/reach.ts';
 import type { Json } from '../../logical/request.ts';
+import { mountRequestPath } from '../../mounts/mount.ts';
 import { getRole, itemsOf, type OtpRole, zeroAddressRoles } from './role.ts';
 import { eachRole } from './roles.ts';
 
@@ -96,7 +97,7 @@ export const revivedPassword: FindRevived = async ({ view, mount }, key, lost) =
     password && {
       kind: 'one-time-password',
       name: `${password.username}@${password.ip}`,
-      path: `${mount.path}creds/${password.role}`,
+      path: `${mountRequestPath(mount)}creds/${password.role}`,
       revoke: () => view.delete(key),
     }
   );

@@ -4,13 +4,16 @@
  * The secondary sends the token's own policy names and its entity ID. The primary reads the policies, the entity and its groups
  * from its own data. So a caller has no right there that it lacks here, and loses at once what was taken away on the primary.
  */
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { paceOf } from '../../base/pace.ts';
+import { permissionDenied } from '../../base/refusal.ts';
 import { type IdentityOfToken, identityOfToken } from '../../identity/entity.ts';
 import { callerWith, identityOfLogin } from '../../logical/caller.ts';
 import type { Caller } from '../../logical/context.ts';
 import type { ForwardedCaller } from '../../logical/forwarded.ts';
-import { findMount, mountByAccessor } from '../../mounts/table.ts';
+import { findMountInCluster, mountByAccessor } from '../../mounts/table.ts';
+import { liveChain } from '../../namespaces/registry.ts';
 import { getPolicy } from '../../policy/policies.ts';
 import type { TemplateAlias } from '../../policy/template.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
@@ -18,22 +21,35 @@ import type { Core } from '../core.ts';
 
 /** On the secondary. */
 export async function describeCaller(tx: ReadTx, caller: Caller): Promise<ForwardedCaller> {
-  const { type, policies, entityId, noIdentityPolicies, creationTime, expireTime, mountPath } = caller.token;
+  const { type, policies, entityId, noIdentityPolicies, creationTime, expireTime, mountPath, namespace } =
+    caller.token;
   // The display name of a login holds the name of its alias.
-  const isLocalLogin = (await findMount(tx, mountPath))?.mount.local === true;
+  const isLocalLogin = (await findMountInCluster(tx, mountPath))?.mount.local === true;
   const displayName = isLocalLogin ? '' : caller.token.displayName;
-  const aliases = entityId === '' ? [] : await aliasesToSend(tx, caller);
-  return { type, policies, entityId, noIdentityPolicies, displayName, aliases, creationTime, expireTime };
+  const aliases = entityId === '' ? [] : await aliasesToSend(inNamespace(tx, namespace), caller);
+  return {
+    type,
+    policies,
+    entityId,
+    noIdentityPolicies,
+    displayName,
+    aliases,
+    creationTime,
+    expireTime,
+    namespace,
+  };
 }
 
 /** On the primary. Refusal 403 when the entity is disabled or gone. */
 export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCaller): Promise<Caller> {
-  const { type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime } = forwarded;
+  const { type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace } =
+    forwarded;
+  if (!(await liveChain(tx, namespace))) throw permissionDenied();
   const token: TokenEntry = {
     ...NO_TOKEN,
-    ...{ type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime },
+    ...{ type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace },
   };
-  const identity = entityId === '' ? undefined : await identityFrom(tx, forwarded);
+  const identity = entityId === '' ? undefined : await identityFrom(inNamespace(tx, namespace), forwarded);
   return callerWith(tx, core.memory, { token, tokenText: '' }, identity, paceOf(core.env));
 }
 

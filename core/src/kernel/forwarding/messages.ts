@@ -11,7 +11,7 @@ export const REQUEST_CALL = 'request';
 export const IDENTITY_CALL = 'identity';
 
 /** Headers and client certificates stay on the secondary: they may hold credentials, and no forwarded handler reads them. */
-type Origin = Pick<Request, 'id' | 'remoteAddress' | 'remotePort'>;
+type Origin = Pick<Request, 'id' | 'remoteAddress' | 'remotePort' | 'namespace'>;
 
 export type RequestMessage = Origin &
   Pick<Request, 'operation' | 'path' | 'body' | 'query' | 'wrapTtlMs'> & {
@@ -33,10 +33,13 @@ const isFlag: Check = (value) => typeof value === 'boolean';
 const isTexts = listOf(isText);
 const isTextMap = mapOf(isText);
 
-const ORIGIN = { id: isText, remoteAddress: isText, remotePort: isNumber };
+const isNamespace = optional(shaped({ id: isText, path: isText }));
+
+const ORIGIN = { id: isText, remoteAddress: isText, remotePort: isNumber, namespace: isNamespace };
 
 const isCaller = shaped({
   type: oneOf('service', 'batch'),
+  namespace: isNamespace,
   policies: isTexts,
   entityId: isText,
   noIdentityPolicies: isFlag,
@@ -90,8 +93,8 @@ const CHANGES: readonly Check[] = [
 
 const isIdentityMessage = shaped({ ...ORIGIN, change: (value) => CHANGES.some((fits) => fits(value)) });
 
-export function originOf({ id, remoteAddress, remotePort }: Origin): Origin {
-  return { id, remoteAddress, remotePort };
+export function originOf({ id, remoteAddress, remotePort, namespace }: Origin): Origin {
+  return { id, remoteAddress, remotePort, ...(namespace && { namespace }) };
 }
 
 export function readRequestMessage(body: Json): RequestMessage {

@@ -1,8 +1,10 @@
 /** Where a request runs in a performance replication set. Secondary and primary decide it with the same functions. */
+
 import type { Endpoint, OperationName, Placement } from '@holdfast/api';
 import { isSetReadOnly, SharedWrite } from '../../barrier/set-keys.ts';
 import { assert } from '../../base/assert.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
+import { builtinMount } from '../../mounts/builtin.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import { includesMount, type MountSet } from '../../mounts/mount-set.ts';
 import { contextOf, type Pass, type Target } from '../pass.ts';
@@ -45,7 +47,9 @@ export async function confirmReplicated({ core, request, target: { mount }, tx }
   assert(forwarded !== undefined && tx !== undefined, 'a forwarded request is in a transaction');
   if (core.replication.performance.mode() !== 'primary' || (await isSetReadOnly(tx)))
     throw new Refusal(503, TEXT.notPrimary);
-  if (!isReplicatedIn(forwarded.mounts, mount)) throw badRequest(TEXT.notReplicated);
+  const { namespace } = request;
+  const named = [mount, ...(namespace ? [builtinMount(namespace, 'system')] : [])];
+  if (!named.every((one) => isReplicatedIn(forwarded.mounts, one))) throw badRequest(TEXT.notReplicated);
   if (forwarded.kind === 'request' && mount !== SYSTEM_MOUNT && mount.uuid !== forwarded.mountUuid)
     throw new Refusal(503, TEXT.mountChanged);
 }
@@ -66,5 +70,8 @@ export async function admitForwarded(pass: Pass): Promise<void> {
 
 /** Whether a secondary that gets `mounts` has `mount`. */
 export function isReplicatedIn(mounts: MountSet, mount: MountEntry): boolean {
-  return !mount.local && (UNFILTERED_TYPES.has(mount.type) || includesMount(mounts, mount.uuid));
+  return (
+    !mount.local &&
+    ((UNFILTERED_TYPES.has(mount.type) && !mount.namespace) || includesMount(mounts, mount.uuid))
+  );
 }

@@ -4,6 +4,7 @@
  * Invariant: until its first audit line a request has had no effect here, and whatever is in doubt up to then sends it to the
  * active node whole. From that line on it is answered here.
  */
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { NotActive } from '../../ha/state.ts';
@@ -18,8 +19,10 @@ import { needsSecondaries } from '../cover.ts';
 import type { Gate } from '../gate.ts';
 import { asksForHelp } from '../help.ts';
 import { trackedWorld } from '../key-cover.ts';
+import { answersIn, type Located } from '../locate.ts';
 import { MATRIX, type Row, type Step } from '../matrix.ts';
-import { auditRecord, newPass, type Pass, restart, type Target } from '../pass.ts';
+import { confirmNamespace, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
+import { auditRecord, newPass, type Pass, restart } from '../pass.ts';
 import { sampleRoute } from '../pipeline.ts';
 import { limitRates, type RateLimits } from '../rate-limits.ts';
 import { answerOf, errorAnswer, refusalOf } from '../respond.ts';
@@ -52,8 +55,8 @@ export async function readOnStandby(
   metrics.gauge('vault.core.in_flight_requests', core.inFlight.count());
   try {
     if (wantsActiveNode(core, request)) throw new NotActive();
-    const target = await caughtUpFor(deps, source, request).catch(decline);
-    const pass = newPass(core, 'standby', request, target);
+    const located = await caughtUpFor(deps, source, request).catch(decline);
+    const pass = newPass(core, 'standby', located.request, located.target);
     work.clientId = () => auditRecord(pass).clientId?.() ?? '';
     const answer = await limitRates(core, rateLimits, () => serve(deps, source, pass))(request);
     metrics.increment('vault.ha.standby.served');
@@ -72,7 +75,11 @@ function decline(): never {
 }
 
 /** Rejects unless this node has caught up, and may serve the request's endpoint. */
-async function caughtUpFor(deps: StandbyPipelineDeps, source: ReadSource, request: Request): Promise<Target> {
+async function caughtUpFor(
+  deps: StandbyPipelineDeps,
+  source: ReadSource,
+  request: Request,
+): Promise<Located> {
   if (request.wrapTtlMs !== undefined || asksForHelp(request)) decline();
   // Most of these write, and need not wait for a catch-up to find that out.
   if (!isRead(request)) await locate(deps, request);
@@ -81,22 +88,20 @@ async function caughtUpFor(deps: StandbyPipelineDeps, source: ReadSource, reques
 }
 
 /** Undefined where nothing is mounted, as far as this node knows. The active node explains every mistake in a path. */
-async function locate({ core, router }: StandbyPipelineDeps, request: Request): Promise<Target | undefined> {
-  const { operation, path } = request;
+async function locate({ core, router }: StandbyPipelineDeps, given: Request): Promise<Located | undefined> {
+  const { operation, path } = given;
   if (path.endsWith('/') && operation === 'update') decline();
-  const isSystem = path.startsWith('sys/');
-  const bare = operation === 'list' || isSystem ? path.replace(/\/+$/, '') : path;
-  const found = isSystem
-    ? { mount: SYSTEM_MOUNT, rest: bare.slice(4) }
-    : await core.barrier.readCaughtUp((tx) => findMount(tx, bare));
+  const { request, found } =
+    enterWithoutStorage(given) ?? (await core.barrier.readCaughtUp((tx) => enterNamespace(tx, given)));
   if (found === undefined) return undefined;
   const { mount, rest } = found;
-  const match = router.find(isSystem ? 'sys' : backendOf(mount), rest) ?? decline();
+  const match = router.find(backendOf(mount), rest) ?? decline();
   const { route, parameters } = match;
   const declaration = route.endpoint.operations[operation] ?? decline();
   if (!servesOnStandby(route.endpoint, operation) || !hasValidIdentifiers(match)) decline();
+  if (!answersIn(request, route)) decline();
   const kind = declaration.access === 'unauthenticated' ? 'read-open' : 'read-token';
-  return { mount, route, declaration, parameters, kind };
+  return { request, target: { mount, route, declaration, parameters, kind } };
 }
 
 /** Rejects only with NotActive. */
@@ -169,7 +174,12 @@ async function run(pass: Pass, tx: Tx, steps: readonly Step[]): Promise<void> {
 
 /** Whether the mount is still the one that was located, and the shared data of a performance secondary is fit for the request. */
 async function isServable({ core, request, target }: Pass, tx: ReadTx): Promise<boolean> {
-  if (target.mount !== SYSTEM_MOUNT && (await findMount(tx, request.path))?.mount.uuid !== target.mount.uuid)
+  if (request.namespace !== undefined) await confirmNamespace(tx, request);
+  const here = inNamespace(tx, request.namespace);
+  if (
+    target.mount !== SYSTEM_MOUNT &&
+    (await findMount(here, request.path))?.mount.uuid !== target.mount.uuid
+  )
     return false;
   if (core.replication.performance.mode() !== 'secondary') return true;
   if (target.declaration.onPerformanceSecondary === 'forward' && !target.mount.local) return false;

@@ -6,7 +6,7 @@ import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
 import { EMPTY } from '../../base/bytes.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
 import type { EpochStart } from '../../logical/context.ts';
-import { mountsBehind } from '../../mounts/table.ts';
+import { mountsInCluster } from '../../mounts/table.ts';
 import type { Entry } from '../../storage/engine.ts';
 
 /** Own entries outlast the next restore, and local ones reach the secondaries. */
@@ -60,7 +60,7 @@ export function withRestores(epochs: readonly EpochStart[], notes: readonly stri
 
 async function isAnyMounted(tx: ReadTx, types: readonly string[]): Promise<boolean> {
   for (const value of types) {
-    if ((await mountsBehind(tx, 'mounts', { order: 'type', value }, '', 1)).length > 0) return true;
+    if ((await mountsInCluster(tx, 'mounts', { order: 'type', value }, '', 1)).length > 0) return true;
   }
   return false;
 }

@@ -57,7 +57,14 @@ export async function changeFilter(
 /** The mounts that are not in `present`. */
 export async function dynamicFilter(deps: FilterDeps, tx: ReadTx, present: MountSet): Promise<DynamicFilter> {
   const absent = await sharedMountsIn(tx, complement(present), paceOf(deps.env));
-  return { dynamic_filtered_mounts: absent.map(mountRequestPath), dynamic_filtered_namespaces: [] };
+  const namespaces = new Set(
+    absent.flatMap(({ type, namespace }) => (type === 'system' ? (namespace?.path ?? []) : [])),
+  );
+  const mounts = absent.filter(({ namespace }) => !namespaces.has(namespace?.path ?? ''));
+  return {
+    dynamic_filtered_mounts: mounts.map(mountRequestPath),
+    dynamic_filtered_namespaces: [...namespaces].sort(),
+  };
 }
 
 async function preview(

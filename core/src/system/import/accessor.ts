@@ -1,15 +1,16 @@
 /** sys/import/accessor. */
 
 import { sysImportAccessor } from '@holdfast/api/endpoints/sys-import';
+import { sameNamespace } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { mountDeps } from '../../kernel/mount-deps.ts';
 import { serial } from '../../kernel/serial.ts';
 import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { mountRequestPath } from '../../mounts/mount.ts';
+import { pathInNamespace } from '../../mounts/mount.ts';
 import { writingOf } from '../../mounts/stored-table.ts';
-import { mountByAccessor, storeMount } from '../../mounts/table.ts';
-import { mountDeps } from '../mount-deps.ts';
+import { mountByAccessorInCluster, storeMount } from '../../mounts/table.ts';
 import { subjectOfField } from '../mount-subject.ts';
 import { idOf, placeAt } from './given.ts';
 
@@ -21,9 +22,11 @@ export const accessorRoute = withSubject(
 async function update({ tx, core, fields }: SystemContext<typeof sysImportAccessor>): Promise<Response> {
   const { mount } = await placeAt(tx, fields.mount);
   const accessor = idOf(fields.accessor);
-  const owner = await mountByAccessor(tx, accessor);
+  const owner = await mountByAccessorInCluster(tx, accessor);
   if (owner === undefined) await storeMount(tx, { ...mount, accessor }, writingOf(mountDeps(core)));
   else if (owner.uuid !== mount.uuid)
-    throw badRequest(`${mountRequestPath(owner)} has the accessor ${accessor}`);
+    throw badRequest(
+      `${sameNamespace(owner.namespace, tx.namespace) ? pathInNamespace(owner) : 'a mount in another namespace'} has the accessor ${accessor}`,
+    );
   return NO_CONTENT;
 }

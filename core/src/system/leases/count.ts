@@ -6,7 +6,12 @@ import { LEASES_MAX, leasesOfType } from '../leases.ts';
 export const leasesCountRoute = systemRoute(sysLeasesCount, {
   async read(context) {
     const counts: Record<string, number> = {};
-    const leases = await leasesOfType(context, context.fields.type, LEASES_MAX);
+    const leases = await leasesOfType(
+      context,
+      context.fields.type,
+      LEASES_MAX,
+      context.fields.include_child_namespaces,
+    );
     for (const { mount_id } of leases) counts[mount_id] = (counts[mount_id] ?? 0) + 1;
     return { data: { lease_count: leases.length, counts } };
   },

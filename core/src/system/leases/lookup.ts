@@ -1,19 +1,20 @@
 /** sys/leases/lookup, and LIST below a prefix. */
 
 import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
+import { relativeTo } from '../../base/namespace.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { graceEnd } from '../../leases/grace.ts';
 import { getLease, renewalRefusal } from '../../leases/lease.ts';
-import { listLeases } from '../../leases/list.ts';
+import { listLeases, storedLeasePath } from '../../leases/list.ts';
 import type { Response } from '../../logical/request.ts';
 
 async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
   const id = context.fields.lease_id ?? '';
   if (id === '') throw badRequest('lease_id must be specified');
-  const lease = await getLease(context.tx, tokenDeps(context.core), id);
+  const lease = await getLease(context.tx, tokenDeps(context.core), await storedLeasePath(context.tx, id));
   if (lease === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
   const grace = await graceEnd(context.tx, lease, now);
@@ -26,7 +27,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
       last_renewal: lease.lastRenewal === undefined ? null : rfc3339(lease.lastRenewal),
       renewable: renewalRefusal(lease, now, grace) === undefined,
       ttl: Math.round((lease.expireTime - now) / 1000),
-      path: lease.path,
+      path: relativeTo(context.tx.namespace, lease.path),
       ...(grace !== undefined && { grace_until: rfc3339(grace) }),
       ...(error !== undefined && { revoke_error: error }),
     },

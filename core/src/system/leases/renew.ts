@@ -2,16 +2,18 @@
 
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
+import { relativeTo } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/pass.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { getLease } from '../../leases/lease.ts';
+import { storedLeasePath } from '../../leases/list.ts';
 import { intendRenewal, renewedLease, renewLease, type SecretRenewal } from '../../leases/renew.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { engineNamed } from '../../mounts/catalog.ts';
-import { findMount } from '../../mounts/table.ts';
+import { findMountInCluster } from '../../mounts/table.ts';
 
 type RenewFields = {
   readonly lease_id: string | undefined;
@@ -21,16 +23,16 @@ type RenewFields = {
 
 type Call = SystemContext & { readonly fields: RenewFields };
 
-function idOf({ fields }: Call): string {
+function idOf({ tx, fields }: Call): Promise<string> {
   const id = fields.lease_id || fields.url_lease_id || '';
   if (id === '') throw badRequest('lease_id must be specified');
-  return id;
+  return storedLeasePath(tx, id);
 }
 
 async function renewalOf(call: Call): Promise<SecretRenewal> {
   const { tx, core, fields } = call;
-  const lease = await getLease(tx, tokenDeps(core), idOf(call));
-  const mount = (await findMount(tx, lease?.path ?? ''))?.mount ?? call.mount;
+  const lease = await getLease(tx, tokenDeps(core), await idOf(call));
+  const mount = (await findMountInCluster(tx, lease?.path ?? ''))?.mount ?? call.mount;
   const ttls = effectiveTtls(core, mount);
   const times = engineNamed(core.backends, mount.type)?.secrets?.times;
   return {
@@ -43,7 +45,7 @@ async function renewalOf(call: Call): Promise<SecretRenewal> {
 /** The renewal as it would be now, for the engine of the secret. */
 async function ask(call: Call) {
   const { core } = call;
-  const { lease } = await renewedLease(call.tx, tokenDeps(core), idOf(call), await renewalOf(call));
+  const { lease } = await renewedLease(call.tx, tokenDeps(core), await idOf(call), await renewalOf(call));
   return { core, lease };
 }
 
@@ -61,11 +63,11 @@ async function reach(
 
 async function handle(call: Call, knownUntil: number | undefined): Promise<Response> {
   const { tx, core, env } = call;
-  const id = idOf(call);
+  const id = await idOf(call);
   const { lease, warnings } = await renewLease(tx, tokenDeps(core), id, await renewalOf(call), knownUntil);
   return {
     data: null,
-    leaseId: id,
+    leaseId: relativeTo(tx.namespace, id),
     renewable: lease.renewable,
     leaseDurationSeconds: Math.round((lease.expireTime - env.clock.now()) / 1000),
     warnings,

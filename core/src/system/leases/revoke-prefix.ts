@@ -1,8 +1,10 @@
 /** sys/leases/revoke-prefix and its old path. */
+
 import { sysLeasesRevokePrefix, sysRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
+import { storedLeasePath } from '../../leases/list.ts';
 import { noteRevokeError } from '../../leases/revoke.ts';
 import { revokePrefix } from '../../leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../leases/secret-revoker.ts';
@@ -13,8 +15,9 @@ import { revocationRefusal } from './revoke.ts';
 
 type Call = SystemContext & { readonly fields: { readonly prefix: string; readonly sync?: boolean } };
 
-async function ask({ core, tx, fields: { prefix, sync = true } }: Call, force: boolean) {
-  if (prefix === '') throw badRequest('prefix must be specified');
+async function ask({ core, tx, fields: { prefix: given, sync = true } }: Call, force: boolean) {
+  if (given === '') throw badRequest('prefix must be specified');
+  const prefix = await storedLeasePath(tx, given);
   return { core, prefix, force, secrets: sync ? await awaitedBelow(tx, prefix) : [] };
 }
 
@@ -35,7 +38,9 @@ function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Promise<tr
 
 /** 204 when all are revoked, 202 when the expiry job goes on with them. */
 async function handle({ tx, core, fields }: Call, force: boolean): Promise<Response> {
-  const { more } = await revokePrefix(tx, tokenDeps(core), fields.prefix, { force });
+  const { more } = await revokePrefix(tx, tokenDeps(core), await storedLeasePath(tx, fields.prefix), {
+    force,
+  });
   return more || fields.sync === false ? { status: 202 } : NO_CONTENT;
 }
 

@@ -1,4 +1,5 @@
 /** sys/leases/revoke, and its old path sys/revoke. */
+
 import {
   sysLeasesRevoke,
   sysLeasesRevokeId,
@@ -11,6 +12,7 @@ import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { REACH_MS_MAX } from '../../kernel/reach.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { getLease, type SecretLease } from '../../leases/lease.ts';
+import { storedLeasePath } from '../../leases/list.ts';
 import {
   claimRevocation,
   dropLease,
@@ -29,15 +31,15 @@ type RevokeFields = {
 
 type Call = SystemContext & { readonly fields: RevokeFields };
 
-function idOf({ fields }: Call): string {
+function idOf({ tx, fields }: Call): Promise<string> {
   const id = fields.lease_id || fields.url_lease_id || '';
   if (id === '') throw badRequest('lease_id must be specified');
-  return id;
+  return storedLeasePath(tx, id);
 }
 
 /** The secret that the caller waits for, and what revokes it. */
 async function ask(call: Call) {
-  const lease = await getLease(call.tx, tokenDeps(call.core), idOf(call));
+  const lease = await getLease(call.tx, tokenDeps(call.core), await idOf(call));
   const waits = call.fields.sync && lease?.kind === 'secret' && !lease.unconfirmed;
   return { core: call.core, secret: waits ? lease : undefined };
 }
@@ -68,7 +70,7 @@ export function revocationRefusal(failure: unknown): Refusal {
 /** 204 when it is done, 202 when the expiry job does it next. A lease that is not there is revoked already. */
 async function handle(call: Call, revoked: SecretLease | undefined): Promise<Response> {
   const { tx, core, fields } = call;
-  const id = idOf(call);
+  const id = await idOf(call);
   if (revoked !== undefined) {
     await dropLease(tx, id);
     return NO_CONTENT;

@@ -4,6 +4,7 @@ import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Core, type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { mountDeps } from '../../kernel/mount-deps.ts';
 import { serial } from '../../kernel/serial.ts';
 import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
@@ -11,7 +12,6 @@ import { effectiveDefaultTtlMs, effectiveMaxTtlMs } from '../../mounts/config.ts
 import { mountPath, quoted } from '../../mounts/mount-path.ts';
 import { findMount } from '../../mounts/table.ts';
 import { tuneMount } from '../../mounts/tune.ts';
-import { mountDeps } from '../mount-deps.ts';
 import { configLists, lockoutInfo } from '../mount-info.ts';
 import { subjectAt } from '../mount-subject.ts';
 

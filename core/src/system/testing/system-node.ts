@@ -25,7 +25,7 @@ import type { Backend } from '../../logical/backend.ts';
 import type { Route } from '../../logical/context.ts';
 import { pathHelp } from '../../logical/path-help.ts';
 import type { Feed, Json, Request } from '../../logical/request.ts';
-import { createDefaultMounts } from '../../mounts/table.ts';
+import { createDefaultMounts } from '../../mounts/builtin.ts';
 import { createDefaultPolicies, putPolicy } from '../../policy/policies.ts';
 import { fencedText } from '../../replication/dr/fencing/fence.ts';
 import { Forwarding } from '../../replication/dr/forwarding.ts';

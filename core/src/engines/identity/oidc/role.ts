@@ -79,5 +79,9 @@ async function changeOf({ tx, env, fields, given }: Context<typeof identityOidcR
 /** JSON begins with a brace, which base64 does not know. */
 function plainTemplate(template: string): string {
   const decoded = fromBase64(template.trim());
-  return decoded === undefined ? template : text(decoded);
+  try {
+    return decoded === undefined ? template : text(decoded);
+  } catch {
+    return template;
+  }
 }

@@ -4,7 +4,7 @@ import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { mountRequestPath } from '../../../mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../mounts/part-search.ts';
-import { eachMount } from '../../../mounts/walk.ts';
+import { eachMountInCluster } from '../../../mounts/walk.ts';
 import { type History, relate } from '../../sync/lineage.ts';
 import type { DrContext } from '../context.ts';
 import { TEXT } from '../texts.ts';
@@ -29,7 +29,7 @@ export async function replacedData(dr: DrContext, theirs: History): Promise<stri
   }
   const names: string[] = [];
   for (const table of MOUNT_TABLES) {
-    for await (const mount of eachMount(barrier, paceOf(dr.deps.env), table)) {
+    for await (const mount of eachMountInCluster(barrier, paceOf(dr.deps.env), table)) {
       if (!BUILT_IN.has(mountRequestPath(mount))) names.push(mountRequestPath(mount));
     }
   }

@@ -59,7 +59,12 @@ test('each reason to refuse a secondary has its code, and nothing else is refuse
       { features: ABILITIES.features },
       'welcome',
     ],
-    ['this release, with a newer feature', { abilities: ABILITIES }, { features: ['namespaces'] }, 'version'],
+    [
+      'this release, with a newer feature',
+      { abilities: ABILITIES },
+      { features: ['of-tomorrow'] },
+      'version',
+    ],
     ['a protocol that is too old', { version: 0 }, {}, 'version'],
     ['anybody while fenced', {}, { fenced: true }, 'fenced'],
     ['a second process of one secondary', {}, { elsewhere: true }, 'busy'],

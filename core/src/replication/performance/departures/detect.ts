@@ -6,7 +6,7 @@ import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { isHidden } from '../../../mounts/hidden.ts';
-import { type MountEntry, mountRequestPath } from '../../../mounts/mount.ts';
+import { type MountEntry, mountRequestPath, slotOf } from '../../../mounts/mount.ts';
 import { difference, heldMounts, includesMount, type MountSet } from '../../../mounts/mount-set.ts';
 import { sharedMountsIn } from '../../../mounts/part-search.ts';
 import { mountsIn, partOfKey } from '../../../mounts/stored-table.ts';
@@ -78,8 +78,10 @@ async function leavingTable(deps: Deps, writes: readonly StoredWrite[]): Promise
   }
   const [staying, moved] = [new Set<string>(), new Set<string>()];
   for (const write of ofTables) {
-    for (const { uuid, path } of await mountsAt(write.key, write.value)) {
-      if (path !== before.get(uuid)?.path) moved.add(uuid);
+    for (const mount of await mountsAt(write.key, write.value)) {
+      const { uuid } = mount;
+      const was = before.get(uuid);
+      if (was === undefined || slotOf(was) !== slotOf(mount)) moved.add(uuid);
       else if (last.get(write.key) === write) staying.add(uuid);
     }
   }

@@ -5,7 +5,7 @@ import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import type { Caller } from '../../../logical/context.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import { lackingMountOver } from '../../../mounts/hidden.ts';
-import { type MountEntry, mountRequestPath } from '../../../mounts/mount.ts';
+import { type MountEntry, pathInNamespace } from '../../../mounts/mount.ts';
 import { mountPath, quoted } from '../../../mounts/mount-path.ts';
 import { EVERY_MOUNT, PUBLIC_MOUNTS, type Selection } from '../../../mounts/orders.ts';
 import { findMount } from '../../../mounts/table.ts';
@@ -14,7 +14,7 @@ import { mountListing } from '../../mount-listing.ts';
 
 /** Whether `caller` (undefined: nobody) may know of `mount`. */
 export function isVisible(mount: MountEntry, caller: Caller | undefined): boolean {
-  return mount.config.listingVisibility === 'unauth' || caller?.acl.reaches(mountRequestPath(mount)) === true;
+  return mount.config.listingVisibility === 'unauth' || caller?.acl.reaches(pathInNamespace(mount)) === true;
 }
 
 /** Where the visible mounts are: a request without a token never goes through a large table. */
@@ -43,19 +43,26 @@ function mayList({ acl }: Caller): boolean {
  * A mount that is not there and one that may not be seen give the same answer, so nobody can guess mounts. Callers who may
  * list them are told which it is.
  */
-async function readOne({ tx, caller, fields }: SystemContext<typeof sysInternalUiMount>): Promise<Response> {
+async function readOne({
+  tx,
+  caller,
+  fields,
+  request,
+}: SystemContext<typeof sysInternalUiMount>): Promise<Response> {
   if (fields.path === '') throw badRequest('path not set');
   if (caller === undefined) throw permissionDenied();
   const path = mountPath(fields.path);
   const found = await findMount(tx, path);
   // After a 404 the kv commands go on, and report that a filtered mount has no value.
   const filtered = found === undefined ? await lackingMountOver(tx, path) : undefined;
-  if (filtered !== undefined && caller.acl.reaches(mountRequestPath(filtered))) throw notFound();
-  if (found === undefined || !caller.acl.reaches(mountRequestPath(found.mount))) {
+  if (filtered !== undefined && caller.acl.reaches(pathInNamespace(filtered))) throw notFound();
+  if (found === undefined || !caller.acl.reaches(pathInNamespace(found.mount))) {
     const denied = `preflight capability check returned 403, please ensure client's policies grant access to path ${quoted(path)}`;
     throw new Refusal(403, found === undefined && mayList(caller) ? [denied, NOTHING_MOUNTED] : denied);
   }
-  return { data: { ...mountInfo(found.mount), path: found.mount.path } };
+  // The client has named the namespace as a part of the mount's path.
+  const above = request.isRedirected ? (tx.namespace?.path ?? '') : '';
+  return { data: { ...mountInfo(found.mount), path: above + found.mount.path } };
 }
 
 export const internalUiMountsRoute = systemRoute(sysInternalUiMounts, { read: readAll });

@@ -1,12 +1,23 @@
-/** sys/internal/ui/namespaces: there is only the root namespace. */
+/** sys/internal/ui/namespaces: the descendants in which the caller has any right. */
 import { sysInternalUiNamespaces } from '@holdfast/api/endpoints/sys-internal';
+import { relativeTo } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { permissionDenied } from '../../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import type { Response } from '../../../logical/request.ts';
+import { holdsNamespace } from '../../../mounts/builtin.ts';
+import { eachDescendant } from '../../../namespaces/registry.ts';
 
-async function read({ caller }: SystemContext<typeof sysInternalUiNamespaces>): Promise<Response> {
+async function read({ tx, env, caller }: SystemContext<typeof sysInternalUiNamespaces>): Promise<Response> {
   if (caller === undefined) throw permissionDenied();
-  return { data: { keys: [] } };
+  const pace = paceOf(env);
+  const keys: string[] = [];
+  for await (const namespace of eachDescendant(tx, tx.namespace)) {
+    const path = relativeTo(tx.namespace, namespace.path);
+    if (caller.acl.reaches(path) && (await holdsNamespace(tx, namespace))) keys.push(path);
+    await pace();
+  }
+  return { data: { keys } };
 }
 
 export const internalUiNamespacesRoute = systemRoute(sysInternalUiNamespaces, { read });

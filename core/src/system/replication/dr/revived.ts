@@ -20,7 +20,7 @@ import { lostWrites } from './put-back/lost-writes.ts';
 import { type LostWrite, planOf, reasonOf } from './put-back/plan.ts';
 import { Rules } from './put-back/rules.ts';
 import { Endings } from './revived/endings.ts';
-import { type LostChange, lostChanges, mendingOf, type Owner } from './stranded/lost-changes.ts';
+import { keyOfOwner, type LostChange, lostChanges, mendingOf, type Owner } from './stranded/lost-changes.ts';
 import { hasMark, markKey, putMark } from './stranded/marks.ts';
 
 type Found = RevivedCredential & {
@@ -96,12 +96,12 @@ async function findCredentials(core: Core, kept: KeptSet, findings: Findings): P
     // A restore often undoes a disable by mistake, and -revoke must not empty that mount again.
     if ((time ?? 0) >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
     const find = owner.backend?.revived;
-    const mark = markKey(core, kept.set.id, owner.prefix + key);
+    const mark = markKey(core, kept.set.id, keyOfOwner(owner, key));
     const ruling = rules.ruling({ owner, key, value: () => change.value });
     const marks = [mark, ...(ruling.way === 'rows' ? [markKey(core, kept.set.id, ruling.id)] : [])];
     const findIn = (tx: Tx) =>
       find === undefined ? endings.revived(tx, change, mark) : ofMount(core, tx, change, find, marks);
-    await note(core, kept, findings, { id: owner.prefix + key, owner, time }, findIn);
+    await note(core, kept, findings, { id: keyOfOwner(owner, key), owner, time }, findIn);
   }
   if (endings.unfinishedPrefix)
     findings.gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
@@ -164,7 +164,10 @@ async function restrictionsOf(
   const plan = await planOf(core, tx, write);
   if (plan === undefined || plan.state === 'same' || plan.state === 'done') return [];
   // Release 0.1.0 marks a revocation by its storage key.
-  if (changes.length === 1 && (await hasMark(tx, markKey(core, set.id, owner.prefix + changes[0]?.key))))
+  if (
+    changes.length === 1 &&
+    (await hasMark(tx, markKey(core, set.id, keyOfOwner(owner, changes[0]?.key ?? ''))))
+  )
     return [];
   const found: Found[] = [];
   for (const { kind = how.kind, name = plan.name, apply, isCertain, danger } of await plan.restrictions()) {

@@ -182,6 +182,7 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
       'ssh/issuer/ID',
       'sys/auth/gone',
       'sys/mounts/gone',
+      'sys/namespaces/ns-gone',
       'sys/remount',
       'transit/keys/gone',
       'transit/keys/trimmed',

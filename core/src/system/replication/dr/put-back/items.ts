@@ -2,7 +2,9 @@
  * Which items of a collection the lost writes changed. While this cluster has not written the entry, it holds the state
  * before them, and the answer is exact. The first put-back does write it, so it stores that answer beside the marks.
  */
+
 import { getJson, putJson } from '../../../../barrier/json-entry.ts';
+import { inNamespace } from '../../../../barrier/namespace-view.ts';
 import { type Tx, withoutWrites } from '../../../../barrier/store.ts';
 import { viewOf } from '../../../../barrier/view.ts';
 import { type Bytes, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -10,7 +12,7 @@ import { paceOf } from '../../../../base/pace.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import type { LogRecord } from '../../../../ledger/ledger.ts';
 import type { Collection } from '../../../../logical/lost-writes.ts';
-import { type LostChange, type Owner, storedHash } from '../stranded/lost-changes.ts';
+import { keyOfOwner, type LostChange, type Owner, storedHash } from '../stranded/lost-changes.ts';
 import { markKey } from '../stranded/marks.ts';
 
 /** `was` is the digest of the item before the lost writes: '' when there was none, null when that is unknown. */
@@ -80,7 +82,7 @@ export class ItemChanges {
     const noted = await core.store.read(
       async (tx) =>
         (await getJson<readonly Noted[]>(tx, key)) ??
-        this.#compare(core, withoutWrites(tx), firsts, early, late),
+        this.#compare(core, inNamespace(withoutWrites(tx), this.#owner.mount.namespace), firsts, early, late),
     );
     const remember = async (tx: Tx) => {
       if ((await tx.get(key)) === undefined) putJson(tx, key, noted);
@@ -103,11 +105,11 @@ export class ItemChanges {
     late: Items,
   ): Promise<readonly Noted[]> {
     const rule = this.#rule;
-    const { prefix } = this.#owner;
-    const view = viewOf(tx, prefix);
+    const view = viewOf(tx, this.#owner.prefix);
     const stored = await this.#itemsOf(core, (key) => view.get(key));
     let untouched = true;
-    for (const { key, was } of firsts) untouched &&= was === (await storedHash(core, tx, prefix + key));
+    for (const { key, was } of firsts)
+      untouched &&= was === (await storedHash(core, tx, keyOfOwner(this.#owner, key)));
     const wasEmpty = firsts.every(({ was }) => was === '');
     const base = untouched ? stored : wasEmpty ? await this.#itemsOf(core, async () => undefined) : undefined;
     const lastId = [...early.keys()].at(-1);

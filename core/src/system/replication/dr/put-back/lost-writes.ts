@@ -11,6 +11,7 @@ import { removedBy } from '../../../../mounts/deletions.ts';
 import type { MountEntry } from '../../../../mounts/mount.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
 import {
+  keyOfOwner,
   type LostChange,
   type LostOp,
   lostChanges,
@@ -20,7 +21,7 @@ import {
 import { markKey } from '../stranded/marks.ts';
 import { type Compared, ItemChanges, type LostItem } from './items.ts';
 import { groupPutBack } from './of-identity.ts';
-import { newMountOf, newMountPutBack } from './of-mounts.ts';
+import { comesWithNamespace, newMountOf, newMountPutBack } from './of-mounts.ts';
 import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
 import { apiPath, Rules, type Ruling } from './rules.ts';
 
@@ -91,7 +92,7 @@ export async function lostWrites(
     const { owner, key, value } = change;
     const ruling = rulingOf(change);
     if (rules.isRelated(owner, key)) relatedOf(owner.mount.uuid).set(key, value);
-    carrierOf(owner, ruling)?.changes.push({ ...change, key: owner.prefix + key });
+    carrierOf(owner, ruling)?.changes.push({ ...change, key: keyOfOwner(owner, key) });
     if (isOwnWrite(ruling)) {
       const { id, path, rule } = ruling;
       const draft = drafts.get(id) ?? { id, path, owner, how: rule, changes: [] };
@@ -107,7 +108,7 @@ export async function lostWrites(
     groups.map((group) => group.changes[0]?.value),
   );
   const all = [
-    ...ofMounts.filter(({ item }) => item && isWanted(item.rule)),
+    ...ofMounts.filter(({ item }) => item && isWanted(item.rule) && !comesWithNamespace(item)),
     ...(await collected.items(core, kept))
       .filter(({ rule }) => isWanted(rule))
       .map((item) => draftOf(core, item)),
@@ -202,7 +203,7 @@ class Collected {
 
   add(rules: readonly Collection[], change: LostChange, record: LogRecord | undefined): void {
     for (const rule of rules) {
-      const entry = `${change.owner.prefix}${rule.collectionOf(change.key)}`;
+      const entry = keyOfOwner(change.owner, rule.collectionOf(change.key) ?? '');
       const kinds = this.#entries.get(entry) ?? new Map<string, ItemChanges>();
       const changes = kinds.get(rule.kind) ?? new ItemChanges(change.owner, rule, `${entry} ${rule.kind}`);
       this.#entries.set(entry, kinds.set(rule.kind, changes));

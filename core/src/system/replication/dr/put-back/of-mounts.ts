@@ -3,10 +3,13 @@
  * in one record with its settings, issuers and salts.
  */
 
+import { inNamespace } from '../../../../barrier/namespace-view.ts';
 import type { ReadTx } from '../../../../barrier/store.ts';
+import { namespacePath, parseBuiltinUuid } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import type { Core } from '../../../../kernel/core.ts';
+import { mountDeps } from '../../../../kernel/mount-deps.ts';
 import {
   bookkeeping,
   type Collection,
@@ -17,14 +20,20 @@ import {
 import { backendAt } from '../../../../mounts/catalog.ts';
 import { isBeingDeleted, LOCAL_ORDERS } from '../../../../mounts/deletions.ts';
 import { moveMount, removeMount } from '../../../../mounts/lifecycle.ts';
-import { type MountEntry, mountRequestPath } from '../../../../mounts/mount.ts';
+import { type MountEntry, mountRequestPath, pathInNamespace, slotOf } from '../../../../mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../../mounts/part-search.ts';
 import { mountView } from '../../../../mounts/split-view.ts';
 import { mountsIn, partOfKey, writingOf } from '../../../../mounts/stored-table.ts';
-import { mountByAccessor, mountByUuid, mountInTheWay, storeMount } from '../../../../mounts/table.ts';
-import { mountDeps } from '../../../mount-deps.ts';
+import {
+  mountByAccessorInCluster,
+  mountByUuid,
+  mountInTheWay,
+  storeMount,
+} from '../../../../mounts/table.ts';
+import { descend, liveChain } from '../../../../namespaces/registry.ts';
 import type { LostItem } from './items.ts';
 import { PATHS_FILTERS } from './of-filters.ts';
+import { pathOfNamespace } from './of-namespaces.ts';
 
 const PERHAPS_REMOVED =
   'this cluster has changed its mounts since the failover: if it removed this one, only the data of the loss window comes back';
@@ -48,6 +57,7 @@ const TABLE = {
   // A record changes one mount: it disables the one whose data it orders deleted, or else may add the last one.
   mayBeLost({ id, lost, here, isLast }, keys) {
     if (lost === undefined) return keys.includes(LOCAL_ORDERS + id);
+    if (isBuiltin(lost) && here === undefined) return true;
     return !keys.some((key) => key.startsWith(LOCAL_ORDERS)) && (here !== undefined || isLast);
   },
 } satisfies Partial<Collection<MountEntry>>;
@@ -56,7 +66,7 @@ export function mountRules(core: Core): readonly LostRule[] {
   const places: Collection<MountEntry> = {
     ...TABLE,
     kind: 'mount',
-    compared: ({ path }) => path,
+    compared: slotOf,
     itemPath(_id, lost, before) {
       const mount = lost ?? before;
       return mount && (lost && before ? MOVE : `/${pathOfMount(mount)}`);
@@ -68,7 +78,7 @@ export function mountRules(core: Core): readonly LostRule[] {
         return {
           name: from,
           danger: DISABLES,
-          apply: () => removeMount(tx, mountDeps(core), here.table, here.path),
+          apply: () => removeMount(inNamespace(tx, here.namespace), mountDeps(core), here.table, here.path),
         };
       const to = mountRequestPath(lost);
       return {
@@ -92,7 +102,13 @@ export function mountRules(core: Core): readonly LostRule[] {
         apply() {
           // A key-value mount that has got versions here never loses them.
           const { options, versionedSince } = here.versionedSince === undefined ? lost : here;
-          const tuned = { ...lost, path: here.path, options, ...(versionedSince && { versionedSince }) };
+          const tuned = {
+            ...lost,
+            namespace: here.namespace,
+            path: here.path,
+            options,
+            ...(versionedSince && { versionedSince }),
+          };
           return storeMount(tx, tuned, writingOf(mountDeps(core)));
         },
       },
@@ -109,8 +125,23 @@ export function mountRules(core: Core): readonly LostRule[] {
 
 const MOVE = 'remount';
 
-export function pathOfMount({ table, path }: MountEntry): string {
-  return `sys/${table}/${path.slice(0, -1)}`;
+function pathOfMount({ namespace, table, path }: MountEntry): string {
+  return `${namespacePath(namespace)}sys/${table}/${path.slice(0, -1)}`;
+}
+
+/** Whether it is one of the mounts that a namespace is created with. */
+export function isBuiltin({ uuid }: Pick<MountEntry, 'uuid'>): boolean {
+  return parseBuiltinUuid(uuid) !== undefined;
+}
+
+/** The lost write that brings `mount` back. */
+export function pathToPutBack(mount: MountEntry): string {
+  return mount.namespace && isBuiltin(mount) ? pathOfNamespace(mount.namespace) : pathOfMount(mount);
+}
+
+/** Built-in mounts come and go with their namespace, which is a write of its own. */
+export function comesWithNamespace({ rule, id }: LostItem): boolean {
+  return rule.kind === 'mount' && isBuiltin({ uuid: id });
 }
 
 /** The mount that this change of a table made. */
@@ -136,6 +167,10 @@ export function newMountPutBack(
         ...(danger === undefined ? { state: 'ready' } : { state: 'conflict', danger }),
         async apply() {
           if (obstacle !== undefined) throw badRequest(obstacle);
+          if (mount.namespace && !(await liveChain(tx, mount.namespace)))
+            throw badRequest(
+              `this cluster lacks its namespace: put back ${pathOfNamespace(mount.namespace)} first`,
+            );
           const pace = paceOf(env);
           await storeMount(tx, mount, { pace });
           const { localPaths } = backendAt(backends, mount) ?? {};
@@ -156,7 +191,10 @@ async function obstacleTo(tx: ReadTx, mount: MountEntry): Promise<string | undef
   const inTheWay = await mountInTheWay(tx, mount, mount.path);
   if (inTheWay !== undefined)
     return `this cluster has another mount at ${mountRequestPath(inTheWay)}: move that one away first`;
-  if (await mountByAccessor(tx, mount.accessor)) return 'another mount of this cluster has its accessor';
+  const [namespace] = (await descend(tx, tx.namespace, pathInNamespace(mount))).chain;
+  if (namespace !== undefined) return `this cluster has a namespace at ${namespace.path}`;
+  if (await mountByAccessorInCluster(tx, mount.accessor))
+    return 'another mount of this cluster has its accessor';
   return (await isBeingDeleted(tx, mount))
     ? 'this cluster is still deleting the data of this mount; try again'
     : undefined;

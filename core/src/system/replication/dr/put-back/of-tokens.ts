@@ -18,7 +18,7 @@ import {
   unlessDeleted,
 } from '../../../../logical/lost-writes.ts';
 import { mountPrefix } from '../../../../mounts/mount.ts';
-import { findMount } from '../../../../mounts/table.ts';
+import { findMountInCluster } from '../../../../mounts/table.ts';
 import { LEASE_PREFIX, leaseKey, TOKEN_PREFIX } from '../../../../tokens/keys.ts';
 import type { TokenEntry } from '../../../../tokens/token.ts';
 
@@ -92,7 +92,7 @@ async function planLease({ tx, untouched, env }: Mending, rows: LostRows): Promi
   const lost = stored && parseJsonEntry<LeaseRow>(stored);
   // A lost revocation is a revived credential.
   if (lost?.kind !== 'secret' || lost.attempts !== undefined) return undefined;
-  const found = await findMount(tx, lost.path);
+  const found = await findMountInCluster(tx, lost.path);
   if (found === undefined || mountPrefix(found.mount) !== lost.storage) return undefined;
   const here = await getJson<SecretLease>(tx, leaseKey(lost.id));
   const ended = here === undefined ? !untouched : here.attempts !== undefined;

@@ -1,5 +1,6 @@
 /** How one lost write stands against this cluster. */
 
+import { inNamespace } from '../../../../barrier/namespace-view.ts';
 import type { Tx } from '../../../../barrier/store.ts';
 import { viewOf } from '../../../../barrier/view.ts';
 import { toHex, utf8 } from '../../../../base/bytes.ts';
@@ -13,10 +14,10 @@ import type {
   Restriction,
 } from '../../../../logical/lost-writes.ts';
 import { mountByUuid } from '../../../../mounts/table.ts';
-import { type LostChange, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
+import { keyOfOwner, type LostChange, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
 import { hasMark, putMark } from '../stranded/marks.ts';
 import { digestOf, type LostItem } from './items.ts';
-import { pathOfMount } from './of-mounts.ts';
+import { isBuiltin, pathToPutBack } from './of-mounts.ts';
 
 export type LostWrite = {
   /** Unique, unlike the path. */
@@ -77,7 +78,9 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Plan
     async apply() {
       await plan.apply();
       if (owner.isLost && (await mountByUuid(tx, owner.mount, owner.mount.uuid)) === undefined)
-        throw badRequest(`this cluster lacks its mount: put back ${pathOfMount(owner.mount)} first`);
+        throw badRequest(
+          `this cluster lacks its ${isBuiltin(owner.mount) ? 'namespace' : 'mount'}: put back ${pathToPutBack(owner.mount)} first`,
+        );
       await item?.remember(tx);
       if (!plan.isPartial) putMark(tx, mark);
     },
@@ -95,7 +98,7 @@ export async function casOf(core: Core, tx: Tx, write: LostWrite, plan: Plan): P
   const hashes = [path];
   if (item !== undefined) hashes.push(item.id, await digestHere(core, tx, item));
   for (const key of new Set([...changes.map(({ key }) => key), ...(plan.replaces ?? [])]))
-    hashes.push(key, await storedHash(core, tx, owner.prefix + key));
+    hashes.push(key, await storedHash(core, tx, keyOfOwner(owner, key)));
   return toHex(core.env.crypto.sha256(utf8(hashes.join()))).slice(0, CAS_DIGITS);
 }
 
@@ -121,6 +124,7 @@ export function itemPutBack(core: Core, { rule, id, lost, was }: LostItem): Lost
   };
 }
 
-async function digestHere(core: Core, tx: Tx, { rule, owner, id }: LostItem): Promise<string> {
+async function digestHere(core: Core, whole: Tx, { rule, owner, id }: LostItem): Promise<string> {
+  const tx = inNamespace(whole, owner.mount.namespace);
   return digestOf(core, rule, await rule.find({ tx, view: viewOf(tx, owner.prefix) }, id));
 }

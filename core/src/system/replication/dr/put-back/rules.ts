@@ -1,13 +1,14 @@
 /** Finds the rule for a storage key. Every key has one: the last rule names it as sys/raw does. */
 
+import { namespacePath } from '../../../../base/namespace.ts';
 import type { Core } from '../../../../kernel/core.ts';
-import { SYSTEM_MOUNT } from '../../../../kernel/system-mount.ts';
 import type { Collection, LostRule, PutBack, StaysLost } from '../../../../logical/lost-writes.ts';
 import { type MountEntry, mountRequestPath } from '../../../../mounts/mount.ts';
-import type { LostOp, Owner } from '../stranded/lost-changes.ts';
+import { keyOfOwner, type LostOp, type Owner } from '../stranded/lost-changes.ts';
 import { MEMBER_RULES } from './of-identity.ts';
 import { mfaRules } from './of-mfa.ts';
 import { mountRules } from './of-mounts.ts';
+import { namespaceRules } from './of-namespaces.ts';
 import { systemRules } from './of-system.ts';
 
 /** `id` stays when the mount moves, and differs for a mount that was made anew at the same path. */
@@ -33,12 +34,12 @@ export class Rules {
   readonly #known = new Map<Owner['backend'], readonly LostRule[]>();
 
   constructor(core: Core) {
-    this.#system = [...mountRules(core), ...systemRules(core)];
     this.#identity = [...MEMBER_RULES, ...mfaRules(core)];
+    this.#system = [...namespaceRules(core), ...mountRules(core), ...systemRules(core)];
   }
 
   of({ mount, backend }: Owner): readonly LostRule[] {
-    if (mount === SYSTEM_MOUNT) return this.#system;
+    if (mount.type === 'system') return this.#system;
     const rules = this.#known.get(backend) ?? [
       ...(backend?.putBack ?? []),
       ...(mount.type === 'identity' ? this.#identity : []),
@@ -65,7 +66,7 @@ export class Rules {
         ? { way: 'rows', rule, path, id: `${mount.uuid}/${below}` }
         : { way: 'none', rule, path };
     }
-    return { way: 'none', rule: UNKNOWN, path: `sys/raw/${owner.prefix}${key}` };
+    return { way: 'none', rule: UNKNOWN, path: `sys/raw/${keyOfOwner(owner, key)}` };
   }
 
   /** Whether a rule of the owner reads this row beside its own. */
@@ -77,5 +78,7 @@ export class Rules {
 }
 
 export function apiPath(mount: MountEntry, below: string): string {
-  return below.startsWith('/') ? below.slice(1) : mountRequestPath(mount) + below;
+  return below.startsWith('/')
+    ? namespacePath(mount.namespace) + below.slice(1)
+    : mountRequestPath(mount) + below;
 }

@@ -3,7 +3,7 @@ import type { ReadTx } from '../../../../barrier/store.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { systemRoute } from '../../../../kernel/core.ts';
 import { mountPath, quoted } from '../../../../mounts/mount-path.ts';
-import { findMount } from '../../../../mounts/table.ts';
+import { findMountInCluster } from '../../../../mounts/table.ts';
 import { showSafety } from '../safety.ts';
 
 /** They are stored in the row of the role. */
@@ -21,7 +21,7 @@ async function mountsAt(
   if (Math.max(given.length, all.length) > MOUNTS_MAX)
     throw badRequest(`name at most ${MOUNTS_MAX} mounts, or none to suspend all`);
   for (const path of paths) {
-    if ((await findMount(tx, path))?.rest !== '')
+    if ((await findMountInCluster(tx, path))?.rest !== '')
       throw badRequest(`no mount is at ${quoted(path)}; the path of an auth method begins with auth/`);
   }
   return all;

@@ -1,10 +1,12 @@
 /** A stranded set, folded: what each key was before the lost writes, and what they left of it. */
 
 import { ROLES as TOKEN_ROLES } from '../../../../auth/token/role.ts';
+import { inNamespace, logicalKey, storedKey } from '../../../../barrier/namespace-view.ts';
 import { isSetKey } from '../../../../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../../barrier/store.ts';
 import { viewOf } from '../../../../barrier/view.ts';
 import { type Bytes, toHex } from '../../../../base/bytes.ts';
+import { parseBuiltinUuid } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { Fault, Refusal } from '../../../../base/refusal.ts';
 import { ROOT as IDENTITY, LOCAL_ROOT as LOCAL_IDENTITY } from '../../../../identity/keys.ts';
@@ -21,7 +23,7 @@ import { mountAt, mountByUuid } from '../../../../mounts/table.ts';
 import { keyringIn, recordsIn, replacedIn } from '../../../../replication/dr/stranded/stranded-rows.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
 
-/** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`, and have whole keys, as identity and token roles do. */
+/** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`, and have whole keys, as identity and token roles do. In a namespace those are its logical keys. */
 export type Owner = {
   readonly mount: MountEntry;
   readonly backend: Backend | undefined;
@@ -68,6 +70,11 @@ const FIRST_BYTES_MAX = 16 * 1024;
 
 const SYSTEM: Owner = { mount: SYSTEM_MOUNT, backend: undefined, prefix: '' };
 
+/** Where `key` of `owner` is stored. */
+export function keyOfOwner(owner: Owner | undefined, key: string): string {
+  return storedKey(owner?.mount.namespace, (owner?.prefix ?? '') + key);
+}
+
 /** Refusal 503 when the keeper fails meanwhile, 413 when more is wanted than fits in memory. */
 export async function lostChanges(core: Core, kept: KeptSet, fold: Fold): Promise<Iterable<LostChange>> {
   try {
@@ -88,17 +95,18 @@ export async function storedHash({ barrier, env }: Core, tx: ReadTx, key: string
 /** Where `changes` of one owner are mended in `tx`; undefined when the mount has gone meanwhile. */
 export async function mendingOf(
   core: Core,
-  tx: Tx,
+  whole: Tx,
   owner: Owner,
   changes: readonly LostChange[],
   { wasPutBack = false, related = new RelatedRows() }: Partial<Pick<Mending, 'wasPutBack' | 'related'>> = {},
 ): Promise<Mending | undefined> {
-  const here = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(tx, owner.mount, owner.mount.uuid);
+  const here = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(whole, owner.mount, owner.mount.uuid);
   const mount = here ?? (owner.isLost ? owner.mount : undefined);
   if (mount === undefined) return undefined;
+  const tx = inNamespace(whole, mount.namespace);
   const touched = new Set<string>();
   for (const { key, was } of changes)
-    if (was !== (await storedHash(core, tx, owner.prefix + key))) touched.add(key);
+    if (was !== (await storedHash(core, tx, keyOfOwner(owner, key)))) touched.add(key);
   const firsts = new Map(changes.map(({ key, first }) => [key, first]));
   const view = await viewOfOwner(tx, owner);
   return {
@@ -153,7 +161,7 @@ async function folded(
   const take = async (op: Pick<Op, 'key' | 'value'>, replaced: string | undefined, record?: LogRecord) => {
     await pace();
     const owner = await ownerOf(op.key);
-    const key = op.key.slice(owner?.prefix.length);
+    const key = (owner?.prefix === '' && logicalKey(op.key)?.key) || op.key.slice(owner?.prefix.length);
     const opened = () => op.value && open?.(op.key, op.value);
     if (!wants({ owner, key, value: opened, record }) || owner === undefined) return;
     const value = opened();
@@ -220,7 +228,8 @@ async function owners(
     const lost = lostMounts.find((one) => one.uuid === uuid);
     const mount = here ?? lost;
     const backend = backends.find((one) => one.kind === kind && one.name === mount?.type);
-    known.set(prefix, mount && { mount, backend, prefix, isLost: lost !== undefined });
+    const below = parseBuiltinUuid(uuid) === undefined ? prefix : '';
+    known.set(prefix, mount && { mount, backend, prefix: below, isLost: lost !== undefined });
     return known.get(prefix);
   };
 }

@@ -1,10 +1,12 @@
 /** The API path of each change of a stranded set that this cluster keeps. */
+
 import type { Slot } from '../../../../base/memory.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import { BOOKKEEPING } from '../../../../logical/lost-writes.ts';
 import { ownStrandedRows } from '../../../../replication/dr/stranded/stranded-rows.ts';
 import { lostWrites } from '../put-back/lost-writes.ts';
+import { keyOfOwner } from './lost-changes.ts';
 
 export type Name = { readonly path: string; readonly kind: string };
 
@@ -39,9 +41,8 @@ async function readNames(core: Core, id: string, first: Change | undefined): Pro
   const records = new Map<number | undefined, Map<string, Name>>();
   /** Names that need more than the key and the value, by storage key or by collection and record. */
   const located = new Map<string, Name>();
-  const collectionAt = (prefix: string, path: string, index: number | undefined) =>
-    `${prefix} ${path} ${index}`;
-  const collections = new Map<string, readonly [prefix: string, path: string]>();
+  const collectionAt = (uuid: string, path: string, index: number | undefined) => `${uuid} ${path} ${index}`;
+  const collections = new Map<string, readonly [uuid: string, path: string]>();
   const set = (await core.replication.strandedSets()).find((one) => one.id === id);
   try {
     const writes =
@@ -53,21 +54,21 @@ async function readNames(core: Core, id: string, first: Change | undefined): Pro
           rule: (rule) => 'items' in rule || rule.locate !== undefined,
           carriesRows: false,
           sees({ owner, key, record }, ruling) {
-            const whole = (owner?.prefix ?? '') + key;
+            const whole = keyOfOwner(owner, key);
             const hasBegun = named > 0 || (record?.index === first?.index && whole === first?.key);
             if (!hasBegun || named === NAMED_MAX) return;
             named += 1;
             const rule = ruling.way === 'items' ? ruling.rules[0] : ruling.rule;
             const names = records.get(record?.index) ?? new Map<string, Name>();
             records.set(record?.index, names.set(whole, { path: ruling.path, kind: rule?.kind ?? '' }));
-            if (rule && 'items' in rule) collections.set(whole, [owner?.prefix ?? '', rule.path]);
+            if (rule && 'items' in rule) collections.set(whole, [owner?.mount.uuid ?? '', rule.path]);
           },
         },
       ));
     for (const { path, how, owner, changes, item } of writes ?? []) {
       const keys = item
-        ? item.records.map(({ index }) => collectionAt(item.owner.prefix, item.rule.path, index))
-        : changes.map(({ key }) => owner.prefix + key);
+        ? item.records.map(({ index }) => collectionAt(item.owner.mount.uuid, item.rule.path, index))
+        : changes.map(({ key }) => keyOfOwner(owner, key));
       for (const key of keys) if (!located.has(key)) located.set(key, { path, kind: how.kind });
     }
   } catch (error) {

@@ -91,6 +91,8 @@ const optionRequests = <T>(
 /** What both clusters have. `$ca`, `$crl` and `$publicKey` come from the test. */
 export const BEFORE: readonly Request[] = [
   ...each('pki ssh totp transit database', (type) => post(`sys/mounts/${type}`, { type })),
+  ...each('ns-gone ns-lock ns-unlock ns-patch', (name) => post(`sys/namespaces/${name}`)),
+  post('sys/namespaces/api-lock/lock/ns-unlock'),
   ...each('old gone moving', (path) => post(`sys/mounts/${path}`, { type: 'kv' })),
   ...each('pki-gone pki-empty', (path) => post(`sys/mounts/${path}`, { type: 'pki' })),
   ...each('ssh-gone ssh-empty', (path) => post(`sys/mounts/${path}`, { type: 'ssh' })),
@@ -268,6 +270,11 @@ export const LOST: readonly Step[] = [
   tightens('DELETE sys/auth/gone'),
   tightens('POST sys/auth/userpass/tune', { max_lease_ttl: '1h' }),
   back('POST sys/mounts/new', { type: 'transit' }),
+  back('POST sys/namespaces/ns-new'),
+  back('PATCH sys/namespaces/ns-patch', { custom_metadata: { owner: 'red' } }),
+  tightens('POST sys/namespaces/api-lock/lock/ns-lock', {}, { name: 'sys/namespaces/ns-lock' }),
+  back('POST sys/namespaces/api-lock/unlock/ns-unlock', {}, { name: 'sys/namespaces/ns-unlock' }),
+  tightens('DELETE sys/namespaces/ns-gone'),
   tightens('DELETE sys/mounts/gone'),
   tightens('POST sys/mounts/old/tune', { max_lease_ttl: '1h' }),
   tightens('POST sys/remount', { from: 'moving', to: 'moved' }, { probe: get('sys/mounts/moved') }),

@@ -1,8 +1,9 @@
 /** What mounting and unmounting need from a core. */
-import type { Core } from '../kernel/core.ts';
-import { tokenDeps } from '../kernel/steps.ts';
+
 import { revokePrefix } from '../leases/revoke-prefix.ts';
 import type { MountDeps } from '../mounts/lifecycle.ts';
+import type { Core } from './core.ts';
+import { tokenDeps } from './steps.ts';
 
 export function mountDeps(core: Core): MountDeps {
   return {

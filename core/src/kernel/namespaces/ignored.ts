@@ -1,21 +1,17 @@
 /**
- * There are no namespaces: a request with X-Vault-Namespace is served from the root. Clients that name different ones share
- * their data, so both they and the operator are warned.
+ * Until its first namespace is created, a cluster serves a request with X-Vault-Namespace from the root. Clients that name
+ * different ones share their data, so both they and the operator are warned.
  */
-import type { Env } from '../base/env.ts';
-import type { Json, Request } from '../logical/request.ts';
+import type { Env } from '../../base/env.ts';
+import type { Json, Request } from '../../logical/request.ts';
 
 /** The log names a namespace once in this time, and at most so many of them. */
 const REMINDER_MS = 3_600_000;
 const NAMESPACES_LOGGED_MAX = 32;
 const NAME_CHARACTERS_MAX = 128;
 
-/** The namespace that a request names; undefined for the root. */
-export function namespaceOf({ headers }: Request): string | undefined {
-  const sent = headers['x-vault-namespace'];
-  if (sent === undefined) return undefined;
-  const name = sent.slice(0, NAME_CHARACTERS_MAX).replace(/^[\s/]+|[\s/]+$/g, '');
-  return name === '' || name === 'root' ? undefined : name;
+function namespaceOf({ ignoredNamespace }: Request): string | undefined {
+  return ignoredNamespace?.slice(0, NAME_CHARACTERS_MAX);
 }
 
 /** `envelope` as the client of `request` gets it. */

@@ -1,0 +1,85 @@
+/**
+ * Deleting a namespace that is marked. Each step is one commit and removes one mount, which revokes its tokens and leases and
+ * orders its data deleted. So a crash or a promotion only continues the work.
+ */
+import { inNamespace } from '../../barrier/namespace-view.ts';
+import { isSetReadOnly } from '../../barrier/set-keys.ts';
+import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
+import type { Signal } from '../../base/env.ts';
+import { type Namespace, sameNamespace } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
+import { featureKey } from '../../ledger/features.ts';
+import { SINGLETON_TYPES } from '../../mounts/catalog.ts';
+import { type MountDeps, unmount } from '../../mounts/lifecycle.ts';
+import { FIRST_NAMESPACE_SLOT, type MountEntry, slotIn, slotOf } from '../../mounts/mount.ts';
+import { EVERY_MOUNT } from '../../mounts/orders.ts';
+import { MOUNT_TABLES, ofPartBehind } from '../../mounts/part-search.ts';
+import { quotasFollowMount } from '../../mounts/quotas.ts';
+import {
+  childNames,
+  deletingIds,
+  dropNamespace,
+  liveChain,
+  namespaceById,
+} from '../../namespaces/registry.ts';
+
+/** More than the built-in mounts of one table. */
+const LOOKED_AT_MAX = 8;
+
+/** `waits`: a child namespace goes first. */
+export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise<'again' | 'waits' | 'done'> {
+  const entry = await namespaceById(tx, id);
+  if (!entry?.isDeleting) return 'done';
+  if ((await childNames(tx, entry, { limit: 1 })).length > 0) return 'waits';
+  const mount = await nextMount(tx, entry);
+  if (mount !== undefined) {
+    await unmount(inNamespace(tx, undefined), deps, mount);
+    return 'again';
+  }
+  await quotasFollowMount(tx, entry.path);
+  dropNamespace(tx, entry);
+  return 'done';
+}
+
+/** The job of the active node. A performance secondary gets the deletion of shared mounts, and removes its local ones itself. */
+export async function deleteNamespaces(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
+  if ((await store.read((tx) => tx.get(featureKey('namespaces')))) === undefined) return;
+  if (await store.read(isSetReadOnly)) return removeOrphanedMounts(store, deps, signal);
+  const pace = paceOf(deps.env);
+  for (const id of await store.read(deletingIds)) {
+    while (!signal.aborted && (await store.transact((tx) => deletionStep(tx, deps, id))) === 'again')
+      await pace();
+  }
+}
+
+/** Hidden mounts too. The built-in ones go last: revoking a secret may need a password policy. */
+async function nextMount(tx: ReadTx, namespace: Namespace): Promise<MountEntry | undefined> {
+  const found: MountEntry[] = [];
+  for (const table of MOUNT_TABLES) {
+    for (const local of [true, false]) {
+      for (let after = slotIn(namespace, ''), seen = 0; seen < LOOKED_AT_MAX; seen++) {
+        const [mount] = await ofPartBehind(tx, { table, local }, EVERY_MOUNT, after, 1);
+        if (mount === undefined || !sameNamespace(mount.namespace, namespace)) break;
+        if (!SINGLETON_TYPES.has(mount.type)) return mount;
+        found.push(mount);
+        after = slotOf(mount);
+      }
+    }
+  }
+  return found[0];
+}
+
+async function removeOrphanedMounts(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
+  const pace = paceOf(deps.env);
+  for (const table of MOUNT_TABLES) {
+    for (let after: string | undefined = FIRST_NAMESPACE_SLOT; after !== undefined && !signal.aborted; ) {
+      const slot: string = after;
+      after = await store.transact(async (tx) => {
+        const [mount] = await ofPartBehind(tx, { table, local: true }, EVERY_MOUNT, slot, 1);
+        if (mount && !(await liveChain(tx, mount.namespace))) await unmount(tx, deps, mount);
+        return mount && slotOf(mount);
+      });
+      await pace();
+    }
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Which namespace a request is for: X-Vault-Namespace, then the first segments of its path. A request about a token or a lease
+ * goes to the namespace of that, as in Vault, where the caller's policies decide as for any other request.
+ */
+import { inNamespace } from '../../barrier/namespace-view.ts';
+import type { ReadTx } from '../../barrier/store.ts';
+import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { featureKey } from '../../ledger/features.ts';
+import type { Request } from '../../logical/request.ts';
+import { holdsNamespace } from '../../mounts/builtin.ts';
+import { type FoundMount, findMount } from '../../mounts/table.ts';
+import { descend, liveChain, type NamespaceEntry, namespaceById } from '../../namespaces/registry.ts';
+import { isJwt } from '../../tokens/token-text.ts';
+import { parseJwt } from '../../wrapping/jwt.ts';
+import { SYSTEM_MOUNT } from '../system-mount.ts';
+
+/** A request in its namespace, and the mount there. `unknown` is a namespace in the header that does not exist here. */
+export type Entered = {
+  readonly request: Request;
+  readonly found: FoundMount | undefined;
+  readonly unknown?: string;
+};
+
+const HEADER_CHARACTERS_MAX = 1024;
+
+const ABOUT_CALLER = /^auth\/token\/(?:lookup|renew|revoke)-self$/;
+const ABOUT_WRAPPING = /^sys\/wrapping\/(?:lookup|rewrap|unwrap)$/;
+const ABOUT_TOKEN = /^auth\/token\/(?:lookup|renew|revoke)(?:-orphan|-(accessor))?$/;
+const ABOUT_LEASE = /^sys\/(?:leases\/)?(?:lookup|renew|revoke)(?:\/(.+))?$/s;
+const ABOUT_MOUNT = 'sys/internal/ui/mounts/';
+const UNLOCK = /^sys\/namespaces\/api-lock\/unlock\/?$/;
+
+/** Undefined when finding out needs storage. With `isAboutNode` a path below `sys/` is in the root whatever the header says. */
+export function enterWithoutStorage(request: Request, isAboutNode = false): Entered | undefined {
+  if (!request.path.startsWith('sys/') || (!isAboutNode && mayLeaveRoot(request))) return undefined;
+  return { request, found: systemMountOf(request.path) };
+}
+
+/** `tx` is in the root namespace. A request for one of its mounts costs what it does on a cluster without namespaces. */
+export async function enterNamespace(tx: ReadTx, given: Request): Promise<Entered> {
+  // A performance secondary has done this already.
+  if (given.forwarded)
+    return { request: given, found: await mountOf(inNamespace(tx, given.namespace), given) };
+  const inRoot = mayLeaveRoot(given) ? undefined : await mountOf(tx, given);
+  if (inRoot !== undefined) return { request: given, found: inRoot };
+  const named = headerPath(given);
+  if ((await tx.get(featureKey('namespaces'))) === undefined) {
+    const request = named === '' ? given : { ...given, ignoredNamespace: named.slice(0, -1) };
+    return { request, found: await mountOf(tx, request) };
+  }
+  const { chain, rest } = await descend(tx, undefined, named + given.path);
+  const last = chain.at(-1);
+  const isThere = last !== undefined && (await isServed(tx, last));
+  if (named !== '' && !(isThere && last.path.startsWith(named)))
+    return { request: given, found: undefined, unknown: named };
+  const request = await redirected(tx, isThere ? inside(given, last, rest) : given);
+  return { request, found: await mountOf(inNamespace(tx, request.namespace), request) };
+}
+
+/** In each transaction of a request: Refusal 404 when its namespace has gone meanwhile, 503 when it is locked. */
+export async function confirmNamespace(tx: ReadTx, request: Request): Promise<void> {
+  const { namespace, path, isRedirected } = request;
+  const chain = await liveChain(tx, namespace);
+  if (chain === undefined || (namespace && !(await holdsNamespace(tx, namespace))))
+    throw new Refusal(404, 'namespace not found');
+  const locked = chain.find(({ lock }) => lock !== undefined);
+  if (locked === undefined || (locked.id === namespace?.id && UNLOCK.test(path))) return;
+  // Anybody can make up a token with the ID of a namespace, and must not learn its name.
+  const name = isRedirected ? 'it' : JSON.stringify(locked.path);
+  throw new Refusal(
+    503,
+    `API access to this namespace has been locked by an administrator - ${name} must be unlocked to gain access.`,
+  );
+}
+
+/** The namespace that the header names, with a trailing slash; '' for the root. */
+function headerPath({ headers }: Request): string {
+  const sent = headers['x-vault-namespace'];
+  if (sent === undefined) return '';
+  const names = sent
+    .slice(0, HEADER_CHARACTERS_MAX)
+    .split('/')
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+  if (names[0] === 'root') names.shift();
+  return names.map((name) => `${name}/`).join('');
+}
+
+function mayLeaveRoot(request: Request): boolean {
+  const { headers, path } = request;
+  if (headers['x-vault-namespace'] !== undefined && headerPath(request) !== '') return true;
+  if (path.startsWith('sys/')) return path.startsWith(ABOUT_MOUNT) || subjectOf(request)?.id !== undefined;
+  return path.startsWith('auth/token/') && subjectOf(request)?.id !== undefined;
+}
+
+/** The namespace ID in what the request is about; one without an ID is in the root namespace. Undefined leaves it in place. */
+function subjectOf({ path, body, token = '' }: Request): { readonly id: string | undefined } | undefined {
+  const field = (name: string) => {
+    const value = body[name];
+    return typeof value === 'string' ? value.trim() : '';
+  };
+  if (ABOUT_CALLER.test(path)) return { id: namespaceIdOfToken(token) };
+  if (ABOUT_WRAPPING.test(path)) return { id: namespaceIdOfToken(field('token') || token) };
+  const [isToken, name = 'token'] = ABOUT_TOKEN.exec(path) ?? [];
+  const [isLease, inPath = ''] = ABOUT_LEASE.exec(path) ?? [];
+  const id = namespaceSuffixOf(isToken ? field(name) : isLease ? field('lease_id') || inPath : '');
+  return id === undefined ? undefined : { id };
+}
+
+function namespaceIdOfToken(text: string): string | undefined {
+  const inner = isJwt(text) ? parseJwt(text)?.claims['jti'] : text;
+  return typeof inner === 'string' ? namespaceSuffixOf(inner) : undefined;
+}
+
+async function redirected(tx: ReadTx, request: Request): Promise<Request> {
+  const { path, namespace } = request;
+  const to = (other: Namespace | undefined, there = path): Request =>
+    other?.id === namespace?.id ? request : { ...inside(request, other, there), isRedirected: true };
+  if (path.startsWith(ABOUT_MOUNT)) {
+    const { chain, rest } = await descend(tx, namespace, path.slice(ABOUT_MOUNT.length));
+    const last = chain.at(-1);
+    return last && rest !== '' && (await isServed(tx, last)) ? to(last, ABOUT_MOUNT + rest) : request;
+  }
+  const subject = request.operation === 'list' ? undefined : subjectOf(request);
+  if (subject === undefined) return request;
+  if (subject.id === undefined) return to(undefined);
+  const other = await namespaceById(tx, subject.id);
+  return other && (await isServed(tx, other)) ? to(other) : request;
+}
+
+async function isServed(tx: ReadTx, entry: NamespaceEntry): Promise<boolean> {
+  return !entry.isDeleting && (await holdsNamespace(tx, entry));
+}
+
+function inside(request: Request, namespace: Namespace | undefined, path: string): Request {
+  return { ...request, path, namespace: namespace && { id: namespace.id, path: namespace.path } };
+}
+
+async function mountOf(tx: ReadTx, { operation, path }: Request): Promise<FoundMount | undefined> {
+  if (path.startsWith('sys/')) return systemMountOf(path);
+  return await findMount(tx, operation === 'list' ? path.replace(/\/+$/, '') : path);
+}
+
+function systemMountOf(path: string): FoundMount {
+  return { mount: SYSTEM_MOUNT, rest: path.slice('sys/'.length).replace(/\/+$/, '') };
+}

@@ -1,0 +1,70 @@
+/** An Acl as a descendant of its namespace sees it: the rules name `team/secret/a`, the questions `secret/a`. */
+import type { AccessPath, Acl, ResultantAcl } from './acl.ts';
+
+type Rules = ResultantAcl['exact_paths'];
+
+/** `prefix` is the descendant's path from the Acl's namespace, with a trailing slash. */
+export function aclBelow(acl: Acl, prefix: string): Acl {
+  if (prefix === '' || acl.root) return acl;
+  const names = prefix.split('/').slice(0, -1);
+  const depth = names.length;
+  const full = (path: string) => prefix + path.replace(/^\/+/, '');
+  const moved = <T extends Pick<AccessPath, 'path' | 'spelling'>>(asked: T): T => {
+    const { spelling } = asked;
+    return {
+      ...asked,
+      path: full(asked.path),
+      spelling:
+        spelling && ((segment: string, at: number) => (at < depth ? segment : spelling(segment, at - depth))),
+    };
+  };
+  const question = <T extends AccessPath>(asked: T): T => ({
+    ...moved(asked),
+    ...(asked.equivalents && { equivalents: asked.equivalents.map((other) => ({ ...moved(other), depth })) }),
+  });
+  return {
+    root: false,
+    decide: (asked) => acl.decide(question(asked)),
+    grantingPolicies: (asked) => acl.grantingPolicies(question(asked)),
+    denies: (asked) => acl.denies(question(asked)),
+    rulePath(path) {
+      const rule = acl.rulePath(full(path));
+      return rule === undefined ? undefined : patternBelow(rule, names);
+    },
+    capabilities: (path) => acl.capabilities(question(typeof path === 'string' ? { path } : path)),
+    reaches: (mount) => acl.reaches(full(mount)),
+    resultant: () => resultantBelow(acl.resultant(), names),
+  };
+}
+
+/** What is left of a rule's path inside the namespace `names`; undefined when it matches nothing there. */
+function patternBelow(pattern: string, names: readonly string[]): string | undefined {
+  const segments = pattern.split('/');
+  for (const [at, name] of names.entries()) {
+    const segment = segments[at] ?? '';
+    if (at === segments.length - 1)
+      return segment.endsWith('*') && name.startsWith(segment.slice(0, -1)) ? '*' : undefined;
+    if (segment !== '+' && segment !== name) return undefined;
+  }
+  return segments.slice(names.length).join('/');
+}
+
+function resultantBelow({ exact_paths, glob_paths }: ResultantAcl, names: readonly string[]): ResultantAcl {
+  const hasPlus = (path: string) => path.split('/').includes('+');
+  const globs = Object.entries(glob_paths).map(
+    ([path, rule]) => [hasPlus(path) ? path : `${path}*`, rule] as const,
+  );
+  const exact: Record<string, Rules[string]> = Object.create(null);
+  const glob: Record<string, Rules[string]> = Object.create(null);
+  // Of two rules that become the same, the one whose first wildcard comes later decides.
+  const literal = (path: string) => `${path}*`.search(/[+*]/);
+  const all = [...Object.entries(exact_paths), ...globs].sort(([a], [b]) => literal(a) - literal(b));
+  for (const [pattern, rule] of all) {
+    const path = patternBelow(pattern, names);
+    if (path === undefined) continue;
+    if (hasPlus(path)) glob[path] = rule;
+    else if (path.endsWith('*')) glob[path.slice(0, -1)] = rule;
+    else exact[path] = rule;
+  }
+  return { root: false, exact_paths: exact, glob_paths: glob };
+}

@@ -1,0 +1,24 @@
+/** sys/namespaces/api-lock/unlock. */
+import { sysNamespaceUnlock } from '@holdfast/api/endpoints/sys-namespaces';
+import { badRequest } from '../../../base/refusal.ts';
+import { systemRoute } from '../../../kernel/core.ts';
+import { withSubject } from '../../../logical/context.ts';
+import { NO_CONTENT } from '../../../logical/request.ts';
+import { quoted } from '../../../mounts/mount-path.ts';
+import { storeNamespace } from '../../../namespaces/registry.ts';
+import { subjectOfNamespace } from '../given.ts';
+import { lockableAt, unlockKeyHash } from './lock.ts';
+
+export const namespaceUnlockRoute = withSubject(
+  systemRoute(sysNamespaceUnlock, {
+    async update({ tx, env, caller, fields: { path, unlock_key: key } }) {
+      const entry = await lockableAt(tx, path);
+      if (entry.lock === undefined) throw badRequest(`the namespace ${quoted(entry.path)} is not locked`);
+      if (key === '' && !caller?.acl.root) throw badRequest('"unlock_key" is required without a root token');
+      if (key !== '' && unlockKeyHash(env, key) !== entry.lock) throw badRequest('incorrect unlock key');
+      storeNamespace(tx, { ...entry, lock: undefined });
+      return NO_CONTENT;
+    },
+  }),
+  subjectOfNamespace,
+);

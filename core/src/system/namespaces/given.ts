@@ -1,0 +1,39 @@
+/** The namespace that a request below sys/namespaces names. */
+import type { ReadTx } from '../../barrier/store.ts';
+import { namespacePath } from '../../base/namespace.ts';
+import { SHARED_SUBJECT, type Subject, subjectOfMounts } from '../../logical/subject.ts';
+import { builtinMount, holdsNamespace } from '../../mounts/builtin.ts';
+import { mountInTheWay } from '../../mounts/table.ts';
+import { descend, type NamespaceEntry } from '../../namespaces/registry.ts';
+
+function folderOf(given: string): string {
+  const bare = given.replace(/^\/+|\/+$/g, '');
+  return bare === '' ? '' : `${bare}/`;
+}
+
+async function storedAt(tx: ReadTx, given: string): Promise<NamespaceEntry | undefined> {
+  const { chain, rest } = await descend(tx, undefined, namespacePath(tx.namespace) + folderOf(given));
+  return rest === '' ? chain.at(-1) : undefined;
+}
+
+/** A descendant of the namespace of `tx`, or for '' that one itself; undefined unless this cluster serves it. */
+export async function namespaceAt(tx: ReadTx, given: string): Promise<NamespaceEntry | undefined> {
+  const entry = await storedAt(tx, given);
+  return entry && !entry.isDeleting && (await holdsNamespace(tx, entry)) ? entry : undefined;
+}
+
+/** A performance secondary cannot change a namespace that its filter withholds, or create one over a local mount. */
+export async function subjectOfNamespace({
+  tx,
+  fields,
+}: {
+  readonly tx: ReadTx;
+  readonly fields: { readonly path: string };
+}): Promise<Subject> {
+  const entry = await storedAt(tx, fields.path);
+  if (entry !== undefined) return subjectOfMounts(builtinMount(entry, 'system'));
+  const path = folderOf(fields.path);
+  return path === ''
+    ? SHARED_SUBJECT
+    : subjectOfMounts(await mountInTheWay(tx, { table: 'mounts', local: false }, path));
+}
