@@ -55,7 +55,6 @@ export const ABSENT_ENGINES: readonly Absent[] = [
   })),
   ...[
     'alicloud',
-    'aws',
     'azure',
     'consul',
     'gcp',

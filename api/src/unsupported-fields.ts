@@ -168,6 +168,24 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     reason: 'groups are read from the token alone',
   },
   {
+    at: ['aws config/root'],
+    names: ['identity_token_audience', 'role_arn'],
+    kind: 'refused',
+    reason: "there are no plugin identity tokens; set an access key, or use the server's own credentials",
+  },
+  {
+    at: ['aws config/root'],
+    names: ['identity_token_ttl'],
+    kind: 'harmless',
+    reason: 'it only applies to identity_token_audience',
+  },
+  {
+    at: ['aws config/root'],
+    names: ['rotation_policy'],
+    kind: 'refused',
+    reason: 'there are no rotation policies',
+  },
+  {
     at: ['database config'],
     names: ['use_private_ip', 'use_psc'],
     kind: 'refused',

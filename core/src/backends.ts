@@ -6,6 +6,7 @@ import { jwtBackend, oidcBackend } from './auth/jwt/backend.ts';
 import { kubernetesBackend } from './auth/kubernetes/backend.ts';
 import { tokenBackend } from './auth/token/backend.ts';
 import { userpassBackend } from './auth/userpass/backend.ts';
+import { awsBackend } from './engines/aws/backend.ts';
 import { cubbyholeBackend } from './engines/cubbyhole/backend.ts';
 import { databaseBackend } from './engines/database/backend.ts';
 import { identityBackend } from './engines/identity/backend.ts';
@@ -26,6 +27,7 @@ export const BACKENDS: readonly Backend[] = [
   oidcBackend,
   tokenBackend,
   userpassBackend,
+  awsBackend,
   cubbyholeBackend,
   databaseBackend,
   identityBackend,

@@ -25,7 +25,7 @@ function statements(description: string) {
   return { type: 'list', whole: true, description } as const;
 }
 
-const SCHEDULE = {
+export const SCHEDULE = {
   rotation_period: { type: 'duration', description: 'Time between two rotations, at least 5 seconds.' },
   rotation_schedule: {
     type: 'string',

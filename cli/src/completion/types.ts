@@ -2,7 +2,16 @@
 import { loginMethods } from '../commands/login/methods.ts';
 
 /** With `kv-v2`, which is short for a kv engine of version 2. */
-export const ENGINE_TYPES: readonly string[] = ['database', 'kv', 'kv-v2', 'pki', 'ssh', 'totp', 'transit'];
+export const ENGINE_TYPES: readonly string[] = [
+  'aws',
+  'database',
+  'kv',
+  'kv-v2',
+  'pki',
+  'ssh',
+  'totp',
+  'transit',
+];
 
 /** Of `login -method`. */
 export const LOGIN_TYPES: readonly string[] = Object.keys(loginMethods);

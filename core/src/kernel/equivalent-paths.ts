@@ -71,6 +71,7 @@ export function equivalentPaths(
   own: Pick<AccessPath, 'path' | 'spelling'>,
   nameIn: (field: string) => string,
 ): readonly EquivalentPath[] {
+  if (backend === 'aws') return otherAwsPath(own);
   if (backend !== 'sys' && backend !== 'identity') return NONE;
   const found: EquivalentPath[] = [];
   let mainPath = own.path;
@@ -88,6 +89,13 @@ export function equivalentPaths(
     if (field === undefined || name !== '') found.push(named(folder, name, backend === 'identity'));
   }
   return found;
+}
+
+/** `creds/{name}` and `sts/{name}` generate the same credentials. A denial that names no role closes only its own path. */
+function otherAwsPath({ path, spelling }: Pick<AccessPath, 'path' | 'spelling'>): readonly EquivalentPath[] {
+  const [, mount, folder, name] = /^(.+\/)(creds|sts)\/([^/]+)$/.exec(path) ?? [];
+  const other = `${mount}${folder === 'sts' ? 'creds' : 'sts'}/`;
+  return name === undefined ? NONE : [{ path: other + name, spelling, literalMin: other.length + 1 }];
 }
 
 function isAtOrBelow(path: string, prefix: string): boolean {

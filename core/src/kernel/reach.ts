@@ -25,6 +25,8 @@ export type ReachDeps = {
   readonly env: Env;
   /** Wraps the store, so that a write of key material returns when the secondaries have it. */
   readonly reachStore: (store: Store) => Store;
+  /** Absent where this node stores nothing. */
+  readonly areKeysReplicated?: World['areKeysReplicated'];
   readonly outside: Outside;
   readonly epochs: () => readonly EpochStart[];
   /** False while the write lease has lapsed. */
@@ -66,6 +68,7 @@ export function reachFrom(
             signal,
             turn: instance.prefix,
             epochs,
+            areKeysReplicated: deps.areKeysReplicated ?? (async () => false),
             read,
             readAll,
             write,

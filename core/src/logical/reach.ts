@@ -31,6 +31,8 @@ export type World = {
   readonly turn: string;
   /** As in the context of a handler. */
   readonly epochs: () => readonly EpochStart[];
+  /** Waits briefly. False while a failover could lose key material that is stored now. */
+  readonly areKeysReplicated: () => Promise<boolean>;
   /** Reads the storage of the mount as it is now. */
   readonly read: <T>(work: (view: ReadTx) => Promise<T>) => Promise<T>;
   /** The same for all storage, as handlers have it in `tx`. Engines that people mount use `read`. */

@@ -100,6 +100,7 @@ async function startServing({ core, rateLimits, outside }: RoleDeps): Promise<Se
     epochs: await loadEpochs(core, 'active'),
     mayWrite: () => guard.mayWrite(),
     reachStore: (own) => keys.awaiting(own),
+    areKeysReplicated: () => keys.areReplicated(),
   });
 }
 

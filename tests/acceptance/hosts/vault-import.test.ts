@@ -8,6 +8,8 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { startSite } from '../site.ts';
 import { vaultServer } from './vault-server.ts';
 
+const NOBODY = 'http://127.0.0.1:1';
+
 const [vault, site] = await Promise.all([
   vaultServer({ after }, 'max_lease_ttl = "48h"\ndefault_lease_ttl = "2h"'),
   startSite({ after }, 'import'),
@@ -39,7 +41,7 @@ async function userpass(path: string, user: object = {}): Promise<string> {
 }
 
 test('an ordinary item of each kind arrives, with the lockout and the lease TTLs of the old server', async () => {
-  for (const type of ['pki', 'ssh', 'transit', 'database']) await old(`sys/mounts/${type}`, { type });
+  for (const type of ['pki', 'ssh', 'transit', 'database', 'aws']) await old(`sys/mounts/${type}`, { type });
   for (const type of ['approle', 'cert', 'github', 'jwt', 'kubernetes'])
     await old(`sys/auth/${type}`, { type });
   const certificate = readFileSync(vault.caFile, 'utf8');
@@ -63,6 +65,15 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
       verify_connection: false,
     },
     'database/roles/r': { db_name: 'c', creation_statements: 'SELECT 1' },
+    'aws/config/root': { access_key: 'AKIA', secret_key: 's', iam_endpoint: NOBODY, sts_endpoint: NOBODY },
+    'aws/config/lease': { lease: '1h', lease_max: '2h' },
+    'aws/roles/user': {
+      credential_type: 'iam_user',
+      policy_arns: 'a',
+      iam_tags: { b: 'c' },
+      user_path: '/d/',
+    },
+    'aws/roles/legacy': { policy: '{"Statement":[]}', iam_groups: 'g' },
     'secret/data/a': { data: { b: 'c' } },
     'auth/approle/role/r': { token_bound_cidrs: '10.0.0.0/8' },
     'auth/cert/certs/r': { certificate, allowed_common_names: 'a' },
@@ -98,6 +109,10 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
     value: 'default',
   });
   assert.equal((await site.must('GET', 'auth/github/config')).data.organization_id, 7);
+  for (const path of ['aws/config/root', 'aws/config/lease', 'aws/roles/legacy']) {
+    const given = Object.entries((await vault.must('GET', path)).data).filter(([, value]) => value !== null);
+    assert.partialDeepStrictEqual((await site.must('GET', path)).data, Object.fromEntries(given));
+  }
   const tune = (await site.must('GET', 'sys/auth/plain/tune')).data;
   assert.deepEqual(
     [tune.user_lockout_threshold, tune.default_lease_ttl, tune.max_lease_ttl],

@@ -83,6 +83,7 @@ export function handlerWorld(
     outside: options.outside ?? nobodyOutside,
     signal: createScope().signal,
     turn: mountPrefix(mount),
+    areKeysReplicated: async () => true,
     epochs: () => [],
     readAll: store.read,
     writeAll: store.transact,

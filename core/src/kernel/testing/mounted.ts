@@ -168,6 +168,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
       outside: nobodyOutside,
       signal: createScope().signal,
       turn: mountPrefix(mount),
+      areKeysReplicated: async () => true,
       epochs: () => [],
       readAll: store.read,
       writeAll: store.transact,

@@ -32,7 +32,7 @@ const FORMAT_2: Abilities = {
 };
 
 /** Of this program. The backends load after the start, so a test keeps the list equal to theirs. */
-export const ABILITIES: Abilities = { format: 3, types: FORMAT_2.types, features: FEATURES };
+export const ABILITIES: Abilities = { format: 3, types: [...FORMAT_2.types, 'aws'], features: FEATURES };
 
 /** Releases that read an older format have only the Shamir seal. */
 export const AUTO_UNSEAL_FORMAT = 3;

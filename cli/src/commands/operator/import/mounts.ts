@@ -4,6 +4,7 @@ import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { isSet, pick, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
+import { aws } from './parts/aws.ts';
 import { database } from './parts/database.ts';
 import { github } from './parts/github.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
@@ -34,7 +35,7 @@ const TABLES: readonly Table[] = [
     prefix: '',
     storage: 'logical/',
     absent: ABSENT_ENGINES,
-    types: { kv: kvVersion1, 'kv-v2': kvVersion2, database, pki, ssh, totp, transit },
+    types: { kv: kvVersion1, 'kv-v2': kvVersion2, aws, database, pki, ssh, totp, transit },
   },
   {
     folder: 'auth/',

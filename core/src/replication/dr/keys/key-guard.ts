@@ -157,6 +157,12 @@ export class KeyGuard {
     return true;
   }
 
+  /** Waits as asynchronous mode does. Whether a secondary has every key, or there is none that could be promoted. */
+  async areReplicated(): Promise<boolean> {
+    if (this.isIdle || !(await this.members()).some(({ isSecondary }) => isSecondary)) return true;
+    return (await this.#await([...this.#open.values()], 0, this.#deps.env.clock.monotonic())).length === 0;
+  }
+
   /** API paths of the keys among `keys`, or among all, that no secondary has confirmed. The unseal key has `sharesLackedBy`. */
   unprotected(keys?: readonly string[]): readonly string[] {
     const entries = keys === undefined ? [...this.#open.values()] : this.#among(keys);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import type { Endpoint, OperationName } from '@holdfast/api';
+import { FakeAws } from '../../../../base/testing/aws.ts';
 import { AclServer } from '../../../../engines/database/testing/world.ts';
 import { HANDLERS } from '../../../../handlers.ts';
 import { createRouter } from '../../../../kernel/router.ts';
@@ -35,7 +36,9 @@ async function loseEveryWrite() {
     .set('other', server.users.get('engine') ?? '')
     .set('rotated', '')
     .set('gone', '');
-  sites.outside = { ...sites.accounts, databases: server };
+  const aws = new FakeAws(sites.env.clock);
+  const [awsRoot] = ['root', 'new', 'gone'].map((name) => aws.addUser(name));
+  sites.outside = { ...sites.accounts, aws, databases: server };
   const auditLines = new Map<string | undefined, number>();
   sites.openAuditDevice = async (_type, { file_path: file }) => ({
     write: async () => void auditLines.set(file, 1 + (auditLines.get(file) ?? 0)),
@@ -46,6 +49,8 @@ async function loseEveryWrite() {
   const ca = await certify('ca', { authority: {} });
   const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const kept = new Map([
+    ['awsKey', awsRoot?.accessKeyId ?? ''],
+    ['awsSecret', awsRoot?.secretAccessKey ?? ''],
     ['ca', ca.pem],
     ['crl', (await revocationList(ca, [ca])).pem],
     ['publicKey', String(publicKey.export({ type: 'spki', format: 'pem' }))],

@@ -256,6 +256,13 @@ export const BEFORE: readonly Request[] = [
       rotation_period: '24h',
     }),
   ),
+
+  post('sys/mounts/aws', { type: 'aws' }),
+  post('aws/config/root', { access_key: '$awsKey', secret_key: '$awsSecret' }),
+  ...each('narrow gone', (name) =>
+    post(`aws/roles/${name}`, { credential_type: 'iam_user', policy_arns: 'a,b' }),
+  ),
+  post('aws/static-roles/gone', { username: 'gone', rotation_period: '24h' }),
 ];
 
 /** What only the former primary has. */
@@ -637,6 +644,18 @@ export const LOST: readonly Step[] = [
   nothing('POST transit/verify/signer', { input: 'aGk=', signature: '$signature' }),
   nothing('POST transit/random'),
   nothing('POST transit/hash', { input: 'aGk=' }),
+
+  tightens('POST aws/config/root', { region: 'eu-west-1' }),
+  back('POST aws/config/rotate-root', {}, { name: 'aws/config/root' }),
+  tightens('POST aws/config/lease', { lease: '1h', lease_max: '2h' }),
+  tightens('POST aws/roles/narrow', { policy_arns: 'a' }),
+  tightens('DELETE aws/roles/gone'),
+  back(
+    'POST aws/static-roles/new',
+    { username: 'new', rotation_period: '24h' },
+    { probe: get('aws/static-creds/new') },
+  ),
+  tightens('DELETE aws/static-roles/gone'),
 
   back('POST database/config/new', { ...REDIS, host: 'new.test', username: 'other' }),
   tightens('POST database/config/narrow', { allowed_roles: 'one' }),

@@ -59,6 +59,8 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ...of('kubernetes', 'login'),
     ...of('userpass', 'login/{username}'),
   ],
+  'It creates a lease, which is put back. The engine finds the IAM user by itself too (engines/aws/failover.test.ts).':
+    of('aws', 'creds/{name}'),
   'A rekey needs the key holders. It is listed as sys/rekey/update, and "follow" carries it over.': of(
     'sys',
     `rekey/update rekey/verify rekey/backup replication/dr/lost-rekey/carry-over replication/dr/lost-rekey/confirm

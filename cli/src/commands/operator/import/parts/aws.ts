@@ -1,0 +1,63 @@
+/** The AWS secrets engine. An import changes nothing in AWS. */
+import { awsLeaseConfig, awsRole, awsRootConfig, awsStaticRole } from '@holdfast/api/endpoints/aws';
+import type { TreeMap } from '../../../../output/tree.ts';
+import { pick, plus, without } from '../members.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { bodyOf, listed, named, restricting, single } from '../settings.ts';
+
+/** How Vault shows a role with the deprecated `policy`. */
+const LEGACY_TYPES = 'iam_user,federation_token';
+
+/** Without its root configuration a role would use this server's own credentials. */
+export function* aws(place: Place): Iterable<Section> {
+  yield restricting(single(place, awsRootConfig, (shown) => rootOf(place, shown)));
+  yield restricting(single(place, awsLeaseConfig));
+  yield { ...named(place, awsRole), load: (name) => roleOf(place, name) };
+  yield named(place, awsStaticRole, async (role, name) => {
+    const { source, report, mount } = place;
+    report.note(
+      `${mount}static-roles/${name}`,
+      "both servers now rotate this access key; stop the source server's rotation when the clients move",
+    );
+    const key = await source.read(`${mount}static-creds/${name}`);
+    if (key === undefined)
+      return report.leave(`${mount}static-roles/${name}`, 'its access key is not readable');
+    return new Map([...role, ...pick(key, ['access_key', 'secret_key'])]);
+  });
+}
+
+/** A rotation on either server would lock the other one out. */
+async function rootOf({ raw, report, mount }: Place, shown: TreeMap): Promise<TreeMap> {
+  const path = `${mount}config/root`;
+  const isScheduled = Boolean(shown.get('rotation_period') || shown.get('rotation_schedule'));
+  if (isScheduled)
+    report.note(
+      path,
+      'automated rotation is disabled here; enable it when the source server has stopped rotating',
+    );
+  if (!shown.get('access_key'))
+    report.note(path, 'there is no access key, so this server needs AWS credentials of its own');
+  else if (raw === undefined)
+    report.note(path, 'the secret key is not readable; write it to this path, or use -source-raw');
+  return plus(shown, {
+    secret_key: (await raw?.json('config/root'))?.get('secret_key'),
+    disable_automated_rotation: isScheduled || undefined,
+  });
+}
+
+async function roleOf(place: Place, name: string): Promise<Item | undefined> {
+  const path = `${place.mount}roles/${name}`;
+  const content = await listed(place, `roles/${name}`);
+  if (content === undefined) return undefined;
+  const body = bodyOf(place, awsRole, path, content);
+  if (content.get('credential_type') !== LEGACY_TYPES)
+    return { content, write: () => place.target.write(path, body) };
+  return {
+    content,
+    async write() {
+      // Only `policy` gives a role both types. It grants nothing, so the role is never without its limits.
+      await place.target.write(path, { policy: '{}' });
+      await place.target.write(path, without(body, ['credential_type']));
+    },
+  };
+}

@@ -1,0 +1,95 @@
+/** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
+
+import type { Schedule } from '../../accounts/schedule.ts';
+import { hasUsers } from '../../accounts/serials.ts';
+import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../barrier/store.ts';
+import type { AwsKeys } from '../../base/aws.ts';
+import { sameJson } from '../../logical/lost-writes.ts';
+import type { World } from '../../logical/reach.ts';
+import { isSplit } from '../../mounts/split-view.ts';
+
+/** An empty text stands for the default. */
+export type Settings = {
+  readonly region: string;
+  readonly iamEndpoint: string;
+  readonly stsEndpoint: string;
+  readonly stsRegion: string;
+  readonly stsFallbacks: readonly { readonly endpoint: string; readonly region: string }[];
+  readonly retriesMax: number;
+  readonly usernameTemplate: string;
+  readonly schedule: Schedule;
+  readonly isScheduleDisabled: boolean;
+};
+
+export type RootKey = {
+  /** Both are empty for the server's own credentials. */
+  readonly keys: AwsKeys;
+  /** When it was stored, ms since 1970. */
+  readonly time: number;
+  /** A rotation may have created a key that is not stored, for `user` and at about `time`. */
+  readonly pending?: { readonly user: string; readonly time: number };
+  /** Serves while AWS refuses `keys`. With `user` a rotation has replaced it, and it has yet to be deleted. */
+  readonly previous?: { readonly keys: AwsKeys; readonly user?: string };
+};
+
+export type Account = { readonly settings: Settings; readonly root: RootKey };
+
+export const SETTINGS = 'config/root';
+/** Also the name of its task. */
+export const ROOT_KEY = 'root/key';
+/** A local path. */
+export const KEPT = 'kept-account';
+/** The name under which users are counted: a mount has one account. */
+export const CONNECTION = 'iam';
+
+export const UNCONFIGURED: Account = {
+  settings: {
+    ...{ region: '', iamEndpoint: '', stsEndpoint: '', stsRegion: '', stsFallbacks: [] },
+    ...{ retriesMax: -1, usernameTemplate: '', isScheduleDisabled: false },
+    schedule: { periodMs: 0, cron: '', windowMs: 0, since: 0 },
+  },
+  root: { keys: { accessKeyId: '', secretAccessKey: '' }, time: 0 },
+};
+
+/** Undefined before the first write of `config/root`. */
+export async function findAccount(view: ReadTx): Promise<Account | undefined> {
+  const settings = await getFrozenJson<Settings>(view, SETTINGS);
+  return settings && { settings, root: await getRootKey(view) };
+}
+
+export async function getRootKey(view: ReadTx): Promise<RootKey> {
+  return (await getFrozenJson<RootKey>(view, ROOT_KEY)) ?? UNCONFIGURED.root;
+}
+
+export async function getAccount(view: ReadTx): Promise<Account> {
+  return (await findAccount(view)) ?? (await getFrozenJson<Account>(view, KEPT)) ?? UNCONFIGURED;
+}
+
+export function hasOwnKey({ keys }: RootKey): boolean {
+  return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
+}
+
+/**
+ * Call it before a user is created. In a performance replication set the primary may delete the mount or filter it away,
+ * and does not know this cluster's users. They must still be deleted.
+ */
+export async function keepAccount(view: Tx): Promise<void> {
+  const copy = await newerCopy(view);
+  if (copy !== undefined) putJson(view, KEPT, copy);
+}
+
+/** Follows rotations and other changes, and deletes the copy with the last user. */
+export async function refreshKept({ read, write }: World): Promise<void> {
+  const isStale = async (view: ReadTx) =>
+    (await hasUsers(view, CONNECTION))
+      ? (await newerCopy(view)) !== undefined
+      : (await view.get(KEPT)) !== undefined;
+  if (!(await read(async (view) => isSplit(view) && isStale(view)))) return;
+  await write(async (view) => ((await hasUsers(view, CONNECTION)) ? keepAccount(view) : view.delete(KEPT)));
+}
+
+async function newerCopy(view: ReadTx): Promise<Account | undefined> {
+  const account = isSplit(view) ? await findAccount(view) : undefined;
+  return account && !sameJson(account, await getFrozenJson(view, KEPT)) ? account : undefined;
+}

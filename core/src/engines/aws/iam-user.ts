@@ -1,0 +1,154 @@
+/** Dynamic IAM users: created after their lease is stored (docs/decisions/0027-secrets-made-outside.md), and deleted with it. */
+import type { awsCreds } from '@holdfast/api/endpoints/aws';
+import { failure } from '../../accounts/failure.ts';
+import { serialHasher } from '../../accounts/names/mark.ts';
+import { currentEpoch, getSeed } from '../../accounts/seed.ts';
+import { getUserState, setUserState, takeSerial, type UserId } from '../../accounts/serials.ts';
+import { AwsFailure, type AwsKeys } from '../../base/aws.ts';
+import { textAt } from '../../base/parsed.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { AwsClient } from '../../logical/aws-client.ts';
+import type { Backend } from '../../logical/backend.ts';
+import type { Context } from '../../logical/context.ts';
+import { NothingMade, type World } from '../../logical/reach.ts';
+import type { Json, Response } from '../../logical/request.ts';
+import type { GrantedTtl } from '../../tokens/ttl.ts';
+import { type Account, CONNECTION, getAccount, keepAccount } from './account.ts';
+import { createKey, explained, iamOf, listAll, refusedAs, tagsOf, unlessGone } from './clients.ts';
+import { getLeaseTimes, lifeOf } from './lease-config.ts';
+import { userName } from './names.ts';
+import type { Role } from './role.ts';
+
+/** The `internal` of its lease. That of STS credentials is empty. */
+export type User = UserId & {
+  readonly name: string;
+  readonly role: string;
+  /** The name carries a mark, so nobody else has it. */
+  readonly isUnique: boolean;
+  /** Only in the lease that is stored ahead: the end that the client is about to be told, ms since 1970. */
+  readonly intendedEnd?: number;
+};
+
+export type UserOrder = {
+  readonly kind: 'user';
+  readonly account: Account;
+  readonly role: Role;
+  readonly user: User;
+  readonly life: GrantedTtl;
+  readonly maxTtlMs: number;
+};
+
+/** What IAM wants removed before the user, keys first: how to list it, its field there, and how to remove one. */
+const BELONGINGS = [
+  ['ListAccessKeys', 'AccessKeyMetadata', 'AccessKeyId', 'DeleteAccessKey'],
+  ['ListAttachedUserPolicies', 'AttachedPolicies', 'PolicyArn', 'DetachUserPolicy'],
+  ['ListUserPolicies', 'PolicyNames', 'PolicyName', 'DeleteUserPolicy'],
+  ['ListGroupsForUser', 'Groups', 'GroupName', 'RemoveUserFromGroup'],
+] as const;
+
+export async function orderUser(
+  call: Context<typeof awsCreds>,
+  account: Account,
+  role: Role,
+): Promise<UserOrder> {
+  const { view, env, fields, caller } = call;
+  const now = env.clock.now();
+  const times = await getLeaseTimes(view);
+  const tokenEnd = caller?.token.type === 'batch' ? caller.token.expireTime : undefined;
+  // A request and its batch token can only shorten the lease.
+  const shorter = [fields.ttl ?? 0, tokenEnd === undefined ? 0 : Math.max(1, tokenEnd - now)].filter(
+    (ms) => ms > 0,
+  );
+  const ttlMs = Math.min(times.ttlMs || call.defaultLeaseTtlMs, ...shorter);
+  const life = lifeOf({ ...times, ttlMs }, { defaultTtlMs: ttlMs, maxTtlMs: call.maxLeaseTtlMs }, now);
+  const id = await takeSerial(call, CONNECTION);
+  const hash = serialHasher(env.crypto, await getSeed(view), CONNECTION, id.epoch)(id.serial);
+  const namer = { settings: account.settings, hash, roleName: fields.name };
+  const user = { ...id, role: fields.name, ...userName(env, namer, caller?.token.displayName ?? '') };
+  if (user.isUnique) setUserState(view, user, 'intended');
+  await keepAccount(view);
+  return { kind: 'user', account, role, user, life, maxTtlMs: times.maxTtlMs };
+}
+
+/** A refusal other than NothingMade leaves the user to the lease that was stored ahead. */
+export async function createUser(order: UserOrder, world: World): Promise<Response> {
+  const { account, role, user, life, maxTtlMs } = order;
+  const iam = iamOf(world, account);
+  const nothingMade = async ({ message }: AwsFailure) => {
+    await world.write(async (view) => setUserState(view, user, undefined));
+    return new NothingMade(400, message);
+  };
+  const PermissionsBoundary = role.permissions_boundary_arn || undefined;
+  await iam('CreateUser', { UserName: user.name, Path: role.user_path || '/', PermissionsBoundary })
+    .catch(explained('Error creating IAM user'))
+    .catch(async (error: unknown) => {
+      if (!(error instanceof AwsFailure)) throw error;
+      throw error.kind === 'lost' ? badRequest(error.message) : await nothingMade(error);
+    });
+  // A name without a mark may be somebody else's until AWS has created it.
+  if (!user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
+  const keys = await equip(iam, order).catch(async (error: unknown) => {
+    if (!(error instanceof AwsFailure)) throw error;
+    if (error.kind !== 'refused') throw badRequest(error.message);
+    await deleteUser(iam, user.name).catch(refusedAs(() => badRequest(error.message)));
+    throw await nothingMade(error);
+  });
+  return {
+    data: { access_key: keys.accessKeyId, secret_key: keys.secretAccessKey, session_token: null },
+    lease: { ttlMs: life.ttlMs, maxTtlMs, renewable: true, internal: user },
+    warnings: life.warnings,
+  };
+}
+
+/** The key comes last, so that it never works without a policy or tag that restricts it. */
+async function equip(iam: AwsClient, { role, user }: UserOrder): Promise<AwsKeys> {
+  const UserName = user.name;
+  for (const PolicyArn of role.policy_arns ?? [])
+    await iam('AttachUserPolicy', { UserName, PolicyArn }).catch(explained('Error attaching user policy'));
+  if (role.policy_document) {
+    const policy = { UserName, PolicyName: user.role, PolicyDocument: role.policy_document };
+    await iam('PutUserPolicy', policy).catch(explained('Error putting user policy'));
+  }
+  for (const GroupName of role.iam_groups ?? [])
+    await iam('AddUserToGroup', { UserName, GroupName }).catch(explained('Error adding user to group'));
+  const Tags = tagsOf(role.iam_tags);
+  if (Tags.length > 0) await iam('TagUser', { UserName, Tags }).catch(explained('Error adding tags to user'));
+  return createKey(iam, UserName).catch(explained('Error creating access keys'));
+}
+
+/** Succeeds for a user that is gone already. */
+async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
+  for (const [list, field, name, remove] of BELONGINGS) {
+    const items = await listAll(iam, list, { UserName }, field).catch(unlessGone);
+    if (items === undefined) return;
+    for (const item of items)
+      await iam(remove, { UserName, [name]: textAt(item) || textAt(item, name) }).catch(unlessGone);
+  }
+  await iam('DeleteUser', { UserName }).catch(unlessGone);
+}
+
+function isUser(internal: Json): internal is User {
+  return 'serial' in internal;
+}
+
+export const userLeases: NonNullable<Backend['secrets']> = {
+  async revoke(user, world) {
+    if (!isUser(user)) return;
+    if (!user.isUnique && (await world.read((view) => getUserState(view, user))) === undefined) return;
+    await deleteUser(iamOf(world, await world.read(getAccount)), user.name).catch(refusedAs(failure));
+    await world.write(async (view) => setUserState(view, user, undefined));
+  },
+  /** AWS knows no end of a user. One of a past epoch may have a second lease, which has to learn of the renewal. */
+  async renew(user, renewedUntil, world) {
+    if (!isUser(user) || user.epoch === currentEpoch(world)) return;
+    await world.write(async (view) => {
+      if ((await getUserState(view, user)) !== undefined) setUserState(view, user, { renewedUntil });
+    });
+  },
+  times: (_user, view) => getLeaseTimes(view),
+  async promisedUntil(user, _expireTime, world) {
+    if (!isUser(user) || user.epoch === currentEpoch(world)) return undefined;
+    const state = await world.read((view) => getUserState(view, user));
+    return typeof state === 'object' ? state.renewedUntil : user.intendedEnd;
+  },
+};
