@@ -91,11 +91,6 @@ export const ABSENT_PATHS: readonly Absent[] = [
     instead:
       'use identity/mfa/method/totp, or oidc with an identity provider that asks for the second factor',
   })),
-  ...['assignment', 'client', 'provider', 'scope'].map((name) => ({
-    name: `identity/oidc/${name}`,
-    instead:
-      'let people log in at an identity provider; services check identity tokens (identity/oidc/token)',
-  })),
   { name: 'sys/activation-flags', instead: 'every feature works without an activation' },
   { name: 'sys/config/control-group', instead: 'do not grant the policy to any single person' },
   {

@@ -30,11 +30,10 @@ test('no path that the router knows is called missing', async () => {
   assert.deepEqual(served, []);
 });
 
-test('engines and auth methods have every documented operation, save Duo, Okta and PingID, the OIDC provider and CMAC', async () => {
+test('engines and auth methods have every documented operation, save Duo, Okta and PingID, and CMAC', async () => {
   const endpoints = new Set((await declared()).map(({ endpoint }) => endpoint));
   const router = createRouter([...endpoints].map((endpoint) => ({ endpoint, handlers: {} })));
-  const exempt =
-    /^(?:sys|transit cmac|identity (?:mfa\/method\/(?:duo|okta|pingid)|oidc\/(?:assignment|client|provider|scope)))\b/;
+  const exempt = /^(?:sys|transit cmac|identity mfa\/method\/(?:duo|okta|pingid))\b/;
   const wanted = knownPaths(DOCUMENTED_PATHS).filter(
     ({ backend, path }) => !exempt.test(`${backend} ${path}`),
   );

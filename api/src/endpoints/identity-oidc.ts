@@ -35,7 +35,7 @@ export const identityOidcKey = declare({
   backend: 'identity',
   path: 'oidc/key/{name}',
   synopsis: 'Shows, creates, changes and deletes a key of identity tokens.',
-  description: `A named key signs the tokens of its roles. It is rotated periodically; the next key is published one
+  description: `A named key signs the tokens of its roles and OIDC clients. It is rotated periodically; the next key is published one
 rotation_period before it signs.`,
   fields: {
     name: KEY_NAME,
@@ -51,7 +51,7 @@ rotation_period before it signs.`,
     },
     allowed_client_ids: {
       type: 'list',
-      description: 'Client IDs of the roles that may use the key; "*" allows all.',
+      description: 'Client IDs of the roles and OIDC clients that may use the key; "*" allows all.',
     },
     algorithm: {
       type: 'string',
@@ -63,7 +63,7 @@ rotation_period before it signs.`,
   operations: {
     read: { summary: 'Show a key.', access: 'token' },
     update: { summary: 'Create or change a key.', access: 'token', status: 204 },
-    delete: { summary: 'Delete a key that no role uses.', access: 'token', status: 204 },
+    delete: { summary: 'Delete a key that no role or client uses.', access: 'token', status: 204 },
   },
 });
 

@@ -3,6 +3,7 @@
  * themselves. Fields are named as a read at the old server names them. These paths reach into every mount, as root does.
  */
 import { declare } from '../endpoint.ts';
+import { OIDC_CLIENT_FIELDS } from './identity-oidc-provider.ts';
 
 const MOUNT = {
   mount: {
@@ -124,6 +125,23 @@ export const sysImportGroup = declare({
     member_group_ids: { type: 'list', description: 'The groups in it.' },
   },
   operations: { update: { summary: 'Store a group.', access: 'sudo', onPerformanceSecondary: 'forward' } },
+});
+
+export const sysImportOidcClient = declare({
+  backend: 'sys',
+  path: 'import/oidc-client',
+  changesMount: 'identity/',
+  synopsis: 'Stores an OIDC client with its old ID and secret.',
+  description: 'Creates or replaces a client of the OIDC providers.',
+  fields: {
+    name: { type: 'string', required: true, description: 'Its name.' },
+    client_id: { type: 'string', required: true, description: 'The client ID at the source server.' },
+    client_secret: { type: 'string', sensitive: true, description: 'The secret of a confidential client.' },
+    ...OIDC_CLIENT_FIELDS,
+  },
+  operations: {
+    update: { summary: 'Store a client.', access: 'sudo', status: 204, onPerformanceSecondary: 'forward' },
+  },
 });
 
 export const sysImportSecretId = declare({

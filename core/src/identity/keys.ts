@@ -15,7 +15,7 @@
  *   group-parent/<group>/<parent>  membership of groups in groups
  *   mfa/…                          login MFA (mfa/), which also has entries below `local/identity/mfa/` on every cluster
  *
- * Below `local/identity/`, only on a cluster that has been in a performance replication set:
+ * Below `local/identity/`, besides the codes of OIDC providers, only on a cluster that has been in a performance replication set:
  *
  *   entity/<id>                    what this cluster adds to the entity (local-aliases.ts)
  *   alias/<id>, factor/…           as above, for local aliases. The entity may have been merged or deleted since

@@ -73,7 +73,7 @@ export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<Id
 }
 
 /** The token that a child got its entity from. A child's own metadata is whatever its creator asked for. */
-async function loginToken(tx: ReadTx, entry: TokenEntry): Promise<TokenEntry> {
+export async function loginToken(tx: ReadTx, entry: TokenEntry): Promise<TokenEntry> {
   let token = entry;
   for (let depth = 0; token.parent !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
     const parent = await getFrozenJson<TokenEntry>(tx, tokenKey(token.parent));

@@ -47,6 +47,8 @@ export type Request = {
   readonly token: string | undefined;
   /** The values of X-Vault-MFA; undefined when none came. Secret. */
   readonly mfa?: readonly string[] | undefined;
+  /** What follows "Basic" in the Authorization header: the ID and secret of an OIDC client. Secret. */
+  readonly basicCredentials?: string | undefined;
   /** X-Vault-Wrap-TTL in ms; undefined when not asked for. */
   readonly wrapTtlMs: number | undefined;
   /** X-Vault-Wrap-Format: jwt. */

@@ -76,6 +76,7 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
     query: rest,
     token: token(incoming),
     mfa: mfaValues(incoming),
+    basicCredentials: header(incoming, 'authorization')?.match(/^basic +(\S+)$/i)?.[1],
     wrapTtlMs,
     wrapFormat: header(incoming, 'x-vault-wrap-format') === 'jwt' ? 'jwt' : 'token',
     remoteAddress: incoming.remoteAddress,

@@ -96,6 +96,11 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
     'auth/token/roles/r': { disallowed_policies: 'admin' },
     'identity/entity/name/e': { policies: 'default' },
     'identity/group/name/g': { policies: 'default' },
+    'identity/oidc/assignment/a': { entity_ids: 'e' },
+    'identity/oidc/scope/s': { template: '{"name": {{identity.entity.name}}}' },
+    'identity/oidc/client/c': { assignments: 'a', redirect_uris: 'https://app.test/cb' },
+    'identity/oidc/client/native': { client_type: 'public' },
+    'identity/oidc/provider/default': { allowed_client_ids: 'one', scopes_supported: 's' },
     'sys/quotas/rate-limit/q': { path: 'auth/approle', rate: 1000 },
   };
   for (const [path, body] of Object.entries(items)) await old(path, body);
@@ -118,6 +123,15 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
     [tune.user_lockout_threshold, tune.default_lease_ttl, tune.max_lease_ttl],
     [2, 7200, 172_800],
   );
+  for (const path of ['client/c', 'client/native', 'provider/default'].map(
+    (item) => `identity/oidc/${item}`,
+  )) {
+    const theirs = JSON.stringify((await vault.must('GET', path)).data).replace(
+      vault.address,
+      site.node.address,
+    );
+    assert.deepEqual((await site.must('GET', path)).data, JSON.parse(theirs));
+  }
   assert.deepEqual((await moveIn()).report.changes, []);
 });
 

@@ -6,6 +6,8 @@ import { keysAt } from '../../logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { localAliasCleanup, moveLocalAliases } from './local-aliases.ts';
 import { mfaCleanup } from './mfa/cleanup.ts';
+import { codeCleanup } from './oidc/provider/codes.ts';
+import { providerPutBack } from './oidc/provider/put-back.ts';
 import { oidcPutBack } from './oidc/put-back.ts';
 import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
@@ -31,7 +33,8 @@ export const identityBackend: Backend = {
     },
     localAliasCleanup,
     mfaCleanup,
+    codeCleanup,
   ],
   migrate: moveLocalAliases,
-  putBack: oidcPutBack,
+  putBack: [...oidcPutBack, ...providerPutBack],
 };

@@ -15,6 +15,7 @@ import { groupIdRoute, groupIdsRoute, groupNameRoute, groupNamesRoute, groupRout
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
 import { lookupEntityRoute, lookupGroupRoute } from './lookup.ts';
 import { mfaRoutes } from './mfa/routes.ts';
+import { providerRoutes } from './oidc/provider/routes.ts';
 import { oidcRoutes } from './oidc/routes.ts';
 
 export const identityRoutes: readonly Route[] = [
@@ -41,4 +42,5 @@ export const identityRoutes: readonly Route[] = [
   ...mfaRoutes,
   ...oldAliasRoutes,
   ...oidcRoutes,
+  ...providerRoutes,
 ];

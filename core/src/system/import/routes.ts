@@ -3,6 +3,7 @@ import { accessorRoute } from './accessor.ts';
 import { entityRoute } from './entity.ts';
 import { groupRoute } from './group.ts';
 import { journalRoute } from './journal.ts';
+import { oidcClientRoute } from './oidc-client.ts';
 import { pkiCertificateRoute } from './pki-certificate.ts';
 import { pkiIssuerRoute } from './pki-issuer.ts';
 import { pkiKeyRoute } from './pki-key.ts';
@@ -16,6 +17,7 @@ export const importRoutes: readonly Route[] = [
   entityRoute,
   groupRoute,
   journalRoute,
+  oidcClientRoute,
   pkiCertificateRoute,
   pkiIssuerRoute,
   pkiKeyRoute,

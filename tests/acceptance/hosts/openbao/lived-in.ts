@@ -233,6 +233,7 @@ async function people(ask: Ask) {
   });
   await ask('POST', 'identity/oidc/key/shop', { algorithm: 'ES256', allowed_client_ids: '*' });
   await ask('POST', 'identity/oidc/role/shop', { key: 'shop', ttl: '1h' });
+  await ask('POST', 'identity/oidc/client/wiki', { key: 'shop', assignments: 'allow_all' });
   await ask('POST', 'identity/oidc/provider/staff', {});
   return { entityId: String(entity_id) };
 }

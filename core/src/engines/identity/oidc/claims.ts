@@ -4,6 +4,7 @@
  */
 
 import { isObject, messageOf } from '@holdfast/api/values';
+import { fromBase64, text } from '../../../base/bytes.ts';
 import { parseJsonExact } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { parseDuration } from '../../../base/time.ts';
@@ -23,7 +24,22 @@ const RESERVED_CLAIMS: readonly string[] = [
   'c_hash',
 ];
 
-const NOBODY: TemplateIdentity = { entity: { id: '', name: '', metadata: {}, aliases: [] }, groups: [] };
+export const NOBODY: TemplateIdentity = {
+  entity: { id: '', name: '', metadata: {}, aliases: [] },
+  groups: [],
+};
+
+/** A template may come as base64. JSON begins with a brace, which base64 does not know. */
+export function plainTemplate(template: string): string {
+  const decoded = fromBase64(template.trim());
+  if (decoded === undefined) return template;
+  try {
+    return text(decoded);
+  } catch {
+    // A plain word can look like base64. The check of the template names what is wrong with it.
+    return template;
+  }
+}
 
 /** Refusal 400 when a token could not be made with `template`. */
 export function checkClaims(template: string, now: number): void {

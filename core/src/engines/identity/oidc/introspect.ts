@@ -6,7 +6,7 @@ import { type Context, route } from '../../../logical/context.ts';
 import { reaching, type World } from '../../../logical/reach.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import { type ParsedJwt, parseJwt } from '../../../wrapping/jwt.ts';
-import { issuerOf } from './config.ts';
+import { identityTokenUrls } from './config.ts';
 import { ALGORITHMS, type PublicKey } from './named-key.ts';
 import { publishedKeys } from './published-keys.ts';
 
@@ -48,7 +48,7 @@ async function handle({ tx, env, fields, ...here }: Call, { jwt, signed }: Findi
   if (!signed) return inactive('unable to validate the token signature');
   const wrong = wrongClaim(jwt.claims, {
     clientId,
-    issuer: await issuerOf(tx, here),
+    issuer: (await identityTokenUrls(tx, here)).issuer,
     seconds: env.clock.now() / 1000,
   });
   if (wrong !== undefined) {

@@ -14,18 +14,21 @@ import {
   ALGORITHMS,
   type Algorithm,
   bothPairs,
+  checkUnused,
   DEFAULT_KEY_NAME,
   deleteNamedKey,
   getNamedKey,
+  KEY_USERS,
   listNamedKeys,
   makePairs,
   type NamedKey,
   onePair,
   putNamedKey,
   replacePairs,
-  rolesOfKey,
   rotated,
+  usersOfKey,
 } from './named-key.ts';
+import { clients } from './provider/entries.ts';
 import { getRole } from './role-entry.ts';
 
 const ROTATION_PERIOD_MS_MIN = 60_000;
@@ -71,12 +74,7 @@ export const oidcKeyRoute = route(
     }),
     delete: async ({ tx, fields: { name } }) => {
       if (name === DEFAULT_KEY_NAME) throw badRequest(`deletion of key "${name}" not allowed`);
-      const roles = await rolesOfKey(tx, name);
-      if (roles.length > 0) {
-        throw badRequest(
-          `unable to delete key "${name}" because it is currently referenced by these roles: ${roles.join(', ')}`,
-        );
-      }
+      for (const kind of KEY_USERS) checkUnused('key', name, kind, await usersOfKey(tx, kind, name));
       deleteNamedKey(tx, name);
       return NO_CONTENT;
     },
@@ -128,12 +126,17 @@ async function checkTimes(tx: ReadTx, name: string, settings: Settings): Promise
   if (verificationTtlMs > VERIFICATION_PERIODS_MAX * rotationPeriodMs) {
     throw badRequest('verification_ttl cannot be longer than 10x rotation_period');
   }
-  for (const role of await rolesOfKey(tx, name)) {
-    if (((await getRole(tx, role))?.ttlMs ?? 0) <= verificationTtlMs) continue;
-    throw badRequest(
-      `unable to update key "${name}" because it is currently referenced by one or more roles with a token ttl ` +
+  const inUse = (users: string) =>
+    badRequest(
+      `unable to update key "${name}" because it is currently referenced by one or more ${users} ` +
         `greater than ${Math.floor(verificationTtlMs / 1000)} seconds`,
     );
+  for (const role of await usersOfKey(tx, 'role', name)) {
+    if (((await getRole(tx, role))?.ttlMs ?? 0) > verificationTtlMs) throw inUse('roles with a token ttl');
+  }
+  for (const client of await usersOfKey(tx, 'client', name)) {
+    if (((await clients.get(tx, client))?.idTokenTtlMs ?? 0) > verificationTtlMs)
+      throw inUse('clients with an id_token_ttl');
   }
 }
 
@@ -155,7 +158,7 @@ async function changeOf({ tx, fields, given }: Context<typeof identityOidcKey>):
   return { before, settings };
 }
 
-/** A new key, and one with another algorithm. The key `default` waits for its first role. */
+/** A new key, and one with another algorithm. The key `default` waits for its first role or client. */
 function needsPairs(before: NamedKey | undefined, settings: Settings): boolean {
   return before === undefined || (before.pairs !== undefined && before.algorithm !== settings.algorithm);
 }

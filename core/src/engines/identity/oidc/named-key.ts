@@ -1,8 +1,9 @@
 /**
  * Named keys of identity tokens, and where they live. Everything is `shared/`: after a promotion the same keys sign.
  *
- *   oidc/key/<name>              the named key with its private halves
- *   oidc/key-role/<key>/<role>   which roles use it: only their keys are published
+ *   oidc/key/<name>                  the named key with its private halves
+ *   oidc/key-role/<key>/<role>       which roles use it: only their keys are published
+ *   oidc/key-client/<key>/<client>   the same for the clients of providers
  *
  * A named key holds the pair that signs and the one that signs next. Both are published, so that services which keep the
  * answer for a while know every key before it signs; a replaced one stays published until its tokens have ended.
@@ -44,7 +45,7 @@ export type NamedKey = {
   readonly rotationPeriodMs: number;
   readonly verificationTtlMs: number;
   readonly allowedClientIds: readonly string[];
-  /** Absent in the key `default` until a role uses it. */
+  /** Absent in the key `default` until a role or a client uses it. */
   readonly pairs?: { readonly signing: KeyPair; readonly next: KeyPair };
   readonly replaced: readonly { readonly publicKey: PublicKey; readonly expireTime: number }[];
   /** ms since 1970; 0 while there are no pairs. */
@@ -87,21 +88,48 @@ export async function listNamedKeys(tx: ReadTx): Promise<readonly string[]> {
   return [...new Set([DEFAULT_KEY_NAME, ...(await tx.list(KEYS))])].sort();
 }
 
-/** With no role it is the prefix of all roles of the key. */
-function keyRoleKey(key: string, role = ''): string {
-  return `${ROOT}key-role/${key}/${role}`;
+export type KeyUser = 'role' | 'client';
+export const KEY_USERS: readonly KeyUser[] = ['role', 'client'];
+
+/** With no name it is the prefix of all such users of the key. */
+function keyUserKey(kind: KeyUser, key: string, name = ''): string {
+  return `${ROOT}key-${kind}/${key}/${name}`;
 }
 
-/** Names of the roles that use the key. */
-export function rolesOfKey(tx: ReadTx, key: string, limit?: number): Promise<readonly string[]> {
-  return tx.list(keyRoleKey(key), limit === undefined ? {} : { limit });
+/** Names of the roles or clients that use the key. */
+export function usersOfKey(
+  tx: ReadTx,
+  kind: KeyUser,
+  key: string,
+  limit?: number,
+): Promise<readonly string[]> {
+  return tx.list(keyUserKey(kind, key), limit === undefined ? {} : { limit });
 }
 
-/** Notes that `role` uses the key `to` and no more `from`; undefined stands for none. */
-export function moveRole(tx: Tx, role: string, from: string | undefined, to: string | undefined): void {
+/** Notes that a role or client uses the key `to` and no more `from`; undefined stands for none. */
+export function moveKeyUser(
+  tx: Tx,
+  kind: KeyUser,
+  name: string,
+  from: string | undefined,
+  to: string | undefined,
+): void {
   if (from === to) return;
-  if (from !== undefined) tx.delete(keyRoleKey(from, role));
-  if (to !== undefined) putJson(tx, keyRoleKey(to, role), true);
+  if (from !== undefined) tx.delete(keyUserKey(kind, from, name));
+  if (to !== undefined) putJson(tx, keyUserKey(kind, to, name), true);
+}
+
+/** Refusal 400 for the deletion of a key, scope or assignment that has `users`. */
+export function checkUnused(kind: string, name: string, userKind: string, users: readonly string[]): void {
+  if (users.length === 0) return;
+  throw badRequest(
+    `unable to delete ${kind} "${name}" because it is currently referenced by these ${userKind}s: ${users.join(', ')}`,
+  );
+}
+
+/** Of a key or a provider. */
+export function allowsClient({ allowedClientIds }: Pick<NamedKey, 'allowedClientIds'>, id: string): boolean {
+  return allowedClientIds.includes('*') || allowedClientIds.includes(id);
 }
 
 type Maker = Pick<World, 'env' | 'turn' | 'signal'>;
@@ -127,6 +155,16 @@ export async function makePairs({ algorithm, count }: Wanted, maker: Maker): Pro
   const pairs: KeyPair[] = [];
   while (pairs.length < count) pairs.push(await newPair(maker, algorithm));
   return { algorithm, pairs };
+}
+
+/** What a new user of `key` has to generate: the key `default` has no pairs before its first one. */
+export function lackingPairs({ algorithm, pairs }: NamedKey): Wanted {
+  return { algorithm, count: pairs === undefined ? 2 : 0 };
+}
+
+/** Stores those pairs, unless the key has some by now. */
+export function ensurePairs(tx: Tx, name: string, key: NamedKey, made: Made, now: number): void {
+  if (key.pairs === undefined) putNamedKey(tx, name, replacePairs(key, bothPairs(made, key.algorithm), now));
 }
 
 /** The two pairs of a key that has none of `algorithm`. Refusal 409 when the key was another one while they were made. */

@@ -6,7 +6,7 @@ import {
   type NamedKey,
   type PublicKey,
   publicKeys,
-  rolesOfKey,
+  usersOfKey,
 } from './named-key.ts';
 
 export type Published = {
@@ -19,7 +19,7 @@ export type Published = {
 export async function publishedKeys(tx: ReadTx, now: number): Promise<Published> {
   const used: NamedKey[] = [];
   for (const name of await listNamedKeys(tx)) {
-    if ((await rolesOfKey(tx, name, 1)).length === 0) continue;
+    if ((await usersOfKey(tx, 'role', name, 1)).length === 0) continue;
     const key = await getNamedKey(tx, name);
     if (key !== undefined) used.push(key);
   }

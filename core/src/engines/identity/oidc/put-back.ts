@@ -1,5 +1,6 @@
 /** Lost settings, roles and keys of identity tokens. Their storage keys are whole ones. */
 import { parseJsonEntry } from '../../../barrier/json-entry.ts';
+import type { ReadTx } from '../../../barrier/store.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import {
   bookkeeping,
@@ -20,12 +21,13 @@ import { CONFIG_KEY } from './config.ts';
 import {
   deleteNamedKey,
   getNamedKey,
+  KEY_USERS,
   KEYS,
-  moveRole,
+  moveKeyUser,
   type NamedKey,
   publicKeys,
   putNamedKey,
-  rolesOfKey,
+  usersOfKey,
 } from './named-key.ts';
 import { getRole, type OidcRole, ROLES } from './role-entry.ts';
 
@@ -34,7 +36,14 @@ export const oidcPutBack: readonly LostRule[] = [
   { ...grantingRows('role', ROLES, 'oidc/role/'), plan: planRole },
   { ...namedRows('key', KEYS, 'oidc/key/'), plan: planKey, restrictions: keyRestrictions },
   bookkeeping(/^shared\/identity\/oidc\/key-role\//, 'oidc/role'),
+  bookkeeping(/^shared\/identity\/oidc\/key-client\//, 'oidc/client'),
 ];
+
+/** Refusal 400 when a role or client that is put back could not sign with the key. */
+export async function mustHavePairs(tx: ReadTx, key: string): Promise<void> {
+  if ((await getNamedKey(tx, key))?.pairs === undefined)
+    throw badRequest(`this cluster lacks its key: put back identity/oidc/key/${key} first`);
+}
 
 async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
   const copy = await copyRows(at, rows);
@@ -44,9 +53,8 @@ async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
     ...copy,
     async apply() {
       const lost = stored && parseJsonEntry<OidcRole>(stored);
-      if (lost !== undefined && (await getNamedKey(at.tx, lost.key))?.pairs === undefined)
-        throw badRequest(`this cluster lacks its key: put back identity/oidc/key/${lost.key} first`);
-      moveRole(at.tx, name, (await getRole(at.tx, name))?.key, lost?.key);
+      if (lost !== undefined) await mustHavePairs(at.tx, lost.key);
+      moveKeyUser(at.tx, 'role', name, (await getRole(at.tx, name))?.key, lost?.key);
       await copy.apply();
     },
   };
@@ -73,8 +81,10 @@ async function planKey(at: Mending, rows: LostRows): Promise<PutBackPlan> {
   const copy = await copyRows(at, rows);
   if (lost === undefined) {
     const apply = async () => {
-      const [role] = await rolesOfKey(tx, name, 1);
-      if (role !== undefined) throw badRequest(`the role "${role}" uses this key on this cluster`);
+      for (const kind of KEY_USERS) {
+        const [user] = await usersOfKey(tx, kind, name, 1);
+        if (user !== undefined) throw badRequest(`the ${kind} "${user}" uses this key on this cluster`);
+      }
       deleteNamedKey(tx, name);
     };
     return copy.state === 'same' ? copy : { ...copy, state: 'conflict', danger: DESTROYS_KEY, apply };

@@ -1,7 +1,7 @@
 /** Roles of identity tokens, at `shared/identity/oidc/role/<name>`. */
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../barrier/store.ts';
-import { moveRole } from './named-key.ts';
+import { moveKeyUser } from './named-key.ts';
 
 export type OidcRole = {
   /** Name of the key that signs. */
@@ -22,11 +22,11 @@ export function listRoles(tx: ReadTx): Promise<readonly string[]> {
 }
 
 export function putRole(tx: Tx, name: string, role: OidcRole, before: OidcRole | undefined): void {
-  moveRole(tx, name, before?.key, role.key);
+  moveKeyUser(tx, 'role', name, before?.key, role.key);
   putJson(tx, `${ROLES}${name}`, role);
 }
 
 export function deleteRole(tx: Tx, name: string, before: OidcRole): void {
-  moveRole(tx, name, before.key, undefined);
+  moveKeyUser(tx, 'role', name, before.key, undefined);
   tx.delete(`${ROLES}${name}`);
 }

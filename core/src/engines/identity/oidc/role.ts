@@ -1,14 +1,13 @@
 /** identity/oidc/role. */
 import { identityOidcRole, identityOidcRoles } from '@holdfast/api/endpoints/identity-oidc';
-import { fromBase64, text } from '../../../base/bytes.ts';
 import { base62 } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../logical/context.ts';
 import { reaching } from '../../../logical/reach.ts';
 import { NO_CONTENT } from '../../../logical/request.ts';
 import { checkPlainName } from '../name.ts';
-import { checkClaims } from './claims.ts';
-import { bothPairs, getNamedKey, makePairs, type NamedKey, putNamedKey, replacePairs } from './named-key.ts';
+import { checkClaims, plainTemplate } from './claims.ts';
+import { ensurePairs, getNamedKey, lackingPairs, makePairs, type NamedKey } from './named-key.ts';
 import { deleteRole, getRole, listRoles, type OidcRole, putRole } from './role-entry.ts';
 
 const CLIENT_ID_LETTERS = 26;
@@ -27,18 +26,12 @@ export const oidcRoleRoute = route(
       return { data: { client_id: clientId, key, template, ttl: Math.floor(ttlMs / 1000) } };
     },
     update: reaching({
-      // The key `default` has no pairs until a role uses it.
-      ask: async (call) => {
-        const { algorithm, pairs } = (await changeOf(call)).key;
-        return { algorithm, count: pairs === undefined ? 2 : 0 };
-      },
+      ask: async (call) => lackingPairs((await changeOf(call)).key),
       reach: makePairs,
       handle: async (call, made) => {
         const { before, role, key } = await changeOf(call);
         const { tx, env, fields } = call;
-        if (key.pairs === undefined) {
-          putNamedKey(tx, role.key, replacePairs(key, bothPairs(made, key.algorithm), env.clock.now()));
-        }
+        ensurePairs(tx, role.key, key, made, env.clock.now());
         const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LETTERS);
         putRole(tx, fields.name, { ...role, clientId }, before);
         return NO_CONTENT;
@@ -74,14 +67,4 @@ async function changeOf({ tx, env, fields, given }: Context<typeof identityOidcR
   }
   const clientId = fields.client_id || (before?.clientId ?? '');
   return { before, role: { key: keyName, template, ttlMs, clientId }, key };
-}
-
-/** JSON begins with a brace, which base64 does not know. */
-function plainTemplate(template: string): string {
-  const decoded = fromBase64(template.trim());
-  try {
-    return decoded === undefined ? template : text(decoded);
-  } catch {
-    return template;
-  }
 }

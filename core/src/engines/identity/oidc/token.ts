@@ -1,19 +1,19 @@
 /** identity/oidc/token/{name}. */
 import { identityOidcToken } from '@holdfast/api/endpoints/identity-oidc';
-import { toBase64Url, utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { identityOfLogin } from '../../../logical/caller.ts';
 import { type Context, route } from '../../../logical/context.ts';
 import { reaching, type World } from '../../../logical/reach.ts';
 import type { Json } from '../../../logical/request.ts';
 import { claimsOf } from './claims.ts';
-import { issuerOf, noteIssuer } from './config.ts';
-import { ALGORITHMS, getNamedKey, type KeyPair, privateKeyOf } from './named-key.ts';
+import { identityTokenUrls, noteIssuer } from './config.ts';
+import { allowsClient, getNamedKey, type KeyPair } from './named-key.ts';
 import { getRole } from './role-entry.ts';
+import { signedToken, standardClaims } from './signed-token.ts';
 
 /** What will be signed, and the answer around it. */
 type Question = {
-  readonly signed: string;
+  readonly claims: Json;
   readonly pair: KeyPair;
   readonly clientId: string;
   readonly ttlMs: number;
@@ -32,7 +32,7 @@ async function ask({
   const { clientId, ttlMs } = role;
   const key = await getNamedKey(tx, role.key);
   if (key?.pairs === undefined) throw badRequest(`key "${role.key}" not found`);
-  if (!key.allowedClientIds.includes('*') && !key.allowedClientIds.includes(clientId)) {
+  if (!allowsClient(key, clientId)) {
     throw badRequest(
       `the key "${role.key}" does not list the client ID of the role "${name}" as an allowed client ID`,
     );
@@ -40,30 +40,16 @@ async function ask({
   if (!caller?.token.entityId) throw badRequest("no entity associated with the request's token");
   const { template: identity } = await identityOfLogin(tx, caller.token);
   const now = env.clock.now();
+  const { issuer } = await identityTokenUrls(tx, here);
   const claims: Json = {
     ...claimsOf(role.template, identity, now),
-    aud: clientId,
-    exp: Math.floor((now + ttlMs) / 1000),
-    iat: Math.floor(now / 1000),
-    iss: await issuerOf(tx, here),
-    namespace: 'root',
-    sub: identity.entity.id,
+    ...standardClaims({ issuer, clientId, entityId: identity.entity.id, now, ttlMs }),
   };
-  const pair = key.pairs.signing;
-  const { alg, kid } = pair.publicKey;
-  return { signed: `${part({ alg, kid })}.${part(claims)}`, pair, clientId, ttlMs };
+  return { claims, pair: key.pairs.signing, clientId, ttlMs };
 }
 
-/** A JSON Web Signature in compact form (RFC 7515). */
-async function reach({ signed, pair, clientId, ttlMs }: Question, { env }: World): Promise<Json> {
-  const { scheme } = ALGORITHMS[pair.publicKey.alg];
-  const signature = await env.crypto.keys.sign(privateKeyOf(pair), scheme, utf8(signed));
-  const token = `${signed}.${toBase64Url(signature)}`;
-  return { client_id: clientId, token, ttl: Math.floor(ttlMs / 1000) };
-}
-
-function part(value: Json): string {
-  return toBase64Url(utf8(JSON.stringify(value)));
+async function reach({ claims, pair, clientId, ttlMs }: Question, { env }: World): Promise<Json> {
+  return { client_id: clientId, token: await signedToken(env, pair, claims), ttl: Math.floor(ttlMs / 1000) };
 }
 
 export const oidcTokenRoute = route(identityOidcToken, {

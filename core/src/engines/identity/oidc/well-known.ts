@@ -2,17 +2,17 @@
 import { identityOidcConfiguration, identityOidcPublicKeys } from '@holdfast/api/endpoints/identity-oidc';
 import type { Entropy } from '../../../base/env.ts';
 import { route } from '../../../logical/context.ts';
-import { issuerOf } from './config.ts';
+import { identityTokenUrls } from './config.ts';
 import { ALGORITHMS } from './named-key.ts';
 import { publishedKeys } from './published-keys.ts';
 
 export const oidcConfigurationRoute = route(identityOidcConfiguration, {
   read: async ({ tx, ...here }) => {
-    const issuer = await issuerOf(tx, here);
+    const { issuer, keys } = await identityTokenUrls(tx, here);
     return {
       bare: {
         issuer,
-        jwks_uri: `${issuer}/.well-known/keys`,
+        jwks_uri: keys,
         response_types_supported: ['id_token'],
         subject_types_supported: ['public'],
         id_token_signing_alg_values_supported: Object.keys(ALGORITHMS),

@@ -5,6 +5,7 @@ import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-imp
 import { pick, without } from '../members.ts';
 import type { Place, Section } from '../section.ts';
 import { checkSettings, listed, named, single } from '../settings.ts';
+import { oidcProvider } from './oidc-provider.ts';
 
 /** Members of an entity or a group that follow from other items. */
 const DERIVED = [
@@ -28,6 +29,7 @@ export function* identity(place: Place): Iterable<Section> {
     );
     return role;
   });
+  yield* oidcProvider(place);
 }
 
 function members(place: Place, folder: string, endpoint: Endpoint): Section {

@@ -21,14 +21,7 @@ const LACKING: readonly string[] = [
   'sys/mfa/method',
   'identity/mfa/method',
   'identity/mfa/login-enforcement',
-  'identity/oidc/assignment',
-  'identity/oidc/client',
-  'identity/oidc/provider',
-  'identity/oidc/scope',
 ];
-
-/** Every old server has these. */
-const BUILT_IN: readonly string[] = ['identity/oidc/assignment/allow_all', 'identity/oidc/provider/default'];
 
 export function* policies(place: Place): Iterable<Section> {
   const acl = named(place, sysPoliciesAclName, (policy, name) => {
@@ -74,7 +67,7 @@ export async function reportTheRest(run: Run): Promise<void> {
     const absent = absentAt(ABSENT_PATHS, path, '/');
     if (absent === undefined || isExcluded(run, path)) continue;
     for (const name of (await report.attempt(`${path}/`, () => source.list(path))) ?? [])
-      if (!BUILT_IN.includes(`${path}/${name}`)) report.leave(`${path}/${name}`, notInHoldfast(absent));
+      report.leave(`${path}/${name}`, notInHoldfast(absent));
   }
 }
 

@@ -170,6 +170,12 @@ export const BEFORE: readonly Request[] = [
     post(`identity/oidc/key/${name}`, { algorithm: 'ES256', allowed_client_ids: '*' }),
   ),
   ...each('narrow gone', (name) => post(`identity/oidc/role/${name}`, { key: 'leaked' })),
+  ...each('narrow gone', (name) => post(`identity/oidc/assignment/${name}`, { group_ids: 'a,b' })),
+  ...each('narrow gone', (name) => post(`identity/oidc/scope/${name}`, { template: '{"a": 1}' })),
+  ...each('narrow gone', (name) =>
+    post(`identity/oidc/client/${name}`, { key: 'leaked', assignments: 'allow_all' }),
+  ),
+  post('identity/oidc/provider/gone'),
 
   post('old/gone', { v: 1 }),
   ...each('patched deleted soft destroyed limited noted gone undeleted', (name) =>
@@ -496,6 +502,16 @@ export const LOST: readonly Step[] = [
   ),
   tightens('POST identity/oidc/role/narrow', { key: 'leaked', ttl: 5 }),
   tightens('DELETE identity/oidc/role/gone'),
+  back('POST identity/oidc/assignment/new', { entity_ids: 'a' }),
+  tightens('POST identity/oidc/assignment/narrow', { group_ids: 'a' }),
+  tightens('DELETE identity/oidc/assignment/gone'),
+  tightens('POST identity/oidc/scope/narrow', { template: '{}' }),
+  tightens('DELETE identity/oidc/scope/gone'),
+  back('POST identity/oidc/client/new', { key: 'leaked', assignments: 'new' }),
+  tightens('POST identity/oidc/client/narrow', { assignments: 'narrow' }),
+  tightens('DELETE identity/oidc/client/gone'),
+  tightens('POST identity/oidc/provider/default', { issuer: 'https://id.test', allowed_client_ids: 'one' }),
+  tightens('DELETE identity/oidc/provider/gone'),
 
   back('POST old/new', { v: 1 }),
   tightens('DELETE old/gone'),

@@ -46,7 +46,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
       'root/sign-self-issued issuer/{issuer_ref}/resign-crls issuer/{issuer_ref}/sign-revocation-list ocsp',
     ),
     ...of('database', 'reset/{name}'),
-    ...of('identity', 'oidc/introspect'),
+    ...of('identity', 'oidc/introspect oidc/provider/{name}/userinfo'),
     ...of('jwt', 'oidc/auth_url'),
     ...of('kv-v2', '{path...}'),
     ...of('transit', 'keys/{name}/csr'),
@@ -61,6 +61,10 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   ],
   'It creates a lease, which is put back. The engine finds the IAM user by itself too (engines/aws/failover.test.ts).':
     of('aws', 'creds/{name}'),
+  'It creates or spends an authorization code. No code outlives a promotion: the user logs in again.': of(
+    'identity',
+    'oidc/provider/{name}/authorize oidc/provider/{name}/token',
+  ),
   'A rekey needs the key holders. It is listed as sys/rekey/update, and "follow" carries it over.': of(
     'sys',
     `rekey/update rekey/verify rekey/backup replication/dr/lost-rekey/carry-over replication/dr/lost-rekey/confirm
@@ -75,7 +79,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   'It writes the entries of endpoints that have a step, and is listed under their paths.': [
     ...below(
       'import',
-      'accessor entity group pki-certificate pki-issuer pki-key revocation-list secret-id secret ssh-issuer',
+      'accessor entity group oidc-client pki-certificate pki-issuer pki-key revocation-list secret-id secret ssh-issuer',
     ),
     ...of(
       'sys',

@@ -1,0 +1,77 @@
+/** The OIDC provider: assignments, scopes, clients with their IDs and secrets, and providers. */
+import {
+  identityOidcAssignment,
+  identityOidcProvider,
+  identityOidcScope,
+} from '@holdfast/api/endpoints/identity-oidc-provider';
+import { sysImportOidcClient } from '@holdfast/api/endpoints/sys-import';
+import { textOf } from '../../../../output/tree.ts';
+import { plus } from '../members.ts';
+import type { Place, Section } from '../section.ts';
+import { bodyOf, listed, named } from '../settings.ts';
+
+export function* oidcProvider(place: Place): Iterable<Section> {
+  const assignments = named(place, identityOidcAssignment);
+  yield {
+    ...assignments,
+    names: async () => (await assignments.names()).filter((name) => name !== 'allow_all'),
+  };
+  yield named(place, identityOidcScope);
+  yield clients(place);
+  yield providers(place);
+}
+
+function clients(place: Place): Section {
+  const { source, target, mount, report } = place;
+  const folder = 'oidc/client/';
+  return {
+    folder,
+    names: () => source.list(mount + folder),
+    async load(name) {
+      const content = await listed(place, folder + name);
+      if (content === undefined) return undefined;
+      const path = mount + folder + name;
+      const body = plus(bodyOf(place, sysImportOidcClient, path, content), { name });
+      report.note(
+        path,
+        'a new key pair signs its ID tokens; the application must fetch the keys from this server',
+      );
+      return { content, write: () => target.write(`sys/${sysImportOidcClient.path}`, body) };
+    },
+  };
+}
+
+/**
+ * A read shows the whole issuer URL, whether or not somebody has set its address. The source's own address becomes this
+ * server's; any other is kept.
+ */
+function providers(place: Place): Section {
+  const section = named(place, identityOidcProvider, async (provider, name) => {
+    const address = addressOf(textOf(provider.get('issuer')));
+    const isOwn = address === '' || address === (await sourceAddress(place));
+    if (!isOwn)
+      place.report.note(
+        `identity/oidc/provider/${name}`,
+        `its issuer stays at ${address}; point that address at this server, or change "issuer"`,
+      );
+    return plus(provider, { issuer: isOwn ? '' : address });
+  });
+  return { ...section, isBuiltIn: (name) => name === 'default' };
+}
+
+/** The api_addr of the source. Identity tokens show it unless they have an issuer of their own. */
+async function sourceAddress({ source, mount }: Place): Promise<string> {
+  const hasIssuer = textOf((await source.read(`${mount}oidc/config`))?.get('issuer')) !== '';
+  return addressOf(
+    textOf(
+      hasIssuer
+        ? (await source.read('sys/leader'))?.get('leader_address')
+        : (await source.read(`${mount}oidc/.well-known/openid-configuration`))?.get('issuer'),
+    ),
+  );
+}
+
+/** Scheme, host and port as they are written: an issuer is compared as text. */
+function addressOf(url: string): string {
+  return /^https?:\/\/[^/]+/i.exec(url)?.[0] ?? '';
+}
