@@ -37,6 +37,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'dr/doctor.tsx': { screens: ['doctor-form'] },
   'dr/drills.tsx': { screens: ['drill-form'], valid: { 'Your checks': 'other' }, unguarded: 'a trial' },
   'dr/key-form.tsx': { screens: ['key-link'], unguarded: 'a key that somebody holds' },
+  'oidc/create.tsx': { screens: ['oidc-scope-create'], valid: { Name: 'other' } },
+  'oidc/form.tsx': { screens: ['oidc-client', 'oidc-provider'] },
   'identity/aliases.tsx': { screens: ['entity'] },
   'identity/create.tsx': { screens: ['group-create'], valid: { Name: 'other' } },
   'identity/member.tsx': { screens: ['entity', 'group'] },

@@ -217,6 +217,10 @@ export class Scene implements AsyncDisposable {
     await site.must('POST', `identity/entity/id/${this.entity}`, { name: 'ann.miller' });
     const group = { name: 'platform', policies: 'ci-deploy', member_entity_ids: this.entity };
     this.group = (await site.must('POST', 'identity/group', group)).data.id;
+    await site.must('POST', 'identity/oidc/client/grafana', {
+      redirect_uris: 'https://grafana.example.com/login/generic_oauth',
+      assignments: 'allow_all',
+    });
     const wrong = { password: 'not-hers' };
     for (let attempt = 0; attempt < 5; attempt += 1) {
       await site.call('POST', 'auth/userpass/login/dimitri', wrong, { token: '' });

@@ -730,6 +730,28 @@ const FRANKFURT: readonly Screen[] = [
     path: (scene) => `/tokens/accessor/${scene.accessor}`,
     ...opened('Renew token'),
   },
+  { name: 'oidc-clients', route: '/oidc', at: 'frankfurt' },
+  { name: 'oidc-providers', route: '/oidc/:tab', at: 'frankfurt', path: '/oidc/providers' },
+  { name: 'oidc-scope-create', route: '/oidc/:tab/create', at: 'frankfurt', path: '/oidc/scopes/create' },
+  {
+    name: 'oidc-client',
+    route: '/oidc/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/oidc/clients/show/grafana',
+  },
+  {
+    name: 'oidc-provider',
+    route: '/oidc/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/oidc/providers/show/default',
+  },
+  {
+    name: 'oidc-authorize-refused',
+    route: '/vault/identity/oidc/provider/:name/authorize',
+    at: 'frankfurt',
+    path: '/vault/identity/oidc/provider/default/authorize?client_id=unknown',
+    act: (visitor) => visitor.see('client with client_id not found'),
+  },
   { name: 'token-roles', route: '/tokens/roles', at: 'frankfurt' },
   { name: 'token-role-create', route: '/tokens/roles/create', at: 'frankfurt' },
   {

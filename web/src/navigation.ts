@@ -47,6 +47,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
           { path: 'identity/group/id', without: 'identity/group/id/' },
         ],
       },
+      { to: '/oidc', label: 'OIDC provider', needs: [{ path: 'identity/oidc/client' }] },
       { to: '/policies', label: 'Policies', needs: [{ path: 'sys/polic' }] },
       { to: '/tokens', label: 'Tokens' },
       { to: '/leases', label: 'Leases', needs: [{ path: 'sys/leases/' }] },

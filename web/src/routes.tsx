@@ -41,6 +41,7 @@ const folder = fetched(() => import('./pages/secrets/folder.tsx'));
 const createSecret = fetched(() => import('./pages/secrets/create.tsx'));
 const authMethod = fetched(() => import('./pages/auth/mount.tsx'));
 const members = fetched(() => import('./pages/identity/members.tsx'));
+const oidcList = fetched(() => import('./pages/oidc/list.tsx'));
 const pkiOrder = fetched(() => import('./pages/pki/order.tsx'));
 const leases = fetched(() => import('./pages/leases/leases.tsx'));
 
@@ -52,6 +53,12 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/login', screen: 'login', page: fetched(() => import('./pages/start/login.tsx')) },
   // The same address as in Vault's interface: issuers know it.
   { path: '/vault/auth/*', screen: 'login', page: fetched(() => import('./pages/start/oidc-callback.tsx')) },
+  // Vault's address too. The page shows the login form itself, so it outlives a login.
+  {
+    path: '/vault/identity/oidc/provider/:name/authorize',
+    screen: 'unsealed',
+    page: fetched(() => import('./pages/oidc/authorize.tsx')),
+  },
 
   // A DR secondary: no login.
   { path: '/dr-secondary', screen: 'dr-secondary', page: drSecondary },
@@ -306,6 +313,10 @@ export const ROUTES: readonly RouteEntry[] = [
     screen: 'app',
     page: fetched(() => import('./pages/identity/member.tsx')),
   },
+  { path: '/oidc', screen: 'app', page: oidcList },
+  { path: '/oidc/:tab', screen: 'app', page: oidcList },
+  { path: '/oidc/:tab/create', screen: 'app', page: fetched(() => import('./pages/oidc/create.tsx')) },
+  { path: '/oidc/:tab/show/:name', screen: 'app', page: fetched(() => import('./pages/oidc/item.tsx')) },
   { path: '/policies', screen: 'app', page: fetched(() => import('./pages/policies/policies.tsx')) },
   { path: '/policies/create', screen: 'app', page: fetched(() => import('./pages/policies/create.tsx')) },
   { path: '/policies/edit/*', screen: 'app', page: fetched(() => import('./pages/policies/policy.tsx')) },

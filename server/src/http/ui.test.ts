@@ -55,6 +55,17 @@ async function ask(
   }
 }
 
+test('only the login page of an OIDC provider leaves a popup its opener', async () => {
+  using built = builtUi();
+  for (const [path, policy] of [
+    ['/ui/vault/identity/oidc/provider/default/authorize', 'unsafe-none'],
+    ['/ui/oidc/providers/show/authorize', 'same-origin'],
+  ] as const) {
+    const answer = await ask(built.ui, path);
+    assert.equal(typeof answer === 'object' && answer.headers['cross-origin-opener-policy'], policy);
+  }
+});
+
 test('files are served with their type, and every route of the application is its page', async () => {
   using built = builtUi();
   for (const [path, headers, type, body] of [

@@ -40,6 +40,10 @@ const HEADERS: Readonly<Record<string, string>> = {
 /** A worker has the policy of its own script. This one alone may ask the peers, and only whether they serve. */
 const LOOKOUT = 'lookout.js';
 
+/** Applications open the login of an OIDC provider in a popup, which has to find its opener when it returns to them. */
+const AUTHORIZE_PAGE = /^vault\/identity\/oidc\/provider\/[^/]+\/authorize$/;
+const KEEPS_OPENER = { 'cross-origin-opener-policy': 'unsafe-none' };
+
 /** Files whose name changes with their content, as the build names them. */
 const HASHED_NAME = /^assets\/.+-[\w-]{8}\.\w+$/;
 
@@ -76,7 +80,8 @@ export function createUi(
       const wantsPage =
         (headers.accept ?? '*/*').includes('html') || extname(name) === '' || name === 'index.html';
       if (!wantsPage) throw notFound();
-      return fileAnswer(await index(), headers, ASK_AGAIN, custom());
+      const own = AUTHORIZE_PAGE.test(name) ? KEEPS_OPENER : {};
+      return fileAnswer(await index(), headers, ASK_AGAIN, { ...own, ...custom() });
     },
   };
 }

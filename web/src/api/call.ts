@@ -24,6 +24,8 @@ export type CallOptions = {
   readonly mount?: string;
   /** A token in place of the session's; `null` sends none. */
   readonly token?: string | null;
+  /** Sent as `X-Vault-Namespace`. */
+  readonly namespace?: string | undefined;
   /** Duration after which a wrapped answer expires (`X-Vault-Wrap-TTL`). */
   readonly wrapTtl?: string;
   /** The whole body, for endpoints that store a document of the client's own; see `endpointRequest`. */
@@ -49,6 +51,7 @@ export async function call(
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
+  if (options.namespace !== undefined) headers['X-Vault-Namespace'] = options.namespace;
   if (options.wrapTtl !== undefined) headers['X-Vault-Wrap-TTL'] = options.wrapTtl;
   let status: number;
   let text: string;
@@ -77,6 +80,9 @@ export async function call(
 function parseAnswer(status: number, text: string, invalidToken: () => void): Answer {
   const body = parseObject(text);
   if (status >= 400) {
+    const { error, error_description: description } = body;
+    if (typeof error === 'string' && typeof description === 'string')
+      throw new ServerError(status, [description], error);
     const errors = Array.isArray(body['errors']) ? body['errors'].map(String) : [];
     if (status === 403 && errors.some((line) => line.includes('invalid token'))) invalidToken();
     throw new ServerError(status, errors);

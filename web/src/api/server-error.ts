@@ -5,13 +5,16 @@ export class ServerError extends Error {
   readonly status: number;
   /** The server's `errors`; never empty. */
   readonly errors: readonly string[];
+  /** The `error` of an OAuth endpoint; `errors` then holds its description. */
+  readonly oauthCode: string | undefined;
 
-  constructor(status: number, errors: readonly string[]) {
+  constructor(status: number, errors: readonly string[], oauthCode?: string) {
     const shown = errors.length > 0 ? errors : [withoutWords(status)];
     super(shown.join('\n'));
     this.name = 'ServerError';
     this.status = status;
     this.errors = shown;
+    this.oauthCode = oauthCode;
   }
 }
 

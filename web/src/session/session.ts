@@ -19,8 +19,8 @@ export type Session = {
   readonly renewable: boolean;
 };
 
-/** Why there is no session. */
-export type Ended = 'never' | 'logout' | 'expired' | 'sealed' | 'role';
+/** Why there is no session. `again`: an OIDC client needs a new login. */
+export type Ended = 'never' | 'logout' | 'expired' | 'sealed' | 'role' | 'again';
 
 export type SessionState = { readonly session: Session | undefined; readonly ended: Ended };
 

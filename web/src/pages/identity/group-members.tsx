@@ -1,7 +1,7 @@
 /** Who is in a group, as a part of its form. */
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 import { KINDS } from './kinds.ts';
-import { PickMembers } from './pick-members.tsx';
+import { PickMembers, pickedIn } from './pick-members.tsx';
 import { useMembers } from './use-members.ts';
 
 /** The fields that this part of the form fills; they are lists of ids. */
@@ -17,25 +17,19 @@ export function GroupMembers({
 }) {
   const entities = useMembers(KINDS.entities);
   const groups = useMembers(KINDS.groups);
-  const shared = (name: (typeof MEMBER_FIELDS)[number]) => ({
-    ids: String(form.typed[name] ?? '')
-      .split('\n')
-      .filter((id) => id !== ''),
-    onChange: (ids: readonly string[]) => form.type(name, ids.join('\n')),
-  });
   return (
     <>
       <PickMembers
         label="Entities"
         add="Add an entity"
         from={entities.members}
-        {...shared('member_entity_ids')}
+        {...pickedIn(form, 'member_entity_ids')}
       />
       <PickMembers
         label="Groups in this group"
         add="Add a group"
         from={groups.members.filter(({ id }) => id !== self)}
-        {...shared('member_group_ids')}
+        {...pickedIn(form, 'member_group_ids')}
       />
     </>
   );

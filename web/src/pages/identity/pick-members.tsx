@@ -1,7 +1,18 @@
 /** Chooses entities or groups by their names, where the API wants ids. */
 import { Button } from '../../components/button.tsx';
 import { SelectField } from '../../components/field.tsx';
+import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 import { type Member, memberText } from './kinds.ts';
+
+/** Ties the choice to a list field of a form. */
+export function pickedIn(form: EndpointFormState, name: string) {
+  return {
+    ids: String(form.typed[name] ?? '')
+      .split('\n')
+      .filter((id) => id !== ''),
+    onChange: (ids: readonly string[]) => form.type(name, ids.join('\n')),
+  };
+}
 
 export function PickMembers({
   label,

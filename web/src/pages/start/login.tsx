@@ -28,13 +28,15 @@ const WHY: Readonly<Record<Ended, string | undefined>> = {
   expired: 'Your token has expired or was revoked. Please log in again.',
   sealed: 'This cluster was sealed or restarted. Please log in again.',
   role: 'This cluster changed its role. Please log in again.',
+  again: 'The application needs a new login. Use an auth method rather than an existing token.',
 };
 
 /** The server says no more, so that nobody learns which names there are. */
 const LOCKED_OUT =
   'The login was denied. After repeated failures the user is temporarily locked out, even with the correct password.';
 
-export default function Login() {
+/** `children` say what the login is for. */
+export default function Login({ children }: { readonly children?: ReactNode }) {
   const cluster = useCluster();
   const { ended } = useSession();
   const kept = useStore(keptStore);
@@ -47,6 +49,7 @@ export default function Login() {
   return (
     <div className="narrow">
       <PageHeader title="Log in">{leadText(cluster)}</PageHeader>
+      {children}
       {WHY[ended] !== undefined && (
         <Notice tone={ended === 'logout' ? 'success' : 'info'}>{WHY[ended]}</Notice>
       )}

@@ -1,0 +1,52 @@
+/** A new client, provider, scope, assignment or key. */
+import { isThere } from '../../api/is-there.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { saidStore } from '../../cluster/watch.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { TextField } from '../../components/field.tsx';
+import { Card, PageHeader } from '../../components/page.tsx';
+import { useGo } from '../../leaving/use-go.ts';
+import { useTyped } from '../../leaving/use-typed.ts';
+import { usePlace } from '../../use-place.ts';
+import { NotFound } from '../not-found.tsx';
+import { ItemForm } from './form.tsx';
+import { crumbsOf, itemPlace, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
+
+export default function Create() {
+  const kind = kindAt(usePlace().tab);
+  return kind === undefined ? <NotFound /> : <New key={kind.one} kind={kind} />;
+}
+
+function New({ kind }: { readonly kind: Kind }) {
+  const go = useGo();
+  const typed = useTyped('name', '');
+  const name = typed.value.trim();
+  const path = pathOf(kind, name);
+  const whyNot = useWhyNotMay(name === '' ? [] : [path]);
+  return (
+    <>
+      <PageHeader title={`Create ${kind.one}`} crumbs={crumbsOf(kind)}>
+        {kind.help}
+      </PageHeader>
+      <Card title={`New ${kind.one}`}>
+        <ItemForm
+          kind={kind}
+          name={name}
+          submit={`Create ${kind.one}`}
+          why={name === '' ? 'Enter a name.' : whyNot(path, 'create')}
+          before={async () => {
+            if (await isThere(kind.item, { name }))
+              throw new Error(`The ${kind.one} "${name}" already exists. Open it to edit it.`);
+          }}
+          onDone={({ warnings }) => {
+            saidStore.set(warnings);
+            go(itemPlace(kind, name));
+          }}
+          cancel={<ButtonLink to={listPlace(kind)}>Cancel</ButtonLink>}
+        >
+          <TextField label="Name" value={typed.value} onChange={typed.set} />
+        </ItemForm>
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,49 @@
+/** The clients, providers, scopes, assignments or keys of the OIDC provider. */
+import { useNames } from '../../api/use-names.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { NameList } from '../../components/name-list.tsx';
+import { Card, Empty, PageHeader, type Tab, Tabs, Tag } from '../../components/page.tsx';
+import { usePlace } from '../../use-place.ts';
+import { NotFound } from '../not-found.tsx';
+import { createPlace, itemPlace, KINDS, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
+
+const TABS: readonly Tab[] = KINDS.map((kind) => ({
+  to: listPlace(kind),
+  label: kind.title,
+  needs: [{ path: `identity/oidc/${kind.one}` }],
+}));
+
+export default function List() {
+  const kind = kindAt(usePlace().tab);
+  if (kind === undefined) return <NotFound />;
+  return (
+    <>
+      <PageHeader title="OIDC provider" part={kind.title}>
+        Applications can log their users in through this server, with any of its auth methods.
+      </PageHeader>
+      <Tabs label="OIDC provider" tabs={TABS} />
+      <Names key={kind.one} kind={kind} />
+    </>
+  );
+}
+
+function Names({ kind }: { readonly kind: Kind }) {
+  const list = useNames(kind.list, {});
+  const create = (
+    <ButtonLink to={createPlace(kind)} kind="primary" needs={{ path: pathOf(kind), change: true }}>
+      Create {kind.one}
+    </ButtonLink>
+  );
+  return (
+    <Card title={kind.title} actions={list.names.length > 0 && create}>
+      <p className="help">{kind.help}</p>
+      <NameList
+        label={kind.title}
+        list={list}
+        to={(name) => itemPlace(kind, name)}
+        kind={(name) => name === kind.builtIn && <Tag>built-in</Tag>}
+        empty={<Empty title={`There is no ${kind.one}`} action={create} />}
+      />
+    </Card>
+  );
+}
