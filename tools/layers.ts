@@ -24,6 +24,7 @@ export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly
     folders: ['engines', 'auth'],
     what: 'kv, cubbyhole, transit · token, approle, jwt, …',
   },
+  { folders: ['directory'], what: 'LDAP, for its engine and its auth method' },
   { folders: ['accounts'], what: 'accounts in other systems: rotation, names, search' },
   { folders: ['backup'], what: 'scheduled backups, restore tests, drills' },
   { folders: ['autopilot'], what: 'health and voters of a Raft cluster' },

@@ -49,10 +49,7 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
 
 /** Types of `secrets enable`. */
 export const ABSENT_ENGINES: readonly Absent[] = [
-  ...['ad', 'ldap', 'openldap'].map((name) => ({
-    name,
-    instead: 'rotate the passwords with a job, and keep them in a kv mount',
-  })),
+  { name: 'ad', instead: 'use the ldap engine with schema=ad, which replaces it in Vault too' },
   ...[
     'alicloud',
     'azure',
@@ -73,7 +70,7 @@ export const ABSENT_AUTH_METHODS: readonly Absent[] = [
     name,
     instead: FOR_MACHINES,
   })),
-  ...['kerberos', 'ldap', 'okta', 'radius', 'saml'].map((name) => ({
+  ...['kerberos', 'okta', 'radius', 'saml'].map((name) => ({
     name,
     instead: FOR_PEOPLE,
   })),

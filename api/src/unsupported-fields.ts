@@ -192,10 +192,28 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     reason: 'there is no connector for Cloud SQL',
   },
   {
-    at: ['database config', 'database static-roles'],
+    at: ['database config', 'database static-roles', 'ldap config', 'ldap static-role', 'ldap-auth config'],
     names: ['rotation_policy'],
     kind: 'refused',
     reason: 'there are no rotation policies',
+  },
+  {
+    at: ['ldap config'],
+    names: ['self_managed'],
+    kind: 'refused',
+    reason: 'binddn changes every password',
+  },
+  {
+    at: ['ldap static-role'],
+    names: ['disable_automated_rotation'],
+    kind: 'refused',
+    reason: 'a static role always rotates',
+  },
+  {
+    at: ['ldap rotate-role'],
+    names: ['dn', 'username'],
+    kind: 'harmless',
+    reason: 'Vault ignores it too: the role names the account',
   },
   {
     at: ['pki intermediate/cross-sign'],

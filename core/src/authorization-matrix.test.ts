@@ -61,7 +61,9 @@ const MOUNTED = mountable(BACKENDS).flatMap(({ name, kind }) =>
 /** Where the endpoints of a backend answer. */
 function mountOf(backend: BackendName): string {
   if (backend === 'token') return 'auth/token/';
-  return MOUNTED.find(({ path }) => path === `auth/${backend}/`)?.path ?? `${backend}/`;
+  const isEngine = BACKENDS.some(({ kind, name }) => kind === 'secret' && name === backend);
+  const method = MOUNTED.find(({ path }) => path === `auth/${backend.replace(/-auth$/, '')}/`);
+  return isEngine || method === undefined ? `${backend}/` : method.path;
 }
 
 const OPERATION_TOKEN = 'dr-operation-token';
@@ -462,6 +464,7 @@ test('the other endpoints that ask for no token are exactly these', () => {
     'update auth/jwt/oidc/auth_url',
     'update auth/jwt/oidc/callback',
     'update auth/kubernetes/login',
+    'update auth/ldap/login/{username...}',
     'update auth/userpass/login/{username}',
     'update identity/mfa/method/totp/self-enroll',
     'update identity/oidc/provider/{name}/token',

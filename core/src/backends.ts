@@ -4,6 +4,7 @@ import { certBackend } from './auth/cert/backend.ts';
 import { githubBackend } from './auth/github/backend.ts';
 import { jwtBackend, oidcBackend } from './auth/jwt/backend.ts';
 import { kubernetesBackend } from './auth/kubernetes/backend.ts';
+import { ldapAuthBackend } from './auth/ldap/backend.ts';
 import { tokenBackend } from './auth/token/backend.ts';
 import { userpassBackend } from './auth/userpass/backend.ts';
 import { awsBackend } from './engines/aws/backend.ts';
@@ -11,6 +12,7 @@ import { cubbyholeBackend } from './engines/cubbyhole/backend.ts';
 import { databaseBackend } from './engines/database/backend.ts';
 import { identityBackend } from './engines/identity/backend.ts';
 import { kvBackend } from './engines/kv/backend.ts';
+import { ldapBackend, openldapBackend } from './engines/ldap/backend.ts';
 import { pkiBackend } from './engines/pki/backend.ts';
 import { sshBackend } from './engines/ssh/backend.ts';
 import { totpBackend } from './engines/totp/backend.ts';
@@ -24,6 +26,7 @@ export const BACKENDS: readonly Backend[] = [
   githubBackend,
   jwtBackend,
   kubernetesBackend,
+  ldapAuthBackend,
   oidcBackend,
   tokenBackend,
   userpassBackend,
@@ -32,6 +35,8 @@ export const BACKENDS: readonly Backend[] = [
   databaseBackend,
   identityBackend,
   kvBackend,
+  ldapBackend,
+  openldapBackend,
   pkiBackend,
   sshBackend,
   totpBackend,

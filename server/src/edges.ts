@@ -15,6 +15,7 @@ import type { ServerConfig } from './config/server-config.ts';
 import { NO_CLUSTERING } from './no-clustering.ts';
 import { awsOnDemand } from './outside/aws/on-demand.ts';
 import { createDatabases } from './outside/databases/lanes.ts';
+import { createDirectories } from './outside/directories/directories.ts';
 import { httpOutside } from './outside/http.ts';
 import { descriptorLimit, shareDescriptors } from './process/descriptors.ts';
 import { STORE_FOLDERS } from './storage/embedded.ts';
@@ -54,7 +55,12 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port, requests),
     unwrapAtPrimary: unwrapOverHttp(log),
     prober: networkProber(),
-    outside: { ...httpOutside, aws: awsOnDemand, databases: createDatabases() },
+    outside: {
+      ...httpOutside,
+      aws: awsOnDemand,
+      databases: createDatabases(),
+      directories: createDirectories(),
+    },
     openAuditDevice: auditDevices({ forbidden: ownPaths(config) }),
     backupEdge: backupEdge(env, storage),
     openLocalRecord:

@@ -33,7 +33,10 @@ const OPERATIONS = { get: 'read', post: 'update', patch: 'patch', delete: 'delet
 /** The lines of a document from a server whose mounts are named after our backends. */
 export function fieldLinesIn({ paths, components }: Specification): readonly string[] {
   const lines = Object.entries(paths).flatMap(([full, methods]) => {
-    const [backend, ...rest] = full.replace(/^\/(?:auth\/)?|\/$/g, '').split('/');
+    const [backend, ...rest] = full
+      .replace(/^\/auth\/(aws|ldap)\//, '/$1-auth/')
+      .replace(/^\/(?:auth\/)?|\/$/g, '')
+      .split('/');
     return Object.entries(OPERATIONS).flatMap(([method, operation]) => {
       const { parameters = [], requestBody } = methods[method] ?? {};
       const inBody = Object.values(requestBody?.content ?? {}).flatMap(({ schema }) =>

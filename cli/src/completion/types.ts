@@ -7,6 +7,8 @@ export const ENGINE_TYPES: readonly string[] = [
   'database',
   'kv',
   'kv-v2',
+  'ldap',
+  'openldap',
   'pki',
   'ssh',
   'totp',

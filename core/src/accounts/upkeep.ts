@@ -27,6 +27,8 @@ export type Upkeep = {
   readonly engine: string;
   /** By the kind of task. */
   readonly duties: Readonly<Record<string, Duty>>;
+  /** Between two looks at the agenda of a mount. Absent: a second. */
+  readonly intervalMs?: number;
   /** Runs at the start of each step. */
   readonly before?: (world: World) => Promise<void>;
 };
@@ -66,7 +68,7 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
           }),
         );
       }
-      return INTERVAL_MS;
+      return upkeep.intervalMs ?? INTERVAL_MS;
     },
   };
 }

@@ -5,6 +5,7 @@
 import type { OpenDevice } from '../audit/device.ts';
 import { AwsFailure } from '../base/aws.ts';
 import { DatabaseFailure } from '../base/databases.ts';
+import { DirectoryFailure } from '../base/directories.ts';
 import type { Env, Log } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
@@ -47,6 +48,11 @@ export function isolationOf(
       },
       podFiles: async () => ({ caPem: undefined, token: undefined }),
       http: refuse,
+      directories: {
+        session: () =>
+          refuse().catch(({ message }) => Promise.reject(new DirectoryFailure('unreached', message))),
+        keyPairProblem: done,
+      },
       databases: {
         session: () =>
           refuse().catch(({ message }) => Promise.reject(new DatabaseFailure('unreached', message))),

@@ -2,6 +2,7 @@
 import type { Aws } from './aws.ts';
 import type { Bytes } from './bytes.ts';
 import type { Databases } from './databases.ts';
+import type { Directories } from './directories.ts';
 import type { Signal } from './env.ts';
 
 export type HttpQuestion = {
@@ -63,6 +64,8 @@ export interface Outside {
   readonly validation?: Validation;
   /** Absent where this vault may touch no database, as in a copy for a drill. */
   readonly databases?: Databases;
+  /** Absent in a world without LDAP. */
+  readonly directories?: Directories;
   podFiles(): Promise<PodFiles>;
   /**
    * Asks a server. Redirects are followed. Throws Error with a reason that may be shown, without headers and

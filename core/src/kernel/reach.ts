@@ -3,6 +3,7 @@ import { storeInNamespace } from '../barrier/namespace-view.ts';
 import type { Store } from '../barrier/store.ts';
 import { type Aws, changesNothing } from '../base/aws.ts';
 import type { Databases } from '../base/databases.ts';
+import type { Directories } from '../base/directories.ts';
 import type { Env, Signal } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Refusal } from '../base/refusal.ts';
@@ -16,6 +17,8 @@ import { Uncovered } from '../replication/dr/safety/write-guard.ts';
 export const REACH_MS_MAX = 30_000;
 
 const NO_LEASE_FOR_AWS = 'the write lease of this primary has lapsed: it changes nothing in AWS';
+
+const NO_LEASE_FOR_LDAP = 'the write lease of this primary has lapsed: it changes nothing in a directory';
 
 const LATE = `the request took longer than ${REACH_MS_MAX / 1000} s: a server outside of this cluster is slow, or this one is busy`;
 
@@ -42,7 +45,9 @@ export function reachFrom(
   const { env, epochs, mayWrite } = deps;
   return async (work, onlyLooks) => {
     if (owner.aborted) throw roleLeft();
-    const outside = onlyLooks ? deps.outside : leasedAws(leased(deps.outside, mayWrite), mayWrite);
+    const outside = onlyLooks
+      ? deps.outside
+      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), deps.outside);
     const store = storeInNamespace(deps.reachStore(deps.store), instance.namespace);
     const scope = createScope(owner);
     const { signal } = scope;
@@ -112,6 +117,21 @@ function leasedAws(outside: Outside, mayWrite: () => boolean): Outside {
       ? aws.call(one, signal)
       : Promise.reject(new Uncovered(503, NO_LEASE_FOR_AWS));
   return { ...outside, aws: { ...aws, call } };
+}
+
+/** The same for each change of a directory. Binds and searches need no lease. */
+function leasedDirectories(outside: Outside, mayWrite: () => boolean): Outside {
+  const { directories } = outside;
+  if (directories === undefined) return outside;
+  const session: Directories['session'] = (target, signal, work) =>
+    directories.session(target, signal, (open) =>
+      work({
+        ...open,
+        change: (one) =>
+          mayWrite() ? open.change(one) : Promise.reject(new Uncovered(503, NO_LEASE_FOR_LDAP)),
+      }),
+    );
+  return { ...outside, directories: { ...directories, session } };
 }
 
 /** What a request hears that has to be sent again. */

@@ -85,6 +85,9 @@ export async function loginToken(tx: ReadTx, entry: TokenEntry): Promise<TokenEn
 
 function loginMetadata(type: string, { metadata }: TemplateAlias, login: TokenEntry): StringMap {
   if (type === 'token' || Object.keys(metadata).length === 0) return metadata;
+  // Its token has only `username`. One entity may log in under several names.
+  const { username: name = '' } = login.metadata;
+  if (type === 'ldap') return { ...metadata, name, rawUsername: name };
   // Annotations belong to the service account, whoever logs in with it, and are not in the token.
   return type === 'kubernetes' ? metadata : login.metadata;
 }

@@ -147,6 +147,7 @@ export async function mountsInCluster(
 export function backendOf(mount: MountEntry): string {
   if (mount.type === 'system') return 'sys';
   if (mount.type === 'oidc') return 'jwt';
+  if (mount.type === 'openldap') return 'ldap';
   // These types are secrets engines too, with other endpoints.
   if (mount.table === 'auth' && (mount.type === 'aws' || mount.type === 'ldap')) return `${mount.type}-auth`;
   if (mount.type !== 'kv') return mount.type;

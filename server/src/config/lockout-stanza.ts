@@ -4,7 +4,7 @@ import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
 import type { Findings } from './place.ts';
 
-/** The labels that Vault takes. Only Vault has `ldap`, so that stanza changes nothing. */
+/** The labels that Vault takes. */
 const TYPES: readonly string[] = ['all', 'approle', 'userpass', 'ldap'];
 
 export function readLockouts(reader: BlockReader, findings: Findings): LockoutStanzas | undefined {

@@ -24,7 +24,8 @@ let anonymous: Promise<SecureContext> | undefined;
 /** A context that trusts them, with a client's certificate where `options` has one. After a Fault the next call tries again. */
 export async function trustingMachine(options: SecureContextOptions = {}): Promise<SecureContext> {
   const authorities = await machineAuthorities();
-  if (options.cert !== undefined || options.minVersion === 'TLSv1.3') return contextOf(authorities, options);
+  if (options.cert !== undefined || options.minVersion === 'TLSv1.3' || options.maxVersion !== undefined)
+    return contextOf(authorities, options);
   anonymous ??= contextOf(authorities, {});
   return anonymous;
 }

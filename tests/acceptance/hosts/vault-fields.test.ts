@@ -10,8 +10,8 @@ const HEAD = `# From the server of Vault 2.0.1, GET sys/internal/specs/openapi, 
 # tests/acceptance/hosts/vault-fields.test.ts compares them.
 `;
 
-/** Those that every server has, kv, which has two versions, and oidc, which is jwt. */
-const NOT_BY_NAME = ['token', 'cubbyhole', 'identity', 'kv', 'oidc'];
+/** Those that every server has, kv, which has two versions, oidc, which is jwt, and openldap, which is ldap. */
+const NOT_BY_NAME = ['token', 'cubbyhole', 'identity', 'kv', 'oidc', 'openldap'];
 
 test("the list of Vault's fields is that of its server", async (t) => {
   const { must } = await vaultServer(t);

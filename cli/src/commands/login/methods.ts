@@ -6,6 +6,7 @@ import { approleMethod } from './approle.ts';
 import { certMethod } from './cert.ts';
 import { githubMethod } from './github.ts';
 import { jwtMethod, kubernetesMethod } from './jwt.ts';
+import { ldapMethod } from './ldap.ts';
 import { oidcMethod } from './oidc.ts';
 import { tokenMethod } from './token.ts';
 import { userpassMethod } from './userpass.ts';
@@ -32,6 +33,7 @@ export const loginMethods: Readonly<Record<string, LoginMethod>> = {
   github: githubMethod,
   jwt: jwtMethod,
   kubernetes: kubernetesMethod,
+  ldap: ldapMethod,
   oidc: oidcMethod,
   token: tokenMethod,
   userpass: userpassMethod,

@@ -99,7 +99,9 @@ function printf(format: Value, ...values: Value[]): string {
     /%([-0]?)(\d{0,3})(?:\.(\d+))?(.?)/g,
     (_all, flag: string, width: string, precision: string | undefined, verb: string) => {
       if (verb === '%') return verb;
-      if (!/[sdv]/.test(verb)) wrong(`printf supports %s, %d and %v, but not %${verb}`);
+      if (!/[sdvq]/.test(verb)) wrong(`printf supports %s, %d, %v and %q, but not %${verb}`);
+      // Its use is Active Directory's unicodePwd, in which Go's backslashes would change the password.
+      if (verb === 'q') return `"${values.shift() ?? ''}"`;
       const text = String(values.shift() ?? `%!${verb}(MISSING)`).slice(
         0,
         Number(precision ?? TEXT_LENGTH_MAX),

@@ -4,10 +4,16 @@
  */
 
 import type { Task } from '../../accounts/agenda.ts';
-import { failure } from '../../accounts/failure.ts';
 import { exclusively } from '../../accounts/locks.ts';
-import { getPassword, type Password, passwordPolicy, putPassword } from '../../accounts/password.ts';
-import { AFTERMATH_MS, currentEpoch, derivedEntropy } from '../../accounts/seed.ts';
+import {
+  derivedPasswordEntropy,
+  getPassword,
+  type Password,
+  passwordPolicy,
+  replacePassword,
+  rotated,
+} from '../../accounts/password.ts';
+import { AFTERMATH_MS, currentEpoch } from '../../accounts/seed.ts';
 import { DatabaseFailure, failedAs } from '../../base/databases.ts';
 import { type World, writesMount } from '../../logical/reach.ts';
 import { generatePassword } from '../../policy/password-policy.ts';
@@ -152,7 +158,7 @@ export function adopt(world: World, account: Account, stored: Password, found: s
   world.env.log
     .named('database')
     .write('warn', 'recovered a password whose rotation was not recorded', facts);
-  return replacePassword(world, account, stored, rotated(world, stored, found));
+  return replacePassword(world, account.owner, stored, rotated(world, stored, found));
 }
 
 /** Undefined when the password logs in. Other failures than a refused password are thrown. */
@@ -170,20 +176,10 @@ export async function denialOf(
   }
 }
 
-/** The derivation is a stored format: both sides of a pair have to arrive at the same password. */
-export async function successor(
-  world: World,
-  account: Account,
-  { current, salt }: Password,
-): Promise<string> {
+export async function successor(world: World, account: Account, stored: Password): Promise<string> {
   const policy = await world.readAll((tx) => passwordPolicy(tx, account.policy));
-  const purpose = JSON.stringify([account.owner, account.name, salt, current]);
   const seed = await world.read((view) => getSeedOfUsers(view, account.connection.name));
-  return generatePassword(derivedEntropy(world.env.crypto, seed, purpose), policy);
-}
-
-export function rotated(world: World, { salt }: Password, current: string): Password {
-  return { current, salt, time: world.env.clock.now(), isRotated: true, epoch: currentEpoch(world) };
+  return generatePassword(derivedPasswordEntropy(world.env.crypto, seed, account, stored), policy);
 }
 
 export async function storedPassword(world: World, { owner }: Account): Promise<Password> {
@@ -194,22 +190,6 @@ export async function storedPassword(world: World, { owner }: Account): Promise<
 
 function deleted(): DatabaseFailure {
   return new DatabaseFailure('unreached', 'the connection or role was deleted concurrently');
-}
-
-/** An operator's write in between wins. */
-export function replacePassword(
-  world: World,
-  { owner }: Account,
-  before: Password,
-  after: Password,
-): Promise<Password> {
-  return world.write(async (view) => {
-    if ((await getPassword(view, owner))?.current !== before.current) {
-      throw failure('another request changed or deleted the password concurrently; try again');
-    }
-    putPassword(view, owner, after);
-    return after;
-  });
 }
 
 function guessesFor(world: World, stored: Password): number {

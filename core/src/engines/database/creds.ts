@@ -2,6 +2,7 @@
 
 import { databaseCreds } from '@holdfast/api/endpoints/database';
 import { failure } from '../../accounts/failure.ts';
+import { lifeFor } from '../../accounts/life.ts';
 import { likeness, nameOf, serialHasher } from '../../accounts/names/mark.ts';
 import { passwordPolicy } from '../../accounts/password.ts';
 import { getSeed } from '../../accounts/seed.ts';
@@ -19,7 +20,7 @@ import { unsupportedCredential } from './credential.ts';
 import type { Session } from './dialects/dialect.ts';
 import { unpacked } from './dialects/statements.ts';
 import { keepConnection } from './kept.ts';
-import { getRole, lifeOf, passwordPolicyOf, type Role, templateOf } from './role.ts';
+import { getRole, passwordPolicyOf, type Role, templateOf } from './role.ts';
 import { unlessRefused } from './session.ts';
 import { dropUser, exists, expirationFor, forgetUser, type User } from './user.ts';
 
@@ -57,16 +58,6 @@ async function ask(call: Call) {
   if (isUnique) setUserState(view, user, 'intended');
   await keepConnection(view, connection.name);
   return { role, connection, life, user, password };
-}
-
-/** A user ends no later than the batch token that asked for it. */
-function lifeFor({ env, caller, defaultLeaseTtlMs, maxLeaseTtlMs }: Call, role: Role) {
-  const now = env.clock.now();
-  const life = lifeOf(role, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs }, now);
-  const end = caller?.token.type === 'batch' ? caller.token.expireTime : undefined;
-  return end === undefined || end > life.expireTime
-    ? life
-    : { ...life, expireTime: end, ttlMs: Math.max(1, end - now) };
 }
 
 function checkFit({ credential, creation }: Role, connection: Connection): void {

@@ -1,5 +1,6 @@
 /** The search for users whose leases a failover has lost: lists those of a database, and tells their roles and ends. */
 
+import { lifeOf } from '../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../accounts/lost-users.ts';
 import { likeness } from '../../accounts/names/mark.ts';
 import type { Bytes } from '../../base/bytes.ts';
@@ -10,7 +11,7 @@ import type { TtlLimits } from '../../tokens/ttl.ts';
 import { asRoot } from './account.ts';
 import { type Connection, dialectOf } from './connection.ts';
 import type { DatabaseUser } from './dialects/dialect.ts';
-import { getRole, lifeOf, ROLES, type Role, templateOf } from './role.ts';
+import { getRole, ROLES, type Role, templateOf } from './role.ts';
 import { endOfLost, type User } from './user.ts';
 
 type Search = {

@@ -4,7 +4,6 @@ import type { Schedule } from '../../accounts/schedule.ts';
 import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../tokens/ttl.ts';
 import { type Account, rootAccount } from './account.ts';
 import { type Connection, usernameTemplateOf } from './connection.ts';
 import type { Credential } from './credential.ts';
@@ -52,17 +51,6 @@ export function templateOf({ credential }: Role, connection: Connection): string
   return credential.type === 'client_certificate'
     ? credential.config.common_name_template
     : usernameTemplateOf(connection);
-}
-
-/** Of a user that is made now. No renewal goes beyond `maxTime`. */
-export function lifeOf(
-  { ttlMs, maxTtlMs }: Role,
-  limits: TtlLimits,
-  now: number,
-): GrantedTtl & { readonly maxTime: number } {
-  const wish = { incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0, startTime: now };
-  const granted = calculateTtl(limits, { ...wish, backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs }, now);
-  return { ...granted, maxTime: now + Math.min(maxTtlMs || limits.maxTtlMs, limits.maxTtlMs) };
 }
 
 /** A static role for the root user shares its password with the connection, which would otherwise be locked out. */

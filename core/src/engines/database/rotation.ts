@@ -1,7 +1,7 @@
 /** Changes the password of an account, and brings store and database to agree after a crash or a failover. */
 
 import { exclusively } from '../../accounts/locks.ts';
-import type { Password } from '../../accounts/password.ts';
+import { isInDoubt, type Password, replacePassword, rotated } from '../../accounts/password.ts';
 import { nextRotation, type Schedule } from '../../accounts/schedule.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
 import { SharedWrite } from '../../barrier/set-keys.ts';
@@ -16,18 +16,11 @@ import {
   GUESSES_MAX,
   guess,
   regain,
-  replacePassword,
-  rotated,
   storedPassword,
   successor,
 } from './account.ts';
 import { dialectOf } from './connection.ts';
 import { inSession, type Work } from './session.ts';
-
-/** The database may have another password than the stored one. */
-export function isInDoubt(world: Pick<World, 'epochs'>, password: Password): boolean {
-  return password.pending !== undefined || password.epoch !== currentEpoch(world);
-}
 
 export function rotate(world: World, account: Account): Promise<Password> {
   return exclusively(world, account.owner, async () =>
@@ -54,10 +47,10 @@ export function attend(world: World, account: Account, schedule?: Schedule): Pro
 
 async function change(world: World, account: Account, stored: Password): Promise<Password> {
   const pending = await successor(world, account, stored);
-  await replacePassword(world, account, stored, { ...stored, pending });
+  await replacePassword(world, account.owner, stored, { ...stored, pending });
   await send(world, account, stored, pending).catch(async (error: unknown) => {
     // The order never left, so nothing has to be finished outside of the schedule.
-    if (failedAs(error, 'unreached', 'denied')) await replacePassword(world, account, stored, stored);
+    if (failedAs(error, 'unreached', 'denied')) await replacePassword(world, account.owner, stored, stored);
     throw error;
   });
   if (account.isOnItsOwn && (await denialOf(world, account, pending)) !== undefined) {
@@ -66,7 +59,7 @@ async function change(world: World, account: Account, stored: Password): Promise
       `the statements ran, but "${account.name}" cannot log in with the new password; the engine keeps the old one`,
     );
   }
-  return replacePassword(world, account, stored, rotated(world, stored, pending));
+  return replacePassword(world, account.owner, stored, rotated(world, stored, pending));
 }
 
 function send(world: World, account: Account, { current }: Password, password: string): Promise<void> {
@@ -95,7 +88,7 @@ async function settled(world: World, account: Account, needsProof: boolean): Pro
   if (account.isOnItsOwn) {
     const denial = stored.current === '' ? undefined : await denialOf(world, account, stored.current);
     return denial === undefined
-      ? replacePassword(world, account, stored, known)
+      ? replacePassword(world, account.owner, stored, known)
       : regain(world, account, stored, denial);
   }
   if (stored.pending !== undefined && stored.epoch === known.epoch) return stored;
@@ -112,7 +105,7 @@ async function settledByRoot(world: World, account: Account, stored: Password): 
   }
   if (logins !== 'stored' && stored.current !== '' && stored.pending === undefined)
     await send(world, account, stored, stored.current);
-  return replacePassword(world, account, stored, known);
+  return replacePassword(world, account.owner, stored, known);
 }
 
 /** Which password logs in. `unknown`: the user may not log in from here, or may without a password. */

@@ -11,6 +11,7 @@ import {
 } from '../../accounts/password.ts';
 import { changedSchedule } from '../../accounts/schedule.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
+import { rotationWarnings } from '../../accounts/warnings.ts';
 import { putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { failedAs } from '../../base/databases.ts';
@@ -37,7 +38,7 @@ import {
 import { rotate } from './rotation.ts';
 import { refuseWith } from './session.ts';
 import { refuseSharedUser, refuseUserOfOtherMount } from './shared-users.ts';
-import { rotationWarnings, shownSchedule } from './static-creds.ts';
+import { shownSchedule } from './static-creds.ts';
 
 type Call = Context<typeof databaseStaticRole>;
 
@@ -187,7 +188,7 @@ async function read({ view, fields }: Call): Promise<Response> {
       skip_import_rotation: role.skipsImportRotation,
       username: role.username,
     },
-    warnings: await rotationWarnings(view, role),
+    warnings: await rotationWarnings(view, `static/${role.name}`),
   };
 }
 

@@ -26,13 +26,17 @@ const FORMAT_2: Abilities = {
   types: [
     ...FORMAT_1.types,
     ...['database', 'pki', 'ssh', 'totp', 'transit'],
-    ...['auth/approle', 'auth/cert', 'auth/github', 'auth/jwt', 'auth/kubernetes', 'auth/oidc'],
+    ...['auth/approle', 'auth/cert', 'auth/jwt', 'auth/kubernetes', 'auth/oidc'],
   ],
   features: [],
 };
 
 /** Of this program. The backends load after the start, so a test keeps the list equal to theirs. */
-export const ABILITIES: Abilities = { format: 3, types: [...FORMAT_2.types, 'aws'], features: FEATURES };
+export const ABILITIES: Abilities = {
+  format: 3,
+  types: [...FORMAT_2.types, 'aws', 'ldap', 'openldap', 'auth/github', 'auth/ldap'],
+  features: FEATURES,
+};
 
 /** Releases that read an older format have only the Shamir seal. */
 export const AUTO_UNSEAL_FORMAT = 3;

@@ -10,8 +10,8 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
   assert.deepEqual(
     [auth, secret],
     [
-      ['approle', 'cert', 'github', 'jwt', 'kubernetes', 'oidc', 'userpass'],
-      ['aws', 'database', 'kv', 'pki', 'ssh', 'totp', 'transit'],
+      ['approle', 'cert', 'github', 'jwt', 'kubernetes', 'ldap', 'oidc', 'userpass'],
+      ['aws', 'database', 'kv', 'ldap', 'openldap', 'pki', 'ssh', 'totp', 'transit'],
     ],
   );
   assert.deepEqual(detailed?.at(-1), {
@@ -26,7 +26,7 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
 test('one kind and one backend can be asked for', async () => {
   const { ask } = await mountedWorld(systemRoutes);
   assert.deepEqual((await ask('list', 'sys/plugins/catalog/secret')).data, {
-    keys: ['aws', 'database', 'kv', 'pki', 'ssh', 'totp', 'transit'],
+    keys: ['aws', 'database', 'kv', 'ldap', 'openldap', 'pki', 'ssh', 'totp', 'transit'],
   });
   const { data } = await ask('read', 'sys/plugins/catalog/auth/userpass');
   assert.equal((data as { name: string }).name, 'userpass');

@@ -91,7 +91,7 @@ export function textOf(error: unknown): string {
 }
 
 /** Pasted PEM may be indented, or have lost its line ends. */
-function tidyPem(text: string): string {
+export function tidyPem(text: string): string {
   return pemBlocks(text)
     .map(({ label, base64 }) => pem(label, base64))
     .join('');

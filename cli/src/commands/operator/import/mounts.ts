@@ -8,6 +8,7 @@ import { aws } from './parts/aws.ts';
 import { database } from './parts/database.ts';
 import { github } from './parts/github.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
+import { ldap, ldapAuth } from './parts/ldap.ts';
 import { cert, jwt, kubernetes, token, userpass } from './parts/logins.ts';
 import { pki } from './parts/pki.ts';
 import { ssh } from './parts/ssh.ts';
@@ -35,14 +36,25 @@ const TABLES: readonly Table[] = [
     prefix: '',
     storage: 'logical/',
     absent: ABSENT_ENGINES,
-    types: { kv: kvVersion1, 'kv-v2': kvVersion2, aws, database, pki, ssh, totp, transit },
+    types: {
+      kv: kvVersion1,
+      'kv-v2': kvVersion2,
+      aws,
+      database,
+      ldap,
+      openldap: ldap,
+      pki,
+      ssh,
+      totp,
+      transit,
+    },
   },
   {
     folder: 'auth/',
     prefix: 'auth/',
     storage: 'auth/',
     absent: ABSENT_AUTH_METHODS,
-    types: { approle, cert, github, jwt, kubernetes, oidc: jwt, token, userpass },
+    types: { approle, cert, github, jwt, kubernetes, ldap: ldapAuth, oidc: jwt, token, userpass },
   },
 ];
 

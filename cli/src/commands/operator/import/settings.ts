@@ -31,6 +31,9 @@ const USUAL: Readonly<Record<string, Tree>> = {
 
 export const NO_CEL = 'Holdfast does not support CEL roles; create a regular role instead';
 
+export const ROTATED_TWICE =
+  'both servers now rotate this password; stop rotation on the source server when the clients move';
+
 /** Stands in for a hidden secret that a configuration cannot be without. */
 export const HIDDEN = 'left-at-the-old-server';
 

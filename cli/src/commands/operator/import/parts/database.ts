@@ -8,10 +8,7 @@ import {
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, HIDDEN, listed, named } from '../settings.ts';
-
-const ROTATED_TWICE =
-  'both servers now rotate this password; stop rotation on the source server when the clients move';
+import { bodyOf, HIDDEN, listed, named, ROTATED_TWICE } from '../settings.ts';
 
 export function* database(place: Place): Iterable<Section> {
   const lacking = new Set<string>();

@@ -3,6 +3,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { FakeAws } from '../../../../base/testing/aws.ts';
+import { MemoryDirectory } from '../../../../directory/testing/memory-directory.ts';
 import { AclServer } from '../../../../engines/database/testing/world.ts';
 import { HANDLERS } from '../../../../handlers.ts';
 import { createRouter } from '../../../../kernel/router.ts';
@@ -38,7 +39,8 @@ async function loseEveryWrite() {
     .set('gone', '');
   const aws = new FakeAws(sites.env.clock);
   const [awsRoot] = ['root', 'new', 'gone'].map((name) => aws.addUser(name));
-  sites.outside = { ...sites.accounts, aws, databases: server };
+  const directories = new MemoryDirectory('rotated', 'gone', 'new', 'svc1', 'svc2', 'svc3', 'svc4');
+  sites.outside = { ...sites.accounts, aws, databases: server, directories };
   const auditLines = new Map<string | undefined, number>();
   sites.openAuditDevice = async (_type, { file_path: file }) => ({
     write: async () => void auditLines.set(file, 1 + (auditLines.get(file) ?? 0)),

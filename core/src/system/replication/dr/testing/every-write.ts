@@ -2,6 +2,7 @@
  * One request for every kind of write, and what a failover that loses it must show. put-back/every-write.test.ts runs them, and
  * fails for a writing endpoint that has neither a step here nor a line in unwritten.ts.
  */
+import { CONFIG as DIRECTORY, ROLE as LDIF_ROLE } from '../../../../directory/testing/memory-directory.ts';
 import type { Json } from '../../../../logical/request.ts';
 
 /**
@@ -134,6 +135,19 @@ export const BEFORE: readonly Request[] = [
   ...each('teams/narrow teams/gone users/narrow users/gone', (path) =>
     post(`auth/github/map/${path}`, { value: 'a,b' }),
   ),
+  post('sys/auth/ldap', { type: 'ldap' }),
+  post('auth/ldap/config', DIRECTORY),
+  ...each('groups/narrow groups/gone users/narrow users/gone', (path) =>
+    post(`auth/ldap/${path}`, { policies: 'a,b' }),
+  ),
+  ...each('ldap ldap-gone', (path) => post(`sys/mounts/${path}`, { type: 'ldap' })),
+  ...each('ldap ldap-gone', (path) => post(`${path}/config`, DIRECTORY)),
+  ...each('narrow gone', (name) => post(`ldap/role/${name}`, LDIF_ROLE)),
+  ...each('rotated gone', (name) =>
+    post(`ldap/static-role/${name}`, { username: name, rotation_period: '24h' }),
+  ),
+  post('ldap/library/narrow', { service_account_names: 'svc1,svc2' }),
+  post('ldap/library/gone', { service_account_names: 'svc3' }),
   post('auth/kubernetes/config', { kubernetes_host: 'https://old.test', disable_local_ca_jwt: true }),
   ...each('narrow gone', (name) => post(`auth/kubernetes/role/${name}`, POD_ROLE)),
   ...each('narrow gone leaked demoted', (name) =>
@@ -411,6 +425,29 @@ export const LOST: readonly Step[] = [
   tightens('DELETE auth/github/map/teams/gone'),
   tightens('POST auth/github/map/users/narrow', { value: 'a' }),
   tightens('DELETE auth/github/map/users/gone'),
+  tightens('POST auth/ldap/config', { userfilter: '(&(cn={{.Username}})(title=staff))' }),
+  ...['groups', 'users'].flatMap((kind) => [
+    back(`POST auth/ldap/${kind}/new`, { policies: 'default' }),
+    tightens(`POST auth/ldap/${kind}/narrow`, { policies: 'a' }),
+    tightens(`DELETE auth/ldap/${kind}/gone`),
+  ]),
+  tightens('POST ldap/config', { length: 32 }),
+  tightens('DELETE ldap-gone/config'),
+  tightens('POST ldap/role/narrow', { default_ttl: 10 }),
+  tightens('DELETE ldap/role/gone'),
+  back(
+    'POST ldap/static-role/team/new',
+    { username: 'new', rotation_period: '24h' },
+    { probe: get('ldap/static-cred/team/new') },
+  ),
+  tightens('DELETE ldap/static-role/gone'),
+  back('POST ldap/rotate-role/rotated', {}, { probe: null }),
+  back('POST ldap/library/team/new', { service_account_names: 'svc4' }),
+  tightens('POST ldap/library/narrow', { service_account_names: 'svc1' }),
+  tightens('DELETE ldap/library/gone'),
+  ...['narrow/check-out', 'narrow/check-in', 'team/new/check-out', 'manage/team/new/check-in'].map((path) =>
+    stays(`POST ldap/library/${path}`, {}, { name: 'ldap/library' }),
+  ),
   tightens('POST auth/kubernetes/config', {
     kubernetes_host: 'https://new.test',
     disable_local_ca_jwt: true,

@@ -57,6 +57,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ...of('github', 'login'),
     ...of('jwt', 'login oidc/callback'),
     ...of('kubernetes', 'login'),
+    ...of('ldap-auth', 'login/{username...}'),
     ...of('userpass', 'login/{username}'),
   ],
   'It creates a lease, which is put back. The engine finds the IAM user by itself too (engines/aws/failover.test.ts).':
@@ -96,6 +97,8 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ],
   'It needs a user who logs in. Its writes are put back, and have a test of their own in engines/identity/mfa/replication.test.ts.':
     [...of('sys', 'mfa/validate'), ...of('identity', 'mfa/method/totp/generate mfa/method/totp/self-enroll')],
+  'The promoted cluster finds the password by itself. It is put back too, and has a test of its own in directory/put-back.test.ts.':
+    [...of('ldap', 'rotate-root'), ...of('ldap-auth', 'config/rotate-root')],
   'It needs a performance primary. It is put back, and has a test of its own in replication/performance/filters.test.ts.':
     of('sys', 'replication/performance/primary/paths-filter/{id}'),
   'ACME accounts and certificates are put back. Orders stay lost with a reason: clients order again.': of(

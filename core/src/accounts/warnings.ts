@@ -1,0 +1,34 @@
+/** What the readers of a password are told about its rotation. */
+import type { ReadTx } from '../barrier/store.ts';
+import type { Context } from '../logical/context.ts';
+import { isWritable } from '../mounts/layout.ts';
+import { getPlan, type Task } from './agenda.ts';
+import { isInDoubt, type Password } from './password.ts';
+
+const ROTATING_ELSEWHERE =
+  'A rotation of this password is due or in progress on the performance primary, so the account may already have a newer one.';
+
+export async function rotationWarnings(view: ReadTx, task: Task): Promise<readonly string[]> {
+  const error = (await getPlan(view, task))?.error;
+  return error === undefined ? [] : [rotationWarning(error)];
+}
+
+export function rotationWarning(reason: string): string {
+  return `The engine could not rotate or check this password, and keeps retrying: ${reason}`;
+}
+
+/**
+ * Undefined when the reader waits for a rotation that is due or in doubt. It does not wait for a system that is known to fail,
+ * or for another cluster.
+ */
+export async function warningsOfPassword(
+  call: Pick<Context, 'tx' | 'view' | 'mount' | 'epochs'>,
+  task: Task,
+  password: Password,
+  leftMs: number,
+): Promise<readonly string[] | undefined> {
+  const warnings = await rotationWarnings(call.view, task);
+  if (!(await isWritable(call.tx, call.mount)))
+    return leftMs <= 0 || password.pending !== undefined ? [...warnings, ROTATING_ELSEWHERE] : warnings;
+  return warnings.length === 0 && (leftMs <= 0 || isInDoubt(call, password)) ? undefined : warnings;
+}

@@ -1,0 +1,84 @@
+/** The names of a user's groups in the directory. A search that fails ends the login, since a group may carry a denial. */
+import type { Bytes } from '../../base/bytes.ts';
+import type { DirectorySession, Entry } from '../../base/directories.ts';
+import { DirectoryFailure, hasResult, RESULT } from '../../base/directories.ts';
+import type { Env } from '../../base/env.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
+import { isUsableName, parseDn } from '../../directory/names.ts';
+import { find, textsOf } from '../../directory/session.ts';
+import { groupFilter } from './filters.ts';
+
+/** Five times the groups that a Windows access token holds. */
+const GROUPS_MAX = 5000;
+
+export async function groupsOf(
+  env: Env,
+  session: DirectorySession,
+  settings: Settings,
+  name: string,
+  dn: string,
+): Promise<readonly string[]> {
+  const attribute = settings.groupattr || DEFAULT_SETTINGS.groupattr;
+  let entries: readonly Entry[] = [];
+  if (settings.use_token_groups) entries = await tokenGroups(session, settings, dn);
+  else if (settings.groupdn !== '') {
+    const filter = groupFilter(env, settings, name, dn);
+    const pageSize = Math.max(0, settings.max_page_size);
+    entries = await find(session, settings, {
+      base: settings.groupdn,
+      scope: 'sub',
+      filter,
+      attributes: [attribute],
+      pageSize,
+    });
+  }
+  const values = bounded(entries).flatMap((entry) => {
+    // Active Directory sends the first part of a long list as `memberOf;range=0-1499`.
+    if ([...entry.attributes.keys()].some((key) => key.includes(';range=')))
+      throw new DirectoryFailure('refused', `${attribute} has too many values; use use_token_groups`);
+    const own = textsOf(entry, attribute);
+    return own.length > 0 ? own : [entry.dn];
+  });
+  return [...new Set(bounded(values).map((value) => groupName(value, settings)))].filter(isUsableName);
+}
+
+async function tokenGroups(
+  session: DirectorySession,
+  settings: Settings,
+  dn: string,
+): Promise<readonly Entry[]> {
+  const [user] = await find(session, settings, { base: dn, attributes: ['tokenGroups'] });
+  const groups: Entry[] = [];
+  for (const sid of bounded(user?.attributes.get('tokengroups') ?? [])) {
+    const found = await find(session, settings, { base: `<SID=${sidText(sid)}>` }).catch((error: unknown) => {
+      // The group belongs to another domain of the forest.
+      if (hasResult(error, RESULT.referral)) return [];
+      throw error;
+    });
+    groups.push(...found.slice(0, 1));
+  }
+  return groups;
+}
+
+/** The first CN of a value that is a DN. */
+function groupName(value: string, settings: Settings): string {
+  const isCn = (type: string) => (settings.use_pre111_group_cn_behavior ? type : type.toUpperCase()) === 'CN';
+  return parseDn(value)?.find(({ type }) => isCn(type))?.value ?? value;
+}
+
+/** MS-DTYP 2.4.2: revision, count, a big-endian authority of 6 bytes, and little-endian subauthorities of 4. */
+function sidText(sid: Bytes): string {
+  const [revision, count = 0] = sid;
+  if (sid.length !== 8 + 4 * count)
+    throw new DirectoryFailure('refused', 'tokenGroups holds a malformed SID');
+  const view = new DataView(sid.buffer, sid.byteOffset, sid.length);
+  const authority = view.getUint16(2) * 2 ** 32 + view.getUint32(4);
+  const parts = Array.from({ length: count }, (_, at) => view.getUint32(8 + 4 * at, true));
+  return ['S', revision, authority, ...parts].join('-');
+}
+
+function bounded<T>(groups: readonly T[]): readonly T[] {
+  if (groups.length > GROUPS_MAX)
+    throw new DirectoryFailure('refused', `the user has more than ${GROUPS_MAX} groups`);
+  return groups;
+}

@@ -1,0 +1,136 @@
+/**
+ * Checks a password with the directory, and reads who its owner is.
+ *
+ * A directory accepts many spellings of one name. Policies and aliases therefore use the spelling that the entry has, never
+ * the one that was typed.
+ */
+import type { DirectorySession, Entry } from '../../base/directories.ts';
+import type { Root, Settings } from '../../directory/connection.ts';
+import { DEFAULT_SETTINGS } from '../../directory/connection.ts';
+import { folded, inDn, inFilter, isUsableName } from '../../directory/names.ts';
+import { bindAsRoot } from '../../directory/root.ts';
+import { hasRootAccount } from '../../directory/rotation.ts';
+import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
+import type { World } from '../../logical/reach.ts';
+import { attributesIn, userAttribute, userFilter } from './filters.ts';
+import { groupsOf } from './groups.ts';
+
+export type Credentials = { readonly name: string; readonly password: string };
+
+export type Person = {
+  readonly kind: 'accepted';
+  /** The name of the login, as the directory spells it. */
+  readonly name: string;
+  /** The first value of userattr. */
+  readonly attributeValue: string | undefined;
+  readonly groups: readonly string[];
+};
+
+/** `isKnown`: a search has found the user. */
+export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
+
+/** Rejects with DirectoryFailure when the directory gives no verdict on the password. */
+export async function authenticate(world: World, root: Root, given: Credentials): Promise<Person | Denied> {
+  const { settings } = root.connection;
+  if (!isUsableName(given.name)) return { kind: 'denied', isKnown: false };
+  return inSession(world, settings, async (session) => {
+    const searches = settings.discoverdn || hasRootAccount(root);
+    const found = await (searches
+      ? searchAndBind(world, session, root, given)
+      : bindAndRead(world, session, settings, given));
+    if ('kind' in found) return found;
+    const name = spellingOf(found, settings, given.name);
+    if (name === undefined) return { kind: 'denied', isKnown: true };
+    if (settings.anonymous_group_search) await session.bindAnonymously();
+    else if (hasRootAccount(root)) await bindAsRoot(world, session, root);
+    const [attributeValue] = textsOf(found, userAttribute(settings));
+    return {
+      kind: 'accepted',
+      name,
+      attributeValue,
+      groups: await groupsOf(world.env, session, settings, name, found.dn),
+    };
+  });
+}
+
+async function searchAndBind(
+  world: World,
+  session: DirectorySession,
+  root: Root,
+  { name, password }: Credentials,
+): Promise<Entry | Denied> {
+  const { settings } = root.connection;
+  await (hasRootAccount(root) ? bindAsRoot(world, session, root) : session.bindAnonymously());
+  const filter = userFilter(world.env, settings, name);
+  const query = {
+    base: settings.userdn,
+    scope: 'sub',
+    filter,
+    attributes: namingAttributes(settings, filter),
+  } as const;
+  const entry = theOnly(await find(session, settings, query));
+  if (entry === undefined) return { kind: 'denied', isKnown: false };
+  if ((await denialOf(session, entry.dn, password)) !== undefined) return { kind: 'denied', isKnown: true };
+  if (hasRootAccount(root) || textsOf(entry, userAttribute(settings)).length > 0) return entry;
+  // An anonymous search may match an attribute that it cannot read.
+  return theOnly(await find(session, settings, { base: entry.dn, attributes: query.attributes })) ?? entry;
+}
+
+async function bindAndRead(
+  { env }: World,
+  session: DirectorySession,
+  settings: Settings,
+  { name, password }: Credentials,
+): Promise<Entry | Denied> {
+  const { upndomain, userdn } = settings;
+  const dn = `${userAttribute(settings)}=${inDn(name)},${userdn}`;
+  const principal = `${name}@${upndomain}`;
+  if ((await denialOf(session, upndomain === '' ? dn : principal, password)) !== undefined)
+    return { kind: 'denied', isKnown: false };
+  // Vault skips userfilter when it does not search for the user. Here it restricts all the same.
+  const isRestricted = !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter);
+  const ways = new Set(
+    [settings, { ...settings, upndomain: '' }].map((one) => enclosed(userFilter(env, one, name))),
+  );
+  const restriction = isRestricted ? `(|${[...ways].join('')})` : '(objectClass=*)';
+  const attributes = namingAttributes(settings, isRestricted ? restriction : '');
+  const byAccountName = settings.enable_samaccountname_login ? `(sAMAccountName=${inFilter(name)})` : '';
+  const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
+  const query = upndomain === '' ? { base: dn } : ({ base: userdn, scope: 'sub', filter: byName } as const);
+  const entry = theOnly(await find(session, settings, { ...query, attributes }));
+  const isAllowed =
+    entry !== undefined &&
+    (!isRestricted || (await find(session, settings, { base: entry.dn, filter: restriction })).length === 1);
+  return isAllowed ? entry : { kind: 'denied', isKnown: true };
+}
+
+/** userattr first. */
+function namingAttributes(settings: Settings, filter: string): readonly string[] {
+  const ofDomain = settings.upndomain === '' ? [] : ['userPrincipalName', 'sAMAccountName'];
+  const names = [userAttribute(settings), ...attributesIn(filter), ...ofDomain].map((name) =>
+    name.toLowerCase(),
+  );
+  return [...new Set(names)].filter((name) => name !== 'objectclass' && name !== 'memberof');
+}
+
+/**
+ * The value of the entry that `typed` is a spelling of, or the part before its "@". Where the entry shows none, only plain
+ * ASCII passes: the lockout might count any other spelling apart, so it must not tell a right password from a wrong one.
+ */
+function spellingOf(entry: Entry, settings: Settings, typed: string): string | undefined {
+  const first = settings.upndomain === '' ? userAttribute(settings) : 'userPrincipalName';
+  const values = [first, ...entry.attributes.keys()].flatMap((attribute) => textsOf(entry, attribute));
+  const wanted = folded(typed);
+  const found = values
+    .flatMap((value) => [value, value.replace(/@[^@]*$/, '')])
+    .find((value) => folded(value) === wanted);
+  return found ?? (/^[!-~]+(?: [!-~]+)*$/.test(typed) ? typed.toLowerCase() : undefined);
+}
+
+function enclosed(filter: string): string {
+  return filter.trim().startsWith('(') ? filter.trim() : `(${filter.trim()})`;
+}
+
+function theOnly(entries: readonly Entry[]): Entry | undefined {
+  return entries.length === 1 ? entries[0] : undefined;
+}

@@ -1,0 +1,25 @@
+/** A lost configuration, with its bind password. */
+import { deletePassword } from '../accounts/password.ts';
+import { adoptSeed, withPassword } from '../accounts/put-back.ts';
+import { parseJsonEntry } from '../barrier/json-entry.ts';
+import { bookkeeping, type LostRule } from '../logical/lost-writes.ts';
+import { CONNECTIONS, type Connection, getConnection, ROOT } from './connection.ts';
+
+export function connectionPutBack(rotationPath: string): readonly LostRule[] {
+  return [
+    withPassword({
+      kind: 'config',
+      task: 'root',
+      stored: CONNECTIONS,
+      path: () => 'config',
+      rotationPath: () => rotationPath,
+      async replace(at, _name, stored) {
+        if (stored === undefined) deletePassword(at.view, ROOT);
+        else await adoptSeed(at);
+        const lost = stored && parseJsonEntry<Connection>(stored);
+        return lost?.settings.binddn !== (await getConnection(at.view))?.settings.binddn;
+      },
+    }),
+    bookkeeping(/^(?:(?:plan|due|findings|secondary)\/|seed$|planned-epoch$)/, 'config'),
+  ];
+}

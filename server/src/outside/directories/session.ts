@@ -1,0 +1,182 @@
+/** Connects to the first URL of a directory that answers, and runs the operations of a session. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { type SecureContext, connect as secure } from 'node:tls';
+import {
+  type Change,
+  DirectoryFailure,
+  type DirectorySession,
+  type DirectoryTarget,
+  type Entry,
+  RESULT,
+  type Search,
+} from '@holdfast/core/base/directories';
+import type { Signal } from '@holdfast/core/base/env';
+import { BindRequest, ExtendedRequest, ProtocolOperation } from 'ldapts';
+import { checkedLookup, hostOf } from '../addresses.ts';
+import { identityOf, textOf } from '../databases/driver.ts';
+import { type Answer, Link } from './link.ts';
+import { changeRequest, searchRequest } from './messages.ts';
+
+const START_TLS = '1.3.6.1.4.1.1466.20037';
+const DIAGNOSTIC_LENGTH_MAX = 500;
+
+/** Servers differ in what they answer for a wrong password, an unknown name, and a locked or disabled account. */
+const DENIALS: readonly number[] = [
+  RESULT.invalidCredentials,
+  RESULT.inappropriateAuthentication,
+  RESULT.noSuchObject,
+  RESULT.invalidDnSyntax,
+  RESULT.constraintViolation,
+  RESULT.unwillingToPerform,
+];
+
+export async function runSession<T>(
+  target: DirectoryTarget,
+  trust: () => Promise<SecureContext>,
+  signal: Signal,
+  work: (session: DirectorySession) => Promise<T>,
+): Promise<T> {
+  const reasons: string[] = [];
+  for (const url of target.urls) {
+    const link = await open(url, target, trust, signal).catch((error: unknown) => {
+      reasons.push(`error connecting to host "${url}": ${textOf(error)}`);
+    });
+    if (link === undefined) continue;
+    const abort = () => link.abort('the request was cancelled');
+    signal.addEventListener('abort', abort, { once: true });
+    try {
+      if (signal.aborted) abort();
+      return await work(sessionOn(link, target.requestMs));
+    } finally {
+      signal.removeEventListener('abort', abort);
+      link.close();
+    }
+  }
+  throw new DirectoryFailure('unreached', reasons.join('; '));
+}
+
+async function open(
+  address: string,
+  { startTls, tls, connectMs }: DirectoryTarget,
+  trust: () => Promise<SecureContext>,
+  signal: Signal,
+): Promise<Link> {
+  const url = new URL(address);
+  const host = hostOf(url);
+  const isLdaps = url.protocol === 'ldaps:';
+  const secureContext = isLdaps || startTls ? await trust() : undefined;
+  if (signal.aborted) throw new Error('the request was cancelled');
+  const port = Number(url.port || (isLdaps ? 636 : 389));
+  const socket = connect({ host, port, lookup: checkedLookup, noDelay: true });
+  const link = new Link(socket);
+  const closed = new Promise<never>((_, reject) =>
+    socket.once('close', () => reject(new Error('the directory closed the connection'))),
+  );
+  closed.catch(() => undefined);
+  const inTime = { signal: AbortSignal.timeout(connectMs) };
+  try {
+    await once(socket, 'connect', inTime);
+    if (secureContext === undefined) return link;
+    if (!isLdaps) succeeded(await link.ask(new ExtendedRequest({ messageId: 0, oid: START_TLS }), connectMs));
+    const options = { secureContext, rejectUnauthorized: !tls.skipsVerify, ...identityOf(host) };
+    const secured = link.wrap((plain) => secure({ ...options, socket: plain }));
+    await Promise.race([once(secured, 'secureConnect', inTime), closed]);
+    return link;
+  } catch (error) {
+    link.abort('it could not be opened');
+    throw inTime.signal.aborted ? new Error('the connection timed out') : error;
+  }
+}
+
+function sessionOn(link: Link, timeoutMs: number): DirectorySession {
+  async function bind(dn: string, password: string): Promise<void> {
+    const answer = await link.ask(new BindRequest({ messageId: 0, dn, password }), timeoutMs);
+    if (answer.operation !== ProtocolOperation.LDAP_RES_BIND)
+      throw new DirectoryFailure('lost', 'the directory did not answer the bind');
+    succeeded(answer, [password], DENIALS.includes(answer.code) ? 'denied' : 'refused');
+  }
+
+  async function search(asked: Search): Promise<readonly Entry[]> {
+    const pages: (readonly Entry[])[] = [];
+    // The limit on the bytes of a link ends a search whose cookies never do.
+    for (let cookie: Buffer | undefined; cookie?.length !== 0; ) {
+      const answer = succeeded(await link.ask(searchOrRefusal(asked, cookie), timeoutMs));
+      pages.push(answer.entries);
+      cookie = answer.cookie;
+    }
+    return pages.flat();
+  }
+
+  return {
+    bind: (name, password) =>
+      name === '' || password === ''
+        ? Promise.reject(new DirectoryFailure('denied', 'a bind needs a name and a password'))
+        : bind(name, password),
+    bindAnonymously: () => bind('', ''),
+    search,
+    change: async (change) =>
+      void succeeded(await link.ask(changeRequest(change), timeoutMs), passwordsIn(change)),
+  };
+}
+
+function searchOrRefusal(search: Search, cookie: Buffer | undefined) {
+  try {
+    return searchRequest(search, cookie);
+  } catch (error) {
+    throw new DirectoryFailure('refused', `invalid search filter: ${textOf(error)}`);
+  }
+}
+
+/** Throws for any result but success. A server may repeat one of the `secrets` in its diagnostic. */
+function succeeded(
+  answer: Answer,
+  secrets: readonly string[] = [],
+  kind: 'denied' | 'refused' = 'refused',
+): Answer {
+  const { code } = answer;
+  if (code === 0) return answer;
+  const diagnostic = secrets
+    .filter((secret) => secret !== '')
+    .reduce((text, secret) => text.replaceAll(secret, '[password]'), answer.diagnostic)
+    .slice(0, DIAGNOSTIC_LENGTH_MAX)
+    .replace(/\p{C}+/gu, ' ')
+    .trim();
+  const name = RESULT_NAMES[code];
+  const text = `LDAP Result Code ${code}${name === undefined ? '' : ` "${name}"`}`;
+  throw new DirectoryFailure(kind, diagnostic === '' ? text : `${text}: ${diagnostic}`, code);
+}
+
+function passwordsIn(change: Change): readonly string[] {
+  if (change.kind === 'delete') return [];
+  return (change.kind === 'add' ? change.attributes : change.modifications)
+    .filter(({ name }) => /pass|pwd/i.test(name))
+    .flatMap(({ values }) => values.map((value) => Buffer.from(value).toString()));
+}
+
+/** The results that operators meet. */
+const RESULT_NAMES: Readonly<Record<number, string>> = {
+  1: 'Operations Error',
+  2: 'Protocol Error',
+  4: 'Size Limit Exceeded',
+  8: 'Strong Auth Required',
+  10: 'Referral',
+  13: 'Confidentiality Required',
+  16: 'No Such Attribute',
+  17: 'Undefined Attribute Type',
+  19: 'Constraint Violation',
+  20: 'Attribute Or Value Exists',
+  21: 'Invalid Attribute Syntax',
+  32: 'No Such Object',
+  34: 'Invalid DN Syntax',
+  48: 'Inappropriate Authentication',
+  49: 'Invalid Credentials',
+  50: 'Insufficient Access Rights',
+  51: 'Busy',
+  52: 'Unavailable',
+  53: 'Unwilling To Perform',
+  64: 'Naming Violation',
+  65: 'Object Class Violation',
+  66: 'Not Allowed On Non Leaf',
+  68: 'Entry Already Exists',
+};
