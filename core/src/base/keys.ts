@@ -82,6 +82,8 @@ export type SignatureScheme =
       /** ASN.1 DER, or R||S as JSON Web Signatures have it. */
       readonly form: 'asn1' | 'jws';
     }
+  /** Only for verifying: AWS signs instance identity documents with it. */
+  | { readonly kind: 'dsa'; readonly hash: HashAlgorithm; readonly prehashed?: false }
   | { readonly kind: 'ed25519' };
 
 /** RFC 8017: OAEP by its hash, which MGF1 uses too, or the older PKCS#1 v1.5. */

@@ -17,6 +17,8 @@ export type HttpQuestion = {
   readonly caPem?: string;
   /** Takes any certificate, and follows no redirect: for a question without secrets whose answer is only a hint. */
   readonly unverified?: true;
+  /** A redirect is the answer: only the server of `url` may give one. */
+  readonly followsNoRedirect?: true;
   /** Longest answer that is taken, bytes; HTTP_REPLY_BYTES_MAX when absent. */
   readonly replyBytesMax?: number;
 };

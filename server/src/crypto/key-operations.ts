@@ -74,7 +74,7 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
   function optionsOf(scheme: SignatureScheme, signs: boolean): object {
     if (scheme.kind === 'rsa-pkcs1v15') return { padding: RSA_PKCS1_PADDING };
     if (scheme.kind === 'ecdsa') return { dsaEncoding: scheme.form === 'jws' ? 'ieee-p1363' : 'der' };
-    if (scheme.kind === 'ed25519') return {};
+    if (scheme.kind === 'ed25519' || scheme.kind === 'dsa') return {};
     const auto = signs ? RSA_PSS_SALTLEN_MAX_SIGN : RSA_PSS_SALTLEN_AUTO;
     const saltLength =
       scheme.saltLength === 'auto'
@@ -175,7 +175,7 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
   /** Whether the key is of the scheme's kind: OpenSSL would take another and go by the key. */
   const suits = (key: KeyObject, scheme: SignatureScheme): boolean =>
     key.asymmetricKeyType ===
-    { 'rsa-pkcs1v15': 'rsa', 'rsa-pss': 'rsa', ecdsa: 'ec', ed25519: 'ed25519' }[scheme.kind];
+    { 'rsa-pkcs1v15': 'rsa', 'rsa-pss': 'rsa', ecdsa: 'ec', dsa: 'dsa', ed25519: 'ed25519' }[scheme.kind];
 
   /** `work`, or undefined when OpenSSL says that the data does not fit the key. */
   function fitting<T>(work: () => T): T | undefined {

@@ -1,6 +1,8 @@
 /** One HTTP request of this server and its answer. Every call to the outside shares its proxy rules, trust and address checks. */
+
 import { type IncomingMessage, request as requestPlain } from 'node:http';
 import { request as requestTls } from 'node:https';
+import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -76,6 +78,8 @@ export async function exchange(question: Exchange, signal: Signal): Promise<Http
       signal: ending.signal,
       // Said here too: an environment variable (NODE_TLS_REJECT_UNAUTHORIZED) must not decide it.
       ...(isSecure && { rejectUnauthorized: true, ...tls }),
+      // Node would check the certificate against the name in a Host header.
+      ...(isSecure && 'host' in headers && { servername: isIP(hostname) > 0 ? '' : hostname }),
       ...(proxy === undefined
         ? {
             path: url.pathname + url.search,

@@ -48,6 +48,8 @@ test('a GET follows redirects, but shows its token to no other server, and not f
   assert.equal(text((await get('/one')).body), 'here');
   assert.equal(text((await get('/away')).body), 'other');
   assert.equal(text((await get('/away', { authorization: 'Bearer x' })).body), 'other');
+  const stays = { method: 'GET', url: `${base}/away`, followsNoRedirect: true } as const;
+  assert.equal((await httpOutside.http(stays, never)).status, 302);
   await assert.rejects(get('/round'), /more than 10 times/);
 });
 
@@ -142,6 +144,8 @@ test('a server proves itself by the authorities that are given, and by the name 
   );
   await assert.rejects(get('localhost', {}), /localhost:\d+ is not responding: /);
   await assert.rejects(get('127.0.0.1', { caPem }), /is not responding: /);
+  await assert.rejects(get('127.0.0.1', { caPem, headers: { host: 'localhost' } }), /is not responding: /);
+  assert.equal((await get('localhost', { caPem, headers: { host: 'other.test' } })).status, 200);
 });
 
 test('what is no address of a server is refused before anything is dialled', async () => {

@@ -33,7 +33,8 @@ export const httpOutside: Outside = {
       const reply = await ask(url, question, signal);
       const { location } = reply.headers;
       const isRedirect = REDIRECTS_AS_GET.has(reply.status) || REDIRECTS_WITH_BODY.has(reply.status);
-      if (question.unverified || !isRedirect || location === undefined) return reply;
+      if (question.unverified || question.followsNoRedirect || !isRedirect || location === undefined)
+        return reply;
       const next = parseUrl(location, url);
       // Go follows this one too. Keys and revocations that come in the clear prove nothing.
       if (url.protocol === 'https:' && next.protocol !== 'https:') {
