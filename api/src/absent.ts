@@ -66,7 +66,7 @@ export const ABSENT_ENGINES: readonly Absent[] = [
 
 /** Types of `auth enable`. */
 export const ABSENT_AUTH_METHODS: readonly Absent[] = [
-  ...['alicloud', 'aws', 'azure', 'cf', 'gcp', 'oci', 'pcf'].map((name) => ({
+  ...['alicloud', 'azure', 'cf', 'gcp', 'oci', 'pcf'].map((name) => ({
     name,
     instead: FOR_MACHINES,
   })),

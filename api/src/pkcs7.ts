@@ -2,7 +2,7 @@
 
 export type Pkcs7 = { readonly certificates: readonly string[]; readonly crls: readonly string[] };
 
-type Element = { readonly tag: number; readonly content: string; readonly whole: string };
+export type BerElement = { readonly tag: number; readonly content: string; readonly whole: string };
 
 /** The object id 1.2.840.113549.1.7.2, with tag and length. */
 const SIGNED_DATA = '\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02';
@@ -20,11 +20,11 @@ export function isPkcs7(bytes: string): boolean {
 
 /** Undefined when it is damaged. The file has no order; here each certificate comes before its issuer. */
 export function readPkcs7(bytes: string): Pkcs7 | undefined {
-  const [signedData] = partsOf(partsOf(elementAt(bytes, 0, 0))?.[1]) ?? [];
-  const parts = partsOf(signedData);
+  const [signedData] = berParts(berParts(berElement(bytes))?.[1]) ?? [];
+  const parts = berParts(signedData);
   const [certificates, crls] = [CERTIFICATES, CRLS].map((wanted) => {
     const list = parts?.find(({ tag }) => tag === wanted);
-    return list === undefined ? [] : partsOf(list);
+    return list === undefined ? [] : berParts(list);
   });
   return (
     parts &&
@@ -33,9 +33,14 @@ export function readPkcs7(bytes: string): Pkcs7 | undefined {
   );
 }
 
-function leafFirst(certificates: readonly Element[]): readonly string[] {
+/** The element that `bytes` begin with. */
+export function berElement(bytes: string): BerElement | undefined {
+  return elementAt(bytes, 0, 0);
+}
+
+function leafFirst(certificates: readonly BerElement[]): readonly string[] {
   const named = certificates.map((certificate) => {
-    const fields = partsOf(partsOf(certificate)?.[0])?.filter(({ tag }) => tag === SEQUENCE);
+    const fields = berParts(berParts(certificate)?.[0])?.filter(({ tag }) => tag === SEQUENCE);
     return { whole: certificate.whole, issuer: fields?.[1]?.whole, subject: fields?.[3]?.whole };
   });
   const above = new Map(
@@ -46,9 +51,10 @@ function leafFirst(certificates: readonly Element[]): readonly string[] {
   return named.sort((a, b) => depthOf(b.subject) - depthOf(a.subject)).map(({ whole }) => whole);
 }
 
-function partsOf(element: Element | undefined): readonly Element[] | undefined {
+/** Undefined when something else than elements stands in it. */
+export function berParts(element: BerElement | undefined): readonly BerElement[] | undefined {
   if (element === undefined) return undefined;
-  const parts: Element[] = [];
+  const parts: BerElement[] = [];
   for (let at = 0; at < element.content.length; ) {
     const part = elementAt(element.content, at, 0);
     if (part === undefined) return undefined;
@@ -59,7 +65,7 @@ function partsOf(element: Element | undefined): readonly Element[] | undefined {
 }
 
 /** BER: some Java libraries write no lengths, and end an element with two zeros. */
-function elementAt(bytes: string, at: number, nesting: number): Element | undefined {
+function elementAt(bytes: string, at: number, nesting: number): BerElement | undefined {
   const [tag, first] = [bytes.charCodeAt(at), bytes.charCodeAt(at + 1)];
   const from = at + 2 + (first > 0x80 ? first - 0x80 : 0);
   let to = from;

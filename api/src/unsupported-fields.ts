@@ -150,6 +150,25 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
   },
   { at: ['identity persona'], names: ['metadata'], kind: 'harmless', reason: 'Vault ignores it too' },
   {
+    at: ['aws-auth config/client'],
+    names: ['identity_token_audience', 'identity_token_ttl', 'role_arn'],
+    kind: 'refused',
+    defaults: [3600],
+    reason: "there are no plugin identity tokens; use an access key or the server's own credentials",
+  },
+  {
+    at: ['aws-auth config/client'],
+    names: [
+      'rotation_period',
+      'rotation_schedule',
+      'rotation_window',
+      'rotation_policy',
+      'disable_automated_rotation',
+    ],
+    kind: 'unusable',
+    reason: 'the access key is rotated only on request, by config/rotate-root',
+  },
+  {
     at: ['cert config'],
     names: ['enable_metadata_on_failures'],
     kind: 'harmless',

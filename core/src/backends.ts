@@ -1,5 +1,7 @@
 /** Every type of auth method and secrets engine. A new one is a folder, its declarations in `api`, and a line here. */
+
 import { approleBackend } from './auth/approle/backend.ts';
+import { awsAuthBackend } from './auth/aws/backend.ts';
 import { certBackend } from './auth/cert/backend.ts';
 import { githubBackend } from './auth/github/backend.ts';
 import { jwtBackend, oidcBackend } from './auth/jwt/backend.ts';
@@ -22,6 +24,7 @@ import type { Backend } from './logical/backend.ts';
 /** In order of kind and name. */
 export const BACKENDS: readonly Backend[] = [
   approleBackend,
+  awsAuthBackend,
   certBackend,
   githubBackend,
   jwtBackend,

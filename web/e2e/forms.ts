@@ -26,6 +26,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'auth/entry.tsx': { screens: ['user', 'role'] },
   'auth/lockout.tsx': { screens: ['auth-settings'] },
   'auth/method-settings.tsx': { screens: ['auth-settings'] },
+  // The tour has no AWS mount: aws-auth.test.ts fills it in.
+  'auth/role-tags.tsx': { screens: [] },
   'auth/secret-ids.tsx': { screens: ['secret-id-form'] },
   'database/create.tsx': { screens: ['database-create'], valid: { Name: 'other' } },
   'database/entry-form.tsx': { screens: ['database-role'] },

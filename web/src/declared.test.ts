@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declaredBy, settingsTitle } from './declared.ts';
 import { groupsOf } from './forms/groups.ts';
-import { inOrder, knownTypes, mountType } from './mount-types.ts';
+import { authName, inOrder, knownTypes, mountType } from './mount-types.ts';
 
 async function declaredOf(type: string) {
-  return declaredBy((await mountType(type).declared?.()) ?? {});
+  return declaredBy((await mountType(authName(type)).declared?.()) ?? {});
 }
 
 test('lists, configuration and login of a type follow from its declarations', async () => {
@@ -15,6 +15,18 @@ test('lists, configuration and login of a type follow from its declarations', as
     ['jwt', ['role by name'], true, 'login'],
     ['kubernetes', ['role by name'], true, 'login'],
     ['github', ['map/teams by key', 'map/users by key'], true, 'login'],
+    [
+      'aws',
+      [
+        'role by role',
+        'identity-accesslist by instance_id',
+        'roletag-denylist by role_tag',
+        'config/sts by account_id',
+        'config/certificates by cert_name',
+      ],
+      true,
+      'login',
+    ],
     ['cert', ['certs by name', 'crls by name'], true, 'login'],
     ['transit', ['keys by name'], false, undefined],
     ['unknown', [], false, undefined],

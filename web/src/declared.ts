@@ -31,14 +31,15 @@ export function declaredBy(module: object): Declared {
   const lists = endpoints.flatMap((list) => {
     if (list.operations.list === undefined || list.path.includes('{')) return [];
     const item = endpoints.find(
-      ({ path }) => path.startsWith(`${list.path}/{`) && /^[^{]*\{\w+\}$/.test(path),
+      ({ path }) =>
+        /^[^{]*\{[\w.]+\}$/.test(path) && [list.path, list.path.replace(/s$/, '')].includes(folderOf(path)),
     );
-    const key = /\{(\w+)\}$/.exec(item?.path ?? '')?.[1];
+    const key = /\{(\w+)\.*\}$/.exec(item?.path ?? '')?.[1];
     return item === undefined || key === undefined ? [] : [{ path: list.path, list, item, key }];
   });
   return {
     lists,
-    config: at('config'),
+    config: at('config') ?? at('config/client'),
     settings: endpoints.filter(
       ({ path, operations }) =>
         /^config(?:\/[^{]+)?$/.test(path) && operations.read !== undefined && operations.update !== undefined,
@@ -46,6 +47,11 @@ export function declaredBy(module: object): Declared {
     login: at('login') ?? endpoints.find(({ path }) => /^login\/\{\w+\}$/.test(path)),
     at,
   };
+}
+
+/** `role` of `role/{name}`. */
+export function folderOf(path: string): string {
+  return path.replace(/\/\{.*/, '');
 }
 
 function isEndpoint(value: unknown): value is Endpoint {
@@ -62,6 +68,8 @@ type Noun = {
   readonly many: string;
   /** It adds policies to logins that also work without it. */
   readonly isMapping?: true;
+  /** What deleting one does, where that is not the end of its logins. */
+  readonly deletion?: string;
 };
 
 const NOUNS: Readonly<Record<string, Noun>> = {
@@ -71,6 +79,22 @@ const NOUNS: Readonly<Record<string, Noun>> = {
   crls: { one: 'revocation list', many: 'Revocation lists' },
   'map/teams': { one: 'team mapping', many: 'Team mappings', isMapping: true },
   'map/users': { one: 'user mapping', many: 'User mappings', isMapping: true },
+  'identity-accesslist': {
+    one: 'instance',
+    many: 'Instances',
+    deletion: 'The next login of this instance sets a new nonce. Its tokens cannot be renewed until then.',
+  },
+  'roletag-denylist': {
+    one: 'denied tag',
+    many: 'Denied tags',
+    deletion: 'Instances can log in with this tag again.',
+  },
+  'config/sts': {
+    one: 'account',
+    many: 'Accounts',
+    deletion: 'Logins that need a lookup in this account stop working.',
+  },
+  'config/certificates': { one: 'certificate', many: 'Certificates' },
   keys: { one: 'key', many: 'Keys' },
 };
 

@@ -3,7 +3,10 @@
  * declared. Lists, forms and logins follow from the declarations. A type that has no line here goes by its own name and
  * can still be enabled and tuned.
  */
+import type { Endpoint } from '@holdfast/api';
 import { databasePlace, folderPlace, pkiPlace, sshPlace, totpPlace, transitPlace } from './places.ts';
+
+type Values = Readonly<Record<string, string>>;
 
 export type MountType = {
   readonly label: string;
@@ -13,6 +16,8 @@ export type MountType = {
   readonly login?: string;
   /** For people who log in, when the fields do not say enough. */
   readonly loginHelp?: string;
+  /** Turns what was typed into the request, where they differ. */
+  readonly signLogin?: (typed: Values) => Promise<readonly [Endpoint, Values]>;
   /** Users are locked out after wrong credentials. */
   readonly lockout?: true;
   /** There from the beginning, and cannot be disabled. */
@@ -99,6 +104,14 @@ const TYPES: Readonly<Record<string, MountType>> = {
     login: 'Kubernetes',
     declared: () => import('@holdfast/api/endpoints/kubernetes'),
   },
+  'aws-auth': {
+    label: 'AWS',
+    text: 'IAM users, IAM roles and EC2 instances log in with their AWS identity.',
+    login: 'AWS',
+    loginHelp: 'The browser signs a request with the key. The secret access key is not sent.',
+    signLogin: (typed) => import('./session/aws.ts').then(({ signAwsLogin }) => signAwsLogin(typed)),
+    declared: () => import('./pages/auth/aws-endpoints.ts').then(({ ENDPOINTS }) => ENDPOINTS),
+  },
   cert: {
     label: 'Client certificate',
     text: 'Machines and users log in with a TLS client certificate from a trusted CA.',
@@ -116,16 +129,25 @@ export function mountType(name: string): MountType {
   return TYPES[name.replace(/^ns_/, '')] ?? { label: name };
 }
 
+/** The name of an auth method's line: `<type>-auth` where a secrets engine has the same type. */
+export function authName(type: string): string {
+  return `${type}-auth` in TYPES ? `${type}-auth` : type;
+}
+
+const typeOfLine = (name: string) => name.replace(/-auth$/, '');
+
 /** Types that can be mounted, by name. */
 export function knownTypes(kind: 'auth' | 'secret'): readonly string[] {
-  return Object.keys(TYPES).filter((name) => {
-    const { login, contents } = mountType(name);
-    return (kind === 'auth' ? login : contents) !== undefined;
-  });
+  return Object.keys(TYPES)
+    .filter((name) => {
+      const { login, contents } = mountType(name);
+      return (kind === 'auth' ? login : contents) !== undefined;
+    })
+    .map(typeOfLine);
 }
 
 /** Known types first and in their order, others behind them. */
-export function inOrder(names: readonly string[]): readonly string[] {
-  const known = Object.keys(TYPES);
+export function inOrder(names: readonly string[], kind: 'auth' | 'secret' = 'secret'): readonly string[] {
+  const known = knownTypes(kind);
   return [...known.filter((name) => names.includes(name)), ...names.filter((name) => !known.includes(name))];
 }

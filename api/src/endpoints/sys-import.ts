@@ -3,6 +3,7 @@
  * themselves. Fields are named as a read at the old server names them. These paths reach into every mount, as root does.
  */
 import { declare } from '../endpoint.ts';
+import { awsAuthRole } from './aws-auth.ts';
 import { OIDC_CLIENT_FIELDS } from './identity-oidc-provider.ts';
 
 const MOUNT = {
@@ -280,5 +281,62 @@ export const sysImportRevocationList = declare({
       status: 204,
       onPerformanceSecondary: 'forward',
     },
+  },
+});
+
+const { role: _role, ...AWS_ROLE } = awsAuthRole.fields;
+
+export const sysImportAwsRole = declare({
+  backend: 'sys',
+  path: 'import/aws-role',
+  synopsis: 'Stores a role of AWS logins with its IDs.',
+  description: 'The role keeps its entity, its IAM principals and its role tags. AWS is not called.',
+  fields: {
+    ...MOUNT,
+    name: MEMBER.name,
+    role_id: ID.id,
+    bound_iam_principal_id: { type: 'list', description: 'The unique IDs of its IAM principals.' },
+    hmac_key: { type: 'string', sensitive: true, description: 'The key of its role tags.' },
+    ...AWS_ROLE,
+  },
+  operations: {
+    update: { summary: 'Store a role.', access: 'sudo', status: 204, onPerformanceSecondary: 'forward' },
+  },
+});
+
+export const sysImportAwsInstance = declare({
+  backend: 'sys',
+  path: 'import/aws-instance',
+  synopsis: 'Stores an entry of the identity access list of AWS logins.',
+  description: 'The instance keeps the nonce of its first login at the source server.',
+  fields: {
+    ...MOUNT,
+    instance_id: { type: 'string', required: true, description: 'ID of the instance.' },
+    role: { type: 'string', default: '', description: 'The role of its last login.' },
+    client_nonce: { type: 'string', default: '', sensitive: true, description: 'Its nonce.' },
+    disallow_reauthentication: { type: 'bool', default: false, description: 'It may not log in again.' },
+    pending_time: { ...TIME, required: true },
+    creation_time: TIME,
+    last_updated_time: TIME,
+    expiration_time: { ...TIME, required: true },
+  },
+  operations: {
+    update: { summary: 'Store an entry.', access: 'sudo', status: 204, onPerformanceSecondary: 'local' },
+  },
+});
+
+export const sysImportAwsDeniedTag = declare({
+  backend: 'sys',
+  path: 'import/aws-denied-tag',
+  synopsis: 'Stores an entry of the role tag deny list of AWS logins.',
+  description: 'The role of the tag need not exist yet.',
+  fields: {
+    ...MOUNT,
+    tag: { type: 'string', required: true, description: 'The tag value.' },
+    creation_time: TIME,
+    expiration_time: { ...TIME, required: true },
+  },
+  operations: {
+    update: { summary: 'Store an entry.', access: 'sudo', status: 204, onPerformanceSecondary: 'forward' },
   },
 });

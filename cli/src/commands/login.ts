@@ -50,8 +50,8 @@ Usage: {program} login [options] [AUTH K=V...]
       $ {program} login -method=approle role_id=675a50e7... secret_id=@secret-id
       $ {program} login -method=cert -client-cert=cert.pem -client-key=key.pem
 
-  The methods are approle, cert, github, jwt, kubernetes, ldap, oidc, token
-  and userpass.
+  The methods are approle, aws, cert, github, jwt, kubernetes, ldap, oidc,
+  token and userpass.
   "{program} auth help TYPE" shows the parameters of a method. With -wrap-ttl
   the response is unwrapped immediately, unless -token-only or -no-store is
   given.

@@ -33,6 +33,14 @@ export const SECOND_NAMES: readonly (readonly [second: string, main: string])[] 
   ['identity/persona', 'identity/entity-alias'],
 ];
 
+/** The same below a mount, by its backend. */
+const SECOND_NAMES_IN: Readonly<Record<string, typeof SECOND_NAMES>> = {
+  'aws-auth': ['', 'tidy/', 'config/tidy/'].flatMap((folder) => [
+    [`${folder}identity-whitelist`, `${folder}identity-accesslist`],
+    [`${folder}roletag-blacklist`, `${folder}roletag-denylist`],
+  ]),
+};
+
 /** Operations that carry out others. `{field}` is a name in the body. */
 export const PERFORMED: ReadonlyMap<string, readonly string[]> = new Map([
   [`${DR}/failover`, [`${DR}/secondary/promote`]],
@@ -67,15 +75,18 @@ const NONE: readonly EquivalentPath[] = [];
 
 /** `nameIn` gives the name in a field of the body, or an empty text. */
 export function equivalentPaths(
-  { backend }: Endpoint,
+  endpoint: Endpoint,
   own: Pick<AccessPath, 'path' | 'spelling'>,
   nameIn: (field: string) => string,
 ): readonly EquivalentPath[] {
+  const { backend } = endpoint;
   if (backend === 'aws') return otherAwsPath(own);
-  if (backend !== 'sys' && backend !== 'identity') return NONE;
+  const secondNames =
+    backend === 'sys' || backend === 'identity' ? SECOND_NAMES : secondNamesOf(endpoint, own.path);
+  if (secondNames === undefined) return NONE;
   const found: EquivalentPath[] = [];
   let mainPath = own.path;
-  for (const [second, main] of SECOND_NAMES) {
+  for (const [second, main] of secondNames) {
     if (isAtOrBelow(own.path, second)) {
       found.push({ ...renamed(own, second, main), literalMin: 0 });
       mainPath = main + own.path.slice(second.length);
@@ -96,6 +107,14 @@ function otherAwsPath({ path, spelling }: Pick<AccessPath, 'path' | 'spelling'>)
   const [, mount, folder, name] = /^(.+\/)(creds|sts)\/([^/]+)$/.exec(path) ?? [];
   const other = `${mount}${folder === 'sts' ? 'creds' : 'sts'}/`;
   return name === undefined ? NONE : [{ path: other + name, spelling, literalMin: other.length + 1 }];
+}
+
+/** Undefined for an endpoint with one name. */
+function secondNamesOf({ backend, path }: Endpoint, requestPath: string): typeof SECOND_NAMES | undefined {
+  const pair = SECOND_NAMES_IN[backend]?.find((names) => names.some((name) => isAtOrBelow(path, name)));
+  if (pair === undefined) return undefined;
+  const mount = requestPath.slice(0, requestPath.lastIndexOf(`/${path.split('/{')[0]}`) + 1);
+  return [[mount + pair[0], mount + pair[1]]];
 }
 
 function isAtOrBelow(path: string, prefix: string): boolean {

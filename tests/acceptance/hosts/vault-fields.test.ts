@@ -15,8 +15,10 @@ const NOT_BY_NAME = ['token', 'cubbyhole', 'identity', 'kv', 'oidc', 'openldap']
 
 test("the list of Vault's fields is that of its server", async (t) => {
   const { must } = await vaultServer(t);
-  for (const { kind, name } of BACKENDS.filter(({ name }) => !NOT_BY_NAME.includes(name)))
-    await must('POST', `sys/${kind === 'auth' ? 'auth' : 'mounts'}/${name}`, { type: name });
+  for (const { kind, name, routes } of BACKENDS.filter(({ name }) => !NOT_BY_NAME.includes(name)))
+    await must('POST', `sys/${kind === 'auth' ? 'auth' : 'mounts'}/${routes[0]?.endpoint.backend}`, {
+      type: name,
+    });
   for (const version of ['1', '2'])
     await must('POST', `sys/mounts/kv-v${version}`, { type: 'kv', options: { version } });
   const text = `${HEAD}${fieldLinesIn(await must('GET', 'sys/internal/specs/openapi')).join('\n')}\n`;

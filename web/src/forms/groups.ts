@@ -11,6 +11,8 @@ export type FieldGroup = {
 
 const GROUPS: readonly { readonly title: string; readonly fits: RegExp; readonly folded?: true }[] = [
   { title: 'Login constraints', fits: /^(?:bound_(?!issuer)|allowed_(?!redirect)|required_)/ },
+  { title: 'AWS endpoints', fits: /^(?:(?:iam_|sts_)?endpoint|sts_region|use_sts_.*|max_retries)$/ },
+  { title: 'EC2 logins', fits: /^(?:role_tag|allow_instance_migration|disallow_reauthentication)$/ },
   { title: 'Secret IDs', fits: /secret_id/ },
   { title: 'OpenID Connect', fits: /^(?:oidc_|allowed_redirect_uris$|max_age$)/ },
   { title: 'Issuer keys (without OpenID Connect)', fits: /^jw(?:ks|t)_/ },

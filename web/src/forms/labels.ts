@@ -79,6 +79,12 @@ const UPPER = new Set([
   'aws',
   's3',
   'kms',
+  'ami',
+  'arn',
+  'ec2',
+  'iam',
+  'sts',
+  'vpc',
 ]);
 
 /** Plurals of the same. */

@@ -1,8 +1,10 @@
 /** Auth methods that `login` knows by type. */
+
 import type { Client } from '../../client/client.ts';
 import type { Secret } from '../../client/secret.ts';
 import type { BaseCall } from '../../command.ts';
 import { approleMethod } from './approle.ts';
+import { awsMethod } from './aws.ts';
 import { certMethod } from './cert.ts';
 import { githubMethod } from './github.ts';
 import { jwtMethod, kubernetesMethod } from './jwt.ts';
@@ -29,6 +31,7 @@ export type LoginMethod = {
 
 export const loginMethods: Readonly<Record<string, LoginMethod>> = {
   approle: approleMethod,
+  aws: awsMethod,
   cert: certMethod,
   github: githubMethod,
   jwt: jwtMethod,

@@ -156,7 +156,7 @@ export class FakeAws implements Aws {
       const item = itemsAt(given, 'InstanceId').map(
         (id) => this.instances.get(String(id)) ?? refuse('InvalidInstanceID.NotFound'),
       );
-      return { reservationSet: { item: { instancesSet: { item } } } };
+      return { reservationSet: { item: { ownerId: ACCOUNT_ID, instancesSet: { item } } } };
     },
     GetCallerIdentity: (_given, Arn) => ({
       ...{ Arn, Account: Arn.split(':')[4] },

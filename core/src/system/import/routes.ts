@@ -1,5 +1,8 @@
 import type { Route } from '../../logical/context.ts';
 import { accessorRoute } from './accessor.ts';
+import { awsDeniedTagRoute } from './aws-denied-tag.ts';
+import { awsInstanceRoute } from './aws-instance.ts';
+import { awsRoleRoute } from './aws-role.ts';
 import { entityRoute } from './entity.ts';
 import { groupRoute } from './group.ts';
 import { journalRoute } from './journal.ts';
@@ -14,6 +17,9 @@ import { sshIssuerRoute } from './ssh-issuer.ts';
 
 export const importRoutes: readonly Route[] = [
   accessorRoute,
+  awsDeniedTagRoute,
+  awsInstanceRoute,
+  awsRoleRoute,
   entityRoute,
   groupRoute,
   journalRoute,

@@ -10,7 +10,7 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
   assert.deepEqual(
     [auth, secret],
     [
-      ['approle', 'cert', 'github', 'jwt', 'kubernetes', 'ldap', 'oidc', 'userpass'],
+      ['approle', 'aws', 'cert', 'github', 'jwt', 'kubernetes', 'ldap', 'oidc', 'userpass'],
       ['aws', 'database', 'kv', 'ldap', 'openldap', 'pki', 'ssh', 'totp', 'transit'],
     ],
   );

@@ -15,11 +15,16 @@ type Chain = ReturnType<typeof defaultProvider>;
 /** It keeps its credentials until shortly before they expire. */
 let chain: Chain | undefined;
 
+/** Those of this process. `login -method=aws` uses them too. */
+export function defaultCredentials(): ReturnType<Chain> {
+  chain ??= defaultProvider({ ignoreCache: true, clientConfig: { requestHandler: sdkTransport('') } });
+  return chain();
+}
+
 /** `keySetting` is the setting that would have given keys, for the error. */
 export async function serverCredentials(keySetting = 'aws_access_key_id'): ReturnType<Chain> {
-  chain ??= defaultProvider({ ignoreCache: true, clientConfig: { requestHandler: sdkTransport('') } });
   try {
-    return await chain();
+    return await defaultCredentials();
   } catch (error) {
     forgetServerCredentials();
     throw new Fault(

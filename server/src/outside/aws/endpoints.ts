@@ -1,7 +1,7 @@
 /** Where AWS serves a service for a region. */
 
+import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { type AwsCall, AwsFailure, isAwsEndpoint, isAwsRegion } from '@holdfast/core/base/aws';
-import { partitionOfRegion } from '@holdfast/core/base/aws-partitions';
 
 /** The URL of a call, and the region of its signature. */
 export function destinationOf({

@@ -1,4 +1,5 @@
 /** The configuration of an auth method: whose logins are good. */
+
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import type { Json } from '../../api/call.ts';
@@ -6,6 +7,7 @@ import { ServerError } from '../../api/server-error.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
+import { settingsTitle } from '../../declared.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { oidcRedirectUri } from '../../session/oidc.ts';
@@ -26,11 +28,16 @@ export function Configuration({
   const isNew = error instanceof ServerError && error.status === 404;
   const settled = useSettled<Json | undefined>(answer?.data ?? (isNew ? FIRST_VALUES : undefined));
   const [saved, setSaved] = useState(false);
-  const request = `auth/${mount}config`;
+  const request = `auth/${mount}${endpoint.path}`;
   const whyNot = useWhyNotMay([request]);
-  const { fields, groups, help } = layoutOf(endpoint, 'It is not shown: enter it again when you save.');
+  const { fields, groups, help } = layoutOf(
+    endpoint,
+    endpoint.path === 'config'
+      ? 'It is not shown: enter it again when you save.'
+      : 'Leave empty to keep the current value.',
+  );
   return (
-    <Card title="Configuration">
+    <Card title={settingsTitle(endpoint)}>
       <p className="help">{endpoint.description.split('\n\n')[0]}</p>
       {endpoint.fields['oidc_client_id'] !== undefined && (
         <Notice title="Redirect URI for logins in this interface">

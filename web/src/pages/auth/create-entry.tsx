@@ -45,6 +45,8 @@ function NewEntry({
   const typed = useTyped('name', '');
   const name = typed.value.trim();
   const options = { mount: `auth/${mount}` };
+  const keyField = list.item.fields[list.key];
+  const isCaseless = keyField?.compared === 'caseless';
   const required = neededFor(list.item);
   const { fields, groups } = layoutOf(list.item);
   const form = useEndpointForm({
@@ -66,16 +68,16 @@ function NewEntry({
         why={name === '' ? 'Enter a name.' : undefined}
         before={async () => {
           if (await isThere(list.item, { [list.key]: name }, options))
-            throw new Error(`A ${one} named "${name}" already exists.`);
+            throw new Error(`${/^[aeio]/.test(one) ? 'An' : 'A'} ${one} named "${name}" already exists.`);
         }}
-        onDone={() => go(entryPlace(mount, list.path, name.toLowerCase()))}
+        onDone={() => go(entryPlace(mount, list.path, isCaseless ? name.toLowerCase() : name))}
         cancel={<ButtonLink to={authMountPlace(mount, list.path)}>Cancel</ButtonLink>}
       >
         <TextField
-          label={list.key === 'username' ? fieldLabel(list.key) : 'Name'}
+          label={/^(?:username|account_id|role_tag)$/.test(list.key) ? fieldLabel(list.key) : 'Name'}
           value={typed.value}
           onChange={typed.set}
-          help="Names are lowercased."
+          help={isCaseless ? 'Names are lowercased.' : (keyField?.description ?? '')}
         />
       </CheckedForm>
     </Card>

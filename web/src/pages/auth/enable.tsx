@@ -7,7 +7,7 @@ import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
-import { mountType } from '../../mount-types.ts';
+import { authName, mountType } from '../../mount-types.ts';
 import { authMountPlace } from '../../places.ts';
 import { LOCAL_HELP } from '../secrets/mounts.ts';
 import { checkPath } from '../secrets/path.ts';
@@ -46,7 +46,7 @@ export default function EnableMethod() {
               typed.set((now) => ({ type: next, path: now.path === now.type ? next : now.path }))
             }
             options={types.map((name) => {
-              const { label, text = '' } = mountType(name);
+              const { label, text = '' } = mountType(authName(name));
               return { value: name, label, text };
             })}
           />

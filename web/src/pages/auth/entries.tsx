@@ -3,7 +3,7 @@ import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { type DeclaredList, nounOf } from '../../declared.ts';
+import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
 import { createEntryPlace, entryPlace } from '../../places.ts';
 import type { Method } from './use-method.ts';
 
@@ -14,11 +14,11 @@ export function Entries({ method, list }: { readonly method: Method; readonly li
   const noun = nounOf(list.path);
   const paged = list.list.fields['limit'] !== undefined && { pageSize: NAMES_PER_PAGE };
   const names = useNames(list.list, {}, { mount: `auth/${mount}`, ...paged });
-  const create = (
+  const create = list.item.operations.update !== undefined && (
     <ButtonLink
       to={createEntryPlace(mount, list.path)}
       kind="primary"
-      needs={{ path: `auth/${mount}${list.path}/`, change: true }}
+      needs={{ path: `auth/${mount}${folderOf(list.item.path)}/`, change: true }}
     >
       Create {noun.one}
     </ButtonLink>

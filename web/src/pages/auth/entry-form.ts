@@ -23,6 +23,7 @@ export function neededFor(endpoint: Endpoint): readonly string[] {
 export const FIRST_VALUES: Readonly<Record<string, boolean>> = {
   bind_secret_id: true,
   namespace_in_state: true,
+  resolve_aws_unique_ids: true,
 };
 
 /** Where Vault's command line waits for the browser. */

@@ -1,4 +1,5 @@
 /** One user, role or the like of an auth method: change and delete. */
+
 import { sysLeasesRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
@@ -8,15 +9,18 @@ import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { type DeclaredList, nounOf } from '../../declared.ts';
+import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows } from '../../components/page.tsx';
+import { utcText } from '../../components/time.ts';
+import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
+import { fieldLabel } from '../../forms/labels.ts';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { authMountPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { layoutOf } from './entry-form.ts';
+import { RoleTags } from './role-tags.tsx';
 import { SecretIds } from './secret-ids.tsx';
 import { type Method, useMethod } from './use-method.ts';
 
@@ -54,13 +58,16 @@ function Entry({ method, list, name }: EntryProps) {
   const settled = useSettled(answer);
   const [saved, setSaved] = useState(false);
   const secretIds = method.declared.at(`${list.path}/{${list.key}}/secret-id`);
+  const roleTag = answer?.data['role_tag'] ? method.declared.at(`${list.item.path}/tag`) : undefined;
+  const isEditable = layoutOf(list.item).fields.length > 0;
   return (
     <>
       <ErrorNotice error={error} title={`This ${one} cannot be shown`} />
       {loading && <Loading what={`Loading the ${one}`} />}
       {saved && <Notice tone="success" live title="Saved. The next login uses it." />}
       {answer !== undefined && secretIds !== undefined && <SecretIds mount={method.mount.path} role={name} />}
-      {settled !== undefined && (
+      {answer !== undefined && !isEditable && <Facts data={answer.data} />}
+      {settled !== undefined && isEditable && (
         <Change
           key={JSON.stringify(settled.data)}
           method={method}
@@ -73,14 +80,33 @@ function Entry({ method, list, name }: EntryProps) {
           }}
         />
       )}
+      {roleTag !== undefined && <RoleTags endpoint={roleTag} mount={method.mount.path} role={name} />}
       {answer !== undefined && <Leave method={method} list={list} name={name} />}
     </>
   );
 }
 
+/** What the server has recorded. A nonce is a credential, so it is left out. */
+function Facts({ data }: { readonly data: Json }) {
+  const shown = Object.entries(data).filter(([name]) => !name.endsWith('nonce'));
+  const text = (name: string, value: unknown) =>
+    typeof value === 'boolean'
+      ? value
+        ? 'Yes'
+        : 'No'
+      : name.endsWith('_time')
+        ? utcText(String(value))
+        : String(value);
+  return (
+    <Card title="Details">
+      <Rows rows={shown.map(([name, value]) => ({ term: fieldLabel(name), value: text(name, value) }))} />
+    </Card>
+  );
+}
+
 /** The path of the thing as the API names it. */
 function requestOf({ method, list, name }: EntryProps): string {
-  return `auth/${method.mount.path}${list.path}/${name}`;
+  return `auth/${method.mount.path}${folderOf(list.item.path)}/${name}`;
 }
 
 function Change({
@@ -122,7 +148,7 @@ function Change({
 function Leave(entry: EntryProps) {
   const { method, list, name } = entry;
   const { path: mount } = method.mount;
-  const { one, isMapping } = nounOf(list.path);
+  const { one, isMapping, deletion } = nounOf(list.path);
   const go = useGo();
   const [ended, setEnded] = useState(false);
   const request = requestOf(entry);
@@ -154,7 +180,10 @@ function Leave(entry: EntryProps) {
         <DeleteAction
           what={one}
           name={name}
-          text={`${isMapping ? 'Later logins do not get its policies' : `Logins with this ${one} stop working`}. Existing tokens stay valid.`}
+          text={
+            deletion ??
+            `${isMapping ? 'Later logins do not get its policies' : `Logins with this ${one} stop working`}. Existing tokens stay valid.`
+          }
           why={whyNot(request, 'delete')}
           act={async () => {
             await call(list.item, 'delete', { [list.key]: name }, { mount: `auth/${mount}` });
@@ -162,7 +191,7 @@ function Leave(entry: EntryProps) {
           }}
         >
           {prefix === undefined ? (
-            'Its tokens stay valid until they expire or are revoked.'
+            (deletion ?? 'Its tokens stay valid until they expire or are revoked.')
           ) : (
             <>
               To invalidate the tokens of <strong>{name}</strong> as well, revoke them first.

@@ -8,7 +8,7 @@ import { Form } from '../../components/form.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
-import { mountType } from '../../mount-types.ts';
+import { authName, mountType } from '../../mount-types.ts';
 
 export function Lockout({
   type,
@@ -20,7 +20,11 @@ export function Lockout({
   readonly path: string;
   readonly why: string | undefined;
 }) {
-  const { answer, again } = useRead(sysAuthTune, { path }, { when: mountType(type).lockout === true });
+  const { answer, again } = useRead(
+    sysAuthTune,
+    { path },
+    { when: mountType(authName(type)).lockout === true },
+  );
   const settled = useSettled(answer);
   const [saved, setSaved] = useState(false);
   if (settled === undefined) return null;

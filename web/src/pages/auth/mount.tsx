@@ -31,7 +31,9 @@ function Part({ method, tab }: { readonly method: Method; readonly tab: string }
   if (list !== undefined) return <Entries method={method} list={list} />;
   if (tab === 'settings') return <MethodSettings method={method} />;
   if (tab === 'config' && declared.config !== undefined) {
-    return <Configuration method={method} endpoint={declared.config} />;
+    return declared.settings.map((endpoint) => (
+      <Configuration key={endpoint.path} method={method} endpoint={endpoint} />
+    ));
   }
   return <Notice tone="warning" title={`This method has no tab "${tab}".`} />;
 }

@@ -1,6 +1,6 @@
 /** An auth method as its pages need it: what it is, and what its type declares. */
 import type { Declared } from '../../declared.ts';
-import { type MountType, mountType } from '../../mount-types.ts';
+import { authName, type MountType, mountType } from '../../mount-types.ts';
 import { useDeclared } from '../../use-declared.ts';
 import type { Mount } from '../secrets/mounts.ts';
 import { useMount } from '../secrets/use-mount.ts';
@@ -14,12 +14,12 @@ export type Method = {
 /** @param path below auth/, with its slash. */
 export function useMethod(path: string): { readonly method: Method | undefined; readonly error: unknown } {
   const { mount, error } = useMount(`auth/${path}`);
-  const { declared, error: missing } = useDeclared(mount?.type);
+  const { declared, error: missing } = useDeclared(mount && authName(mount.type));
   return {
     method:
       mount === undefined || declared === undefined
         ? undefined
-        : { mount: { ...mount, path }, type: mountType(mount.type), declared },
+        : { mount: { ...mount, path }, type: mountType(authName(mount.type)), declared },
     error: error ?? missing,
   };
 }

@@ -4,11 +4,15 @@ import { fieldLabel } from '../../forms/labels.ts';
 
 export type Credentials = Readonly<Record<string, string>>;
 
-/** What may be left out, by the type of the method: its mount finds a role by itself. */
-const OPTIONAL: Readonly<Record<string, string>> = { jwt: 'role', cert: 'name' };
+/** What may be left out, by the type of the method. */
+const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
+  'aws-auth': ['aws_session_token', 'role', 'server_id', 'sts_region'],
+  cert: ['name'],
+  jwt: ['role'],
+};
 
 export function isOptional(endpoint: Endpoint, field: string): boolean {
-  return OPTIONAL[endpoint.backend] === field;
+  return OPTIONAL[endpoint.backend]?.includes(field) ?? false;
 }
 
 /** What is sent: passwords as they were typed, all else without blanks around it. */

@@ -9,7 +9,7 @@ import { Button } from '../../components/button.tsx';
 import { CheckboxField, SelectField, TextField, TokenField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Notice, PageHeader } from '../../components/page.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
-import { mountType } from '../../mount-types.ts';
+import { authName, mountType } from '../../mount-types.ts';
 import { dropDrafts, keptStore } from '../../session/drafts.ts';
 import { keepLogin, type LastLogin, lastLogin } from '../../session/last-login.ts';
 import { loginAt, loginWithToken } from '../../session/login.ts';
@@ -102,8 +102,8 @@ function LoginForm({
   readonly children: ReactNode;
 }) {
   const { type } = method;
-  const { declared, error: missingCode } = useDeclared(type === 'token' ? undefined : type);
-  const { loginHelp } = mountType(type);
+  const { declared, error: missingCode } = useDeclared(type === 'token' ? undefined : authName(type));
+  const { loginHelp, signLogin } = mountType(authName(type));
   const endpoint = type === 'oidc' ? undefined : declared?.login;
   const [token, setToken] = useState('');
   const [values, setValues] = useState<Credentials>({});
@@ -128,7 +128,11 @@ function LoginForm({
 
   const logIn = async (): Promise<void> => {
     if (type === 'token') return loginWithToken(token, keep);
-    if (endpoint !== undefined) return loginAt(mount, endpoint, sentCredentials(endpoint, values), keep);
+    if (endpoint !== undefined) {
+      const typed = sentCredentials(endpoint, values);
+      const [target, sent] = (await signLogin?.(typed)) ?? [endpoint, typed];
+      return loginAt(mount, target, sent, keep);
+    }
     waiting.current = new AbortController();
     const { signal } = waiting.current;
     await loginWithToken(await logInAtIssuer(mount, (values['role'] ?? '').trim(), signal, setIssuer), keep);

@@ -1,6 +1,6 @@
 /** Which ways to log in to offer, from what the server lists to people who are not logged in. Pure. */
 import type { Json } from '../../api/call.ts';
-import { knownTypes, mountType } from '../../mount-types.ts';
+import { authName, knownTypes, mountType } from '../../mount-types.ts';
 import type { LastLogin } from '../../session/last-login.ts';
 
 export type LoginMethod = {
@@ -25,13 +25,13 @@ export function loginMethods(listing: Json | undefined): readonly LoginMethod[] 
   const mounts = typeof auth === 'object' && auth !== null ? Object.entries(auth) : [];
   const listed = mounts.flatMap(([path, facts]: [string, unknown]): readonly LoginMethod[] => {
     const type = typeOf(facts);
-    const name = mountType(type).login;
+    const name = mountType(authName(type)).login;
     if (name === undefined) return [];
     const label = path === `${type}/` ? name : `${name} (${path.replace(/\/$/, '')})`;
     return [{ key: path, label, type, mount: `auth/${path}` }];
   });
   const named = knownTypes('auth').map((type): LoginMethod => {
-    const name = mountType(type).login ?? type;
+    const name = mountType(authName(type)).login ?? type;
     const isListed = listed.some((method) => method.type === type);
     return isListed
       ? { key: `other ${type}`, label: `${name}, at another path`, type, mount: undefined }

@@ -1,10 +1,12 @@
 /** The tables of secrets engines and auth methods. A mount keeps its accessor, by which a later run follows its moves. */
+
 import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/api/absent';
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { isSet, pick, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
 import { aws } from './parts/aws.ts';
+import { awsAuth } from './parts/aws-auth.ts';
 import { database } from './parts/database.ts';
 import { github } from './parts/github.ts';
 import { kvVersion1, kvVersion2 } from './parts/kv.ts';
@@ -54,7 +56,18 @@ const TABLES: readonly Table[] = [
     prefix: 'auth/',
     storage: 'auth/',
     absent: ABSENT_AUTH_METHODS,
-    types: { approle, cert, github, jwt, kubernetes, ldap: ldapAuth, oidc: jwt, token, userpass },
+    types: {
+      approle,
+      aws: awsAuth,
+      cert,
+      github,
+      jwt,
+      kubernetes,
+      ldap: ldapAuth,
+      oidc: jwt,
+      token,
+      userpass,
+    },
   },
 ];
 

@@ -62,6 +62,13 @@ const EC = { key_type: 'ec' };
 const REDIS = { plugin_name: 'redis-database-plugin', port: 6379, password: 'first', allowed_roles: '*' };
 const JWT_ROLE = { role_type: 'jwt', user_claim: 'sub', bound_subject: 'me' };
 const POD_ROLE = { bound_service_account_names: '*', bound_service_account_namespaces: '*' };
+const EC2_ROLE = { auth_type: 'ec2', bound_ami_id: 'a,b', role_tag: 'Role' };
+const EC2_INSTANCE = {
+  mount: 'auth/aws/',
+  client_nonce: 'n',
+  pending_time: '2020-01-01T00:00:00Z',
+  expiration_time: '2999-01-01T00:00:00Z',
+};
 const OTP_ROLE = { key_type: 'otp', default_user: 'alice', cidr_list: '10.0.0.0/8' };
 const TOTP_KEY = { generate: true, exported: false, issuer: 'i', account_name: 'a', period: '24h' };
 const TEXT = { plaintext: 'aGk=' };
@@ -126,6 +133,18 @@ export const BEFORE: readonly Request[] = [
       { [secret_id]: 'data.secret_id_accessor' },
     ),
   ),
+  post('sys/auth/aws', { type: 'aws' }),
+  ...each('narrow gone tagged', (name) => post(`auth/aws/role/${name}`, EC2_ROLE)),
+  ...each('tagNew tagGone', (name) => post('auth/aws/role/tagged/tag', {}, { [name]: 'data.tag_value' })),
+  post('auth/aws/config/certificate/gone', { aws_public_cert: '$ca' }),
+  post('auth/aws/roletag-denylist/$tagGone'),
+  post('sys/import/aws-instance', { ...EC2_INSTANCE, instance_id: 'i-gone' }),
+  ...each('client tidy/identity-accesslist tidy/roletag-denylist', (path) => post(`auth/aws/config/${path}`)),
+  post('sys/auth/aws-gone', { type: 'aws' }),
+  ...each('client tidy/identity-accesslist tidy/roletag-denylist', (path) =>
+    post(`auth/aws-gone/config/${path}`),
+  ),
+  post('auth/aws/config/sts/2', { sts_role: 'gone' }),
   ...each('narrow gone', (name) => post(`auth/cert/certs/${name}`, { certificate: '$ca' })),
   post('auth/cert/crls/gone', { crl: '$crl' }),
   post('auth/jwt/config', { jwt_validation_pubkeys: ['$publicKey'] }),
@@ -411,6 +430,28 @@ export const LOST: readonly Step[] = [
   nothing('POST auth/approle/role/ids/secret-id/lookup', { secret_id: 's5' }),
   nothing('POST auth/approle/role/ids/secret-id-accessor/lookup', { secret_id_accessor: '$s5' }),
 
+  tightens('POST auth/aws/config/client', { iam_server_id_header_value: 'only' }),
+  tightens('DELETE auth/aws-gone/config/client'),
+  back('POST auth/aws/config/identity', { iam_alias: 'unique_id' }),
+  ...['identity-accesslist', 'roletag-denylist'].flatMap((list) => [
+    back(`POST auth/aws/config/tidy/${list}`, { safety_buffer: 60 }),
+    back(`DELETE auth/aws-gone/config/tidy/${list}`),
+  ]),
+  back('POST auth/aws/config/certificate/new', { aws_public_cert: '$ca' }),
+  tightens('DELETE auth/aws/config/certificate/gone'),
+  back('POST auth/aws/config/sts/1', { sts_role: 'new' }),
+  tightens('DELETE auth/aws/config/sts/2'),
+  tightens('POST auth/aws/role/narrow', { bound_ami_id: 'a' }),
+  tightens('DELETE auth/aws/role/gone'),
+  nothing('POST auth/aws/role/tagged/tag'),
+  tightens('POST auth/aws/roletag-denylist/$tagNew'),
+  back('DELETE auth/aws/roletag-denylist/$tagGone'),
+  tightens(
+    'POST sys/import/aws-instance',
+    { ...EC2_INSTANCE, instance_id: 'i-new' },
+    { name: 'auth/aws/identity-accesslist/i-new' },
+  ),
+  back('DELETE auth/aws/identity-accesslist/i-gone'),
   tightens('POST auth/cert/config', { disable_binding: true }),
   tightens('POST auth/cert/certs/narrow', { allowed_common_names: 'app' }),
   tightens('DELETE auth/cert/certs/gone'),

@@ -53,6 +53,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   ],
   'It creates a token, which stays lost with a reason, and may create an entity, which is put back.': [
     ...of('sys', 'generate-root/update'),
+    ...of('aws-auth', 'login'),
     ...of('cert', 'login'),
     ...of('github', 'login'),
     ...of('jwt', 'login oidc/callback'),
@@ -74,13 +75,17 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   'It clears what has expired or notes progress. This cluster does the same by itself.': [
     ...of('sys', 'leases/tidy replication/dr/grace replication/dr/backup/verify/{name}'),
     ...of('approle', 'tidy/secret-id'),
+    ...of(
+      'aws-auth',
+      'tidy/identity-accesslist tidy/identity-whitelist tidy/roletag-denylist tidy/roletag-blacklist',
+    ),
     ...of('token', 'tidy'),
     ...of('pki', 'tidy tidy-cancel'),
   ],
   'It writes the entries of endpoints that have a step, and is listed under their paths.': [
     ...below(
       'import',
-      'accessor entity group oidc-client pki-certificate pki-issuer pki-key revocation-list secret-id secret ssh-issuer',
+      'accessor aws-denied-tag aws-role entity group oidc-client pki-certificate pki-issuer pki-key revocation-list secret-id secret ssh-issuer',
     ),
     ...of(
       'sys',

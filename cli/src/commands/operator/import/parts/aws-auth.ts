@@ -1,0 +1,97 @@
+/** The AWS auth method. What restricts its roles comes before them: the server ID, the nonces and the denied tags. */
+import {
+  awsAuthAccessListSettings,
+  awsAuthCertificate,
+  awsAuthClient,
+  awsAuthDenyListSettings,
+  awsAuthIdentity,
+  awsAuthRole,
+  awsAuthStsRole,
+} from '@holdfast/api/endpoints/aws-auth';
+import { sysImportAwsInstance, sysImportAwsRole } from '@holdfast/api/endpoints/sys-import';
+import { pick, plus } from '../members.ts';
+import type { RawStorage } from '../raw-storage.ts';
+import type { Item, Place, Section } from '../section.ts';
+import { bodyOf, listed, named, restricting, single } from '../settings.ts';
+
+const ACCESS_LIST = 'identity-accesslist/';
+const RAW_DENY_LIST = 'blacklist/roletag/';
+
+export function* awsAuth(place: Place): Iterable<Section> {
+  const { source, raw, report, mount } = place;
+  yield restricting(
+    single(place, awsAuthClient, async (config) => {
+      if (!config.get('access_key')) return config;
+      if (raw === undefined)
+        report.note(
+          `${mount}config/client`,
+          'secret_key is not readable; write it again, or use -source-raw',
+        );
+      return plus(config, { secret_key: (await raw?.json('config/client'))?.get('secret_key') });
+    }),
+  );
+  // It decides which entity a login gets.
+  yield restricting(single(place, awsAuthIdentity));
+  yield single(place, awsAuthAccessListSettings[0]);
+  yield single(place, awsAuthDenyListSettings[0]);
+  yield { ...named(place, awsAuthCertificate), names: () => source.list(`${mount}config/certificates/`) };
+  yield named(place, awsAuthStsRole, (role) => plus(role, { external_id: role.get('external_id') ?? '' }));
+  yield restricting(accessList(place));
+  // Without the keys of the roles no old tag is valid here.
+  if (raw !== undefined) yield restricting(denyList(place, raw));
+  yield { ...named(place, awsAuthRole), load: (name) => roleOf(place, name) };
+}
+
+async function roleOf(place: Place, name: string): Promise<Item | undefined> {
+  const { target, raw, report, mount } = place;
+  const path = `${mount}role/${name}`;
+  const role = await listed(place, `role/${name}`);
+  if (role === undefined) return undefined;
+  if (role.get('role_tag') && raw === undefined)
+    report.note(path, 'the key of its role tags is not readable; generate new tags, or use -source-raw');
+  const content = plus(role, { hmac_key: (await raw?.json(`role/${name}`))?.get('hmac_key') });
+  const body = plus(bodyOf(place, sysImportAwsRole, path, content), { mount, name });
+  return { content, write: () => target.write('sys/import/aws-role', body) };
+}
+
+function accessList(place: Place): Section {
+  const { source, target, mount } = place;
+  // Logins and renewals change the times on both servers.
+  const lasting = ['client_nonce', 'disallow_reauthentication', 'pending_time'];
+  return {
+    folder: ACCESS_LIST,
+    names: () => source.list(mount + ACCESS_LIST),
+    async load(id) {
+      const entry = await listed(place, ACCESS_LIST + id);
+      if (entry === undefined) return undefined;
+      const body = plus(pick(entry, Object.keys(sysImportAwsInstance.fields)), { mount, instance_id: id });
+      return { content: pick(entry, lasting), write: () => target.write('sys/import/aws-instance', body) };
+    },
+    async present(id) {
+      const entry = await target.read(mount + ACCESS_LIST + id);
+      return entry && pick(entry, lasting);
+    },
+  };
+}
+
+/** Named by their tags in base64url. Vault's own list ends a tag at its first slash. */
+function denyList({ target, mount }: Place, raw: RawStorage): Section {
+  const below = async (folder: string): Promise<readonly string[]> => {
+    const tags: string[] = [];
+    for (const name of await raw.list(RAW_DENY_LIST + folder))
+      tags.push(...(name.endsWith('/') ? await below(folder + name) : [folder + name]));
+    return tags;
+  };
+  return {
+    folder: 'roletag-denylist/',
+    names: async () => (await below('')).map((tag) => Buffer.from(tag).toString('base64url')),
+    async load(name) {
+      const tag = Buffer.from(name, 'base64url').toString();
+      const content = pick(await raw.json(RAW_DENY_LIST + tag), ['creation_time', 'expiration_time']);
+      return {
+        content,
+        write: () => target.write('sys/import/aws-denied-tag', plus(content, { mount, tag })),
+      };
+    },
+  };
+}

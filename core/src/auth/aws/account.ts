@@ -1,0 +1,181 @@
+/**
+ * Lookups in one AWS account. Names are unique only within an account, so each lookup uses credentials of that very account,
+ * and each answer must name it again (CVE-2025-11621).
+ */
+
+import { partitionNamed } from '@holdfast/api/aws-partitions';
+import type { ReadTx } from '../../barrier/store.ts';
+import { AwsFailure, type AwsKeys, type AwsService } from '../../base/aws.ts';
+import { toHex, utf8 } from '../../base/bytes.ts';
+import { fieldOf, itemsAt, textAt } from '../../base/parsed.ts';
+import { badRequest, Fault } from '../../base/refusal.ts';
+import { type AwsAccess, type AwsClient, awsClient } from '../../logical/aws-client.ts';
+import { pooledCache } from '../../logical/instance.ts';
+import type { Asking } from '../jose/answer.ts';
+import { type Arn, accountPrefix, parseArn } from './arn.ts';
+import { type ClientConfig, getClientConfig } from './client-config.ts';
+import { getStsRole, type StsRole } from './sts-roles.ts';
+
+/** How the mount reaches an account. */
+export type Account = {
+  readonly id: string;
+  readonly config: ClientConfig;
+  readonly stsRole: StsRole | undefined;
+};
+
+export type Instance = {
+  readonly id: string;
+  readonly accountId: string;
+  readonly region: string;
+  readonly imageId: string;
+  readonly vpcId: string;
+  readonly subnetId: string;
+  /** Empty without an instance profile. */
+  readonly profileArn: string;
+  readonly tags: ReadonlyMap<string, string>;
+};
+
+/** `keys` is undefined for the server's own credentials. */
+type Session = { readonly accountId: string; readonly keys: AwsKeys | undefined; readonly until: number };
+
+/** A session of AssumeRole lasts an hour. */
+const SESSION_REUSE_MS = 10 * 60_000;
+const sessionsOf = pooledCache<Session>(1000);
+
+const LOOKUPS = {
+  user: 'User',
+  role: 'Role',
+  'assumed-role': 'Role',
+  'instance-profile': 'InstanceProfile',
+} as const;
+
+export async function accountIn(view: ReadTx, id: string): Promise<Account> {
+  const stsRole = /^\d+$/.test(id) ? await getStsRole(view, id) : undefined;
+  return { id, config: await getClientConfig(view), stsRole };
+}
+
+/** `work`, with a failure of AWS as Refusal 400 behind `what`. */
+export function explained<T>(what: string, work: Promise<T>): Promise<T> {
+  return work.catch((failure: unknown) => {
+    throw failure instanceof AwsFailure || failure instanceof Fault
+      ? badRequest(`${what}: ${failure.message}`)
+      : failure;
+  });
+}
+
+/** With the credentials of config/client. */
+export function ownAccess(config: ClientConfig, service: AwsService, region: string): AwsAccess {
+  const { accessKey: accessKeyId, secretKey: secretAccessKey } = config;
+  return {
+    service,
+    keys: accessKeyId === '' ? undefined : { accessKeyId, secretAccessKey },
+    region: (service === 'sts' && config.stsRegion) || region,
+    endpoint: config[`${service}Endpoint`],
+    retriesMax: config.retriesMax,
+  };
+}
+
+/** The unique ID, and the ARN with its path. Of a session, those of its role. */
+export async function describePrincipal(
+  world: Asking,
+  account: Account,
+  arn: Arn,
+): Promise<{ readonly id: string; readonly arn: string }> {
+  const found = await lookUp(world, account, arn);
+  const id = textAt(found, `${LOOKUPS[arn.type]}Id`);
+  if (id === '') throw new Fault('IAM returned no unique ID');
+  return { id, arn: textAt(found, 'Arn') };
+}
+
+/** The ARNs of the IAM roles in an instance profile. */
+export async function rolesOfProfile(
+  world: Asking,
+  account: Account,
+  profileArn: string,
+): Promise<readonly string[]> {
+  const arn = parseArn(profileArn);
+  if (typeof arn === 'string') throw new Fault(arn);
+  const profile = await lookUp(world, account, arn);
+  return itemsAt(profile, 'Roles', 'member').map((role) => textAt(role, 'Arn'));
+}
+
+/** Throws unless the instance is running. */
+export async function runningInstance(
+  world: Asking,
+  account: Account,
+  region: string,
+  id: string,
+): Promise<Instance> {
+  const ec2 = await clientIn(world, account, 'ec2', region);
+  const answer = await ec2('DescribeInstances', { InstanceId: [id] }).catch((failure: unknown) => {
+    if (!(failure instanceof AwsFailure)) throw failure;
+    throw new Fault(`error fetching description for instance ID "${id}": ${failure.message}`);
+  });
+  const [reservation] = itemsAt(answer, 'reservationSet', 'item');
+  const found = itemsAt(reservation, 'instancesSet', 'item').find((one) => textAt(one, 'instanceId') === id);
+  if (found === undefined || textAt(reservation, 'ownerId') !== account.id)
+    throw new Fault(`account ${account.id} has no instance ${id}`);
+  if (textAt(found, 'instanceState', 'name') !== 'running')
+    throw new Fault("instance is not in 'running' state");
+  return {
+    id,
+    accountId: account.id,
+    region,
+    imageId: textAt(found, 'imageId'),
+    vpcId: textAt(found, 'vpcId'),
+    subnetId: textAt(found, 'subnetId'),
+    profileArn: textAt(found, 'iamInstanceProfile', 'arn'),
+    tags: new Map(itemsAt(found, 'tagSet', 'item').map((tag) => [textAt(tag, 'key'), textAt(tag, 'value')])),
+  };
+}
+
+async function lookUp(world: Asking, account: Account, arn: Arn): Promise<unknown> {
+  const kind = LOOKUPS[arn.type];
+  const iam = await clientIn(world, account, 'iam', partitionNamed(arn.partition).iamRegion);
+  const found = fieldOf(await iam(`Get${kind}`, { [`${kind}Name`]: arn.name }), kind);
+  if (textAt(found, 'Arn').startsWith(accountPrefix(arn))) return found;
+  throw new Fault(`IAM returned a principal that is not in account ${arn.accountId}`);
+}
+
+async function clientIn(
+  world: Asking,
+  account: Account,
+  service: AwsService,
+  region: string,
+): Promise<AwsClient> {
+  const { config, stsRole } = account;
+  const sessions = sessionsOf(world.instance);
+  const key = toHex(world.env.crypto.sha256(utf8(JSON.stringify([config, stsRole]))));
+  let session = sessions.get(key);
+  if (session === undefined || session.until <= world.env.clock.monotonic()) {
+    session = await newSession(world, account, region);
+    sessions.set(key, session, 1);
+  }
+  if (session.accountId !== account.id) {
+    throw new Fault(
+      stsRole === undefined
+        ? `no STS configuration found for account ID "${account.id}"`
+        : `the STS role for account ID "${account.id}" is in another account`,
+    );
+  }
+  return awsClient(world, { ...ownAccess(config, service, region), keys: session.keys });
+}
+
+async function newSession(world: Asking, { config, stsRole }: Account, region: string): Promise<Session> {
+  const access = ownAccess(config, 'sts', region);
+  const sts = awsClient(world, access);
+  const until = world.env.clock.monotonic() + SESSION_REUSE_MS;
+  if (stsRole === undefined)
+    return { accountId: textAt(await sts('GetCallerIdentity'), 'Account'), keys: access.keys, until };
+  const answer = await sts('AssumeRole', {
+    RoleArn: stsRole.arn,
+    RoleSessionName: 'holdfast-auth',
+    ExternalId: stsRole.externalId || undefined,
+  });
+  const keys = {
+    accessKeyId: textAt(answer, 'Credentials', 'AccessKeyId'),
+    secretAccessKey: textAt(answer, 'Credentials', 'SecretAccessKey'),
+    sessionToken: textAt(answer, 'Credentials', 'SessionToken'),
+  };
+  return { accountId: textAt(answer, 'AssumedRoleUser', 'Arn').split(':')[4] ?? '', keys, until };
+}

@@ -1,0 +1,38 @@
+/** The endpoints of the AWS auth method that have pages, without their older names. */
+import { declare } from '@holdfast/api';
+import * as aws from '@holdfast/api/endpoints/aws-auth';
+
+/** What people type. The browser signs with it, and sends the signature. */
+const login = declare({
+  ...aws.awsAuthLogin,
+  fields: {
+    aws_access_key_id: { type: 'string', description: 'The access key ID.' },
+    aws_secret_access_key: { type: 'string', sensitive: true, description: 'The secret access key.' },
+    aws_session_token: { type: 'string', sensitive: true, description: 'For temporary credentials.' },
+    role: { type: 'string', description: 'The default is the name of the IAM user or role.' },
+    server_id: {
+      type: 'string',
+      description: 'The value of X-Vault-AWS-IAM-Server-ID, if the mount requires one.',
+    },
+    sts_region: { type: 'string', description: 'The default is us-east-1.' },
+  },
+});
+
+export const ENDPOINTS: object = [
+  aws.awsAuthRoles[0],
+  aws.awsAuthRole,
+  aws.awsAuthRoleTag,
+  aws.awsAuthAccessList[0],
+  aws.awsAuthAccessEntry[0],
+  aws.awsAuthDenyList[0],
+  aws.awsAuthDeniedTag[0],
+  aws.awsAuthStsRoles,
+  aws.awsAuthStsRole,
+  aws.awsAuthCertificates,
+  aws.awsAuthCertificate,
+  aws.awsAuthClient,
+  aws.awsAuthIdentity,
+  aws.awsAuthAccessListSettings[0],
+  aws.awsAuthDenyListSettings[0],
+  login,
+];

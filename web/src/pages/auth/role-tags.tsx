@@ -1,0 +1,56 @@
+/** Generates role tags for a role of the AWS auth method. */
+import type { Endpoint } from '@holdfast/api';
+import { useState } from 'react';
+import type { Answer } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { CopyButton } from '../../components/copy.tsx';
+import { Card, Rows, Warnings } from '../../components/page.tsx';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+
+export function RoleTags({
+  endpoint,
+  mount,
+  role,
+}: {
+  readonly endpoint: Endpoint;
+  /** Below auth/, with its slash. */
+  readonly mount: string;
+  readonly role: string;
+}) {
+  const [made, setMade] = useState<Answer>();
+  const request = `auth/${mount}role/${role}/tag`;
+  const whyNot = useWhyNotMay([request]);
+  const value = String(made?.data['tag_value']);
+  return (
+    <Card title="Role tags">
+      <p className="help">{endpoint.description}</p>
+      <EndpointForm
+        endpoint={endpoint}
+        operation="update"
+        values={{ role }}
+        options={{ mount: `auth/${mount}` }}
+        help={{ policies: 'Some of the policies of the role. All of them when empty.' }}
+        submit="Generate role tag"
+        why={whyNot(request, 'update')}
+        onDone={setMade}
+      />
+      <Warnings lines={made?.warnings ?? []} />
+      {made !== undefined && (
+        <Rows
+          rows={[
+            { term: 'Tag key', value: <code>{String(made.data['tag_key'])}</code> },
+            {
+              term: 'Tag value',
+              value: (
+                <span className="with-copy">
+                  <code>{value}</code>
+                  <CopyButton text={value} label="Copy tag value" copied="Tag value copied!" />
+                </span>
+              ),
+            },
+          ]}
+        />
+      )}
+    </Card>
+  );
+}
