@@ -29,7 +29,10 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   // The tour has no AWS mount: aws-auth.test.ts fills it in.
   'auth/role-tags.tsx': { screens: [] },
   'auth/secret-ids.tsx': { screens: ['secret-id-form'] },
-  'database/create.tsx': { screens: ['database-create'], valid: { Name: 'other' } },
+  'accounts/new-entry.tsx': { screens: ['database-create', 'aws-create'], valid: { Name: 'other' } },
+  'aws/configuration.tsx': { screens: ['aws-configuration'] },
+  'aws/credentials.tsx': { screens: ['aws-role'], unguarded: 'a request for credentials' },
+  'aws/role-form.tsx': { screens: ['aws-role'] },
   'database/entry-form.tsx': { screens: ['database-role'] },
   'backups/create.tsx': { screens: ['backup-create'], valid: { Name: 'other' } },
   'backups/restore.tsx': { screens: ['backup-restore'], unguarded: 'a dry run' },

@@ -187,6 +187,17 @@ export class Scene implements AsyncDisposable {
       creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,
       default_ttl: '1h',
     });
+    await site.must('POST', 'sys/mounts/aws', { type: 'aws' });
+    // Without its secret key the engine calls nobody.
+    await site.must('POST', 'aws/config/root', {
+      access_key: 'AKIAEXAMPLE',
+      iam_endpoint: 'http://127.0.0.1:1',
+      sts_endpoint: 'http://127.0.0.1:1',
+    });
+    await site.must('POST', 'aws/roles/deploy', {
+      credential_type: 'assumed_role',
+      role_arns: 'arn:aws:iam::123456789012:role/deploy',
+    });
     for (const type of ['ssh', 'totp']) await site.must('POST', `sys/mounts/${type}`, { type });
     await site.must('POST', 'ssh/issuers/import/first', { key_type: 'ed25519' });
     await site.must('POST', 'ssh/roles/admins', {

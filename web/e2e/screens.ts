@@ -453,6 +453,25 @@ const FRANKFURT: readonly Screen[] = [
     path: '/secrets/totp/totp/key/admins',
   },
   {
+    name: 'aws-configuration',
+    route: '/secrets/aws/:mount/configuration',
+    at: 'frankfurt',
+    path: '/secrets/aws/aws/configuration',
+  },
+  { name: 'aws-roles', route: '/secrets/aws/:mount/:tab', at: 'frankfurt', path: '/secrets/aws/aws/roles' },
+  {
+    name: 'aws-create',
+    route: '/secrets/aws/:mount/:tab/create',
+    at: 'frankfurt',
+    path: '/secrets/aws/aws/static-roles/create',
+  },
+  {
+    name: 'aws-role',
+    route: '/secrets/aws/:mount/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/secrets/aws/aws/roles/show/deploy',
+  },
+  {
     name: 'database-roles',
     route: '/secrets/database/:mount/:tab',
     at: 'frankfurt',

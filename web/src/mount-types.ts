@@ -4,7 +4,15 @@
  * can still be enabled and tuned.
  */
 import type { Endpoint } from '@holdfast/api';
-import { databasePlace, folderPlace, pkiPlace, sshPlace, totpPlace, transitPlace } from './places.ts';
+import {
+  awsPlace,
+  databasePlace,
+  folderPlace,
+  pkiPlace,
+  sshPlace,
+  totpPlace,
+  transitPlace,
+} from './places.ts';
 
 type Values = Readonly<Record<string, string>>;
 
@@ -42,6 +50,11 @@ const TYPES: Readonly<Record<string, MountType>> = {
     label: 'Database',
     text: 'Creates short-lived users and rotates passwords in PostgreSQL, MySQL and Redis.',
     contents: databasePlace,
+  },
+  aws: {
+    label: 'AWS',
+    text: 'Issues IAM users and STS credentials, and rotates access keys.',
+    contents: awsPlace,
   },
   transit: {
     label: 'Transit',

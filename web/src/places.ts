@@ -61,6 +61,10 @@ export function secretPlace(
   return search.length === 0 ? place : `${place}?${search.join('&')}`;
 }
 
+export function awsPlace(mount: string, tab = 'roles'): string {
+  return `/secrets/aws/${mountInUrl(mount)}/${tab}`;
+}
+
 export function databasePlace(mount: string, tab = 'connections'): string {
   return `/secrets/database/${mountInUrl(mount)}/${tab}`;
 }

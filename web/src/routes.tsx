@@ -198,6 +198,22 @@ export const ROUTES: readonly RouteEntry[] = [
   },
 
   {
+    path: '/secrets/aws/:mount/configuration',
+    screen: 'app',
+    page: fetched(() => import('./pages/aws/configuration.tsx')),
+  },
+  { path: '/secrets/aws/:mount/:tab', screen: 'app', page: fetched(() => import('./pages/aws/entries.tsx')) },
+  {
+    path: '/secrets/aws/:mount/:tab/create',
+    screen: 'app',
+    page: fetched(() => import('./pages/aws/create.tsx')),
+  },
+  {
+    path: '/secrets/aws/:mount/:tab/show/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/aws/entry.tsx')),
+  },
+  {
     path: '/secrets/database/:mount/:tab',
     screen: 'app',
     page: fetched(() => import('./pages/database/entries.tsx')),

@@ -77,6 +77,10 @@ const UPPER = new Set([
   'tls',
   'alpn',
   'aws',
+  'sts',
+  'mfa',
+  'iam',
+  'arn',
   's3',
   'kms',
   'ami',
@@ -91,6 +95,7 @@ const UPPER = new Set([
 const PLURAL = new Map([
   ['uris', 'URIs'],
   ['ids', 'IDs'],
+  ['arns', 'ARNs'],
   ['urls', 'URLs'],
   ['sans', 'SANs'],
   ['cidrs', 'CIDRs'],

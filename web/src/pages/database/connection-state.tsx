@@ -7,7 +7,7 @@ import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows } from '../../components/page.tsx';
 import { countedText, utcText } from '../../components/time.ts';
-import type { Entry } from './kinds.ts';
+import type { Entry } from '../accounts/engine.ts';
 
 const PROBLEMS = {
   error: 'The engine cannot log in.',

@@ -13,7 +13,7 @@ import { durationText, utcText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { askBefore } from '../../leaving/guards.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
-import type { Entry } from './kinds.ts';
+import type { Entry } from '../accounts/engine.ts';
 
 const MEMBERS = {
   username: 'Username',

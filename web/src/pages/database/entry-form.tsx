@@ -1,15 +1,13 @@
 /** The form of a connection, a role or a static role. */
 import { databaseConnection, databaseConnections } from '@holdfast/api/endpoints/database';
-import type { Json } from '../../api/call.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
-import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
+import { CheckedForm } from '../../forms/checked-form.tsx';
 import { type EndpointFormState, useEndpointForm } from '../../forms/use-endpoint-form.ts';
-import { CONNECTIONS, type Entry, type Kind } from './kinds.ts';
+import type { EntryFormProps } from '../accounts/engine.ts';
+import { CONNECTIONS, type Kind } from './kinds.ts';
 import { CREDENTIAL_FIELDS, familyOf, flattened, groupsOf, LABELS, requestOf } from './layout.ts';
-
-type Props = Entry & CheckedFormProps & { readonly kind: Kind; readonly data: Json };
 
 /** The server says which of them a database can do without. */
 const USUAL = [
@@ -23,7 +21,7 @@ const USUAL = [
   'creation_statements',
 ];
 
-export function EntryForm({ mount, name, kind, data, ...rest }: Props) {
+export function EntryForm({ mount, name, kind, data, ...rest }: EntryFormProps<Kind>) {
   const { names: connections } = useNames(databaseConnections, {}, { mount });
   const fields = { ...kind.item.fields, ...(kind !== CONNECTIONS && CREDENTIAL_FIELDS) };
   const { plugin_name, db_name } = fields;

@@ -1,5 +1,4 @@
-/** The three kinds of entries of a database engine, and their addresses. Pure. */
-import type { Endpoint } from '@holdfast/api';
+/** The three kinds of entries of a database engine. Pure. */
 import {
   databaseConnection,
   databaseConnections,
@@ -8,19 +7,10 @@ import {
   databaseStaticRole,
   databaseStaticRoles,
 } from '@holdfast/api/endpoints/database';
-import { databasePlace, segmentInUrl } from '../../places.ts';
+import { databasePlace } from '../../places.ts';
+import type { Kind as AnyKind, Engine } from '../accounts/engine.ts';
 
-export type Kind = {
-  readonly tab: 'connections' | 'roles' | 'static-roles';
-  readonly one: string;
-  readonly many: string;
-  readonly list: Endpoint;
-  readonly item: Endpoint;
-  readonly purpose: string;
-  readonly afterDeletion: string;
-};
-
-export type Entry = { readonly mount: string; readonly name: string };
+export type Kind = AnyKind<'connections' | 'roles' | 'static-roles'>;
 
 export const CONNECTIONS: Kind = {
   tab: 'connections',
@@ -34,7 +24,7 @@ export const CONNECTIONS: Kind = {
     'Its roles stop working, and a rotated root password is lost. Its users are still dropped when their leases expire.',
 };
 
-export const KINDS: readonly Kind[] = [
+const KINDS: Engine<Kind>['kinds'] = [
   CONNECTIONS,
   {
     tab: 'roles',
@@ -57,14 +47,9 @@ export const KINDS: readonly Kind[] = [
   },
 ];
 
-export function kindOf(tab: string): Kind {
-  return KINDS.find((kind) => kind.tab === tab) ?? CONNECTIONS;
-}
-
-export function createPlace(mount: string, { tab }: Kind): string {
-  return `${databasePlace(mount, tab)}/create`;
-}
-
-export function showPlace({ mount, name }: Entry, { tab }: Kind): string {
-  return `${databasePlace(mount, tab)}/show/${segmentInUrl(name)}`;
-}
+export const DATABASE: Engine<Kind> = {
+  purpose:
+    'Issues dynamic database users that expire with their leases, and rotates the passwords of static users.',
+  place: databasePlace,
+  kinds: KINDS,
+};

@@ -1,11 +1,14 @@
-/** The top of the pages of a database engine. */
+/** The top of the pages of an engine that manages accounts. */
 import { ButtonLink } from '../../components/button.tsx';
 import { PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { databasePlace, mountPlace } from '../../places.ts';
-import { KINDS } from './kinds.ts';
+import { mountPlace } from '../../places.ts';
+import type { Engine } from './engine.ts';
 
-export function EngineHeader({ mount }: { readonly mount: string }) {
-  const tabs = KINDS.map(({ tab, many }) => ({ to: databasePlace(mount, tab), label: many }));
+export function EngineHeader({ engine, mount }: { readonly engine: Engine; readonly mount: string }) {
+  const tabs = [...engine.kinds, ...(engine.moreTabs ?? [])].map(({ tab, many }) => ({
+    to: engine.place(mount, tab),
+    label: many,
+  }));
   return (
     <>
       <PageHeader
@@ -14,8 +17,7 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
         crumbs={[{ to: '/secrets', label: 'Secrets' }]}
         actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
       >
-        Issues dynamic database users that expire with their leases, and rotates the passwords of static
-        users.
+        {engine.purpose}
       </PageHeader>
       <Tabs label={`Parts of ${mount}`} tabs={tabs} />
     </>

@@ -1,0 +1,39 @@
+/** An engine that manages accounts in another system: its tabs, each with a list of entries, and their addresses. Pure. */
+import type { Endpoint } from '@holdfast/api';
+import type { ReactNode } from 'react';
+import type { Json } from '../../api/call.ts';
+import type { CheckedFormProps } from '../../forms/checked-form.tsx';
+import { segmentInUrl } from '../../places.ts';
+
+export type Kind<Tab extends string = string> = {
+  readonly tab: Tab;
+  readonly one: string;
+  readonly many: string;
+  readonly list: Endpoint;
+  readonly item: Endpoint;
+  readonly purpose: string;
+  readonly afterDeletion: string;
+};
+
+export type Engine<K extends Kind = Kind> = {
+  readonly purpose: string;
+  readonly place: (mount: string, tab: string) => string;
+  readonly kinds: readonly [K, ...K[]];
+  /** After those of the kinds. */
+  readonly moreTabs?: readonly Pick<Kind, 'tab' | 'many'>[];
+};
+
+export type Entry = { readonly mount: string; readonly name: string };
+
+/** `data` is what the server has, or what a new entry begins with. */
+export type EntryFormProps<K extends Kind> = Entry &
+  CheckedFormProps & { readonly kind: K; readonly data: Json };
+export type EntryForm<K extends Kind> = (props: EntryFormProps<K>) => ReactNode;
+
+export function kindOf<K extends Kind>({ kinds }: Engine<K>, tab: string): K {
+  return kinds.find((kind) => kind.tab === tab) ?? kinds[0];
+}
+
+export function showPlace({ place }: Engine, { mount, name }: Entry, { tab }: Kind): string {
+  return `${place(mount, tab)}/show/${segmentInUrl(name)}`;
+}

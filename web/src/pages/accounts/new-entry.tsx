@@ -1,0 +1,60 @@
+/** The name and the form of a new entry of an engine. */
+import { type ReactNode, useState } from 'react';
+import type { Json } from '../../api/call.ts';
+import { isThere } from '../../api/is-there.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { TextField } from '../../components/field.tsx';
+import { Warnings } from '../../components/page.tsx';
+import { useGo } from '../../leaving/use-go.ts';
+import { useTyped } from '../../leaving/use-typed.ts';
+import { type Engine, type EntryForm, type Kind, showPlace } from './engine.ts';
+
+type Props<K extends Kind> = {
+  readonly engine: Engine<K>;
+  readonly Form: EntryForm<K>;
+  readonly mount: string;
+  readonly kind: K;
+  readonly data: Json;
+  /** Above the name. */
+  readonly children?: ReactNode;
+};
+
+export function NewEntry<K extends Kind>({ engine, Form, mount, kind, data, children }: Props<K>) {
+  const go = useGo();
+  const typed = useTyped('name', '');
+  const name = typed.value.trim();
+  const place = showPlace(engine, { mount, name }, kind);
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
+  if (warnings.length > 0) {
+    return (
+      <>
+        <Warnings lines={warnings} />
+        <div>
+          <ButtonLink to={place} kind="primary">
+            Open the new {kind.one}
+          </ButtonLink>
+        </div>
+      </>
+    );
+  }
+  return (
+    <Form
+      {...{ mount, name, kind, data }}
+      submit={`Create ${kind.one}`}
+      why={name === '' ? 'Enter a name.' : undefined}
+      before={async () => {
+        if (await isThere(kind.item, { name }, { mount }))
+          throw new Error(`A ${kind.one} named "${name}" already exists.`);
+      }}
+      onDone={(answer) => {
+        typed.saved();
+        if (answer.warnings.length > 0) setWarnings(answer.warnings);
+        else go(place);
+      }}
+      cancel={<ButtonLink to={engine.place(mount, kind.tab)}>Cancel</ButtonLink>}
+    >
+      {children}
+      <TextField label="Name" value={typed.value} onChange={typed.set} />
+    </Form>
+  );
+}

@@ -1,0 +1,126 @@
+/** Credentials of a role. The page asks for none before a click: each request creates or reveals a key. */
+import { awsCreds, awsRole, awsStaticCreds } from '@holdfast/api/endpoints/aws';
+import { useState } from 'react';
+import { Link } from 'wouter';
+import { type Answer, call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import { SecretValue, useShownOnce } from '../../components/copy.tsx';
+import { Form } from '../../components/form.tsx';
+import { Card, Notice, Rows, Warnings } from '../../components/page.tsx';
+import { durationText, utcText } from '../../components/time.ts';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { askBefore } from '../../leaving/guards.ts';
+import { leasePlace, leasesPlace } from '../../places.ts';
+import type { Entry } from '../accounts/engine.ts';
+
+const VALUES = {
+  access_key: 'Access key ID',
+  secret_key: 'Secret access key',
+  session_token: 'Session token',
+};
+
+export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: number }) {
+  const [made, setMade] = useState<Answer>();
+  return (
+    <Card title="Credentials">
+      {made === undefined ? (
+        <Request key={saves} {...entry} onDone={setMade} />
+      ) : (
+        <Made answer={made} forget={() => setMade(undefined)} />
+      )}
+    </Card>
+  );
+}
+
+function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Answer) => void }) {
+  const { answer, loading } = useRead(awsRole, { name }, { mount });
+  const path = `${mount}creds/${name}`;
+  const whyNot = useWhyNotMay([path]);
+  if (loading) return null;
+  // Many may use a role that they may not read, and they get every field.
+  const role = answer?.data;
+  const type = String(role?.['credential_type'] ?? 'assumed_role');
+  const arns = role?.['role_arns'];
+  const fields = [
+    ...(type === 'assumed_role' && !(Array.isArray(arns) && arns.length === 1) ? ['role_arn'] : []),
+    ...(type.startsWith('iam_user') ? [] : ['ttl']),
+    ...(role?.['mfa_serial_number'] === '' ? [] : ['mfa_code']),
+  ];
+  // Policies grant either. A read would put the MFA code into the URL.
+  const operation = whyNot(path, 'update') === undefined ? 'update' : 'read';
+  return (
+    <EndpointForm
+      {...{ endpoint: awsCreds, operation, fields, onDone }}
+      values={{ name }}
+      options={{ mount }}
+      submit="Generate credentials"
+      why={whyNot(path, operation)}
+      cancel={<ButtonLink to={leasesPlace(`${path}/`)}>Leases of this role</ButtonLink>}
+    />
+  );
+}
+
+function Made({ answer, forget }: { readonly answer: Answer; readonly forget: () => void }) {
+  const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
+  useShownOnce(String(answer.data['secret_key']), 'the secret access key');
+  return (
+    <>
+      <Notice tone="warning" title="They are shown only now.">
+        {answer.data['session_token'] ? (
+          <p>They expire after {durationText(envelope.lease_duration)}, and cannot be renewed or revoked.</p>
+        ) : (
+          <p>
+            AWS accepts a new key after a few seconds. The engine deletes the IAM user after{' '}
+            {durationText(envelope.lease_duration)}.{' '}
+            <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
+          </p>
+        )}
+      </Notice>
+      <Values answer={answer} />
+      <div className="form-actions">
+        <Button onClick={() => askBefore(forget)}>Done</Button>
+      </div>
+    </>
+  );
+}
+
+export function StaticKey({ mount, name }: Entry) {
+  const [answer, setAnswer] = useState<Answer>();
+  const path = `${mount}static-creds/${name}`;
+  return (
+    <Card title="Credentials">
+      <Form
+        submit="Get credentials"
+        why={useWhyNotMay([path])(path, 'read')}
+        act={async () => setAnswer(await call(awsStaticCreds, 'read', { name }, { mount }))}
+      >
+        {answer !== undefined && (
+          <>
+            <Values answer={answer} />
+            <Rows rows={[{ term: 'Next rotation', value: utcText(String(answer.data['expiration'])) }]} />
+          </>
+        )}
+      </Form>
+    </Card>
+  );
+}
+
+function Values({ answer: { data, warnings } }: { readonly answer: Answer }) {
+  const shown = Object.entries(VALUES).filter(([field]) => data[field]);
+  return (
+    <>
+      <Warnings lines={warnings} />
+      {shown.map(([field, label]) => (
+        <SecretValue
+          key={field}
+          label={label}
+          value={String(data[field])}
+          copyLabel={`Copy ${label.replace(/^./, (first) => first.toLowerCase())}`}
+          startShown={field === 'access_key'}
+        />
+      ))}
+    </>
+  );
+}
