@@ -1,4 +1,5 @@
 /** `login`: gets a token and keeps it for the commands that follow. */
+
 import { ABSENT_AUTH_METHODS, absentAt, notInHoldfast } from '@holdfast/api/absent';
 import { messageOf } from '@holdfast/api/values';
 import { sanitizePath } from '../client/address.ts';
@@ -13,6 +14,7 @@ import { printSecret, printSecretField } from '../output/print.ts';
 import { wrap } from '../output/wrap.ts';
 import { tokenStore } from '../token-store.ts';
 import { type LoginMethod, type LoginRequest, loginMethods } from './login/methods.ts';
+import { awaitsMfa, completeMfa } from './login/mfa.ts';
 
 const loginFlags = flags({
   method: {
@@ -55,6 +57,9 @@ Usage: {program} login [options] [AUTH K=V...]
   "{program} auth help TYPE" shows the parameters of a method. With -wrap-ttl
   the response is unwrapped immediately, unless -token-only or -no-store is
   given.
+
+  A login that requires MFA prompts for the passcode. -mfa=METHOD:PASSCODE
+  sends it with the login instead.
 `,
   flags: loginFlags,
   output: ['field', 'format'],
@@ -75,7 +80,9 @@ Usage: {program} login [options] [AUTH K=V...]
     const plain = await call.connectWithoutToken();
     const client = type === 'token' ? plain : plain.with({ token: '' });
     const mount = sanitizePath(config.get('mount') || given.path || type);
-    const answer = await authenticate(method, { call, client, config, mount });
+    const first = await authenticate(method, { call, client, config, mount });
+    const answer = awaitsMfa(first) ? await completeMfa(call, client, first) : first;
+    if (awaitsMfa(answer)) return printSecret(call.terminal, answer);
     return conclude(call, client.with({ wrapTtl: '' }), answer, noStore);
   },
 });

@@ -1,4 +1,5 @@
 /** `write PATH [K=V...]`: PUT of any path. */
+
 import { sanitizePath } from '../client/address.ts';
 import { secretOfError } from '../client/client.ts';
 import { ApiError } from '../client/errors.ts';
@@ -8,6 +9,7 @@ import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { keyValues } from '../input/key-values.ts';
 import { printSecret, printSecretField } from '../output/print.ts';
+import { awaitsMfa, completeMfa } from './login/mfa.ts';
 
 export const forceFlag = flags({
   force: {
@@ -49,7 +51,10 @@ Usage: {program} write [options] PATH [DATA K=V...]
     const stdin = call.nonInteractive ? undefined : call.host.stdin;
     const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data', contentAt(path));
     const client = await call.connect();
-    return printWritten(call, path, client.write(path, data));
+    const written = client
+      .write(path, data)
+      .then((answer) => (answer && awaitsMfa(answer) ? completeMfa(call, client, answer) : answer));
+    return printWritten(call, path, written);
   },
 });
 

@@ -201,6 +201,7 @@ function mfaRows(requirement: TreeMap): Rows {
       const prefix = `mfa_constraint_${name}_${goValue(method.get('type'))}`;
       rows.push([`${prefix}_id`, goValue(method.get('id'))]);
       rows.push([`${prefix}_uses_passcode`, String(method.get('uses_passcode') === true)]);
+      if (method.get('name')) rows.push([`${prefix}_name`, goValue(method.get('name'))]);
     }
   }
   return rows;
