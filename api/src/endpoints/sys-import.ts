@@ -4,6 +4,7 @@
  */
 import { declare } from '../endpoint.ts';
 import { awsAuthRole } from './aws-auth.ts';
+import { mfaEnforcement, mfaTotpMethods } from './identity-mfa.ts';
 import { OIDC_CLIENT_FIELDS } from './identity-oidc-provider.ts';
 
 const MOUNT = {
@@ -126,6 +127,68 @@ export const sysImportGroup = declare({
     member_group_ids: { type: 'list', description: 'The groups in it.' },
   },
   operations: { update: { summary: 'Store a group.', access: 'sudo', onPerformanceSecondary: 'forward' } },
+});
+
+export const sysImportMfaMethod = declare({
+  backend: 'sys',
+  path: 'import/mfa-method',
+  inNamespaces: true,
+  changesMount: 'identity/',
+  synopsis: 'Stores a TOTP method of login MFA with its old ID.',
+  description: 'Creates or replaces the method.',
+  fields: { ...ID, ...mfaTotpMethods.fields },
+  operations: {
+    update: {
+      summary: 'Store an MFA method.',
+      access: 'sudo',
+      status: 204,
+      onPerformanceSecondary: 'forward',
+    },
+  },
+});
+
+const { period, algorithm, digits, skew } = mfaTotpMethods.fields;
+
+export const sysImportMfaSecret = declare({
+  backend: 'sys',
+  path: 'import/mfa-secret',
+  inNamespaces: true,
+  changesMount: 'identity/',
+  synopsis: 'Stores the TOTP secret of an entity.',
+  description: 'Creates or replaces the secret. Without a key it deletes it.',
+  fields: {
+    entity_id: ID.id,
+    method_id: ID.id,
+    key: { type: 'string', sensitive: true, description: 'The secret in base32.' },
+    ...{ period, algorithm, digits, skew },
+  },
+  operations: {
+    update: {
+      summary: 'Store an MFA secret.',
+      access: 'sudo',
+      status: 204,
+      onPerformanceSecondary: 'forward',
+    },
+  },
+});
+
+export const sysImportMfaEnforcement = declare({
+  backend: 'sys',
+  path: 'import/mfa-enforcement',
+  inNamespaces: true,
+  changesMount: 'identity/',
+  synopsis: 'Stores a login enforcement with its old ID.',
+  description:
+    'Creates or changes the enforcement. It may name mounts, groups and entities that are not here yet.',
+  fields: { ...mfaEnforcement.fields, ...ID, name: MEMBER.name },
+  operations: {
+    update: {
+      summary: 'Store a login enforcement.',
+      access: 'sudo',
+      status: 204,
+      onPerformanceSecondary: 'forward',
+    },
+  },
 });
 
 export const sysImportOidcClient = declare({

@@ -24,6 +24,10 @@ export function uuidText(bytes: Bytes): string {
 
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
+export function isUuid(text: string): boolean {
+  return UUID.test(text);
+}
+
 /** A UUID in the lower case in which this server writes them; any other text as it is. */
 export function lowerUuid(text: string): string {
   return UUID.test(text) ? text.toLowerCase() : text;

@@ -1,9 +1,11 @@
 /** `operator import` from Vault's real server creates nothing that is weaker than its source. Each test goes on from the one before. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
+import { passcodeOf } from '../../../core/src/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { startSite } from '../site.ts';
 import { vaultServer } from './vault-server.ts';
@@ -11,7 +13,7 @@ import { vaultServer } from './vault-server.ts';
 const NOBODY = 'http://127.0.0.1:1';
 
 const [vault, site] = await Promise.all([
-  vaultServer({ after }, 'max_lease_ttl = "48h"\ndefault_lease_ttl = "2h"'),
+  vaultServer({ after }, 'max_lease_ttl = "48h"\ndefault_lease_ttl = "2h"\nraw_storage_endpoint = true'),
   startSite({ after }, 'import'),
 ]);
 const old = async (path: string, body: object = {}) => (await vault.must('POST', path, body)).data;
@@ -168,8 +170,9 @@ test('a policy with a control group holds back its roles, and the logins of its 
   await vault.must('DELETE', 'sys/policies/acl/guarded');
 });
 
-test('login MFA holds back the auth methods that it covers, by accessor or by the members of a group', async () => {
-  const { method_id: method } = await old('identity/mfa/method/totp', { issuer: 'i' });
+test('an enforcement of Duo holds back the users that it covers, by accessor or by the members of a group', async () => {
+  const duo = { secret_key: 's', integration_key: 'i', api_hostname: 'duo.test' };
+  const { method_id: method } = await old('identity/mfa/method/duo', duo);
   const { id: entity } = await old('identity/entity/name/staff');
   await old('identity/entity-alias', {
     name: 'ann',
@@ -186,12 +189,14 @@ test('login MFA holds back the auth methods that it covers, by accessor or by th
   const { status, report, failed } = await moveIn();
   assert.deepEqual(
     [status, failed],
-    [2, ['sys/auth/admins/', 'sys/auth/staff/']],
+    [2, ['auth/admins/users/ann', 'auth/staff/users/ann']],
     JSON.stringify(report.failed),
   );
   for (const path of failed) assert.equal(await isHere(path), false, path);
   assert.equal((await moveIn('-exclude=identity/mfa')).status, 0);
   assert.equal(await isHere('auth/staff/users/ann'), true);
+  await vault.must('DELETE', 'identity/mfa/login-enforcement/e');
+  await vault.must('DELETE', `identity/mfa/method/duo/${method}`);
 });
 
 test('the run outlasts a quota with a block_interval', async () => {
@@ -203,8 +208,48 @@ test('the run outlasts a quota with a block_interval', async () => {
     interval: '2s',
     block_interval: '2s',
   });
-  const { status, told } = await moveIn('-exclude=identity/mfa');
+  const { status, told } = await moveIn();
   assert.equal(status, 0);
   assert.match(told, /Rate limit of the source server reached: waiting [123]s/);
   assert.equal(await isHere('secret/data/many/19'), true);
+});
+
+test('TOTP enforcements arrive with their IDs, and with -source-raw the secrets that were not destroyed', async () => {
+  const TOTP = 'identity/mfa/method/totp';
+  await vault.must('DELETE', 'sys/quotas/rate-limit/slow');
+  const { method_id } = await old(TOTP, {
+    issuer: 'i',
+    method_name: 'phone',
+    algorithm: 'SHA256',
+    digits: 8,
+  });
+  const mount_accessor = await userpass('mfa');
+  await old('auth/mfa/users/bob', { password: 'p' });
+  const enroll = async (name: string) => {
+    const { canonical_id: entity_id } = await old('identity/entity-alias', { name, mount_accessor });
+    const { url } = await old(`${TOTP}/admin-generate`, { method_id, entity_id });
+    const logIn = async (periods: number) => {
+      const headers = { 'x-vault-mfa': `${method_id}:${passcodeOf(url, Date.now() + periods * 30_000)}` };
+      return (await site.call('POST', `auth/mfa/login/${name}`, { password: 'p' }, { token: '', headers }))
+        .status;
+    };
+    return { logIn, destroy: () => old(`${TOTP}/admin-destroy`, { method_id, entity_id }) };
+  };
+  const [ann, bob] = [await enroll('ann'), await enroll('bob')];
+  await bob.destroy();
+  // The secrets keep the settings that they were generated with.
+  await old(`${TOTP}/${method_id}`, { issuer: 'i' });
+  const enforcement = 'identity/mfa/login-enforcement/totp';
+  await old(enforcement, { mfa_method_ids: [method_id], auth_method_accessors: [mount_accessor] });
+  const plain = await moveIn();
+  assert.deepEqual([plain.status, plain.failed], [0, []]);
+  assert.match(JSON.stringify(plain.report.left_behind), /cannot log in until they have new secrets/);
+  assert.deepEqual((await site.must('GET', enforcement)).data, (await vault.must('GET', enforcement)).data);
+
+  assert.deepEqual((await moveIn('-source-raw')).report.failed, []);
+  assert.deepEqual([await ann.logIn(0), await bob.logIn(0)], [200, 403]);
+  assert.deepEqual((await moveIn('-source-raw')).report.changes, []);
+  await ann.destroy();
+  await moveIn('-source-raw');
+  assert.equal(await ann.logIn(1), 403);
 });

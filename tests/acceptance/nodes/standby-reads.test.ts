@@ -1,6 +1,8 @@
 /** Performance standbys on real nodes, with Raft and with PostgreSQL. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { passcodeOf } from '../../../core/src/engines/identity/mfa/testing/passcode.ts';
 import { healthOf, until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
 import { startNodes } from './cluster.ts';
@@ -31,6 +33,29 @@ async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promis
   assert.equal((await standby.call('POST', SECRET, { data: {} }, HERE)).status, 307);
 }
 
+/** A standby passes both phases of a login on, with the header. */
+async function spendsPasscodesOnce(active: Site, standby: Site): Promise<void> {
+  await active.must('POST', 'sys/auth/people', { type: 'userpass' });
+  await active.must('POST', 'auth/people/users/ann', { password: 'p' });
+  const logIn = (site: Site, headers = {}) =>
+    site.call('POST', 'auth/people/login/ann', { password: 'p' }, { token: '', headers });
+  const { entity_id } = (await logIn(standby)).json.auth;
+  const { method_id } = (await active.must('POST', 'identity/mfa/method/totp', { issuer: 'i' })).data;
+  const { url } = (
+    await active.must('POST', 'identity/mfa/method/totp/admin-generate', { method_id, entity_id })
+  ).data;
+  await active.must('POST', 'identity/mfa/login-enforcement/ann', {
+    mfa_method_ids: method_id,
+    identity_entity_ids: entity_id,
+  });
+  const header = { 'x-vault-mfa': `${method_id}:${passcodeOf(url, Date.now())}` };
+  assert.match((await logIn(standby, header)).json.auth.client_token, /^hvs/);
+  assert.equal((await logIn(active, header)).status, 403);
+  const { mfa_request_id } = (await logIn(active)).json.auth.mfa_requirement;
+  const mfa_payload = { [method_id]: [passcodeOf(url, Date.now() + 30_000)] };
+  await standby.must('POST', 'sys/mfa/validate', { mfa_request_id, mfa_payload }, { token: '' });
+}
+
 async function metricsAfterRead(standby: Site): Promise<string> {
   await standby.call('GET', SECRET, undefined, HERE);
   return (await standby.call('GET', 'sys/metrics?format=prometheus', undefined, HERE)).text;
@@ -50,6 +75,7 @@ test('a Raft standby reads every acknowledged write and revocation, and nothing 
   const active = await raft.active();
   const [standby, other] = raft.sites.filter((site) => site !== active) as [Site, Site];
   await readsEveryWriteAndRevocation(active, standby);
+  await spendsPasscodesOnce(active, standby);
   await until('a version check replaces a storage read', async () =>
     (await metricsAfterRead(standby)).includes('vault_ha_standby_version_check_hit'),
   );

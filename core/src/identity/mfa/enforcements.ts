@@ -1,11 +1,14 @@
 /** The login enforcements, at `shared/identity/mfa/enforcement/<name>`. Storing one needs the feature `login-mfa`. */
-import { getFrozenJson } from '../../barrier/json-entry.ts';
-import type { ReadTx } from '../../barrier/store.ts';
+import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { sharedEntity } from '../entity.ts';
 import { groupsOfEntity } from '../group.ts';
 import { ROOT } from '../keys.ts';
 
 export const ENFORCEMENTS = `${ROOT}mfa/enforcement/`;
+
+/** Stored with the first enforcement. Its absence is cached, while a list would cost every login a read of the storage. */
+const EVER_ENFORCED = `${ROOT}mfa/enforced`;
 
 export type Enforcement = {
   readonly id: string;
@@ -27,7 +30,13 @@ export function enforcementByName(tx: ReadTx, name: string): Promise<Enforcement
   return getFrozenJson<Enforcement>(tx, ENFORCEMENTS + name);
 }
 
+export async function putEnforcement(tx: Tx, enforcement: Enforcement): Promise<void> {
+  if ((await tx.get(EVER_ENFORCED)) === undefined) putJson(tx, EVER_ENFORCED, true);
+  putJson(tx, ENFORCEMENTS + enforcement.name, enforcement);
+}
+
 export async function allEnforcements(tx: ReadTx): Promise<readonly Enforcement[]> {
+  if ((await tx.get(EVER_ENFORCED)) === undefined) return [];
   const all = await Promise.all((await tx.list(ENFORCEMENTS)).map((name) => enforcementByName(tx, name)));
   return all.filter((enforcement) => enforcement !== undefined);
 }

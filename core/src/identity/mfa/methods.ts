@@ -1,6 +1,8 @@
 /** The MFA methods, at `shared/identity/mfa/method/<id>`. */
+
 import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
+import { isUuid } from '../../base/ids.ts';
 import { ROOT } from '../keys.ts';
 
 export const METHODS = `${ROOT}mfa/method/`;
@@ -26,7 +28,7 @@ export type MfaMethod = TotpSettings & {
 
 /** `id` may be any text of a client. */
 export async function methodById(tx: ReadTx, id: string): Promise<MfaMethod | undefined> {
-  return /^[0-9a-f-]{36}$/.test(id) ? getFrozenJson<MfaMethod>(tx, METHODS + id) : undefined;
+  return isUuid(id) ? getFrozenJson<MfaMethod>(tx, METHODS + id) : undefined;
 }
 
 export async function allMethods(tx: ReadTx): Promise<readonly MfaMethod[]> {

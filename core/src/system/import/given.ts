@@ -1,6 +1,8 @@
 /** Reads what an import brings from the old server. Every function refuses with 400 what it cannot read. */
+
 import type { Endpoint, Fields, FieldType } from '@holdfast/api';
 import type { Tx } from '../../barrier/store.ts';
+import { isUuid } from '../../base/ids.ts';
 import { exactNumberText } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { ZERO_TIME } from '../../base/time.ts';
@@ -67,6 +69,11 @@ export function membersOf<const S extends Shape>(what: string, value: unknown, s
 export function idOf(given = ''): string {
   if (!/^\w[\w.-]{0,127}$/.test(given))
     throw badRequest('an ID or an accessor must have 1 to 128 letters, digits, "_", "." and "-"');
+  return given;
+}
+
+export function uuidOf(given: string): string {
+  if (!isUuid(given)) throw badRequest('this ID must be a UUID');
   return given;
 }
 

@@ -6,6 +6,9 @@ import { awsRoleRoute } from './aws-role.ts';
 import { entityRoute } from './entity.ts';
 import { groupRoute } from './group.ts';
 import { journalRoute } from './journal.ts';
+import { mfaEnforcementRoute } from './mfa-enforcement.ts';
+import { mfaMethodRoute } from './mfa-method.ts';
+import { mfaSecretRoute } from './mfa-secret.ts';
 import { oidcClientRoute } from './oidc-client.ts';
 import { pkiCertificateRoute } from './pki-certificate.ts';
 import { pkiIssuerRoute } from './pki-issuer.ts';
@@ -23,6 +26,9 @@ export const importRoutes: readonly Route[] = [
   entityRoute,
   groupRoute,
   journalRoute,
+  mfaEnforcementRoute,
+  mfaMethodRoute,
+  mfaSecretRoute,
   oidcClientRoute,
   pkiCertificateRoute,
   pkiIssuerRoute,

@@ -57,8 +57,7 @@ export class Holds {
 }
 
 /** Before anything is written. A restriction that cannot be read may cover everything of its kind. */
-export async function holdForMfaAndSentinel(run: Run): Promise<void> {
-  await holdEach(run, ENFORCEMENTS, ['auth/'], (enforcement) => enforcedMounts(run, enforcement));
+export async function holdForSentinel(run: Run): Promise<void> {
   await holdEach(run, ENDPOINT_POLICIES, [''], (policy) => governedPaths(run, policy));
 }
 
@@ -78,10 +77,29 @@ export async function holdForIdentity(run: Run): Promise<void> {
         const restricts = ['disabled', 'policies', 'group_ids', 'parent_group_ids'].some((name) =>
           isSet(item.get(name)),
         );
-        return restricts ? mountsWith(run, await accessorsOf(run, [path]), []) : [];
+        return restricts ? mountsWith(run, await accessorsOf(run, new Set([path])), []) : [];
       });
       for (const mount of mounts ?? ['auth/']) holds.hold(mount, path);
     }
+  }
+}
+
+/** After identity. An enforcement holds only if it has arrived, with the entities and groups by which it applies. */
+export async function holdForMfa(run: Run): Promise<void> {
+  const { source, report, holds } = run;
+  if (report.missingBelow('identity/').length === 0 || isExcluded(run, ENFORCEMENTS)) return;
+  const names = report.isMissing(ENFORCEMENTS)
+    ? undefined
+    : await report.attempt(ENFORCEMENTS, () => source.list(ENFORCEMENTS));
+  if (names === undefined) holds.hold('auth/', ENFORCEMENTS);
+  for (const path of (names ?? [])
+    .map((name) => ENFORCEMENTS + name)
+    .filter((one) => !isExcluded(run, one))) {
+    const isChecked = await report.attempt(path, async () => {
+      await holdForEnforcement(run, path);
+      return true;
+    });
+    if (!isChecked) holds.hold('auth/', path);
   }
 }
 
@@ -101,20 +119,28 @@ async function holdEach(
   }
 }
 
-async function enforcedMounts(run: Run, enforcement: TreeMap): Promise<readonly string[]> {
+async function holdForEnforcement(run: Run, path: string): Promise<void> {
+  const { source, report, holds } = run;
+  const enforcement = mapOf(await source.read(path));
   const named = (name: string) => textsOf(enforcement.get(name));
-  const people = await accessorsOf(run, [
+  const people = new Set([
     ...named('identity_entity_ids').map((id) => ENTITIES + id),
     ...named('identity_group_ids').map((id) => GROUPS + id),
   ]);
-  return mountsWith(run, [...named('auth_method_accessors'), ...people], named('auth_method_types'));
+  const ofPeople = await accessorsOf(run, people);
+  const cause = [path, ...people].find((one) => report.isMissing(one));
+  if (cause === undefined) return;
+  const mounts =
+    cause === path
+      ? await mountsWith(run, [...named('auth_method_accessors'), ...ofPeople], named('auth_method_types'))
+      : await mountsWith(run, ofPeople, []);
+  for (const mount of mounts) holds.hold(mount, cause);
 }
 
-/** Of the auth methods by which these entities, and the members of these groups, log in. */
-async function accessorsOf({ source }: Run, paths: readonly string[]): Promise<readonly string[]> {
+/** Of the auth methods by which these entities, and the members of these groups, log in. It adds the members to `all`. */
+async function accessorsOf({ source }: Run, all: Set<string>): Promise<readonly string[]> {
   const accessors = new Set<string>();
   // The loop also visits what it adds.
-  const all = new Set(paths);
   for (const path of all) {
     const item = mapOf(await source.read(path));
     for (const alias of [item.get('aliases') ?? [], item.get('alias') ?? []].flat())

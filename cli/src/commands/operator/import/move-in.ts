@@ -3,7 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail, RequestError } from '../../../failure.ts';
 import { mapOf, textOf } from '../../../output/tree.ts';
-import { Holds, holdForDefaultPolicy, holdForIdentity, holdForMfaAndSentinel } from './holds.ts';
+import { Holds, holdForDefaultPolicy, holdForIdentity, holdForMfa, holdForSentinel } from './holds.ts';
 import { BEGUN, Journal } from './journal.ts';
 import { bringMounts } from './mounts.ts';
 import { identity } from './parts/identity.ts';
@@ -48,13 +48,14 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
 async function bringAll(run: Run): Promise<void> {
   const builtIn = (mount: string): Place => ({ ...run, mount, uuid: mount, raw: undefined });
   await reportTheRest(run);
-  await holdForMfaAndSentinel(run);
+  await holdForSentinel(run);
   await bring(builtIn('sys/'), policies);
   holdForDefaultPolicy(run);
   const mounts = await bringMounts(builtIn('sys/'));
   // Before the auth methods can log anybody in: a first login would make a second entity.
   await bring(builtIn('identity/'), identity);
   await holdForIdentity(run);
+  await holdForMfa(run);
   for (const { place, sections } of mounts) await bring(place, sections);
   // Last, because quotas and audit devices would slow the run.
   await bring(builtIn('sys/'), serverSettings);

@@ -11,7 +11,7 @@ import { type Checked, checkPasscode, type MfaCall } from './passcode.ts';
 export type Factor = { readonly method: MfaMethod; readonly secret: MfaSecret | undefined };
 
 /** An enforcement that applies. A passcode of any factor satisfies it, so nothing satisfies one without factors. */
-export type Constraint = { readonly name: string; readonly factors: readonly Factor[] };
+export type Constraint = { readonly id: string; readonly name: string; readonly factors: readonly Factor[] };
 
 export type Shown = {
   readonly entityId: string;
@@ -28,15 +28,15 @@ export type Verdict =
 
 export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<readonly Constraint[]> {
   const constraints: Constraint[] = [];
-  for (const { name, methodIds } of await enforcementsOfLogin(tx, subject)) {
+  for (const { id, name, methodIds } of await enforcementsOfLogin(tx, subject)) {
     const factors: Factor[] = [];
-    for (const id of methodIds) {
-      const method = await methodById(tx, id);
+    for (const methodId of methodIds) {
+      const method = await methodById(tx, methodId);
       if (method === undefined) continue;
-      const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, id);
+      const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, methodId);
       factors.push({ method, secret });
     }
-    constraints.push({ name, factors });
+    constraints.push({ id, name, factors });
   }
   return constraints;
 }

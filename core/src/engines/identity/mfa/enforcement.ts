@@ -1,6 +1,5 @@
 /** identity/mfa/login-enforcement. */
 import { mfaEnforcement, mfaEnforcements } from '@holdfast/api/endpoints/identity-mfa';
-import { putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import { uuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -12,6 +11,7 @@ import {
   ENFORCEMENTS,
   type Enforcement,
   enforcementByName,
+  putEnforcement,
 } from '../../../identity/mfa/enforcements.ts';
 import { methodById } from '../../../identity/mfa/methods.ts';
 import { type Context, route } from '../../../logical/context.ts';
@@ -49,14 +49,18 @@ export const mfaEnforcementRoute = route(mfaEnforcement, {
     const enforcement = await enforcementByName(tx, fields.name);
     return enforcement === undefined ? {} : { data: shown(enforcement) };
   },
-  update,
+  update: (call) => writeEnforcement(call),
   async delete({ tx, fields }) {
     tx.delete(ENFORCEMENTS + fields.name);
     return NO_CONTENT;
   },
 });
 
-async function update({ tx, env, fields, useFeature }: Context<typeof mfaEnforcement>): Promise<Response> {
+/** An enforcement that is imported keeps its ID, and may cover what is not here yet. */
+export async function writeEnforcement(
+  { tx, env, fields, useFeature }: Context<typeof mfaEnforcement>,
+  importedId?: string,
+): Promise<Response> {
   const { name } = fields;
   if (!fields.mfa_method_ids?.length) throw badRequest('missing method ids');
   if (LISTS.slice(1).every(([, field]) => fields[field] === undefined)) throw badRequest(NO_TARGET);
@@ -64,11 +68,16 @@ async function update({ tx, env, fields, useFeature }: Context<typeof mfaEnforce
   if (before === undefined && (await tx.list(ENFORCEMENTS)).length >= ENFORCEMENTS_MAX)
     throw badRequest(`the limit of ${ENFORCEMENTS_MAX} login enforcements is reached`);
   const pace = paceOf(env);
-  let enforcement: Enforcement = before ?? { id: uuid(env.entropy), name, ...NO_LISTS };
+  let enforcement: Enforcement = {
+    ...NO_LISTS,
+    ...before,
+    id: importedId ?? before?.id ?? uuid(env.entropy),
+    name,
+  };
   for (const [list, field, find, missing] of LISTS) {
     const items = new Set(fields[field] ?? enforcement[list]);
     // What was deleted since the last write may stay: a client sends back what it has read.
-    const known = new Set(list === 'methodIds' ? [] : enforcement[list]);
+    const known = new Set(list === 'methodIds' ? [] : importedId === undefined ? enforcement[list] : items);
     for (const item of items) {
       if (!known.has(item) && (await find(tx, item)) === undefined) throw badRequest(missing);
       await pace();
@@ -76,7 +85,7 @@ async function update({ tx, env, fields, useFeature }: Context<typeof mfaEnforce
     enforcement = { ...enforcement, [list]: [...items] };
   }
   await useFeature('login-mfa');
-  putJson(tx, ENFORCEMENTS + name, enforcement);
+  await putEnforcement(tx, enforcement);
   return NO_CONTENT;
 }
 

@@ -29,7 +29,8 @@ export async function admitLogin(
     return { ...response, admitted: login, warnings: header === undefined ? [] : [NOT_REQUIRED] };
   if (identity === undefined) throw new Refusal(403, NO_ENTITY);
   if (header === undefined) {
-    const id = storePending(call, { ...login, identity }, { grant: response.grant, warnings });
+    const held = { grant: response.grant, warnings, enforcementIds: constraints.map(({ id }) => id) };
+    const id = storePending(call, { ...login, identity }, held);
     return { mfaRequirement: requirementOf(id, constraints), warnings: [REQUIRED] };
   }
   const shown = { entityId: identity.entityId, credentials: credentialsOfHeader(header) };

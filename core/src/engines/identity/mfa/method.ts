@@ -6,7 +6,13 @@ import type { ReadTx, Tx } from '../../../barrier/store.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements } from '../../../identity/mfa/enforcements.ts';
-import { allMethods, METHODS, type MfaMethod, methodById } from '../../../identity/mfa/methods.ts';
+import {
+  allMethods,
+  METHODS,
+  type MfaMethod,
+  methodById,
+  type TotpSettings,
+} from '../../../identity/mfa/methods.ts';
 import { route } from '../../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
 import { isAlgorithm, KEY_BYTES_MAX } from '../../totp/key.ts';
@@ -102,13 +108,19 @@ function shown(method: MfaMethod): Json {
   };
 }
 
-function settingsOf(given: Given): Omit<MfaMethod, 'id' | 'name'> {
-  const { algorithm, digits, skew, issuer = '', key_size: keyBytes, qr_size: qrPixels } = given;
+export function totpSettingsOf(given: Pick<Given, 'period' | 'algorithm' | 'digits' | 'skew'>): TotpSettings {
+  const { algorithm, digits, skew } = given;
   const periodSeconds = Math.floor(given.period / 1000);
   if (!isAlgorithm(algorithm)) throw badRequest('unrecognized algorithm');
   if (digits !== 6 && digits !== 8) throw badRequest('digits can only be 6 or 8');
   if (periodSeconds <= 0) throw badRequest('period must be greater than zero');
   if (skew !== 0 && skew !== 1) throw badRequest('skew must be 0 or 1');
+  return { periodSeconds, algorithm, digits, skew };
+}
+
+function settingsOf(given: Given): Omit<MfaMethod, 'id' | 'name'> {
+  const { issuer = '', key_size: keyBytes, qr_size: qrPixels } = given;
+  const totp = totpSettingsOf(given);
   if (keyBytes <= 0) throw badRequest('key_size must be greater than zero');
   if (keyBytes > KEY_BYTES_MAX) throw badRequest(`key_size must be at most ${KEY_BYTES_MAX}`);
   if (qrPixels < 0) throw badRequest('qr_size must not be negative');
@@ -120,7 +132,7 @@ function settingsOf(given: Given): Omit<MfaMethod, 'id' | 'name'> {
       throw badRequest(`${name} is longer than ${TEXT_LETTERS_MAX} characters`);
   }
   return {
-    ...{ issuer, periodSeconds, algorithm, digits, skew, keyBytes, qrPixels },
+    ...{ ...totp, issuer, keyBytes, qrPixels },
     attemptsMax: given.max_validation_attempts || mfaTotpMethods.fields.max_validation_attempts.default,
     selfEnrollment: given.enable_self_enrollment,
   };

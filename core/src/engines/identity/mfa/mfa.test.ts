@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { signer } from '../../../auth/jose/testing/issuer.ts';
+import { CLIENT, signer, testIssuer } from '../../../auth/jose/testing/issuer.ts';
 import { claimsAt } from '../../../auth/jwt/testing/world.ts';
 import { ROOT } from '../../../identity/keys.ts';
+import { mountAt } from '../../../mounts/table.ts';
 import { Sites } from '../../../testing/sites.ts';
 import { constraintNames, ENFORCEMENT, hasToken, mfaWorld, requestIdOf, TOTP } from './testing/world.ts';
 
@@ -70,7 +71,7 @@ test('wrong passcodes are counted for both flows together, also concurrent ones,
 });
 
 test('an enforcement applies by accessor, type, entity, and nested or external group', async () => {
-  const { sites, a, accessor, addUser, enforce, logIn } = await world();
+  const { sites, a, accessor, addUser, enforce, logIn, validate } = await world();
   const ann = await addUser('ann');
   await addUser('bob');
   const group = async (body: object) => (await a.write('identity/group', { ...body })).text('data.id');
@@ -102,8 +103,11 @@ test('an enforcement applies by accessor, type, entity, and nested or external g
     const jwt = await key.sign(claimsAt(sites.env.clock.now(), { sub: 'cem', in: groups }));
     return a.write('auth/jwt/login', { jwt, role: 'app' }, '');
   };
-  assert.deepEqual(constraintNames(await byJwt(['ops'])), ['nested']);
+  const held = await byJwt(['ops']);
+  assert.deepEqual(constraintNames(held), ['nested']);
   assert.ok(hasToken(await byJwt(['dev'])));
+  // That login has left the group, which does not free the one before.
+  assert.equal((await validate(requestIdOf(held), {})).text('errors'), 'invalid request ID');
 });
 
 test('every enforcement needs one of its methods, and one passcode serves all that have its method', async () => {
@@ -131,6 +135,33 @@ test('a wrapped login holds the requirement, and its validation can be wrapped t
   assert.ok(hasToken(await unwrap(second.text('wrap_info.token'))));
 });
 
+test('the OIDC callback, which is a read, is held back and counts wrong passcodes too', async () => {
+  const sites = new Sites();
+  const issuer = await testIssuer(sites.env.crypto, 'https://issuer.test', sites.env.clock.now);
+  sites.outside = { ...sites.outside, http: issuer.answer };
+  const a = await sites.add('a');
+  const { code, generate, enforce, validate } = await mfaWorld(sites, a);
+  const redirect_uri = 'http://localhost:8250/oidc/callback';
+  await a.write('sys/auth/oidc', { type: 'oidc' });
+  const client = { oidc_client_id: CLIENT.id, oidc_client_secret: CLIENT.secret };
+  await a.write('auth/oidc/config', { ...client, oidc_discovery_url: issuer.url });
+  await a.write('auth/oidc/role/staff', { user_claim: 'sub', allowed_redirect_uris: redirect_uri });
+  const callback = async (headers = {}) => {
+    const begun = await a.write('auth/oidc/oidc/auth_url', { role: 'staff', redirect_uri });
+    const { code, state } = issuer.logIn(begun.text('data.auth_url'), { sub: 'ann' });
+    return a.send('read', 'auth/oidc/oidc/callback', { code, state }, '', undefined, headers);
+  };
+  const url = await generate((await callback()).text('auth.entity_id'));
+  await enforce('all', { auth_method_types: 'oidc' });
+  assert.ok(hasToken(await validate(requestIdOf(await callback()), { phone: [code(url)] })));
+  for (const guess of '12345')
+    assert.equal((await callback({ 'x-vault-mfa': `phone:${guess}` })).status, 403);
+  assert.match(
+    (await validate(requestIdOf(await callback()), { phone: [code(url, 1)] })).text('errors'),
+    /maximum/,
+  );
+});
+
 test('a pending login ends with its time, its entity, its alias or its mount, and is then removed', async () => {
   const { a, stored, code, addUser, enforce, logIn, validate, clock } = await world();
   await enforce('all');
@@ -147,7 +178,7 @@ test('a pending login ends with its time, its entity, its alias or its mount, an
       await statusAfter('b', ({ entity }) => a.write(`identity/entity/id/${entity}`, { disabled: true })),
       await statusAfter('c', ({ entity }) => a.send('delete', `identity/entity/id/${entity}`)),
       await statusAfter('d', ({ alias }) => a.send('delete', `identity/entity-alias/id/${alias}`)),
-      await statusAfter('e', () => clock.advance(300_000)),
+      await statusAfter('e', async () => clock.setNow(clock.now() + 300_000)),
       await statusAfter('f', async () => {
         await a.send('delete', 'sys/auth/approle');
         await a.write('sys/auth/approle', { type: 'approle' });
@@ -156,7 +187,9 @@ test('a pending login ends with its time, its entity, its alias or its mount, an
     [200, 403, 403, 403, 400, 400],
   );
   clock.setNow(clock.now() + 7_200_000);
-  await clock.advance(300_000);
+  const { mounts, store } = a.vault.core;
+  mounts.wakeJobs((await store.read((tx) => mountAt(tx, 'mounts', 'identity/'))) ?? assert.fail());
+  await clock.advance(100);
   assert.deepEqual(await stored('local/identity/mfa/'), []);
 });
 

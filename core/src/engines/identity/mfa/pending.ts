@@ -26,6 +26,8 @@ export type Pending = Pick<LoginIdentity, 'entityId' | 'isNew' | 'groupAliases'>
   readonly warnings: readonly string[];
   readonly path: string;
   readonly mountUuid: string;
+  /** Of the enforcements that held the login back. */
+  readonly enforcementIds: readonly string[];
   /** From self-enrollment. */
   readonly offered: MfaSecrets;
   /** ms since 1970. */
@@ -44,17 +46,17 @@ export type Resumed = {
 export function storePending(
   call: MfaCall,
   { mount, path, identity: { entityId, isNew, groupAliases } }: Resumed['login'],
-  { grant, warnings }: Pick<Pending, 'grant' | 'warnings'>,
+  held: Pick<Pending, 'grant' | 'warnings' | 'enforcementIds'>,
 ): string {
   const id = uuid(call.env.entropy);
   const expireTime = call.env.clock.now() + PENDING_MS;
   const origin = { path, mountUuid: mount.uuid, entityId, isNew, groupAliases };
-  const pending: Pending = { ...origin, grant, warnings, offered: {}, expireTime };
+  const pending: Pending = { ...origin, ...held, offered: {}, expireTime };
   putJson(call.tx, keyOf(call, id), pending);
   return id;
 }
 
-/** Refusal 400 when the request or its auth mount is gone, and 403 when its entity is disabled or has lost the alias. */
+/** Refusal 400 when the request, its auth mount or an enforcement is gone, and 403 when its entity is disabled or has lost the alias. */
 export async function resume(call: MfaCall, requestId: string | undefined): Promise<Resumed> {
   const { tx, env } = call;
   if (!requestId) throw badRequest('missing request ID');
@@ -73,6 +75,9 @@ export async function resume(call: MfaCall, requestId: string | undefined): Prom
     throw permissionDenied();
   const identity = { entityId: entity.id, isNew, groupAliases, policies: await policiesOf(tx, entity) };
   const constraints = await constraintsOf(tx, { mount, entityId: entity.id });
+  // Another login may have taken the entity out of an external group, and this grant must not get free of its enforcement so.
+  if (!pending.enforcementIds.every((held) => constraints.some(({ id }) => id === held)))
+    throw badRequest('invalid request ID');
   return { key, pending, login: { mount, path, identity }, constraints };
 }
 

@@ -65,6 +65,19 @@ test('revived lists a lost enforcement, membership, self-enrollment and used pas
   assert.equal((await logIn('ann', `phone:${used}`, b)).status, 403);
 });
 
+test('a lost first enforcement is applied again, and starts the feature', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const { addUser, enforce, logIn } = await mfaWorld(sites, a);
+  await addUser('ann');
+  await sites.part(a, b);
+  await enforce('all');
+  await sites.settle(b.operate('promote'));
+  await sites.rejoin(b, a);
+  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  assert.deepEqual(constraintNames(await logIn('ann', undefined, b)), ['all']);
+  assert.deepEqual(b.vault.core.barrier.ledger.features(), ['login-mfa']);
+});
+
 test('a performance secondary enforces MFA on its own and on forwarded logins, and enrolls through the primary', async () => {
   const regions = new Regions();
   const [a, b] = [await regions.add('a'), await regions.add('b')];

@@ -1,10 +1,12 @@
-/** Entities, groups and the settings of identity tokens. */
+/** Entities, groups, login MFA and the settings of identity tokens. */
+
 import type { Endpoint } from '@holdfast/api';
 import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
 import { pick, without } from '../members.ts';
 import type { Place, Section } from '../section.ts';
 import { checkSettings, listed, named, single } from '../settings.ts';
+import { mfa } from './mfa.ts';
 import { oidcProvider } from './oidc-provider.ts';
 
 /** Members of an entity or a group that follow from other items. */
@@ -20,6 +22,7 @@ const DERIVED = [
 export function* identity(place: Place): Iterable<Section> {
   yield members(place, 'entity/id/', sysImportEntity);
   yield members(place, 'group/id/', sysImportGroup);
+  yield* mfa(place);
   yield single(place, identityOidcConfig);
   yield { ...named(place, identityOidcKey), isBuiltIn: (name) => name === 'default' };
   yield named(place, identityOidcRole, (role, name) => {

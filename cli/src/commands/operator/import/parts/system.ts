@@ -19,8 +19,9 @@ const LACKING: readonly string[] = [
   'sys/policies/rgp',
   'sys/quotas/lease-count',
   'sys/mfa/method',
-  'identity/mfa/method',
-  'identity/mfa/login-enforcement',
+  'identity/mfa/method/duo',
+  'identity/mfa/method/okta',
+  'identity/mfa/method/pingid',
 ];
 
 export function* policies(place: Place): Iterable<Section> {

@@ -1,25 +1,10 @@
 /** A site with an AppRole method, whose logins are cheap and run on request workers too, and a TOTP method. */
-import { createHmac } from 'node:crypto';
 import type { Json } from '../../../../logical/request.ts';
 import type { Answer, Site, Sites } from '../../../../testing/sites.ts';
-import { fromBase32 } from '../../../totp/base32.ts';
+import { passcodeOf } from './passcode.ts';
 
 export const TOTP = 'identity/mfa/method/totp';
 export const ENFORCEMENT = 'identity/mfa/login-enforcement';
-
-/** What an authenticator app shows for an otpauth URL with SHA1 and a period of 30 s. */
-export function passcodeOf(url: string, nowMs: number): string {
-  const query = new URL(url).searchParams;
-  const counter = Buffer.alloc(8);
-  counter.writeBigUInt64BE(BigInt(Math.floor(nowMs / 30_000)));
-  const mac = createHmac('sha1', fromBase32(query.get('secret') ?? '') as Uint8Array)
-    .update(counter)
-    .digest();
-  const number = mac.readUInt32BE((mac.at(-1) ?? 0) & 15) & 0x7fff_ffff;
-  return String(number)
-    .padStart(10, '0')
-    .slice(-Number(query.get('digits')));
-}
 
 export const requestIdOf = (answer: Answer): string => answer.text('auth.mfa_requirement.mfa_request_id');
 

@@ -5,11 +5,12 @@ import { deleteMethod, saveMethod } from '../../../../engines/identity/mfa/metho
 import { putUse, UNUSED, USES, type Use } from '../../../../engines/identity/mfa/passcode.ts';
 import { entityOfToken } from '../../../../identity/entity.ts';
 import { mergedKey } from '../../../../identity/keys.ts';
-import { ENFORCEMENTS, type Enforcement } from '../../../../identity/mfa/enforcements.ts';
+import { ENFORCEMENTS, type Enforcement, putEnforcement } from '../../../../identity/mfa/enforcements.ts';
 import { METHODS, type MfaMethod, methodById } from '../../../../identity/mfa/methods.ts';
 import { type MfaSecret, SECRETS } from '../../../../identity/mfa/secrets.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import {
+  bookkeeping,
   copyRows,
   type LostRows,
   type LostRule,
@@ -26,6 +27,7 @@ export function mfaRules(core: Core): readonly LostRule[] {
     enforcements(core),
     SECRET,
     USE,
+    bookkeeping(/^shared\/identity\/mfa\/enforced$/, 'mfa/login-enforcement'),
     staysLost(
       'login',
       /^local\/identity\/mfa\/request\//,
@@ -64,14 +66,15 @@ function enforcements({ replication }: Core): PutBack {
       return {
         ...copy,
         async apply() {
-          for (const id of lost?.methodIds ?? []) {
+          if (lost === undefined) return copy.apply();
+          for (const id of lost.methodIds) {
             if ((await methodById(tx, id)) !== undefined) continue;
             const method = related.get(METHODS + id);
             if (method === undefined) throw badRequest(`this cluster has deleted its MFA method ${id}`);
             await saveMethod(tx, parseJsonEntry<MfaMethod>(method));
           }
-          if (lost !== undefined) await replication.versionGate.use(tx, 'login-mfa');
-          await copy.apply();
+          await replication.versionGate.use(tx, 'login-mfa');
+          await putEnforcement(tx, lost);
         },
       };
     },

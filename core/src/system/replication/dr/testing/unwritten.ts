@@ -85,7 +85,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   'It writes the entries of endpoints that have a step, and is listed under their paths.': [
     ...below(
       'import',
-      'accessor aws-denied-tag aws-role entity group oidc-client pki-certificate pki-issuer pki-key revocation-list secret-id secret ssh-issuer',
+      'accessor aws-denied-tag aws-role entity group mfa-enforcement mfa-method mfa-secret oidc-client pki-certificate pki-issuer pki-key revocation-list secret-id secret ssh-issuer',
     ),
     ...of(
       'sys',

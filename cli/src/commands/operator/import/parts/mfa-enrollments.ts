@@ -1,0 +1,42 @@
+/**
+ * Which entities of the source server have a TOTP secret, from its storage. Vault keeps the key of a destroyed secret, so only
+ * the entity says which keys count. It also has the settings that the user's app was given.
+ */
+import { decode } from '@holdfast/server/storage/etcd/protobuf';
+import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
+import { RawStorage } from '../raw-storage.ts';
+import { ItemFailure, type Server } from '../server.ts';
+
+const TOTP = { period: [2, 'int'], algorithm: [3, 'int'], digits: [4, 'int'], skew: [5, 'int'] } as const;
+const SECRET = { totp: [2, () => TOTP] } as const;
+const BY_METHOD = { method: [1, 'string'], secret: [2, () => SECRET] } as const;
+const ENTITY = { secrets: [10, () => BY_METHOD, 'repeated'] } as const;
+const PACKED = { entity: [2, () => ENTITY] } as const;
+const ITEM = { id: [1, 'string'], packed: [2, () => PACKED] } as const;
+const BUCKET = { items: [2, () => ITEM, 'repeated'] } as const;
+
+const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
+
+export type Enrollment = { readonly entity: string; readonly method: string; readonly settings: TreeMap };
+
+export async function* enrollments(source: Server): AsyncIterable<Enrollment> {
+  const uuid = textOf(mapOf((await source.read('sys/mounts'))?.get('identity/')).get('uuid'));
+  const buckets = new RawStorage(source, `logical/${uuid}/packer/buckets/`);
+  for (const bucket of await buckets.list('')) {
+    for (const { id, packed } of itemsOf(await buckets.bytes(bucket))) {
+      for (const { method, secret } of packed?.entity?.secrets ?? []) {
+        if (secret?.totp === undefined) continue;
+        const settings = { ...secret.totp, algorithm: ALGORITHMS[secret.totp.algorithm] ?? 'unknown' };
+        yield { entity: id, method, settings: new Map<string, Tree>(Object.entries(settings)) };
+      }
+    }
+  }
+}
+
+function itemsOf(bucket: Buffer) {
+  try {
+    return decode(BUCKET, bucket).items;
+  } catch {
+    throw new ItemFailure('the entities in sys/raw on the source server have an unknown format');
+  }
+}

@@ -1,0 +1,124 @@
+/** Login MFA: TOTP methods and enforcements with their IDs, and the secrets of entities, which only sys/raw shows. */
+import type { Endpoint } from '@holdfast/api';
+import {
+  sysImportMfaEnforcement,
+  sysImportMfaMethod,
+  sysImportMfaSecret,
+} from '@holdfast/api/endpoints/sys-import';
+import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
+import { without } from '../members.ts';
+import { RawStorage } from '../raw-storage.ts';
+import { isExcluded, type Place, type Section } from '../section.ts';
+import { ItemFailure } from '../server.ts';
+import { type Adapt, bodyOf, listed } from '../settings.ts';
+import { enrollments } from './mfa-enrollments.ts';
+
+const METHODS = 'mfa/method/totp/';
+/** No server answers at this path. It names the secrets in reports and for -exclude. */
+const SECRETS = 'mfa/secret/';
+
+export function* mfa(place: Place): Iterable<Section> {
+  yield withIds(place, METHODS, sysImportMfaMethod, (shown, id) => method(place, shown, id));
+  if (place.readsRaw) yield secrets(place);
+  yield withIds(place, 'mfa/login-enforcement/', sysImportMfaEnforcement, (shown, name) =>
+    enforcement(place, shown, name),
+  );
+}
+
+function withIds(place: Place, folder: string, endpoint: Endpoint, adapt: Adapt): Section {
+  const { source, target, mount } = place;
+  return {
+    folder,
+    names: () => source.list(mount + folder),
+    async load(name) {
+      const shown = await listed(place, folder + name);
+      const adapted = shown && (await adapt(without(shown, ['namespace_id', 'namespace_path']), name));
+      if (adapted === undefined) return undefined;
+      const content = bodyOf(place, endpoint, mount + folder + name, adapted);
+      return { content, write: () => target.write(`sys/${endpoint.path}`, content) };
+    },
+  };
+}
+
+/** For a user whose secret stays behind, self-enrollment would make the password enough. */
+function method(place: Place, shown: TreeMap, id: string): TreeMap {
+  const settings = new Map([...shown, ['method_name', textOf(shown.get('name'))]]);
+  if (place.readsRaw) return settings;
+  const enrolls = shown.get('enable_self_enrollment') === true;
+  place.report.note(
+    place.mount + METHODS + id,
+    `${enrolls ? 'self-enrollment is turned off, and ' : ''}its users cannot log in until they have new secrets; generate those, or use -source-raw`,
+  );
+  return settings.set('enable_self_enrollment', false);
+}
+
+async function enforcement(place: Place, shown: TreeMap, name: string): Promise<TreeMap | undefined> {
+  const { source, target, report, mount } = place;
+  const path = `${mount}mfa/login-enforcement/${name}`;
+  const totp = await source.list(mount + METHODS);
+  const named = textsOf(shown.get('mfa_method_ids'));
+  const ids = named.filter(
+    (id) =>
+      totp.includes(id) &&
+      !report.isMissing(mount + METHODS + id) &&
+      !isExcluded(place, mount + METHODS + id),
+  );
+  if (ids.length === 0) return report.leave(path, 'none of its MFA methods is imported');
+  if (ids.length < named.length) report.note(path, 'it accepts only those of its methods that are imported');
+  const [missing] = report.missingBelow(mount + SECRETS);
+  for (const id of missing === undefined ? [] : ids) {
+    if ((await source.read(mount + METHODS + id))?.get('enable_self_enrollment') === true)
+      throw new ItemFailure(`without ${missing}, a password would be enough to enroll again`);
+  }
+  // A mount that this server had before the import has another accessor.
+  const accessors = new Set(textsOf(shown.get('auth_method_accessors')));
+  const here = mapOf(await target.read('sys/auth'));
+  for (const [at, row] of mapOf(await source.read('sys/auth'))) {
+    if (here.has(at) && accessors.has(textOf(mapOf(row).get('accessor'))))
+      accessors.add(textOf(mapOf(here.get(at)).get('accessor')));
+  }
+  return new Map<string, Tree>([
+    ...shown,
+    ['mfa_method_ids', ids],
+    ['auth_method_accessors', [...accessors]],
+  ]);
+}
+
+/** Each is named `<entity>/<method>`. */
+function secrets(place: Place): Section {
+  const { source, target, report, mount } = place;
+  const keys = new RawStorage(source, 'sys/mfa/totpkeys/');
+  const enrolled = new Map<string, TreeMap>();
+  const write = (name: string, secret: TreeMap = new Map()) => {
+    const [entity = '', method = ''] = name.split('/');
+    const body = new Map([...secret, ['entity_id', entity], ['method_id', method]]);
+    return target.write(`sys/${sysImportMfaSecret.path}`, body);
+  };
+  return {
+    folder: SECRETS,
+    async names() {
+      const methods = await source.list(mount + METHODS);
+      if (methods.length === 0) return [];
+      const stored = new Set<string>();
+      for (const id of methods) for (const entity of await keys.list(id)) stored.add(`${entity}/${id}`);
+      for await (const { entity, method, settings } of enrollments(source)) {
+        const name = `${entity}/${method}`;
+        if (stored.has(name)) enrolled.set(name, settings);
+        else if (methods.includes(method))
+          report.note(mount + SECRETS + name, 'the source server has lost its key; generate a new secret');
+      }
+      return [...enrolled.keys()];
+    },
+    async load(name) {
+      const key = textOf((await keys.json(name.split('/').reverse().join('/'))).get('key'));
+      if (key === '') throw new ItemFailure('its entry in sys/raw on the source server has no key');
+      const content = new Map([...(enrolled.get(name) ?? []), ['key', key]]);
+      return { content, write: () => write(name, content) };
+    },
+    // No read shows a secret.
+    present: async () => new Map(),
+    isBuiltIn: () => true,
+    remove: write,
+    holdsCredentials: true,
+  };
+}
