@@ -49,6 +49,9 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'identity/member.tsx': { screens: ['entity', 'group'] },
   'leases/lease.tsx': { screens: ['lease-renew-dialog'], unguarded: 'a dialog' },
   'leases/leases.tsx': { screens: ['leases'], sendsNothing: true },
+  'mfa/enforcement.tsx': { screens: ['mfa-enforcement-create'], valid: { Name: 'other' } },
+  'mfa/method.tsx': { screens: ['mfa-method-create'] },
+  'mfa/setup.tsx': { screens: ['mfa-setup'] },
   'performance/add-secondary.tsx': { screens: ['performance-secondary-add'] },
   'performance/promote.tsx': { screens: ['performance-promote-dialog'], unguarded: 'a dialog' },
   'performance/update-primary.tsx': {
@@ -114,6 +117,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   },
   'start/join.tsx': { screens: ['init-join'] },
   'start/login.tsx': { screens: ['login-userpass', 'login-oidc'], unguarded: 'a login' },
+  // It shows only during a login with MFA, which the tour has not: mfa.test.ts fills it in.
+  'start/second-factor.tsx': { screens: [] },
   'start/unseal.tsx': { screens: ['unseal'], unguarded: 'a key that somebody holds' },
   'start/login-fields.tsx': { screens: ['login-approle', 'login-kubernetes'], unguarded: 'a login' },
   'tokens/create-role.tsx': { screens: ['token-role-create'], valid: { Name: 'other' } },

@@ -63,6 +63,7 @@ export class Scene implements AsyncDisposable {
   readonly lisbon: ClusterNode;
   /** Of a token that has an accessor, a name and an end. */
   accessor = '';
+  mfaMethod = '';
   /** Ids of the entity of ann, and of a group that she is in. */
   entity = '';
   group = '';
@@ -142,6 +143,15 @@ export class Scene implements AsyncDisposable {
       );
     }
     await this.#fillAccess();
+    const method = await site.must('POST', 'identity/mfa/method/totp', {
+      method_name: 'phone',
+      issuer: 'Shop',
+    });
+    this.mfaMethod = method.data.method_id;
+    await site.must('POST', 'identity/mfa/login-enforcement/admins', {
+      mfa_method_ids: this.mfaMethod,
+      identity_entity_ids: (await site.must('POST', 'identity/entity', { name: 'on-call' })).data.id,
+    });
     await site.must('POST', 'auth/token/roles/deploy', {
       allowed_policies: ['ci-deploy'],
       token_period: '24h',

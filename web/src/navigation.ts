@@ -47,6 +47,11 @@ export const NAVIGATION: readonly NavigationGroup[] = [
           { path: 'identity/group/id', without: 'identity/group/id/' },
         ],
       },
+      {
+        to: '/mfa',
+        label: 'Login MFA',
+        needs: [{ path: 'identity/mfa/', without: 'identity/mfa/method/totp/generate' }],
+      },
       { to: '/oidc', label: 'OIDC provider', needs: [{ path: 'identity/oidc/client' }] },
       { to: '/policies', label: 'Policies', needs: [{ path: 'sys/polic' }] },
       { to: '/tokens', label: 'Tokens' },

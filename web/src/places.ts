@@ -146,6 +146,11 @@ export function memberPlace(kind: IdentityKind, id: string): string {
   return `/identity/${kind}/show/${segmentInUrl(id)}`;
 }
 
+/** @param name of an enforcement, or the ID of a method. */
+export function mfaPlace(kind: 'methods' | 'enforcements', name: string): string {
+  return `/mfa/${kind}/edit/${segmentInUrl(name)}`;
+}
+
 export function backupPlace(name: string): string {
   return `/backups/settings/${segmentInUrl(name)}`;
 }

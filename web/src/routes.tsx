@@ -40,6 +40,8 @@ const replaced = fetched(() => import('./pages/replication/fenced.tsx'));
 const folder = fetched(() => import('./pages/secrets/folder.tsx'));
 const createSecret = fetched(() => import('./pages/secrets/create.tsx'));
 const authMethod = fetched(() => import('./pages/auth/mount.tsx'));
+const mfaMethod = fetched(() => import('./pages/mfa/method.tsx'));
+const mfaEnforcement = fetched(() => import('./pages/mfa/enforcement.tsx'));
 const members = fetched(() => import('./pages/identity/members.tsx'));
 const oidcList = fetched(() => import('./pages/oidc/list.tsx'));
 const pkiOrder = fetched(() => import('./pages/pki/order.tsx'));
@@ -329,6 +331,12 @@ export const ROUTES: readonly RouteEntry[] = [
     screen: 'app',
     page: fetched(() => import('./pages/identity/member.tsx')),
   },
+  { path: '/mfa', screen: 'app', page: fetched(() => import('./pages/mfa/mfa.tsx')) },
+  { path: '/mfa/methods/create', screen: 'app', page: mfaMethod },
+  { path: '/mfa/methods/edit/:name', screen: 'app', page: mfaMethod },
+  { path: '/mfa/enforcements/create', screen: 'app', page: mfaEnforcement },
+  { path: '/mfa/enforcements/edit/:name', screen: 'app', page: mfaEnforcement },
+  { path: '/mfa-setup', screen: 'app', page: fetched(() => import('./pages/mfa/setup.tsx')) },
   { path: '/oidc', screen: 'app', page: oidcList },
   { path: '/oidc/:tab', screen: 'app', page: oidcList },
   { path: '/oidc/:tab/create', screen: 'app', page: fetched(() => import('./pages/oidc/create.tsx')) },

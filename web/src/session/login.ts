@@ -1,6 +1,8 @@
 /** Beginning, prolonging and ending a session. */
+
 import type { Endpoint } from '@holdfast/api';
 import { tokenLookupSelf, tokenRenewSelf, tokenRevokeSelf } from '@holdfast/api/endpoints/auth-token';
+import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type Answer, call, type Json } from '../api/call.ts';
 import { ServerError } from '../api/server-error.ts';
 import {
@@ -11,6 +13,9 @@ import {
   sessionStore,
   updateSession,
 } from './session.ts';
+
+/** A token, or what a second factor must add to get one. */
+export type LoginOutcome = string | MfaRequirement;
 
 /** Asks the server what the token is; throws ServerError when it is not valid. */
 export async function loginWithToken(token: string, keep: boolean): Promise<void> {
@@ -25,13 +30,16 @@ export async function loginAt(
   mount: string,
   endpoint: Endpoint,
   values: Readonly<Record<string, string>>,
-  keep: boolean,
-): Promise<void> {
-  const answer = await call(endpoint, 'update', values, { mount, token: null });
-  const token = answer.auth?.['client_token'];
-  if (typeof token !== 'string')
-    throw new ServerError(answer.status, ['The login response contains no token.']);
-  beginSession(await lookUp(token), keep);
+): Promise<LoginOutcome> {
+  return outcomeOf(await call(endpoint, 'update', values, { mount, token: null }));
+}
+
+export function outcomeOf({ auth, status }: Answer): LoginOutcome {
+  const { client_token: token, mfa_requirement: requirement } = auth ?? {};
+  // The server's own answer has this shape.
+  if (requirement) return requirement as MfaRequirement;
+  if (typeof token !== 'string') throw new ServerError(status, ['The login response contains no token.']);
+  return token;
 }
 
 /** After a reload: the token that the user asked to keep, when it is still valid. */

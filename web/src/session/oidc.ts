@@ -3,10 +3,12 @@
  * a channel of this origin: this page keeps what was being typed, and the window is cut off from its opener by the
  * headers of both sides.
  */
+
 import { jwtOidcAuthUrl, jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
 import { call } from '../api/call.ts';
 import { encodePath } from '../api/endpoint-request.ts';
 import { ServerError } from '../api/server-error.ts';
+import { type LoginOutcome, outcomeOf } from './login.ts';
 
 /** The server's page for posted answers speaks on it, too. */
 const CHANNEL = 'oidc-callback';
@@ -73,8 +75,8 @@ export function handBack(returned: Returned, taken: () => void): () => void {
   return () => channel.close();
 }
 
-/** The token for what the issuer sent. */
-export async function endOidc(mount: string, { nonce }: Begun, returned: Returned): Promise<string> {
+/** Completes the login with what the issuer sent. */
+export async function endOidc(mount: string, { nonce }: Begun, returned: Returned): Promise<LoginOutcome> {
   if (returned.error !== undefined) throw new ServerError(400, [returned.error]);
   const { state, code } = returned;
   const answer = await call(
@@ -83,15 +85,13 @@ export async function endOidc(mount: string, { nonce }: Begun, returned: Returne
     { state, code, client_nonce: nonce },
     { mount, token: null },
   );
-  const token = answer.auth?.['client_token'];
-  if (typeof token !== 'string') throw new ServerError(answer.status, ['The response contains no token.']);
-  return token;
+  return outcomeOf(answer);
 }
 
 const WINDOW = 'popup,width=560,height=720';
 
 /**
- * Logs in at the issuer and gives the token. Call it in the very click: browsers open no window later.
+ * Logs in at the issuer. Call it in the very click: browsers open no window later.
  *
  * @param mount with `auth/` and its slash.
  * @param onAway gets the address of the issuer once it is known, for when no window opened.
@@ -101,7 +101,7 @@ export async function logInAtIssuer(
   role: string,
   signal: AbortSignal,
   onAway: (url: string) => void,
-): Promise<string> {
+): Promise<LoginOutcome> {
   const away = window.open('', '_blank', WINDOW);
   try {
     const begun = await beginOidc(mount, role, signal);

@@ -2,6 +2,7 @@
 
 import { Popover } from '@base-ui/react/popover';
 import { useEffect, useState } from 'react';
+import { Link } from 'wouter';
 import { Button } from '../components/button.tsx';
 import { CheckboxField } from '../components/field.tsx';
 import { ErrorNotice, Rows } from '../components/page.tsx';
@@ -53,6 +54,11 @@ export default function SessionMenu() {
                 { term: 'Time left', value: leftText },
               ]}
             />
+            {session.identity.startsWith('entity ') && (
+              <Popover.Close nativeButton={false} role="link" render={<Link href="/mfa-setup" />}>
+                Set up MFA
+              </Popover.Close>
+            )}
             <CheckboxField
               label="Share this login with the other tabs of this browser"
               checked={isShared}

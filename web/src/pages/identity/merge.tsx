@@ -5,7 +5,7 @@ import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { SelectField } from '../../components/field.tsx';
+import { CheckboxField, SelectField } from '../../components/field.tsx';
 import { conflictsOf, KINDS, memberText } from './kinds.ts';
 import { useMembers } from './use-members.ts';
 
@@ -25,6 +25,7 @@ export function MergeAction({
   const whyNot = useWhyNotMay([REQUEST]);
   const [fromId, setFrom] = useState('');
   const [kept, setKept] = useState<Readonly<Record<string, string>>>({});
+  const [force, setForce] = useState(false);
   const others = members.filter((member) => member.id !== id);
   const from = others.find((member) => member.id === fromId);
   const own = members.find((member) => member.id === id)?.aliases ?? [];
@@ -32,7 +33,7 @@ export function MergeAction({
   return (
     <ActionRow
       title="Merge"
-      text="Takes over the aliases, groups and tokens of another entity, which is deleted. Use this when one person has two entities."
+      text="Takes over the aliases, groups, MFA secrets and tokens of another entity, which is deleted. Use this when one person has two entities."
     >
       <ActionButton
         label="Merge another entity into this"
@@ -46,12 +47,14 @@ export function MergeAction({
           await call(identityEntityMerge, 'update', {
             from_entity_ids: [fromId],
             to_entity_id: id,
+            force,
             ...(conflicts.length > 0 && {
               conflicting_alias_ids_to_keep: conflicts.map(([mine]) => kept[mine.accessor] ?? mine.id),
             }),
           });
           setFrom('');
           setKept({});
+          setForce(false);
           onDone();
         }}
       >
@@ -74,6 +77,11 @@ export function MergeAction({
             help="Both entities have an alias there, and an entity can have only one per auth method."
           />
         ))}
+        <CheckboxField
+          label="If both have a secret of one MFA method, keep this one's"
+          checked={force}
+          onChange={setForce}
+        />
         <p>The policies and metadata of the other entity are deleted with it.</p>
       </ActionButton>
     </ActionRow>

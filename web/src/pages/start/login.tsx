@@ -1,4 +1,5 @@
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { deniedText } from '../../api/denied.ts';
@@ -12,7 +13,7 @@ import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { authName, mountType } from '../../mount-types.ts';
 import { dropDrafts, keptStore } from '../../session/drafts.ts';
 import { keepLogin, type LastLogin, lastLogin } from '../../session/last-login.ts';
-import { loginAt, loginWithToken } from '../../session/login.ts';
+import { type LoginOutcome, loginAt, loginWithToken } from '../../session/login.ts';
 import { logInAtIssuer, oidcRedirectUri } from '../../session/oidc.ts';
 import type { Ended } from '../../session/session.ts';
 import { shareSession } from '../../session/sharing.ts';
@@ -21,6 +22,7 @@ import { useDeclared } from '../../use-declared.ts';
 import { type Credentials, missingCredential, sentCredentials } from './credentials.ts';
 import { LoginFields } from './login-fields.tsx';
 import { chosenMethod, type LoginMethod, loginMethods } from './methods.ts';
+import { SecondFactor } from './second-factor.tsx';
 
 const WHY: Readonly<Record<Ended, string | undefined>> = {
   never: undefined,
@@ -123,19 +125,24 @@ function LoginForm({
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const [issuer, setIssuer] = useState<string>();
+  const [requirement, setRequirement] = useState<MfaRequirement>();
   const waiting = useRef<AbortController>(undefined);
   useEffect(() => () => waiting.current?.abort(), []);
 
-  const logIn = async (): Promise<void> => {
-    if (type === 'token') return loginWithToken(token, keep);
+  const logIn = async (): Promise<LoginOutcome> => {
+    if (type === 'token') return token;
     if (endpoint !== undefined) {
       const typed = sentCredentials(endpoint, values);
       const [target, sent] = (await signLogin?.(typed)) ?? [endpoint, typed];
-      return loginAt(mount, target, sent, keep);
+      return loginAt(mount, target, sent);
     }
     waiting.current = new AbortController();
-    const { signal } = waiting.current;
-    await loginWithToken(await logInAtIssuer(mount, (values['role'] ?? '').trim(), signal, setIssuer), keep);
+    return logInAtIssuer(mount, (values['role'] ?? '').trim(), waiting.current.signal, setIssuer);
+  };
+  const begin = async (granted: string): Promise<void> => {
+    await loginWithToken(granted, keep);
+    if (share) shareSession();
+    keepLogin({ type, mount });
   };
   const submit = async (event: FormEvent): Promise<void> => {
     event.preventDefault();
@@ -143,14 +150,14 @@ function LoginForm({
     setBusy(true);
     setError(undefined);
     try {
-      await logIn();
-      if (share) shareSession();
-      keepLogin({ type, mount });
+      const outcome = await logIn();
+      if (typeof outcome === 'string') return await begin(outcome);
+      setRequirement(outcome);
     } catch (failure) {
       if (!(failure instanceof DOMException && failure.name === 'AbortError')) setError(failure);
-      setBusy(false);
-      setIssuer(undefined);
     }
+    setBusy(false);
+    setIssuer(undefined);
   };
   const missing =
     type === 'token'
@@ -161,6 +168,10 @@ function LoginForm({
         ? missingCredential(endpoint, values)
         : undefined;
 
+  if (requirement !== undefined)
+    return (
+      <SecondFactor requirement={requirement} onToken={begin} onCancel={() => setRequirement(undefined)} />
+    );
   return (
     <form className="stack" noValidate onSubmit={(event) => void submit(event)}>
       {children}

@@ -4,9 +4,9 @@ import { useState } from 'react';
 import type { Json } from '../../api/call.ts';
 import { isThere } from '../../api/is-there.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
-import { SecretValue } from '../../components/copy.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
+import { TotpSecret } from '../../components/totp-secret.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
@@ -50,16 +50,7 @@ export default function CreateKey() {
       ) : (
         <Card title="Scan it with the app">
           <p role="status">The server shows this key only now.</p>
-          <div>
-            <canvas
-              role="img"
-              aria-label="QR code of the key"
-              width={QR_PIXELS}
-              height={QR_PIXELS}
-              ref={(canvas) => void paint(canvas, String(made.data['barcode']))}
-            />
-          </div>
-          <SecretValue label="URL" value={String(made.data['url'])} />
+          <TotpSecret data={made.data} />
           <div className="form-actions">
             <Button kind="primary" onClick={() => open(made)}>
               Done
@@ -100,10 +91,4 @@ function NewKey({ mount, onDone }: { readonly mount: string; readonly onDone: (m
       </EndpointForm>
     </Card>
   );
-}
-
-/** On a canvas, because the content security policy allows pictures from the server's own files only. */
-async function paint(canvas: HTMLCanvasElement | null, png: string): Promise<void> {
-  const bytes = Uint8Array.from(atob(png), (letter) => letter.charCodeAt(0));
-  canvas?.getContext('2d')?.drawImage(await createImageBitmap(new Blob([bytes])), 0, 0);
 }

@@ -1,0 +1,24 @@
+/** The answer to a request for a secret: the secret, or that the entity has one already. */
+import type { Answer } from '../../api/call.ts';
+import { Button } from '../../components/button.tsx';
+import { Warnings } from '../../components/page.tsx';
+import { TotpSecret } from '../../components/totp-secret.tsx';
+
+export function Generated({ answer, onDone }: { readonly answer: Answer; readonly onDone: () => void }) {
+  return (
+    <>
+      <Warnings lines={answer.warnings} />
+      {answer.data['url'] !== undefined && (
+        <>
+          <p role="status">Scan this code with the authenticator app. The server shows it only now.</p>
+          <TotpSecret data={answer.data} />
+        </>
+      )}
+      <div className="form-actions">
+        <Button kind="primary" onClick={onDone}>
+          Done
+        </Button>
+      </div>
+    </>
+  );
+}

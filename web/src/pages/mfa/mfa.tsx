@@ -1,0 +1,117 @@
+/** Login MFA: its methods, and the enforcements that require them. */
+import { mfaEnforcements, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
+import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+import type { Json } from '../../api/call.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
+import { mfaPlace } from '../../places.ts';
+import { textsOf } from '../identity/kinds.ts';
+import { type Listed, methodName, useListed } from './use-listed.ts';
+
+export default function Mfa() {
+  const methods = useListed(mfaTotpMethods);
+  const enforcements = useListed(mfaEnforcements);
+  const nameOf = (id: string) => methodName(methods.items.find((one) => one['id'] === id) ?? { name: id });
+  return (
+    <>
+      <PageHeader title="Login MFA">
+        A method defines the passcodes of an authenticator app. An enforcement says which logins need one.
+      </PageHeader>
+      <Listing
+        title="Methods"
+        list={methods}
+        columns={['Method', 'ID', 'Self-enrollment']}
+        empty="There is no MFA method"
+        create={
+          <ButtonLink
+            to="/mfa/methods/create"
+            kind="primary"
+            needs={{ path: 'identity/mfa/method/totp', change: true }}
+          >
+            Create method
+          </ButtonLink>
+        }
+      >
+        {(method) => [
+          <Link key="name" href={mfaPlace('methods', String(method['id']))}>
+            {methodName(method)}
+          </Link>,
+          <code key="id">{String(method['id'])}</code>,
+          method['enable_self_enrollment'] ? 'on' : 'off',
+        ]}
+      </Listing>
+      <Listing
+        title="Enforcements"
+        list={enforcements}
+        columns={['Enforcement', 'Methods', 'Applies to']}
+        empty="No login requires MFA"
+        create={
+          <ButtonLink
+            to="/mfa/enforcements/create"
+            needs={{ path: 'identity/mfa/login-enforcement/', change: true }}
+          >
+            Create enforcement
+          </ButtonLink>
+        }
+      >
+        {(enforcement) => [
+          <Link key="name" href={mfaPlace('enforcements', String(enforcement['name']))}>
+            {String(enforcement['name'])}
+          </Link>,
+          textsOf(enforcement['mfa_method_ids']).map(nameOf).join(' or '),
+          targetsText(enforcement),
+        ]}
+      </Listing>
+    </>
+  );
+}
+
+function Listing({
+  title,
+  list,
+  columns,
+  empty,
+  create,
+  children: cellsOf,
+}: {
+  readonly title: string;
+  readonly list: Listed;
+  readonly columns: readonly string[];
+  readonly empty: string;
+  readonly create: ReactNode;
+  readonly children: (item: Json) => readonly ReactNode[];
+}) {
+  return (
+    <Card title={title} actions={create}>
+      <ErrorNotice error={list.error} title="The list cannot be read" />
+      {list.loading && <Loading what="Loading the list" />}
+      {!list.loading && list.error === undefined && list.items.length === 0 && <Empty title={empty} />}
+      {list.items.length > 0 && (
+        <Table label={title} columns={columns}>
+          {list.items.map((item) => (
+            <tr key={String(item['id'])}>
+              {cellsOf(item).map((cell, at) => (
+                <td key={columns[at]}>{cell}</td>
+              ))}
+            </tr>
+          ))}
+        </Table>
+      )}
+    </Card>
+  );
+}
+
+function targetsText(enforcement: Json): string {
+  const counted = (field: string, one: string, many: string) => {
+    const { length } = textsOf(enforcement[field]);
+    return length === 0 ? [] : [`${length} ${length === 1 ? one : many}`];
+  };
+  const targets = [
+    ...textsOf(enforcement['auth_method_types']).map((type) => `every ${type} login`),
+    ...counted('auth_method_accessors', 'auth mount', 'auth mounts'),
+    ...counted('identity_group_ids', 'group', 'groups'),
+    ...counted('identity_entity_ids', 'entity', 'entities'),
+  ];
+  return targets.join(', ') || 'no login';
+}

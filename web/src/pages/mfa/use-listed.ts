@@ -1,0 +1,20 @@
+import type { Endpoint } from '@holdfast/api';
+import type { Json } from '../../api/call.ts';
+import { ServerError } from '../../api/server-error.ts';
+import { useRead } from '../../api/use-read.ts';
+import { objectOf } from '../identity/kinds.ts';
+
+export type Listed = { readonly items: readonly Json[]; readonly loading: boolean; readonly error: unknown };
+
+/** All MFA methods or all enforcements, with their settings. */
+export function useListed(endpoint: Endpoint): Listed {
+  const { answer, error, loading } = useRead(endpoint, {}, { operation: 'list' });
+  const isNone = error instanceof ServerError && error.status === 404;
+  const items = Object.values(objectOf(answer?.data['key_info'])).map(objectOf);
+  return { items, loading, error: isNone ? undefined : error };
+}
+
+/** A method need not have a name. */
+export function methodName({ id, name, issuer }: Json): string {
+  return String(name || `${issuer} (${String(id).slice(0, 8)})`);
+}

@@ -1,0 +1,41 @@
+/** What the second phase of a login asks for, and what its refusals mean. Pure. */
+import type { MfaChoice, MfaRequirement } from '@holdfast/api/mfa';
+import { ServerError } from '../../api/server-error.ts';
+
+/** The server has Vault's texts, which are written for programs. */
+const MEANINGS: readonly (readonly [RegExp, string])[] = [
+  [/maximum TOTP validation attempts.* in (\d+)s/s, 'Too many wrong passcodes. Try again in $1 seconds.'],
+  [/failed to validate TOTP passcode/, 'The passcode is wrong, has expired or was already used.'],
+  [
+    /MFA secret for method ID/,
+    'You have no secret for this method. Set it up first, or ask an administrator.',
+  ],
+  [/^invalid request ID$/, 'This login has expired. Cancel, and log in again.'],
+  [/^permission denied$/, 'Your entity was disabled or changed. Cancel, and log in again.'],
+];
+
+export function choiceName({ id, name }: MfaChoice): string {
+  return name ?? `TOTP ${id.slice(0, 8)}`;
+}
+
+/** By enforcement: the method that was picked, or else its first. */
+export function chosenMethods(
+  { mfa_constraints: constraints }: MfaRequirement,
+  picked: Readonly<Record<string, string>>,
+): ReadonlyMap<string, MfaChoice> {
+  return new Map(
+    Object.entries(constraints).flatMap(([name, { any }]) => {
+      const method = any.find(({ id }) => id === picked[name]) ?? any[0];
+      return method === undefined ? [] : [[name, method] as const];
+    }),
+  );
+}
+
+export function plainRefusal(error: unknown): unknown {
+  if (!(error instanceof ServerError)) return error;
+  for (const [words, meaning] of MEANINGS) {
+    const found = words.exec(error.message);
+    if (found !== null) return new ServerError(error.status, [meaning.replace('$1', found[1] ?? '')]);
+  }
+  return error;
+}
