@@ -291,3 +291,22 @@ test('bad settings change nothing, and the first enforcement starts the feature'
   for (const type of ['duo', 'okta', 'pingid'])
     assert.match((await a.send('update', `identity/mfa/method/${type}`)).text('errors'), /not in Holdfast/);
 });
+
+test("a namespace's enforcement holds its logins back, and only that namespace completes them", async () => {
+  const { a, code, addRole, logIn, validate } = await world();
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/auth/approle', { type: 'approle' });
+  const role = { role_id: 'ann', bind_secret_id: false, token_bound_cidrs: '127.0.0.0/8' };
+  await a.write('team/auth/approle/role/ann', role);
+  const method = await a.write(`team/${TOTP}`, { issuer: 'i', qr_size: 0, enable_self_enrollment: true });
+  const mfa_method_id = method.text('data.method_id');
+  await a.write(`team/${ENFORCEMENT}/all`, { mfa_method_ids: mfa_method_id, auth_method_types: 'approle' });
+  await addRole('ann');
+  assert.ok(hasToken(await logIn('ann')));
+  const mfa_request_id = requestIdOf(await a.write('team/auth/approle/login', { role_id: 'ann' }, ''));
+  const enrolled = await a.write(`team/${TOTP}/self-enroll`, { mfa_request_id, mfa_method_id }, '');
+  const mfa_payload = { [mfa_method_id]: [code(enrolled.text('data.url'))] };
+  assert.equal((await validate(mfa_request_id, mfa_payload)).status, 400);
+  const validated = await a.write('team/sys/mfa/validate', { mfa_request_id, mfa_payload }, '');
+  await a.write('team/auth/token/renew-self', {}, validated.text('auth.client_token'));
+});
