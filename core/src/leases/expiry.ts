@@ -9,7 +9,7 @@ import { REVOCATION_OF_MANY_ROWS_MAX, REVOCATION_ROWS_MAX } from '../base/limits
 import { paceOf } from '../base/pace.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
-import { LEASE_EXPIRES_PREFIX, leaseKey } from '../tokens/keys.ts';
+import { LEASE_EXPIRES_PREFIX, leaseKey, OF_TOKEN } from '../tokens/keys.ts';
 import { cleanRevoked, closeRevoked, revokedTokens, revokeTree } from '../tokens/revoke.ts';
 import { graceEndOf } from './grace.ts';
 import type { LeaseRow } from './lease.ts';
@@ -60,9 +60,6 @@ export async function dueLeases(
   }
   return due;
 }
-
-/** The lease of a token ends in its storage id, that of a secret in random letters. */
-const OF_TOKEN = /\/h[0-9a-f]{64}$/;
 
 /**
  * Makes the job's step: cleaning behind revoked tokens, revocations of prefixes, ended leases, tidying.

@@ -12,7 +12,7 @@ import { ENTITIES } from '../identity/keys.ts';
 import { type MountEntry, mountPrefix } from '../mounts/mount.ts';
 import { backendOf, findMountInCluster } from '../mounts/table.ts';
 import { mountsForJob } from '../mounts/walk.ts';
-import { LEASE_PREFIX, TOKEN_PREFIX } from '../tokens/keys.ts';
+import { LEASE_PREFIX, OF_TOKEN, TOKEN_PREFIX } from '../tokens/keys.ts';
 import { isExpired } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { ttlBucket } from '../tokens/ttl.ts';
@@ -113,9 +113,6 @@ function secretsPrefix(mount: MountEntry): string {
   return backendOf(mount) === 'kv-v2' ? `${mountPrefix(mount)}metadata/` : mountPrefix(mount);
 }
 
-/** The lease of a token ends in its storage id and is never given up: only those of secrets are opened. */
-const OF_TOKEN = /\/h[0-9a-f]{64}$/;
-
 async function countLeases(
   store: Reads,
   env: Timers,
@@ -131,6 +128,7 @@ async function countLeases(
   return { all, irrevocable };
 }
 
+/** The lease of a token is never irrevocable, so only those of secrets are opened. */
 async function leasesAt(tx: ReadTx, keys: readonly string[]) {
   let irrevocable = 0;
   for (const key of keys.filter((one) => !OF_TOKEN.test(one))) {

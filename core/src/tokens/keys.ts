@@ -13,7 +13,7 @@
  *   local/lease/expires/<ms>/<lease id>     the order in which leases end; read from its start, never scanned
  *   local/cubbyhole/<token id>/...          the token's own secrets (engines/cubbyhole)
  */
-import { namespaceSuffixOf } from '../base/namespace.ts';
+import { namespaceSuffixOf, withNamespaceSuffix } from '../base/namespace.ts';
 import type { TokenEntry } from './token.ts';
 
 export const SALT_KEY = 'local/token/salt';
@@ -69,5 +69,8 @@ export function cubbyholePrefix(tokenId: string): string {
 
 /** Id of the lease a service token lives under, in Vault's form: creation path, then "h" and the storage id. */
 export function authLeaseId(entry: TokenEntry): string {
-  return `${entry.path.replace(/\/+$/, '')}/h${entry.id}`;
+  return withNamespaceSuffix(`${entry.path.replace(/\/+$/, '')}/h${entry.id}`, entry.namespace);
 }
+
+/** Finds the storage id in the lease ID of a token. That of a secret ends in random letters. */
+export const OF_TOKEN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5})?$/;
