@@ -168,6 +168,7 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
     performanceStandby: start.performanceStandby,
     forwardsViaHeader: start.replication.forwardsViaHeader === true,
     strictParsing: start.strictParsing,
+    sharesCredentials: start.sharesCredentials,
     rawStorageEndpoint: start.rawStorageEndpoint,
     userLockout: start.userLockout,
     safety: start.replication.safety,

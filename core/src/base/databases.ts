@@ -21,6 +21,8 @@ export type DatabaseTarget = {
     readonly serverName: string;
     readonly skipsVerify: boolean;
   };
+  /** The URL may name no file and no Unix socket of this server: either could log in as the server. */
+  readonly isConfined?: true;
   /** How long a session may be used again; 0 gives each work a login of its own. */
   readonly lifetimeMs: number;
 };

@@ -9,7 +9,6 @@ import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
 import { AssertionError } from '../base/assert.ts';
 import type { Env, Signal } from '../base/env.ts';
-import type { Outside } from '../base/outside.ts';
 import { createScope } from '../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
 import type { SecretLease } from '../leases/lease.ts';
@@ -27,14 +26,14 @@ import { migrate } from './migration.ts';
 import type { MountInstances } from './mount-instances.ts';
 import { DORMANT_MS, type JobCluster, runRound } from './mount-jobs.ts';
 import { deleteNamespaces } from './namespaces/deletion.ts';
+import type { OutsideDeps } from './namespaces/outside.ts';
 
-export type ActiveDeps = {
+export type ActiveDeps = OutsideDeps & {
   readonly env: Env;
   readonly store: Store;
   readonly barrier: BarrierControl;
   /** Their jobs are aborted when they end. */
   readonly mounts: MountInstances;
-  readonly outside: Outside;
   readonly tokens: TokenDeps;
   readonly backends: readonly Backend[];
   /** False while the write lease has lapsed. */
@@ -108,7 +107,7 @@ async function promisedUntil(backends: readonly Backend[], mounts: Mounts, lease
 }
 
 export function enterActive(deps: ActiveDeps): ActiveScope {
-  const { env, store, barrier, mounts, outside, tokens, backends } = deps;
+  const { env, store, barrier, mounts, tokens, backends } = deps;
   const scope = createScope();
   const job = (what: string, step: (signal: Signal) => Promise<number>, wakeSignal?: () => Signal) =>
     scope.run(
@@ -135,7 +134,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   job('migration of cluster-local data', async (signal) =>
     (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
   );
-  const jobDeps = { env, store, outside, mounts, scope, cluster: deps.cluster, activeSince: env.clock.now() };
+  const jobDeps = { ...deps, scope, activeSince: env.clock.now() };
   for (const backend of backends) {
     for (const backendJob of backend.jobs ?? []) {
       const round = () => runRound(jobDeps, backend, backendJob);

@@ -56,6 +56,8 @@ export type CoreConfig = {
   readonly rawStorageEndpoint: boolean;
   /** `strict_parsing`: ambiguous paths, JSON and policies are refused, as in Vault 2.0. */
   readonly strictParsing?: boolean;
+  /** `allow_server_credentials_in_namespaces`. */
+  readonly sharesCredentials?: boolean;
   /** Absent takes Vault's defaults. */
   readonly userLockout?: LockoutConfig;
   /** Bound of the log kept for secondaries, bytes; absent takes the built-in one. */

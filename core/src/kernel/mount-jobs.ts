@@ -2,7 +2,6 @@
 import { SharedWrite } from '../barrier/set-keys.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
-import type { Outside } from '../base/outside.ts';
 import { orAborted, type Scope } from '../base/scope.ts';
 import type { Backend, BackendJob } from '../logical/backend.ts';
 import type { JobContext } from '../logical/instance.ts';
@@ -12,6 +11,7 @@ import type { MountEntry, MountId } from '../mounts/mount.ts';
 import { heldMounts, membership } from '../mounts/mount-set.ts';
 import { mountsForJob } from '../mounts/walk.ts';
 import type { MountInstances } from './mount-instances.ts';
+import { type OutsideDeps, outsideOf } from './namespaces/outside.ts';
 
 /** What jobs need of performance replication. */
 export type JobCluster = {
@@ -21,11 +21,10 @@ export type JobCluster = {
   tellWriter(mount: MountId, message: Json): Promise<boolean>;
 };
 
-export type MountJobDeps = {
+export type MountJobDeps = OutsideDeps & {
   readonly cluster: JobCluster;
   readonly env: Env;
   readonly store: Store;
-  readonly outside: Outside;
   readonly mounts: MountInstances;
   /** Of the active role. Its end waits for spawned tasks. */
   readonly scope: Pick<Scope, 'run' | 'signal'>;
@@ -83,7 +82,7 @@ function runTask<T>(
   facts: Pick<JobContext, 'mount' | 'isWritable'>,
   task: (context: JobContext) => Promise<T>,
 ): Promise<T | undefined> {
-  const { env, outside, scope, activeSince, cluster } = deps;
+  const { env, scope, activeSince, cluster } = deps;
   const { mount } = facts;
   const instance = deps.mounts.of(mount);
   const spawnUnless = (ended: Signal) => (spawned: (context: JobContext) => Promise<void>) => {
@@ -99,7 +98,7 @@ function runTask<T>(
         ...facts,
         instance,
         env,
-        outside,
+        outside: outsideOf(deps, mount.namespace),
         signal,
         activeSince,
         reach,

@@ -1,4 +1,5 @@
 /** Runs what reaches beyond the cluster: with a deadline, and no longer than this node has its role. */
+
 import { storeInNamespace } from '../barrier/namespace-view.ts';
 import type { Store } from '../barrier/store.ts';
 import { type Aws, changesNothing } from '../base/aws.ts';
@@ -12,6 +13,7 @@ import type { EpochStart } from '../logical/context.ts';
 import type { MountInstance } from '../logical/instance.ts';
 import type { Reach, World } from '../logical/reach.ts';
 import { Uncovered } from '../replication/dr/safety/write-guard.ts';
+import { type OutsideDeps, outsideOf } from './namespaces/outside.ts';
 
 /** Clients of Vault wait 60 s for an answer, and try again after a 5xx. */
 export const REACH_MS_MAX = 30_000;
@@ -24,13 +26,12 @@ const LATE = `the request took longer than ${REACH_MS_MAX / 1000} s: a server ou
 
 const NO_LEASE = 'the write lease of this primary has lapsed: it sends no statement to a database';
 
-export type ReachDeps = {
+export type ReachDeps = OutsideDeps & {
   readonly env: Env;
   /** Wraps the store, so that a write of key material returns when the secondaries have it. */
   readonly reachStore: (store: Store) => Store;
   /** Absent where this node stores nothing. */
   readonly areKeysReplicated?: World['areKeysReplicated'];
-  readonly outside: Outside;
   readonly epochs: () => readonly EpochStart[];
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;
@@ -45,9 +46,10 @@ export function reachFrom(
   const { env, epochs, mayWrite } = deps;
   return async (work, onlyLooks) => {
     if (owner.aborted) throw roleLeft();
+    const whole = outsideOf(deps, instance.namespace);
     const outside = onlyLooks
-      ? deps.outside
-      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), deps.outside);
+      ? whole
+      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);
     const store = storeInNamespace(deps.reachStore(deps.store), instance.namespace);
     const scope = createScope(owner);
     const { signal } = scope;

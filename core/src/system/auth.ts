@@ -26,8 +26,8 @@ async function read({ tx, fields }: Call): Promise<Response> {
   return { data: mountInfo(mount), topLevel: true };
 }
 
-async function update({ tx, fields, core }: Call): Promise<Response> {
-  await addMount(tx, mountDeps(core), mountInput(fields, 'auth'));
+async function update(call: Call): Promise<Response> {
+  await addMount(call.tx, mountDeps(call.core), mountInput(call, 'auth'));
   return NO_CONTENT;
 }
 

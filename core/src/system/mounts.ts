@@ -17,14 +17,19 @@ import { awaitedBelow, revokeAwaited } from './leases/awaited.ts';
 import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
 import { subjectInTable } from './mount-subject.ts';
+import { checkDurabilityCaller } from './mounts/tune.ts';
 
 type Call = SystemContext<typeof sysMount>;
 
 /** The members of a mount request for the table of secrets engines or of auth methods. */
 export function mountInput(
-  fields: Omit<Call['fields'], 'path'> & { readonly path: string },
+  {
+    caller,
+    fields,
+  }: Pick<Call, 'caller'> & { readonly fields: Omit<Call['fields'], 'path'> & { readonly path: string } },
   table: MountEntry['table'],
 ): MountInput {
+  checkDurabilityCaller(caller, fields.config?.['durability']);
   return {
     table,
     path: fields.path,
@@ -48,8 +53,8 @@ async function read({ tx, fields }: Call): Promise<Response> {
   return { data: mountInfo(found.mount), topLevel: true };
 }
 
-async function update({ tx, fields, core }: Call): Promise<Response> {
-  await addMount(tx, mountDeps(core), mountInput(fields, 'mounts'));
+async function update(call: Call): Promise<Response> {
+  await addMount(call.tx, mountDeps(call.core), mountInput(call, 'mounts'));
   return NO_CONTENT;
 }
 

@@ -101,6 +101,7 @@ export function assemble(
     disableClustering,
     performanceStandby:
       settings.disablePerformanceStandby?.value === false && !settings.disableStandbyReads?.value,
+    sharesCredentials: settings.sharesCredentials?.value ?? false,
     strictParsing: settings.strictParsing?.value ?? false,
     rawStorageEndpoint: settings.rawStorageEndpoint?.value ?? false,
     responseHeaderHostname: settings.responseHeaderHostname?.value ?? false,

@@ -341,7 +341,10 @@ function ignoreProxyProtocol(reader: BlockReader): undefined {
 function rejectOthers(reader: BlockReader): void {
   const namespace = reader.given('chroot_namespace');
   if (namespace !== undefined && !/^(?:root)?\/?$/.test(namespace.value)) {
-    reader.refused('chroot_namespace', 'there are no namespaces below root');
+    reader.refused(
+      'chroot_namespace',
+      'a listener cannot be limited to a namespace; set X-Vault-Namespace in a proxy in front of it',
+    );
   }
   reader.ignored('disable_request_limiter', 'limits of connections and requests are always on');
   const misplaced = 'it belongs at the top of the file; a listener has "cluster_address"';

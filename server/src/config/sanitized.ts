@@ -36,6 +36,7 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
     plugin_directory: '',
     raw_storage_endpoint: config.rawStorageEndpoint,
     ...(config.requestWorkers !== undefined && { request_workers: config.requestWorkers }),
+    ...(config.sharesCredentials && { allow_server_credentials_in_namespaces: true }),
     ...(config.strictParsing && { strict_parsing: true }),
     ...(config.seals.multiseal && { enable_multiseal: true }),
     seals: sanitizedSeals(config.seals),

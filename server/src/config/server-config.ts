@@ -45,6 +45,7 @@ export type ServerConfig = {
   /** Standby nodes serve reads. */
   readonly performanceStandby: boolean;
   readonly strictParsing: boolean;
+  readonly sharesCredentials: boolean;
   readonly responseHeaderHostname: boolean;
   readonly responseHeaderRaftNodeId: boolean;
   readonly unauthenticatedAccess: readonly string[];

@@ -51,6 +51,7 @@ export type Settings = {
   readonly disableClustering?: Placed<boolean> | undefined;
   readonly disablePerformanceStandby?: Placed<boolean> | undefined;
   readonly disableStandbyReads?: Placed<boolean> | undefined;
+  readonly sharesCredentials?: Placed<boolean> | undefined;
   readonly strictParsing?: Placed<boolean> | undefined;
   readonly rawStorageEndpoint?: Placed<boolean> | undefined;
   readonly responseHeaderHostname?: Placed<boolean> | undefined;
@@ -76,10 +77,10 @@ const IGNORED: Readonly<Record<string, string>> = {
   disable_indexing: FIXED,
   disable_printable_check: 'paths with unprintable characters are always refused',
   disable_sealwrap: 'the seal wraps only the root key',
-  administrative_namespace_path: 'there are no namespaces below root',
+  administrative_namespace_path: 'only the root namespace manages the cluster',
   observations: 'use the audit log instead',
   initialize: 'initialize the server with "operator init"',
-  unsafe_cross_namespace_identity: 'there are no namespaces below root',
+  unsafe_cross_namespace_identity: 'a group has members only from its own namespace and its ancestors',
   auto_auth: FOR_AGENTS,
   api_proxy: FOR_AGENTS,
   cache: FOR_AGENTS,
@@ -150,6 +151,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     disablePerformanceStandby: reader.bool('disable_performance_standby'),
     // OpenBao's name.
     disableStandbyReads: reader.bool('disable_standby_reads'),
+    sharesCredentials: reader.bool('allow_server_credentials_in_namespaces'),
     strictParsing: reader.bool('strict_parsing'),
     rawStorageEndpoint: rawEndpoint ?? rawEndpointOld,
     responseHeaderHostname: reader.bool('enable_response_header_hostname'),
@@ -194,6 +196,7 @@ export function mergeSettings(earlier: Settings, later: Settings): Settings {
     seals: [...(earlier.seals ?? []), ...(later.seals ?? [])],
     multiseal: either(earlier.multiseal, later.multiseal),
     ui: either(earlier.ui, later.ui),
+    sharesCredentials: either(earlier.sharesCredentials, later.sharesCredentials),
     strictParsing: either(earlier.strictParsing, later.strictParsing),
     rawStorageEndpoint: either(earlier.rawStorageEndpoint, later.rawStorageEndpoint),
     responseHeaderHostname: either(earlier.responseHeaderHostname, later.responseHeaderHostname),

@@ -39,11 +39,23 @@ export async function tuning(tx: ReadTx, core: Core, path: string): Promise<Resp
   };
 }
 
+/** A synchronous mount can hold up every revocation of a token, so it is a matter for those who run the cluster. */
+export function checkDurabilityCaller(caller: Call['caller'], durability: unknown): void {
+  if (durability !== undefined && caller?.token.namespace !== undefined)
+    throw badRequest('only a token of the root namespace can set durability');
+}
+
 /** Changes the settings at `path`. A warning makes it 200 with a body, as Vault answers an upgrade of kv. */
 export async function tune(
-  { tx, core, fields }: Pick<Call, 'tx' | 'core'> & { readonly fields: Omit<Call['fields'], 'path'> },
+  {
+    tx,
+    core,
+    caller,
+    fields,
+  }: Pick<Call, 'tx' | 'core' | 'caller'> & { readonly fields: Omit<Call['fields'], 'path'> },
   path: string,
 ): Promise<Response> {
+  checkDurabilityCaller(caller, fields.durability);
   const { warning } = await tuneMount(tx, mountDeps(core), path, {
     defaultLeaseTtl: fields.default_lease_ttl,
     maxLeaseTtl: fields.max_lease_ttl,

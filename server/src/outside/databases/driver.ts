@@ -46,9 +46,12 @@ export function loginOf(
 
 /** Tries each address of each place, or the path of its socket. A refused password ends the attempts. */
 export async function firstReached<P extends Place>(
+  target: DatabaseTarget,
   places: readonly P[],
   enter: (place: P, address: string) => Promise<Link>,
 ): Promise<Link> {
+  if (target.isConfined && places.some(({ host, address = host }) => address.startsWith('/')))
+    throw notInNamespace('a Unix socket');
   const reasons = new Set<string>();
   for (const place of places) {
     const note = (error: unknown): undefined => {
@@ -61,6 +64,10 @@ export async function firstReached<P extends Place>(
     }
   }
   throw new DatabaseFailure('unreached', [...reasons].join('; '));
+}
+
+export function notInNamespace(what: string): DatabaseFailure {
+  return new DatabaseFailure('unreached', `a mount in a namespace cannot use ${what} of the server`);
 }
 
 /** The PEM texts that were given. Throws Error when they are unusable. */

@@ -27,7 +27,7 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const ways = address.places.flatMap((place) =>
     (mayBePlain ? [ssl, undefined] : [ssl]).map((ssl) => ({ ...place, ssl })),
   );
-  return firstReached(ways, (way, reached) => {
+  return firstReached(target, ways, (way, reached) => {
     const host = target.tls.serverName || way.host;
     const socket = reached.startsWith('/')
       ? dial(reached)

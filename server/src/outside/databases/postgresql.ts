@@ -5,7 +5,7 @@ import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress, type TlsMode } from '../../config/database-address.ts';
 import { leave, tlsOptions, waysTo } from '../../storage/postgresql/connection.ts';
 import { logIn } from '../../storage/postgresql/login.ts';
-import { certificatesOf, firstReached, type Link, loginOf, textOf } from './driver.ts';
+import { certificatesOf, firstReached, type Link, loginOf, notInNamespace, textOf } from './driver.ts';
 
 /** The second is how PgBouncer says it. */
 const WRONG_PASSWORD = /SQLSTATE 28P01|(?:password|SASL) authentication failed/;
@@ -15,11 +15,19 @@ const GREETING = 'SET standard_conforming_strings = on; SELECT pg_is_in_recovery
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
   const address = parseDatabaseAddress(target.url, { PGUSER: '{{username}}' });
+  const { rootCertificate, certificate, key, revocationList } = address.tls;
+  const files = [
+    rootCertificate === 'system' ? undefined : rootCertificate,
+    certificate,
+    key,
+    revocationList,
+  ];
+  if (target.isConfined && files.some((file) => file !== undefined)) throw notInNamespace('TLS files');
   const { user, password } = loginOf(target, address.user, address.password ?? '');
   const certificates = certificatesOf(target);
   const tls = { ...address.tls, mode: modeFor(address.tls.mode, target.tls) };
   const ways = address.hosts.flatMap((host) => waysTo(host, tls.mode));
-  return firstReached(ways, async (way, host) =>
+  return firstReached(target, ways, async (way, host) =>
     enter(address.auth, {
       ...{ host, port: way.port, user, password: () => password },
       database: address.database === address.user ? user : address.database,

@@ -43,7 +43,7 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const place = { host: hostOf(url), port: Number(url.port || 6379) };
   const isEncrypted = target.tls.isRequired || ['rediss:', 'valkeys:'].includes(url.protocol);
   const tls = isEncrypted && (await tlsOf(target, place.host));
-  return firstReached([place], ({ port }, host) =>
+  return firstReached(target, [place], ({ port }, host) =>
     enter({ host, port, ...(tls && { tls }) }, user || 'default', password),
   );
 }
