@@ -270,9 +270,10 @@ export async function get(site: Site, path: string, token?: string): Promise<unk
 }
 
 /** Makes `secondary` a performance secondary of `primary`, and waits until it streams. Its root token ends with that. */
-export async function joinPerformanceSet(primary: Site, secondary: Site): Promise<void> {
+export async function joinPerformanceSet(primary: Site, secondary: Site, filter?: object): Promise<void> {
   const set = 'sys/replication/performance';
   await primary.must('POST', `${set}/primary/enable`, {});
+  if (filter !== undefined) await primary.must('POST', `${set}/primary/paths-filter/us`, filter);
   const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' })).wrap_info;
   await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
   await until('it streams', async () => {

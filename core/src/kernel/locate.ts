@@ -49,7 +49,11 @@ export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts
     (await core.store.read((tx) => enterNamespace(tx, given)));
   const { request, unknown } = entered;
   if (unknown !== undefined) {
-    const target = missing(operation, undefined, 404, `namespace not found: ${JSON.stringify(unknown)}`);
+    const target = missing(operation, undefined, 404, [
+      // Clients recognize the first.
+      noHandler(unknown + path),
+      `namespace not found: ${JSON.stringify(unknown)}`,
+    ]);
     return { request, target: { ...target, kind: 'open' } };
   }
   return { request, target: await (help ? helpTarget(deps, request) : targetOf(deps, entered, facts)) };

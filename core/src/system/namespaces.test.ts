@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Sites } from '../testing/sites.ts';
+import { DR, Sites } from '../testing/sites.ts';
 import { entriesOf, Team } from '../testing/teams.ts';
 
 async function cluster() {
@@ -22,7 +22,16 @@ test('a header is ignored until the first namespace exists, and from then on an 
   assert.equal((await site.write('sys/namespaces/blue')).at('warnings'), null);
   for (const name of ['admin', 'red/nowhere', 'red/sys', 'Red']) {
     const answer = await stranger.in(name).read('sys/mounts');
-    assert.deepEqual([answer.status, answer.text('errors')], [404, `namespace not found: "${name}/"`]);
+    assert.deepEqual(
+      [answer.status, answer.at('errors')],
+      [
+        404,
+        [
+          `no handler for route "${name}/sys/mounts". route entry not found.`,
+          `namespace not found: "${name}/"`,
+        ],
+      ],
+    );
   }
   for (const name of ['root', '/', 'root/', '', ' root '])
     assert.deepEqual(await stranger.in(name).keys('sys/namespaces'), ['blue/', 'red/']);
@@ -299,4 +308,44 @@ test('a deletion that is cut short goes on after a restart', async () => {
     [],
   );
   await site.write('sys/namespaces/red');
+});
+
+test('only a token of the root namespace makes a mount synchronous', async () => {
+  const { site, red } = await cluster();
+  for (const [path, body] of [
+    ['sys/mounts/kv/tune', { durability: 'remote:1' }],
+    ['sys/auth/token/tune', { durability: 'local' }],
+    ['sys/mounts/more', { type: 'kv', config: { durability: 'remote:1' } }],
+  ] as const)
+    assert.match((await red.send('update', path, body)).text('errors'), /token of the root namespace/);
+  await site.write('red/sys/mounts/kv/tune', { durability: 'remote:1' });
+  assert.deepEqual((await site.read(`${DR}/safety`)).rows('data.mounts', 'path'), ['red/kv/']);
+});
+
+test('more namespaces add no timer, no work at rest and no read to a request', async () => {
+  const { site, red, clock, sites } = await cluster();
+  await red.put('a', 1);
+  const { ledger } = site.vault.core.barrier;
+  const begin = ledger.begin.bind(ledger);
+  let reads = 0;
+  ledger.begin = () => {
+    reads += 1;
+    return begin();
+  };
+  const costs = async (work: () => Promise<unknown>) => {
+    await work();
+    reads = 0;
+    await work();
+    return reads;
+  };
+  const measure = async () => [
+    await costs(() => red.got('a')),
+    await costs(() => clock.advance(60_000)),
+    clock.sleeping(),
+  ];
+  const few = await measure();
+  for (let count = 0; count < 60; count++) await sites.settle(site.write(`sys/namespaces/team-${count}`));
+  const [request, rest = 0, timers] = await measure();
+  assert.deepEqual([request, timers], [few[0], few[2]]);
+  assert.ok(rest < (few[1] ?? 0) + 30, `${rest} transactions against ${few[1]}`);
 });

@@ -15,6 +15,7 @@ export type Check = {
   readonly method?: string;
   readonly body?: Json;
   readonly token?: string;
+  readonly namespace?: string;
   readonly status?: number;
   /** Values by their place in the answer, such as `data.data.user`. */
   readonly expect?: Json;
@@ -41,6 +42,7 @@ const CHECK: Shape<Check> = {
   method: 'a text',
   body: 'an object',
   token: 'a text',
+  namespace: 'a text',
   status: 'a whole number',
   expect: 'an object',
 };
@@ -107,7 +109,11 @@ function questionOf(check: Check, token: string): CopyQuestion {
   return {
     method,
     target: `/v1/${check.path.trim().replace(/^\/(?:v1\/)?/, '')}`,
-    headers: { 'x-vault-token': token, 'content-type': type },
+    headers: {
+      'x-vault-token': token,
+      'content-type': type,
+      ...(check.namespace && { 'x-vault-namespace': check.namespace }),
+    },
     body: check.body === undefined ? EMPTY : utf8(JSON.stringify(check.body)),
   };
 }
