@@ -34,7 +34,11 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
     // Changes of the table ask for the mount's own path, and go on working.
     replace: 'hint.path === path ? undefined : hint',
     also: [
-      { file: 'mounts/stored-table.ts', find: 'set(mount.path, leaf)', replace: 'set(mount.path, mount)' },
+      {
+        file: 'mounts/stored-table.ts',
+        find: 'set(slotOf(mount), leaf)',
+        replace: 'set(slotOf(mount), mount)',
+      },
     ],
     breaks: 'requests are routed to a cached mount without checking its leaf page',
     profile: 'paged-mounts',

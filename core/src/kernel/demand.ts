@@ -42,7 +42,9 @@ export async function demandsOf({
   const own = demandOfMount(core, response?.admitted?.mount ?? target.mount);
   if (!changesOtherMounts(endpoint)) return [own];
   if (endpoint.revokes === 'token')
-    return own.secondaries === 0 ? [own] : [own, ...(await core.store.read(issuers))];
+    return own.secondaries === 0
+      ? [own]
+      : [own, ...(await core.store.read((tx) => issuers(tx, namespacePath(request.namespace))))];
   const given = Object.entries(endpoint.fields).map(
     ([name, { locatesMount }]) => locatesMount && validated?.fields[name],
   );
@@ -62,11 +64,12 @@ async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly
 
 /**
  * The synchronous mounts whose credentials may end with a token. The token itself cannot tell: its tree may be of any size,
- * and a repeated revocation no longer finds it.
+ * and a repeated revocation no longer finds it. But it has nothing outside its namespace.
  */
-async function issuers(tx: ReadTx): Promise<readonly Demand[]> {
+async function issuers(tx: ReadTx, namespace: string): Promise<readonly Demand[]> {
   const found: Demand[] = [];
   for (const [at, mount] of (await synchronousMounts(tx, ISSUERS_MAX + 1)).entries()) {
+    if (at < ISSUERS_MAX && !mount.path.startsWith(namespace)) continue;
     if (
       at === ISSUERS_MAX ||
       /(?:^|\/)auth\//.test(mount.path) ||

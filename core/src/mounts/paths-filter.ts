@@ -99,7 +99,7 @@ export async function resolveFilter(
     const namespace = rest === '' ? chain.at(-1) : undefined;
     if (namespace !== undefined) {
       for await (const mount of sharedMountsOf(tx, namespace, pace)) uuids.push(mount.uuid);
-      for await (const below of eachDescendant(tx, namespace, true))
+      for await (const below of eachDescendant(tx, namespace))
         for await (const mount of sharedMountsOf(tx, below, pace)) uuids.push(mount.uuid);
       continue;
     }

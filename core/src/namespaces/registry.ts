@@ -67,22 +67,28 @@ export async function liveChain(
   return last?.id === namespace?.id && !last?.isDeleting ? chain : undefined;
 }
 
+/** A path from the root, for answers that need no token: of what is in a namespace they show only its ID. */
+export async function publicPath(tx: ReadTx, path: string): Promise<string> {
+  const namespace = (await descend(tx, undefined, path)).chain.at(-1);
+  return namespace === undefined ? path : `a mount in the namespace with ID ${namespace.id}`;
+}
+
 export async function namespaceById(tx: ReadTx, id: string): Promise<NamespaceEntry | undefined> {
   const key = await getFrozenJson<string>(tx, IDS + id);
   return key === undefined ? undefined : getFrozenJson<NamespaceEntry>(tx, CHILDREN + key);
 }
 
-/** The descendants of `namespace`, parents first. */
+/** The descendants of `namespace`, parents first. One that `isWanted` refuses is left out with its own. */
 export async function* eachDescendant(
   tx: ReadTx,
   namespace: Namespace | undefined,
-  withDeleting = false,
+  isWanted: (entry: NamespaceEntry) => boolean = () => true,
 ): AsyncGenerator<NamespaceEntry> {
   for (const name of await childNames(tx, namespace)) {
     const child = await childNamespace(tx, namespace, name);
-    if (child === undefined || (child.isDeleting && !withDeleting)) continue;
+    if (child === undefined || !isWanted(child)) continue;
     yield child;
-    yield* eachDescendant(tx, child, withDeleting);
+    yield* eachDescendant(tx, child, isWanted);
   }
 }
 

@@ -234,3 +234,20 @@ test('request workers serve namespaces, and see a lock at once', async () => {
   await sites.settle(site.write('sys/namespaces/api-lock/lock/red'));
   assert.equal((await sites.settle(site.read('red/kv/data/a'))).status, 503);
 });
+
+test("while the secondary is away, one team's keys and synchronous mounts neither show to another nor hold it up", async () => {
+  const { sites, a, b } = await Sites.pair();
+  const [red, blue] = [await Team.create(a, 'red'), await Team.create(a, 'blue')];
+  await red.write('sys/mounts/transit', { type: 'transit' });
+  await red.write('sys/auth/userpass', { type: 'userpass' });
+  await sites.settle(a.write('red/sys/auth/userpass/tune', { durability: 'remote:1' }));
+  await sites.part(a, b);
+  await sites.settle(red.write('transit/keys/merger'));
+  const { json } = await sites.settle(a.send('read', `${DR}/verdict`, {}, ''));
+  assert.match(JSON.stringify(json), /key material of a mount in the namespace with ID \w{5}/);
+  assert.doesNotMatch(JSON.stringify(json), /merger|\bred\//);
+  const statuses = [];
+  for (const team of [blue, red])
+    statuses.push((await sites.settle(team.send('update', 'auth/token/revoke-self'))).status);
+  assert.deepEqual(statuses, [204, 503]);
+});

@@ -1,4 +1,5 @@
 /** The shared mounts and audit devices that local ones hide on this cluster. The status needs no token, so the list is cached. */
+
 import type { LocalConflict } from '@holdfast/api/performance-status';
 import { auditConflicts, isAuditTable } from '../../audit/table.ts';
 import type { ReadTx } from '../../barrier/store.ts';
@@ -7,6 +8,7 @@ import { mountConflicts } from '../../mounts/hidden.ts';
 import { mountRequestPath } from '../../mounts/mount.ts';
 import { HELD_MOUNTS_KEY } from '../../mounts/mount-set.ts';
 import { partOfKey } from '../../mounts/stored-table.ts';
+import { publicPath } from '../../namespaces/registry.ts';
 import type { PerformanceDeps } from './deps.ts';
 
 const LISTED_MAX = 100;
@@ -50,8 +52,8 @@ export class Conflicts {
       if (found.length >= LISTED_MAX) break;
       found.push({
         kind: 'mount',
-        path: mountRequestPath(shared),
-        local_path: mountRequestPath(local),
+        path: await publicPath(tx, mountRequestPath(shared)),
+        local_path: await publicPath(tx, mountRequestPath(local)),
         reason,
       });
     }

@@ -1,6 +1,7 @@
 /** Readiness checks and report notices for key material that another cluster lacks. */
 
 import type { Check } from '@holdfast/api/failover';
+import { publicPath } from '../../../namespaces/registry.ts';
 import { readSealConfig } from '../../../seal/seal-config.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -16,7 +17,7 @@ type Source = DrContext & Pick<Dr, 'guard' | 'keys'>;
 const CHECKS_MAX = 20;
 
 export async function keyMaterialChecks(dr: Source, rekeys: StrandedRekeySearch): Promise<readonly Check[]> {
-  return [...(await sharesChecks(dr)), ...(await rekeys.checks()), ...unprotectedChecks(dr)];
+  return [...(await sharesChecks(dr)), ...(await rekeys.checks()), ...(await unprotectedChecks(dr))];
 }
 
 /** For the report of the latest run, which began at `started`: an open problem with the key shares, or which shares apply. */
@@ -52,8 +53,11 @@ async function lostRekeyChecks(dr: Source): Promise<readonly Check[]> {
     );
 }
 
-function unprotectedChecks(dr: Source): readonly Check[] {
-  const names = dr.keys.unprotected();
+async function unprotectedChecks(dr: Source): Promise<readonly Check[]> {
+  const shown = new Set<string>();
+  for (const name of dr.keys.unprotected())
+    shown.add(await dr.deps.barrier.read((tx) => publicPath(tx, name)));
+  const names = [...shown];
   const remedy =
     dr.state.role() === 'primary'
       ? 'Reconnect a secondary before a failover, or take a backup.'
