@@ -113,10 +113,6 @@ export const ABSENT_PATHS: readonly Absent[] = [
     name: 'sys/pprof',
     instead: 'sys/metrics shows what the process does, and sys/in-flight-req the requests',
   },
-  {
-    name: 'sys/quotas/lease-count',
-    instead: 'limit requests (sys/quotas/rate-limit), and give tokens a short TTL',
-  },
   { name: 'sys/sync', instead: 'copy secrets with a job' },
 ];
 

@@ -95,13 +95,6 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     reason: 'all entropy comes from the operating system',
   },
   {
-    at: ['sys quotas/rate-limit'],
-    names: ['group_by', 'secondary_rate'],
-    kind: 'refused',
-    defaults: ['ip'],
-    reason: 'requests are always counted by client address',
-  },
-  {
     at: ['sys rekey/init', 'sys rekey-recovery-key/init'],
     names: ['stored_shares'],
     kind: 'harmless',

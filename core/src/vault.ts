@@ -17,7 +17,8 @@ import { Gate } from './kernel/gate.ts';
 import { afterLoading, createHandlerTable } from './kernel/handler-table.ts';
 import { createInFlight } from './kernel/in-flight.ts';
 import { createPipeline } from './kernel/pipeline.ts';
-import { createRateLimits, limitRates } from './kernel/rate-limits.ts';
+import { LeaseQuotas } from './kernel/quotas/lease-quotas.ts';
+import { limitRates, RateLimits } from './kernel/quotas/rate-limits.ts';
 import { createRelay } from './kernel/relay.ts';
 import { readOnStandby } from './kernel/standby/pipeline.ts';
 import { answersOnStandby, isAboutNode, triesOnStandby } from './kernel/standby/routing.ts';
@@ -71,7 +72,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock) };
   const handlers = createHandlerTable(PROBES, deps.handlers);
   const gate = new Gate();
-  const rateLimits = createRateLimits(env.clock);
+  const rateLimits = new RateLimits(env.clock);
   const barrier = createBarrier(ledger, env);
   const initialized = await barrier.initialized();
   const identity = () => node.cluster()?.identity;
@@ -175,6 +176,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     inFlight: createInFlight(env.clock, workers),
     workers,
     lockout: createLockout(env),
+    leaseQuotas: new LeaseQuotas({ env, barrier, store: barrier, backends: () => core.backends }),
     get backends() {
       return handlers.current().backends;
     },
@@ -205,7 +207,11 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     help: (route, mount, path) => pathHelp(core.routes, route, mount, path, config.apiLevel),
   });
   const handleUnlimited: Vault['handle'] = afterLoading(handlers, pipeline);
-  const limited = limitRates(core, rateLimits, pipeline);
+  const limited = limitRates(
+    { core, router: handlers, read: (work) => barrier.read(work) },
+    rateLimits,
+    pipeline,
+  );
   const standbyDeps = { core, gate, router: handlers, rateLimits };
   const handle: Vault['handle'] = (request) => {
     const reads = node.standbyReads();

@@ -110,7 +110,7 @@ test('equal secrets have nothing in common in the journal', async () => {
   assert.match((await moveIn()).stdout, /Changes: 0/);
 });
 
-test('unknown settings, Sentinel and lease count quotas of an Enterprise server hold back what they restrict', async () => {
+test('unknown settings and Sentinel policies of an Enterprise server hold back what they restrict, and its lease count quotas come along', async () => {
   await using vault = await fakeServer();
   const shows = (path: string, data: object) =>
     vault.answer(`GET /v1/${path}`, { status: 200, body: JSON.stringify({ data }) });
@@ -136,7 +136,7 @@ test('unknown settings, Sentinel and lease count quotas of an Enterprise server 
     cidr: { enforcement_level: 'hard-mandatory', paths: ['governed/prod/*'] },
     hint: { enforcement_level: 'advisory', paths: ['*'] },
   });
-  holds('sys/quotas/lease-count', { all: {} });
+  holds('sys/quotas/lease-count', { all: { counter: 7, inheritable: true, max_leases: 900, name: 'all', path: '', role: '', type: 'lease-count' } });
   const { status, stdout } = await moveIn([`-source-address=${vault.address}`, '-format=json']);
   const report = JSON.parse(stdout);
   const paths = (rows: { path: string }[]) => rows.map(({ path }) => path);
@@ -145,6 +145,7 @@ test('unknown settings, Sentinel and lease count quotas of an Enterprise server 
     'auth/machines/role/plain',
     'sys/auth/machines/',
     'sys/mounts/free/',
+    'sys/quotas/lease-count/all',
   ]);
   assert.deepEqual(paths(report.failed), [
     'auth/machines/role/bound',
@@ -156,6 +157,5 @@ test('unknown settings, Sentinel and lease count quotas of an Enterprise server 
     'sys/policies/egp/cidr',
     'sys/policies/egp/hint',
     'sys/policies/rgp/office-hours',
-    'sys/quotas/lease-count/all',
   ]);
 });

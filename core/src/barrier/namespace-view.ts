@@ -1,7 +1,7 @@
 /**
  * A transaction inside a namespace (docs/formats/namespaces.md).
  *
- * Policies, identity and token roles keep their logical keys, and are stored in the namespace's built-in mounts. So whatever
+ * Policies, quotas, identity and token roles keep their logical keys, and are stored in the namespace's built-in mounts. So whatever
  * filters, deletes or reports the data of a mount covers them too. Mount tables, tokens and leases are one store each for the
  * cluster, and their modules read `tx.namespace`.
  */
@@ -26,6 +26,7 @@ type Area = {
 
 const AREAS: readonly Area[] = [
   { logical: 'shared/core/policy/', root: 'shared/logical/', mount: 'system', folder: 'policy/' },
+  { logical: 'shared/core/quotas/', root: 'shared/logical/', mount: 'system', folder: 'quotas/' },
   { logical: 'shared/identity/', root: 'shared/logical/', mount: 'identity', folder: '' },
   { logical: 'local/identity/', root: 'local/logical/', mount: 'identity', folder: '' },
   { logical: 'shared/token/roles/', root: 'shared/auth/', mount: 'token', folder: 'roles/' },
@@ -36,7 +37,7 @@ const AREAS: readonly Area[] = [
 
 /** All else that a namespace may write. Each key or entry there names its mount or its namespace. */
 const CLUSTER_WIDE =
-  /^(?:shared|local)\/(?:logical\/|auth\/|token\/|lease\/|cubbyhole\/|core\/(?:mounts|auth|mount-deletions\/|synchronous\/|held-mounts$|performance\/filters\/|quotas\/|features\/|namespaces\/|locked-users\/|mended\/|wrapping\/jwtkey$))/;
+  /^(?:shared|local)\/(?:logical\/|auth\/|token\/|lease\/|cubbyhole\/|core\/(?:mounts|auth|mount-deletions\/|synchronous\/|held-mounts$|performance\/filters\/|features\/|namespaces\/|locked-users\/|mended\/|wrapping\/jwtkey$))/;
 
 /** `tx` in `namespace`, whichever one it was in. */
 export function inNamespace(tx: Tx, namespace: Namespace | undefined): Tx;

@@ -26,6 +26,7 @@ import type { SafetySettings } from '../replication/dr/safety/settings.ts';
 import type { Ceremonies } from '../seal/ceremonies.ts';
 import type { SealControl } from '../seal/control.ts';
 import type { InFlight, WorkerRequests } from './in-flight.ts';
+import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
 export type CoreConfig = {
   /** `api_addr`, '' when none. */
@@ -104,6 +105,7 @@ export interface Core {
   readonly backends: readonly Backend[];
   /** Who is locked out after wrong credentials. */
   readonly lockout: Lockout;
+  readonly leaseQuotas: LeaseQuotas;
   /** The mount instances of the current role. */
   readonly mounts: Mounts;
   /** Caches that belong to no mount, such as compiled policies. Cleared whenever this node leaves a role. */

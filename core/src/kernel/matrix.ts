@@ -54,6 +54,7 @@ export type Step =
   | 'describe'
   | 'ask'
   | 'intend'
+  | 'reserveAhead'
   | 'handle'
   | 'takeResponse'
   | 'confirmWhole'
@@ -65,6 +66,7 @@ export type Step =
   | 'compose'
   | 'composeForwarded'
   | 'wrap'
+  | 'reserveLeases'
   | 'wrapLate'
   | 'refuseCommitted'
   | 'awaitSecondaries'
@@ -107,13 +109,23 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'registerLease',
       'compose',
       'wrap',
+      'reserveLeases',
     ],
     after: ['refuseCommitted', 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['countFailedLogin', 'auditRefusal'],
   },
   token: {
     before: [],
-    ahead: ['authenticate', 'authorize', 'validate', 'auditRequest', 'place', 'ask', 'intend'],
+    ahead: [
+      'authenticate',
+      'authorize',
+      'validate',
+      'auditRequest',
+      'place',
+      'ask',
+      'intend',
+      'reserveAhead',
+    ],
     inside: [
       'authenticate',
       'authorize',
@@ -127,6 +139,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'registerLease',
       'compose',
       'wrap',
+      'reserveLeases',
     ],
     after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['undoIntent', 'spendUse', 'auditRefusal'],
@@ -178,15 +191,23 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   },
   'forward-token': {
     before: [],
-    ahead: ['authenticate', 'authorize', 'spendUse', 'validate', 'auditRequest', 'describe'],
-    inside: ['takeResponse', 'compose', 'wrap'],
+    ahead: ['authenticate', 'authorize', 'spendUse', 'validate', 'auditRequest', 'reserveAhead', 'describe'],
+    inside: ['takeResponse', 'compose', 'wrap', 'reserveLeases'],
     after: ['awaitSecondaries', 'auditResponse'],
     failed: ['spendUse', 'auditRefusal'],
   },
   'forward-open': {
     before: [],
-    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'describe'],
-    inside: ['takeResponse', 'forgetFailures', 'requireMfa', 'grantToken', 'compose', 'wrap'],
+    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'reserveAhead', 'describe'],
+    inside: [
+      'takeResponse',
+      'forgetFailures',
+      'requireMfa',
+      'grantToken',
+      'compose',
+      'wrap',
+      'reserveLeases',
+    ],
     after: ['refuseCommitted', 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['auditRefusal'],
   },

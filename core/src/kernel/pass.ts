@@ -14,10 +14,12 @@ import { builtinMount } from '../mounts/builtin.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { Demand } from '../replication/dr/safety/write-guard.ts';
 import { clientId } from '../tokens/client-id.ts';
+import type { TokenEntry } from '../tokens/token.ts';
 import type { Core, SystemContext } from './core.ts';
 import type { Validated } from './fields.ts';
 import type { RequestMessage } from './forwarding/messages.ts';
 import type { Kind } from './matrix.ts';
+import type { NewLease } from './quotas/lease-quotas.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
 export type Target = {
@@ -89,6 +91,10 @@ export type Pass = {
   response: Response | undefined;
   auth: AuthBlock | undefined;
   leaseId: string;
+  /** The tokens that the running transaction has created. */
+  newTokens: TokenEntry[];
+  /** Its room under the lease count quotas. */
+  reserved: readonly NewLease[] | undefined;
   /** The envelope that goes out, or undefined for bare and raw answers. */
   envelope: Json | undefined;
   /** Warnings that steps add to the handler's. */
@@ -128,6 +134,8 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     response: undefined,
     auth: undefined,
     leaseId: '',
+    newTokens: [],
+    reserved: undefined,
     envelope: undefined,
     warnings: [...(request.warnings ?? [])],
     auditedRequest: request.handedOver?.isAudited === true,
@@ -204,6 +212,7 @@ export function enter(pass: Pass, tx: Tx): Tx {
   pass.response = undefined;
   pass.auth = undefined;
   pass.leaseId = '';
+  pass.newTokens = [];
   pass.envelope = undefined;
   pass.warnings = [...(pass.request.warnings ?? [])];
   return pass.tx;

@@ -1,4 +1,5 @@
 /** Runs a pass through its row of the matrix, column by column. Only this file changes the phase of a pass. */
+
 import { SharedWrite } from '../barrier/set-keys.ts';
 import { type Tx, withoutWrites } from '../barrier/store.ts';
 import type { Refusal } from '../base/refusal.ts';
@@ -18,18 +19,23 @@ import { trackedWorld } from './key-cover.ts';
 import { confirmMount } from './locate.ts';
 import { kindOf, MATRIX, type Row, type Step } from './matrix.ts';
 import { enter, hasEffect, type Pass, restart } from './pass.ts';
+import { releaseLeases } from './quotas/lease-steps.ts';
 import { inItsTurn } from './serial.ts';
 import { handlerOf, STEPS } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   const { core, request, target } = pass;
-  if (core.replication.performance.mode() === 'secondary' && request.forwarded === undefined) {
-    pass.placement = placementOf(target, request.operation);
-    refuseStale(pass);
-    if (!(await answeredHere(pass, stepAside)))
-      await withIdentity(pass, runForward(pass, stepAside), stepAside);
-  } else {
-    await runHandler(pass, rowOf(pass), stepAside);
+  try {
+    if (core.replication.performance.mode() === 'secondary' && request.forwarded === undefined) {
+      pass.placement = placementOf(target, request.operation);
+      refuseStale(pass);
+      if (!(await answeredHere(pass, stepAside)))
+        await withIdentity(pass, runForward(pass, stepAside), stepAside);
+    } else {
+      await runHandler(pass, rowOf(pass), stepAside);
+    }
+  } finally {
+    releaseLeases(pass);
   }
   const row = rowOf(pass);
   // A read that contacted nobody and stored nothing has had no effect.

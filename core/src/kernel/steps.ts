@@ -37,6 +37,7 @@ import { forgetFailures, refuseLocked } from './lockout.ts';
 import type { Step } from './matrix.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditRecord, contextOf, effectiveTtls, isStandbyRead, type Pass } from './pass.ts';
+import { reserveAhead, reserveLeases } from './quotas/lease-steps.ts';
 import { REACH_MS_MAX } from './reach.ts';
 import { checkRequestSyntax } from './strict-parsing.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
@@ -220,6 +221,7 @@ async function handle(pass: Pass): Promise<void> {
 async function grantToken(pass: Pass): Promise<void> {
   const { core, response } = pass;
   pass.auth = response?.auth;
+  if (response?.created !== undefined) pass.newTokens.push(response.created);
   if (response?.grant === undefined) return;
   const { grant, admitted } = response;
   assert(admitted !== undefined, 'no login gets a token past the step requireMfa');
@@ -237,6 +239,7 @@ async function grantToken(pass: Pass): Promise<void> {
     now,
   });
   const { text, entry } = await createToken(tx, tokenDeps(core), granted.spec);
+  pass.newTokens.push(entry);
   countCreation(tx, core.env.metrics, entry, mount.type);
   pass.auth = authBlock(text, entry, entity?.policies ?? [], now);
   if (entity?.isNew) noteFirstLogin(pass.auth);
@@ -368,6 +371,7 @@ async function wrap(pass: Pass): Promise<void> {
       format: forced?.format ?? request.wrapFormat,
       creationPath: request.path,
       apiAddress: core.config.apiAddress,
+      created: (token) => pass.newTokens.push(token),
       ...(wrappedAccessor !== undefined && { wrappedAccessor }),
     });
   const info = await (pass.tx === undefined ? core.store.transact(write) : write(pass.tx));
@@ -423,6 +427,7 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   describe,
   ask,
   intend,
+  reserveAhead,
   handle,
   takeResponse,
   confirmWhole,
@@ -434,6 +439,7 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   compose,
   composeForwarded,
   wrap,
+  reserveLeases,
   wrapLate,
   refuseCommitted,
   awaitSecondaries,

@@ -5,10 +5,21 @@
  */
 import type { Key } from '../storage/engine.ts';
 
-export type Feature = 'login-mfa' | 'namespaces' | 'performance-replication';
+export type Feature =
+  | 'lease-count-quotas'
+  | 'login-mfa'
+  | 'namespaces'
+  | 'performance-replication'
+  | 'rate-limit-scopes';
 
 /** Those that this version supports. */
-export const FEATURES: readonly Feature[] = ['login-mfa', 'namespaces', 'performance-replication'];
+export const FEATURES: readonly Feature[] = [
+  'lease-count-quotas',
+  'login-mfa',
+  'namespaces',
+  'performance-replication',
+  'rate-limit-scopes',
+];
 
 export const FEATURES_PREFIX: Key = 'shared/core/features/';
 

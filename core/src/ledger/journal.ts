@@ -14,7 +14,7 @@ import { NotActive } from '../ha/state.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
 import { FencedError, NoRoom } from '../storage/engine.ts';
 import { type Content, Draft } from './content.ts';
-import type { Head } from './ledger.ts';
+import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
 import { OwnMemory } from './own-memory.ts';
 import { RecentWrites } from './recent-writes.ts';
@@ -53,7 +53,7 @@ export class Journal {
   catchUp: (() => Promise<void>) | undefined;
   readonly #turn = new Mutex();
   readonly #waiters = new Set<Waiter>();
-  readonly #changeListeners = new Set<(keys: readonly Key[], head: Head) => void>();
+  readonly #changeListeners = new Set<ChangeListener>();
   readonly #replaceListeners = new Set<(head: Head) => void>();
   /** Undefined while another node writes: then this ledger only reads. */
   #fence: FencingToken | undefined;
@@ -170,7 +170,7 @@ export class Journal {
     this.#content = content;
     this.#durable = this.#noted;
     for (const record of draft.records) this.tail.push(record);
-    this.#tell([...draft.keys]);
+    this.#tell([...draft.keys], draft.records);
   }
 
   /**
@@ -211,7 +211,7 @@ export class Journal {
     this.tail.clear();
     this.own.clear();
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
-    this.#tell([]);
+    this.#tell([], []);
     this.onWritten?.();
   }
 
@@ -226,7 +226,7 @@ export class Journal {
     return this.#failure;
   }
 
-  onChange(listener: (keys: readonly Key[], head: Head) => void): () => void {
+  onChange(listener: ChangeListener): () => void {
     this.#changeListeners.add(listener);
     return () => this.#changeListeners.delete(listener);
   }
@@ -258,9 +258,10 @@ export class Journal {
     });
   }
 
-  #tell(keys: readonly Key[]): void {
+  #tell(keys: readonly Key[], records: readonly EncodedRecord[]): void {
     const head = this.#content.head;
-    if (keys.length > 0) for (const listener of this.#changeListeners) this.#call(() => listener(keys, head));
+    if (keys.length > 0)
+      for (const listener of this.#changeListeners) this.#call(() => listener(keys, head, records));
     for (const waiter of this.#waiters) if (head.index > waiter.index) waiter.resolve();
   }
 

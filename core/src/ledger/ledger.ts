@@ -75,6 +75,9 @@ export type LogRecord = {
 /** A record as it was written and as it is shipped: the same bytes, so that shipping encodes nothing again. */
 export type EncodedRecord = { readonly index: number; readonly hash: string; readonly bytes: Bytes };
 
+/** `records` are the WAL entries that changed the replicated `keys`. A repair has none. */
+export type ChangeListener = (keys: readonly Key[], head: Head, records: readonly EncodedRecord[]) => void;
+
 /** Something a transaction read was changed before it could commit: run it again. */
 export class Conflict extends Error {
   override readonly name = 'Conflict';
@@ -205,7 +208,7 @@ export interface Ledger {
   /** Resolves when the head index is above `index`, or rejects when the signal is aborted. */
   advanced(index: number, signal?: Signal): Promise<void>;
   /** Called after each durable commit or apply with the keys that changed. Returns the way to stop it. */
-  onChange(listener: (keys: readonly Key[], head: Head) => void): () => void;
+  onChange(listener: ChangeListener): () => void;
   /** Called when another generation took the place of all content: forget everything that was read. */
   onReplace(listener: (head: Head) => void): () => void;
 

@@ -19,6 +19,7 @@ import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
 import { FileInbox } from './inbox/file-inbox.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
+import type { ChangeListener } from './ledger.ts';
 import {
   type CheckStep,
   type CommitResult,
@@ -261,7 +262,7 @@ class EngineLedger implements FollowingLedger {
     return this.#journal.advanced(index, signal);
   }
 
-  onChange(listener: (keys: readonly Key[], head: Head) => void): () => void {
+  onChange(listener: ChangeListener): () => void {
     return this.#journal.onChange(listener);
   }
 

@@ -84,6 +84,8 @@ export type Backend = Plugin & {
     token: TokenEntry,
     call: RenewalCall,
   ) => Promise<((world: World) => Promise<unknown>) | undefined>;
+  /** Auth methods with roles: the one that a token of theirs was issued for. Their logins need `withRole`. */
+  readonly roleOfToken?: (token: Pick<TokenEntry, 'metadata' | 'internal'>) => string | undefined;
   /** Engines with dynamic secrets: without it no secret gets a lease. */
   readonly secrets?: {
     /**

@@ -2,7 +2,7 @@
 
 import type { Endpoint, Fields, OperationName } from '@holdfast/api';
 import type { BarrierCipher } from '../barrier/cipher.ts';
-import type { Tx } from '../barrier/store.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import type { IdentityChanged } from '../identity/change.ts';
 import type { Feature } from '../ledger/features.ts';
@@ -70,6 +70,14 @@ export type Handler<E extends Endpoint> = ((context: Context<E>, finding?: unkno
   readonly ahead?: Ahead;
 };
 
+/** What is known of a login before it is authenticated. */
+export type RoleCall<E extends Endpoint = Endpoint> = Pick<
+  Context<E>,
+  'request' | 'fields' | 'instance' | 'env'
+> & {
+  readonly view: ReadTx;
+};
+
 /** An endpoint with its handlers. */
 export type Route = {
   readonly endpoint: Endpoint;
@@ -81,6 +89,8 @@ export type Route = {
   readonly exists?: (context: Context) => Promise<boolean>;
   /** Asked for operations that a performance secondary forwards. Absent: they are about shared data and name no mount. */
   readonly subject?: (context: Context) => Promise<Subject>;
+  /** The role that a login would get, for quotas. Undefined when only an external system can tell. */
+  readonly roleOf?: (call: RoleCall) => Promise<string | undefined>;
 };
 
 /** Ties handlers to a declaration. There must be one for each declared operation; a test checks it. */
@@ -101,6 +111,12 @@ export function route<E extends Endpoint>(
 export function withSubject(base: Route, subject: (context: never) => Promise<Subject>): Route {
   // As in `route`.
   return { ...base, subject: subject as unknown as NonNullable<Route['subject']> };
+}
+
+/** `base`, a login whose role `roleOf` finds. That may refuse as the login would. */
+export function withRole(base: Route, roleOf: (call: never) => Promise<string | undefined>): Route {
+  // As in `route`.
+  return { ...base, roleOf: roleOf as unknown as NonNullable<Route['roleOf']> };
 }
 
 /** `route` for an endpoint with several paths. `handlersAt` gets each path as it is declared. */

@@ -8,6 +8,7 @@ import type { Namespace } from '../base/namespace.ts';
 import type { Refusal } from '../base/refusal.ts';
 import type { LoginIdentity } from '../identity/login.ts';
 import type { MountEntry } from '../mounts/mount.ts';
+import type { TokenEntry } from '../tokens/token.ts';
 import type { Forwarded } from './forwarded.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -163,6 +164,8 @@ export type Response = {
   readonly refusal?: Refusal;
   /** A token that the handler made or renewed itself (auth/token/*). */
   readonly auth?: AuthBlock;
+  /** That token, when it is new. */
+  readonly created?: TokenEntry;
   /** A secret with a lease; `leaseDurationSeconds` alone (KV v1) makes no lease. */
   readonly lease?: {
     readonly ttlMs: number;

@@ -22,7 +22,7 @@ export type Descent = { readonly chain: readonly NamespaceEntry[]; readonly rest
 
 export const NAMESPACES = 'shared/core/namespaces/';
 export const CHILDREN = `${NAMESPACES}child/`;
-const IDS = `${NAMESPACES}id/`;
+export const IDS = `${NAMESPACES}id/`;
 const DELETING = `${NAMESPACES}deleting/`;
 
 /** `name` has no slash. */

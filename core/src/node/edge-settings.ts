@@ -2,8 +2,7 @@
 import { Reloader } from '../base/reloader.ts';
 import type { CorsRules } from '../kernel/answer.ts';
 import type { Core } from '../kernel/core.ts';
-import type { RateLimits } from '../kernel/rate-limits.ts';
-import { QUOTAS, quotaRules } from '../mounts/quotas.ts';
+import { changesRateRules, loadRateRules, type RateLimits } from '../kernel/quotas/rate-limits.ts';
 import { CORS_KEY, corsRules } from '../system/config/cors.ts';
 import { UI_HEADERS_KEY, uiHeaderLines } from '../system/config/ui/headers.ts';
 
@@ -40,6 +39,7 @@ export class EdgeSettings {
   }
 
   changed(keys: readonly string[]): void {
+    this.#rateLimits.changed(keys);
     if (keys.some(isSetting)) this.#reloader.invalidate();
   }
 
@@ -61,11 +61,11 @@ export class EdgeSettings {
       ui: await uiHeaderLines(tx),
     }));
     if (this.#state.kind === 'running') this.#state = { kind: 'running', headers };
-    const quotas = await store.read(quotaRules);
+    const quotas = await store.read(loadRateRules);
     if (this.#state.kind === 'running') this.#rateLimits.follow(quotas);
   }
 }
 
 function isSetting(key: string): boolean {
-  return key === CORS_KEY || key === UI_HEADERS_KEY || key.startsWith(QUOTAS);
+  return key === CORS_KEY || key === UI_HEADERS_KEY || changesRateRules(key);
 }

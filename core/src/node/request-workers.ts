@@ -2,7 +2,7 @@
 import type { Core } from '../kernel/core.ts';
 import type { Gate } from '../kernel/gate.ts';
 import type { WorkerRequests } from '../kernel/in-flight.ts';
-import type { RateLimits } from '../kernel/rate-limits.ts';
+import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { ServingScope } from './serving-scope.ts';
 
 /** An active node. */

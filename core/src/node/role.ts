@@ -6,7 +6,7 @@ import { type ActiveScope, enterActive } from '../kernel/active-scope.ts';
 import { type Core, roleState } from '../kernel/core.ts';
 import { mountDeps } from '../kernel/mount-deps.ts';
 import { jobCluster } from '../kernel/mount-messages.ts';
-import type { RateLimits } from '../kernel/rate-limits.ts';
+import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import { tokenDeps } from '../kernel/steps.ts';
 import { listTablesThatFit } from '../mounts/stored-table.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
@@ -49,6 +49,7 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     await detachCopy(roles.deps);
     await roles.load();
     started.serving = await startServing(deps);
+    core.leaseQuotas.start();
     await upgradeStoredData(core);
     started.scope = startJobs(deps, started.serving);
     if (deps.runsBackups) await core.backups.start();
@@ -70,7 +71,7 @@ async function stop(core: Core, { serving, scope }: Partial<ActiveRole>): Promis
   core.memory.clear();
   core.backups.stop();
   core.drills.stop();
-  await Promise.all([scope?.end(), serving?.end(), core.autopilot?.stop()]);
+  await Promise.all([scope?.end(), serving?.end(), core.leaseQuotas.stop(), core.autopilot?.stop()]);
 }
 
 async function upgradeStoredData(core: Core): Promise<void> {

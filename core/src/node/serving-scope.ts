@@ -8,7 +8,7 @@ import type { Signal } from '../base/env.ts';
 import { createScope, type Scope } from '../base/scope.ts';
 import type { Core } from '../kernel/core.ts';
 import { MountInstances } from '../kernel/mount-instances.ts';
-import type { RateLimits } from '../kernel/rate-limits.ts';
+import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { ReachDeps } from '../kernel/reach.ts';
 import { ROLE_KEY as PERFORMANCE_ROLE_KEY } from '../replication/performance/rows.ts';
 import { EdgeSettings } from './edge-settings.ts';

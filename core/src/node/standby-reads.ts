@@ -11,7 +11,7 @@ import { CatchUps } from '../ha/catch-ups.ts';
 import { NotActive } from '../ha/state.ts';
 import { type Core, roleState } from '../kernel/core.ts';
 import type { Gate } from '../kernel/gate.ts';
-import type { RateLimits } from '../kernel/rate-limits.ts';
+import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { ReadSource } from '../kernel/standby/source.ts';
 import { StoredNotes } from '../replication/dr/keys/stored-notes.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../replication/dr/rows.ts';

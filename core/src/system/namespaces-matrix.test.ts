@@ -19,6 +19,12 @@ const MOUNT_OF: Readonly<Record<string, string>> = {
   'kv-v2': 'kv/',
 };
 
+/** Without these a write is refused before it looks at the names. */
+const VALID: Readonly<Record<string, object>> = {
+  'quotas/rate-limit/{name}': { rate: 1e9, role: '', group_by: 'ip' },
+  'quotas/lease-count/{name}': { max_leases: 1e9, role: '' },
+};
+
 type Cell = { readonly endpoint: Endpoint; readonly operation: OperationName } & OperationDeclaration;
 
 const CELLS: readonly Cell[] = HANDLERS.routes.flatMap(({ endpoint }) =>
@@ -53,6 +59,8 @@ async function company() {
     });
     await team.write(`auth/token/roles/${PRIVATE}`);
     await team.put(PRIVATE, PRIVATE);
+    await team.write(`sys/quotas/rate-limit/${PRIVATE}`, { rate: 1e9 });
+    await team.write(`sys/quotas/lease-count/${PRIVATE}`, { max_leases: 1e9 });
     const login = await team.write(`auth/${PRIVATE}/login/${PRIVATE}`, { password: PRIVATE });
     references.push(
       ...['client_token', 'accessor', 'entity_id'].map((name) => login.text(`auth.${name}`)),
@@ -71,7 +79,17 @@ test('only these endpoints below sys/ answer in a namespace', async () => {
   assert.deepEqual([...new Set(open.map((path) => path.split('/')[0]))].sort(), [
     ...['auth', 'capabilities', 'capabilities-accessor', 'capabilities-self', 'health', 'import', 'internal'],
     ...['leader', 'leases', 'locked-users', 'mfa', 'mounts', 'namespaces', 'plugins', 'policies', 'policy'],
-    ...['remount', 'renew', 'revoke', 'revoke-force', 'revoke-prefix', 'seal-status', 'search', 'tools'],
+    ...[
+      'quotas',
+      'remount',
+      'renew',
+      'revoke',
+      'revoke-force',
+      'revoke-prefix',
+      'seal-status',
+      'search',
+      'tools',
+    ],
     'wrapping',
   ]);
   const { site, red } = await company();
@@ -120,7 +138,10 @@ test('whatever it names in its own namespace, it neither sees nor changes anythi
       const texts = Object.entries(cell.endpoint.fields).filter(
         ([, field]) => field.in !== 'path' && (field.type === 'string' || field.type === 'list'),
       );
-      const body = Object.fromEntries(texts.map(([name]) => [name, value]));
+      const body = {
+        ...Object.fromEntries(texts.map(([name]) => [name, value])),
+        ...VALID[cell.endpoint.path],
+      };
       const answer = await sites.settle(red.send(cell.operation, pathOf(cell, value), body));
       assert.notEqual(answer.text('errors'), 'internal error', `${nameOf(cell)} ${value}`);
       assert.doesNotMatch(JSON.stringify(answer.json), new RegExp(PRIVATE), `${nameOf(cell)} ${value}`);

@@ -55,6 +55,7 @@ import { policiesPasswordGenerateRoute } from './policies/password/generate.ts';
 import { policiesPasswordNameRoute, policiesPasswordRoute } from './policies/password.ts';
 import { policyNameRoute, policyRoute } from './policy.ts';
 import { quotasConfigRoute } from './quotas/config.ts';
+import { quotasLeaseCountRoute, quotasLeaseCountsRoute } from './quotas/lease-count.ts';
 import { quotasRateLimitRoute, quotasRateLimitsRoute } from './quotas/rate-limit.ts';
 import { rawRoute } from './raw.ts';
 import { rekeyBackupRoutes } from './rekey/backup.ts';
@@ -147,6 +148,8 @@ export const systemRoutes: readonly Route[] = [
   policyNameRoute,
   policyRoute,
   quotasConfigRoute,
+  quotasLeaseCountRoute,
+  quotasLeaseCountsRoute,
   quotasRateLimitRoute,
   quotasRateLimitsRoute,
   rawRoute,

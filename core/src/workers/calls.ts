@@ -1,9 +1,12 @@
 /** The calls between the writer and a request worker. Arguments and results are plain data. */
+
 import type { Relayed } from '../audit/broker.ts';
 import type { Attempt } from '../auth/lockout/lockout.ts';
 import type { Bytes } from '../base/bytes.ts';
 import type { Core, CoreConfig } from '../kernel/core.ts';
-import type { Verdict } from '../kernel/rate-limits.ts';
+import type { NewLease } from '../kernel/quotas/lease-quotas.ts';
+import type { Charge } from '../kernel/quotas/rate-counts.ts';
+import type { Verdict } from '../kernel/quotas/rate-limits.ts';
 import type { Head } from '../ledger/ledger.ts';
 import type { SharedIndex } from '../ledger/pages/shared-index.ts';
 import type { ReadRange } from '../ledger/recent-writes.ts';
@@ -62,7 +65,9 @@ export type WriterCalls = {
   indexHeader(): Promise<string | undefined>;
   /** As `AuditBroker.writeRelayed`. */
   audit(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
-  countRequest(path: string, remoteAddress: string): Promise<Verdict | undefined>;
+  countRequest(charges: readonly Charge[]): Promise<Verdict>;
+  /** As `LeaseQuotas.reserve`, for leases that take no room. */
+  checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** These two are those of `WriteGuard`. */
   admit(demands: readonly Demand[]): Promise<void>;

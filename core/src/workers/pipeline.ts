@@ -15,7 +15,7 @@ import { outcomeUnknown, underLeadership } from '../kernel/leadership-loss.ts';
 import { type Located, locate } from '../kernel/locate.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from '../kernel/pass.ts';
 import { sampleRequest, sampleRoute } from '../kernel/pipeline.ts';
-import { type RateLimits, refuseOverLimit, type Verdict, withHeaders } from '../kernel/rate-limits.ts';
+import { type RateLimits, refuseOverLimit, type Verdict, withHeaders } from '../kernel/quotas/rate-limits.ts';
 import { answerOf, errorAnswer, refusalOf } from '../kernel/respond.ts';
 import type { Router } from '../kernel/router.ts';
 import { runFailed, runMatrix } from '../kernel/run-matrix.ts';
@@ -47,20 +47,22 @@ export function handOver({ id }: Request, isAudited = false, verdict?: Verdict):
 
 /** Never rejects. */
 export async function serveOnWorker(deps: WorkerPipelineDeps, work: Work): Promise<WorkerAnswer> {
-  const { core, rateLimits, writer } = deps;
+  const { core, router, rateLimits, writer } = deps;
   const { request } = work;
   const started = core.env.clock.monotonic();
   let located: Located;
   let verdict: Verdict | undefined;
   try {
     located = await locateAllowed(deps, request);
-    if (rateLimits.covers(request.path))
-      verdict = await writer.call('countRequest', request.path, request.remoteAddress);
+    const charges = rateLimits.isIdle()
+      ? []
+      : await rateLimits.chargesOf({ core, router, read: core.store.read }, request);
+    if (charges.length > 0) verdict = await writer.call('countRequest', charges);
   } catch {
     // The writer explains every mistake in a path.
     return handOver(request);
   }
-  if (verdict?.allowed === false) return refuseOverLimit(core, request, verdict);
+  if (verdict?.refusedBy !== undefined) return refuseOverLimit(core, request, verdict);
   const pass = newPass(core, 'active', located.request, located.target);
   work.clientId = () => auditRecord(pass).clientId?.() ?? '';
   let answer: HttpAnswer;

@@ -9,7 +9,7 @@ import type { Env } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Gate } from '../kernel/gate.ts';
 import type { Work } from '../kernel/in-flight.ts';
-import { createRateLimits } from '../kernel/rate-limits.ts';
+import { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { Router } from '../kernel/router.ts';
 import type { FileReader } from '../ledger/pages/shared-index.ts';
 import type { Backend } from '../logical/backend.ts';
@@ -101,7 +101,7 @@ export class Session {
     const ledger = new WorkerLedger(deps, facts);
     let scope: ServingScope | undefined;
     const core = createWorkerCore({ ...deps, facts, ledger, mounts: () => scope?.mounts ?? needsWriter() });
-    const rateLimits = createRateLimits(core.env.clock);
+    const rateLimits = new RateLimits(core.env.clock);
     const rootKey = facts.rootKey.slice();
     try {
       await core.barrier.unseal(rootKey);

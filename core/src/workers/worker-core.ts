@@ -66,6 +66,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
     backends,
     replication: replicationOf(deps),
     lockout: lockoutOf(writer, env),
+    leaseQuotas: leaseQuotasOf(writer),
     memory: new Memory(),
     get mounts() {
       return deps.mounts();
@@ -111,7 +112,8 @@ function barrierOf({ ledger, state, backends }: WorkerCoreDeps, env: Env): Barri
       commit: (transaction) => ledger.commit(transaction),
       // The barrier asks only whether the ledger has failed. Then the writer has withdrawn the grant.
       advanced: async () => undefined,
-      onChange: (listener) => ledger.onChange(listener),
+      // The barrier needs no WAL entries.
+      onChange: (listener) => ledger.onChange((keys, head) => listener(keys, head, [])),
       onReplace: (listener) => ledger.onReplace(listener),
     }),
     env,
@@ -172,5 +174,16 @@ function lockoutOf(writer: ToWriter, env: Env): Lockout {
     isLocked: async (tx, attempt) =>
       (await writer.call('hasFailedLogins', attempt)) ? needsWriter() : stored.isLocked(tx, attempt),
     succeeded: stored.succeeded,
+  });
+}
+
+/** The writer reserves the leases of a commit itself, so a worker that dies holds none. A batch token has no commit. */
+function leaseQuotasOf(writer: ToWriter): Core['leaseQuotas'] {
+  return partOf<Core['leaseQuotas']>({
+    async reserve(leases, _before, path) {
+      const uncounted = leases.filter(({ isUncounted }) => isUncounted);
+      if (uncounted.length > 0) await writer.call('checkLeases', uncounted, path);
+    },
+    release: () => undefined,
   });
 }

@@ -1,18 +1,21 @@
 /** What the writer does for its workers. All state that requests share is here, and so behaves as with one thread. */
+
 import type { Bytes } from '../base/bytes.ts';
 import { Refusal } from '../base/refusal.ts';
 import { admit, admitUnderLease, routingFacts } from '../kernel/admission.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
 import type { Core } from '../kernel/core.ts';
 import { settled } from '../kernel/pipeline.ts';
+import type { NewLease } from '../kernel/quotas/lease-quotas.ts';
 import type { WriterNode } from '../node/request-workers.ts';
 import { FencedError } from '../storage/engine.ts';
-import { unpackWrites, type WriterCalls } from './calls.ts';
+import { LEASE_PREFIX } from '../tokens/keys.ts';
+import { type PackedWrites, unpackWrites, type WriterCalls } from './calls.ts';
 import { NeedsWriter, needsWriter } from './failures.ts';
 import type { Publisher } from './publisher.ts';
 
 export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: Publisher): WriterCalls {
-  const { barrier, replication, ha } = core;
+  const { barrier, replication, ha, leaseQuotas } = core;
   const { access } = publisher;
   /** After a failed read the writer runs the request itself, and reports what it meets. */
   const reading = <T>(read: Promise<T>) => ha.database.orUnreachable(read).catch(needsWriter);
@@ -34,11 +37,15 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
     async commit(sequence, reads, ranges, ...writes) {
       const transaction = access.resume(sequence, reads, ranges);
       unpackWrites(writes, transaction);
+      const leases = leaseQuotas.isInUse() ? newLeases(writes) : [];
       try {
+        if (leases.length > 0) await leaseQuotas.reserve(leases, [], '');
         await barrier.commitEncrypted(transaction);
       } catch (failure) {
         publisher.publish();
         throw failure instanceof Refusal || failure instanceof FencedError ? new NeedsWriter() : failure;
+      } finally {
+        leaseQuotas.release(leases);
       }
     },
 
@@ -58,17 +65,25 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
     indexHeader: () => headers.current(),
     audit: (deviceUuid, lines) => core.audit.writeRelayed(deviceUuid, lines),
 
-    async countRequest(path, remoteAddress) {
+    async countRequest(charges) {
       await scope.edge.current();
-      return rateLimits.take({ path, remoteAddress });
+      return rateLimits.take(charges);
     },
 
+    checkLeases: (leases, path) => leaseQuotas.reserve(leases, [], path),
     hasFailedLogins: async (attempt) => core.lockout.hasFailures(attempt),
     admit: (demands) => replication.guard.admit(demands),
     confirm: (demands) => replication.guard.confirm(demands),
     beforeUse: (read, demand) => replication.keys.beforeUse(read, demand),
     unprotected: (read) => replication.keys.unprotectedAmong(read),
   };
+}
+
+/** A worker writes a lease only to create it. The writer runs the request again when it needs the role, or has no room. */
+function newLeases([keys, lengths]: PackedWrites): readonly NewLease[] {
+  return keys
+    .filter((key, at) => key.startsWith(LEASE_PREFIX) && (lengths[at] ?? -1) >= 0)
+    .map((key) => ({ id: key.slice(LEASE_PREFIX.length), role: undefined }));
 }
 
 /** A view would be cloned with all of its buffer. */

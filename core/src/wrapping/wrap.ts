@@ -41,6 +41,8 @@ export type WrapOptions = {
   readonly wrappedAccessor?: string;
   /** Display name of the login, when it is one. */
   readonly displayName?: string;
+  /** Is told of the wrapping token. */
+  readonly created?: (token: TokenEntry) => void;
 };
 
 /** What a wrapping token holds besides the answer. */
@@ -117,6 +119,7 @@ async function wrapText(
     noIdentityPolicies: true,
     mountPath: '',
   });
+  options.created?.(entry);
   const record: WrapRecord = {
     creation_ttl: ttlMs / 1000,
     creation_time: rfc3339(entry.creationTime),

@@ -12,6 +12,7 @@ export const approleBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: approleRoutes,
+  roleOfToken: ({ metadata }) => metadata['role_name'],
   renewedTimes: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),
   jobs: [secretIdExpiry, orphanedSecretIds],

@@ -10,7 +10,7 @@ import { approleLogin } from '@holdfast/api/endpoints/approle';
 import { SharedWrite } from '../../barrier/set-keys.ts';
 import { inRanges, shortRange } from '../../base/cidr.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { type Context, route, withSubject } from '../../logical/context.ts';
+import { type Context, type RoleCall, route, withRole, withSubject } from '../../logical/context.ts';
 import { isWritable } from '../../mounts/layout.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import { checkWithin } from './options.ts';
@@ -46,7 +46,11 @@ const login = route(approleLogin, {
   },
 });
 
-export const loginRoute = withSubject(login, async ({ view, env, fields }: Call) =>
+async function roleOf({ view, env, fields }: RoleCall<typeof approleLogin>): Promise<string> {
+  return (await roleOfId(view, env, fields.role_id ?? ''))?.name ?? '';
+}
+
+export const loginRoute = withSubject(withRole(login, roleOf), async ({ view, env, fields }: Call) =>
   subjectOfSecretIds(await roleOfId(view, env, fields.role_id ?? '')),
 );
 

@@ -1,4 +1,5 @@
 /** Logins of IAM principals and EC2 instances. */
+import { isObject } from '@holdfast/api/values';
 import type { Backend } from '../../logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { ACCESS_LIST } from './access-list.ts';
@@ -13,6 +14,7 @@ export const awsAuthBackend: Backend = {
   version: CORE_PLUGIN_VERSION,
   routes: awsAuthRoutes,
   localPaths: [ACCESS_LIST],
+  roleOfToken: ({ internal }) => (isObject(internal) ? String(internal['roleName']) : undefined),
   renewedTimes: awsRenewal,
   renewalCheck: awsRenewalCheck,
   jobs: [tidyJob],

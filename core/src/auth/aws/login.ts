@@ -1,7 +1,7 @@
 /** auth/<mount>/login. Its fields say whether it is an IAM or an EC2 login. */
 import { awsAuthLogin } from '@holdfast/api/endpoints/aws-auth';
 import { badRequest } from '../../base/refusal.ts';
-import { type Context, route } from '../../logical/context.ts';
+import { type Context, type RoleCall, route, withRole } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { type Ec2Finding, type Ec2Question, grantEc2, verifyEc2 } from './ec2-login.ts';
@@ -11,7 +11,12 @@ type Call = Context<typeof awsAuthLogin>;
 type Question = IamQuestion | Ec2Question;
 type Finding = IamFinding | Ec2Finding;
 
-export const loginRoute = route(awsAuthLogin, { update: reaching({ ask, reach, handle }) });
+export const loginRoute = withRole(route(awsAuthLogin, { update: reaching({ ask, reach, handle }) }), roleOf);
+
+/** For quotas. A login that names no role gets that of its principal or image, which is not verified yet. */
+async function roleOf({ fields }: RoleCall<typeof awsAuthLogin>): Promise<string | undefined> {
+  return fields.role || undefined;
+}
 
 async function ask(call: Call): Promise<Question> {
   const { role: roleName = '', pkcs7, identity, signature, ...fields } = call.fields;

@@ -12,6 +12,7 @@ export const certBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: certRoutes,
+  roleOfToken: ({ metadata }) => metadata['cert_name'],
   renewedTimes: certRenewal,
   renewalCheck: certRenewalCheck,
   jobs: [newerListsJob],

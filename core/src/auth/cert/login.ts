@@ -8,7 +8,7 @@ import { certLogin } from '@holdfast/api/endpoints/cert';
 import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
-import { type Context, route } from '../../logical/context.ts';
+import { type Context, type RoleCall, route, withRole } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { reasonOf } from '../jose/answer.ts';
@@ -35,7 +35,16 @@ type Question = {
   readonly config: Config;
 };
 
-export const loginRoute = route(certLogin, { update: reaching({ ask, reach, handle }) });
+export const loginRoute = withRole(route(certLogin, { update: reaching({ ask, reach, handle }) }), roleOf);
+
+/** For quotas. It asks no responder, so a revoked certificate has a role too. */
+async function roleOf({ view, fields, request, instance, env }: RoleCall<typeof certLogin>): Promise<string> {
+  if (fields.name) return fields.name;
+  const shown = presented(request.clientCertificates);
+  const [roles, config] = [await rolesOf(view, ''), await getConfig(view)];
+  const judge = { reasonOf, isRevoked: async () => false };
+  return (await matchingRole(env, shown, roles, judge, memoryOf(instance), config)).name;
+}
 
 async function ask({ view, fields, request }: Call): Promise<Question> {
   const shown = presented(request.clientCertificates);

@@ -13,6 +13,7 @@ export const jwtBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: jwtRoutes,
+  roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: renewalByRole(getRole),
   putBack: [grantingRows('role', ROLES, 'role/'), settingRow(CONFIG, 'config', ifPresent)],
 };

@@ -9,7 +9,7 @@ import { pastedText } from '@holdfast/api/text';
 import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
-import { type Context, route } from '../../logical/context.ts';
+import { type Context, type RoleCall, route, withRole } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { reasonOf } from '../jose/answer.ts';
@@ -28,7 +28,15 @@ type Question = { readonly config: Config; readonly jwt: string };
 /** A token that the keys of this configuration signed. */
 type Finding = { readonly config: Config; readonly token: SignedToken };
 
-export const loginRoute = route(jwtLogin, { update: reaching({ ask, reach, handle }) });
+export const loginRoute = withRole(
+  route(jwtLogin, { update: reaching({ ask, reach, handle }) }),
+  requestedRole,
+);
+
+/** For quotas. A login with a browser names its role when it begins. */
+export async function requestedRole({ view, fields }: RoleCall<typeof jwtLogin>): Promise<string> {
+  return (await namedRole(view, await configOf(view), fields.role)).name;
+}
 
 /** Refusal 400 when the mount has no configuration yet. */
 export async function configOf(view: ReadTx): Promise<Config> {

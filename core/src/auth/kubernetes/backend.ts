@@ -16,6 +16,7 @@ export const kubernetesBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: kubernetesRoutes,
+  roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: async (view, token, call) => {
     // All pods of an account are one entity: the renewal of an old token must not end what a newer group gives to all.
     const { service_account_namespace: namespace = '' } = token.metadata;

@@ -10,7 +10,7 @@ import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { matchesAny } from '../../base/glob.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
-import { type Context, route } from '../../logical/context.ts';
+import { type Context, type RoleCall, route, withRole } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { reasonOf } from '../jose/answer.ts';
@@ -41,7 +41,10 @@ type Finding = {
   readonly annotations: Readonly<Record<string, string>>;
 };
 
-export const loginRoute = route(kubernetesLogin, { update: reaching({ ask, reach, handle }) });
+export const loginRoute = withRole(
+  route(kubernetesLogin, { update: reaching({ ask, reach, handle }) }),
+  async ({ fields }: RoleCall<typeof kubernetesLogin>) => fields.role ?? '',
+);
 
 async function ask(call: Call): Promise<Question> {
   const { role = '', jwt = '' } = call.fields;

@@ -98,6 +98,7 @@ export async function issueToken(
   }
   return {
     auth: authBlock(made, entry, await inheritedPolicies(tx, entry), now),
+    created: entry,
     warnings: [...times.warnings, ...life.warnings, ...(text === undefined ? [] : [CUSTOM_ID]), ...unknown],
   };
 }

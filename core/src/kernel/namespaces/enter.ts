@@ -38,7 +38,16 @@ export function enterWithoutStorage(request: Request, isAboutNode = false): Ente
 }
 
 /** `tx` is in the root namespace. A request for one of its mounts costs what it does on a cluster without namespaces. */
-export async function enterNamespace(tx: ReadTx, given: Request): Promise<Entered> {
+export function enterNamespace(tx: ReadTx, given: Request): Promise<Entered> {
+  return enterBy(tx, given, redirected);
+}
+
+/** The same for the namespace that header and path name, whatever the request is about. */
+export function enterNamed(tx: ReadTx, given: Request): Promise<Entered> {
+  return enterBy(tx, given, async (_tx, request) => request);
+}
+
+async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected): Promise<Entered> {
   // A performance secondary has done this already.
   if (given.forwarded)
     return { request: given, found: await mountOf(inNamespace(tx, given.namespace), given) };
@@ -54,7 +63,7 @@ export async function enterNamespace(tx: ReadTx, given: Request): Promise<Entere
   const isThere = last !== undefined && (await isServed(tx, last));
   if (named !== '' && !(isThere && last.path.startsWith(named)))
     return { request: given, found: undefined, unknown: named };
-  const request = await redirected(tx, isThere ? inside(given, last, rest) : given);
+  const request = await redirect(tx, isThere ? inside(given, last, rest) : given);
   return { request, found: await mountOf(inNamespace(tx, request.namespace), request) };
 }
 

@@ -4,6 +4,7 @@
  * Invariant: until its first audit line a request has had no effect here, and whatever is in doubt up to then sends it to the
  * active node whole. From that line on it is answered here.
  */
+
 import { inNamespace } from '../../barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { Refusal } from '../../base/refusal.ts';
@@ -24,7 +25,8 @@ import { MATRIX, type Row, type Step } from '../matrix.ts';
 import { confirmNamespace, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
 import { auditRecord, newPass, type Pass, restart } from '../pass.ts';
 import { sampleRoute } from '../pipeline.ts';
-import { limitRates, type RateLimits } from '../rate-limits.ts';
+import type { ChargeDeps } from '../quotas/rate-charges.ts';
+import { limitRates, type RateLimits } from '../quotas/rate-limits.ts';
 import { answerOf, errorAnswer, refusalOf } from '../respond.ts';
 import { hasValidIdentifiers, type Router } from '../router.ts';
 import { runFailed, runSteps } from '../run-matrix.ts';
@@ -48,7 +50,7 @@ export async function readOnStandby(
   source: ReadSource,
   request: Request,
 ): Promise<HttpAnswer> {
-  const { core, rateLimits } = deps;
+  const { core, router, rateLimits } = deps;
   const { clock, metrics } = core.env;
   const begun = clock.monotonic();
   const work = core.inFlight.enter(request);
@@ -58,7 +60,12 @@ export async function readOnStandby(
     const located = await caughtUpFor(deps, source, request).catch(decline);
     const pass = newPass(core, 'standby', located.request, located.target);
     work.clientId = () => auditRecord(pass).clientId?.() ?? '';
-    const answer = await limitRates(core, rateLimits, () => serve(deps, source, pass))(request);
+    const limits: ChargeDeps = {
+      core,
+      router,
+      read: (reading) => core.barrier.readCaughtUp(reading).catch(decline),
+    };
+    const answer = await limitRates(limits, rateLimits, () => serve(deps, source, pass))(request);
     metrics.increment('vault.ha.standby.served');
     metrics.sample('vault.core.handle_request', clock.monotonic() - begun);
     return answer;

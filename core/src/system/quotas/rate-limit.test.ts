@@ -15,7 +15,14 @@ async function limited() {
   return { call, vault, set, read };
 }
 
-const LIMIT = { block_interval: 0, interval: 1, role: '', type: 'rate-limit' };
+const LIMIT = {
+  block_interval: 0,
+  group_by: 'ip',
+  interval: 1,
+  role: '',
+  secondary_rate: 0,
+  type: 'rate-limit',
+};
 
 test('a limit is set, shown, listed and deleted, and holds for its mount', async () => {
   const { call, vault, set, read } = await limited();
@@ -48,8 +55,15 @@ test('limits that cannot hold are refused', async () => {
     [{ rate: 1 }, 'quota rule with similar properties exists under the name "all"'],
     [
       { rate: 1, path: 'auth/token', role: 'x' },
-      'limits for single roles are not in Holdfast: set one for the path of the mount',
+      'Mount path "auth/token/" does not support use with role-based quotas',
     ],
+    [
+      { rate: 1, role: 'x' },
+      'Mount path "" is not a valid auth method and therefore unsuitable for use with role-based quotas',
+    ],
+    [{ rate: 1, group_by: 'x' }, 'invalid grouping mode "x"'],
+    [{ rate: 1, secondary_rate: 2 }, 'secondary rate is only valid when using entity-based grouping'],
+    [{ rate: 1, group_by: 'entity_then_ip', secondary_rate: -2 }, "'secondary_rate' is invalid"],
   ] as const) {
     assert.deepEqual(await set('rate-limit/other', body), [error]);
   }

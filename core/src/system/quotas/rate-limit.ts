@@ -1,86 +1,82 @@
 /** sys/quotas/rate-limit and sys/quotas/rate-limit/<name>. */
 
 import { sysQuotasRateLimit, sysQuotasRateLimits } from '@holdfast/api/endpoints/sys-quotas';
-import type { ReadTx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { type Subject, subjectOfMounts } from '../../logical/subject.ts';
-import { mountRequestPath } from '../../mounts/mount.ts';
 import { quoted } from '../../mounts/mount-path.ts';
-import { deleteQuota, getQuota, putQuota, quotaNames, quotaRules } from '../../mounts/quotas.ts';
-import { findMount } from '../../mounts/table.ts';
+import { type Grouping, getQuota, quotaKey, type RateLimit } from '../../mounts/quotas.ts';
+import { scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
 
 type Call = SystemContext<typeof sysQuotasRateLimit>;
 
-/** Every request looks for its limit among them. */
-const QUOTAS_MAX = 1000;
+const TYPE = 'rate-limit';
+
+const GROUPINGS: readonly Grouping[] = ['ip', 'none', 'entity_then_ip', 'entity_then_none'];
 
 export const quotasRateLimitsRoute = systemRoute(sysQuotasRateLimits, {
-  list: async ({ tx }) => ({ data: { keys: await quotaNames(tx) } }),
+  list: async ({ tx }) => ({ data: { keys: await tx.list(quotaKey(TYPE)) } }),
 });
 
 async function read({ tx, fields }: Call): Promise<Response> {
-  const quota = await getQuota(tx, fields.name);
+  const quota = await getQuota(tx, TYPE, fields.name);
   if (quota === undefined) return {};
   return {
     data: {
+      ...shownScope(tx, TYPE, quota),
       block_interval: quota.blockMs / 1000,
-      inheritable: quota.path === '',
+      group_by: quota.groupBy ?? 'ip',
       interval: quota.intervalMs / 1000,
-      name: quota.name,
-      path: quota.path,
       rate: quota.rate,
-      role: '',
-      type: 'rate-limit',
+      secondary_rate: quota.secondaryRate ?? 0,
     },
   };
 }
 
-/** `path` as requests name it, with a slash at the end when it is a mount. Refusal 400 when it leads to none. */
-async function placeOf(tx: ReadTx, path: string): Promise<string> {
-  const bare = path.trim().replace(/^\/+|\/+$/g, '');
-  if (bare === '') return '';
-  const found = await findMount(tx, `${bare}/`);
-  if (found === undefined) throw badRequest(`invalid mount path ${quoted(`${bare}/`)}`);
-  return mountRequestPath(found.mount) + found.rest.replace(/\/$/, '');
-}
-
-async function update({ tx, fields }: Call): Promise<Response> {
+async function update({ core, tx, fields }: Call): Promise<Response> {
   const { name, interval, block_interval: blockMs } = fields;
-  const rate = Number(typeof fields.rate === 'string' ? fields.rate.trim() || Number.NaN : fields.rate);
-  if (!Number.isFinite(rate) || rate <= 0) throw badRequest("'rate' is invalid");
+  const rate = numberOf(fields.rate);
+  if (!(rate > 0)) throw badRequest("'rate' is invalid");
   if (interval < 0) throw badRequest("'interval' is invalid");
   if (blockMs < 0) throw badRequest("'block' is invalid");
-  if (fields.role !== '') {
-    throw badRequest('limits for single roles are not in Holdfast: set one for the path of the mount');
-  }
-  const path = await placeOf(tx, fields.path);
-  const { quotas } = await quotaRules(tx);
-  const same = quotas.find((quota) => quota.path === path && quota.name !== name);
-  if (same !== undefined) {
-    throw badRequest(`quota rule with similar properties exists under the name ${quoted(same.name)}`);
-  }
-  if (quotas.length >= QUOTAS_MAX && !quotas.some((quota) => quota.name === name)) {
-    throw badRequest(`the limit of ${QUOTAS_MAX} rate limit quotas is reached`);
-  }
-  putQuota(tx, { name, path, rate, intervalMs: interval || 1000, blockMs });
+  const grouping = groupingOf(fields, rate);
+  const scope = await scopeOf(core, tx, TYPE, fields);
+  await storeQuota(core, tx, TYPE, {
+    name,
+    ...scope,
+    rate,
+    intervalMs: interval || 1000,
+    blockMs,
+    ...grouping,
+  });
   return NO_CONTENT;
+}
+
+/** NaN for what is no finite number. */
+function numberOf(value: unknown): number {
+  const number = Number(typeof value === 'string' ? value.trim() || Number.NaN : value);
+  return Number.isFinite(number) ? number : Number.NaN;
+}
+
+function groupingOf(fields: Call['fields'], rate: number): Pick<RateLimit, 'groupBy' | 'secondaryRate'> {
+  const groupBy = GROUPINGS.find((one) => one === (fields.group_by || 'ip'));
+  if (groupBy === undefined) throw badRequest(`invalid grouping mode ${quoted(fields.group_by)}`);
+  const secondary = numberOf(fields.secondary_rate || 0);
+  if (groupBy === 'ip' || groupBy === 'none') {
+    if (secondary !== 0) throw badRequest('secondary rate is only valid when using entity-based grouping');
+    return groupBy === 'ip' ? {} : { groupBy };
+  }
+  if (!(secondary >= 0)) throw badRequest("'secondary_rate' is invalid");
+  return { groupBy, secondaryRate: secondary || rate };
 }
 
 async function remove({ tx, fields }: Call): Promise<Response> {
-  deleteQuota(tx, fields.name);
+  tx.delete(quotaKey(TYPE, fields.name));
   return NO_CONTENT;
-}
-
-/** Quotas are shared, so a performance secondary cannot set one for a local mount. */
-async function subject({ tx, fields }: Call): Promise<Subject> {
-  const mountOf = async (path = '') => (await findMount(tx, path.trim().replace(/^\/+/, '')))?.mount;
-  return subjectOfMounts(await mountOf(fields.path), await mountOf((await getQuota(tx, fields.name))?.path));
 }
 
 export const quotasRateLimitRoute = withSubject(
   systemRoute(sysQuotasRateLimit, { read, update, delete: remove }),
-  subject,
+  ({ tx, fields }: Call) => subjectOfQuota(tx, TYPE, fields),
 );

@@ -18,6 +18,7 @@ import type { Core, CoreConfig } from '../../kernel/core.ts';
 import { Gate } from '../../kernel/gate.ts';
 import { createInFlight } from '../../kernel/in-flight.ts';
 import { createPipeline } from '../../kernel/pipeline.ts';
+import { LeaseQuotas } from '../../kernel/quotas/lease-quotas.ts';
 import { createRouter } from '../../kernel/router.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { testMounts } from '../../kernel/testing/mounts.ts';
@@ -179,6 +180,7 @@ export async function systemNode(
     memory: new Memory(),
     inFlight: createInFlight(env.clock),
     lockout: createLockout(env),
+    leaseQuotas: new LeaseQuotas({ env, barrier, store: barrier, backends: () => backends }),
     store: barrier,
     barrier,
     seal,

@@ -14,7 +14,6 @@ const FACTS: readonly string[] = [
   'name',
   'type',
   'status',
-  'inheritable',
   'token_reviewer_jwt_set',
   'page_size',
   // Terraform writes the path of the mount into a database connection.

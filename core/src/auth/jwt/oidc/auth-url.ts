@@ -7,13 +7,13 @@ import { jwtOidcAuthUrl } from '@holdfast/api/endpoints/jwt';
 import { toBase64Url, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../logical/context.ts';
+import { type Context, route, withRole } from '../../../logical/context.ts';
 import { reaching, type World } from '../../../logical/reach.ts';
 import type { Response } from '../../../logical/request.ts';
 import { reasonOf } from '../../jose/answer.ts';
 import { type Config, hasBrowserLogins, issuerOf } from '../config.ts';
 import { discover } from '../discovery.ts';
-import { configOf, namedRole } from '../login.ts';
+import { configOf, namedRole, requestedRole } from '../login.ts';
 import type { Role } from '../role.ts';
 import { encodeForm, isAllowedRedirect, parseAddress } from './address.ts';
 import { begin, unguessable } from './started.ts';
@@ -30,7 +30,10 @@ type Question = {
 /** Longest client nonce, characters; Vault's command line sends 20. */
 const CLIENT_NONCE_MAX = 256;
 
-export const authUrlRoute = route(jwtOidcAuthUrl, { update: reaching({ ask, reach, handle }) });
+export const authUrlRoute = withRole(
+  route(jwtOidcAuthUrl, { update: reaching({ ask, reach, handle }) }),
+  requestedRole,
+);
 
 async function ask({ view, fields, request }: Context<typeof jwtOidcAuthUrl>): Promise<Question> {
   const config = await configOf(view);

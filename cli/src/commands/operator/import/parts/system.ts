@@ -2,7 +2,7 @@
 import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
 import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
-import { sysQuotasConfig, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
+import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
 import { isSet, pick, without } from '../members.ts';
 import { isExcluded, type Place, type Run, type Section } from '../section.ts';
@@ -17,7 +17,6 @@ const LACKING: readonly string[] = [
   'sys/namespaces',
   'sys/policies/egp',
   'sys/policies/rgp',
-  'sys/quotas/lease-count',
   'sys/mfa/method',
   'identity/mfa/method/duo',
   'identity/mfa/method/okta',
@@ -52,6 +51,7 @@ export function* serverSettings(place: Place): Iterable<Section> {
   yield auditDevices(place);
   yield single(place, sysQuotasConfig);
   yield named(place, sysQuotasRateLimit);
+  yield named(place, sysQuotasLeaseCount, (quota) => without(quota, ['counter']));
 }
 
 export async function reportTheRest(run: Run): Promise<void> {

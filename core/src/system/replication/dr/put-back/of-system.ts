@@ -31,11 +31,11 @@ import {
   staysLost,
   unlessDeleted,
 } from '../../../../logical/lost-writes.ts';
-import { CONFIG as QUOTA_CONFIG, type Quota, quotaRules, RATE_LIMITS } from '../../../../mounts/quotas.ts';
 import { CONFIG_KEY as ROTATION_CONFIG } from '../../../../seal/rotation.ts';
 import { CORS_KEY } from '../../../config/cors.ts';
 import { UI_HEADERS_KEY } from '../../../config/ui/headers.ts';
 import { POLICY_RULES } from './of-policies.ts';
+import { quotaRules } from './of-quotas.ts';
 import { REKEY } from './of-rekey.ts';
 import { tokenRules } from './of-tokens.ts';
 
@@ -47,8 +47,7 @@ export function systemRules(core: Core): readonly LostRule[] {
     auditDevices(core),
     auditedHeaders(),
     UI_HEADERS,
-    QUOTAS,
-    settingRow(QUOTA_CONFIG, 'quotas/config', unlessDeleted),
+    ...quotaRules(core),
     settingRow(CORS_KEY, 'config/cors', async ({ tx }) =>
       (await tx.get(CORS_KEY)) === undefined ? [] : [{}],
     ),
@@ -142,26 +141,6 @@ const UI_HEADERS: Collection<readonly string[]> = {
       putJson(tx, UI_HEADERS_KEY, { ...(await getJson<UiHeaders>(tx, UI_HEADERS_KEY)), [id]: lost }),
   }),
   restricts: () => true,
-};
-
-const QUOTAS: PutBack = {
-  ...namedRows('quota', RATE_LIMITS, 'quotas/rate-limit/'),
-  async plan(at, rows) {
-    const copy = await copyRows(at, rows);
-    const [, stored] = onlyRow(rows);
-    return {
-      ...copy,
-      async apply() {
-        const lost = stored && parseJsonEntry<Quota>(stored);
-        const { quotas } = await quotaRules(at.tx);
-        const rival = quotas.find(({ name, path }) => path === lost?.path && name !== lost.name);
-        if (rival !== undefined)
-          throw badRequest(`the quota "${rival.name}" limits the same path: delete it first`);
-        await copy.apply();
-      },
-    };
-  },
-  restrictions: unlessDeleted,
 };
 
 function backupSchedules({ backups, env }: Core): PutBack {

@@ -112,6 +112,7 @@ export const BEFORE: readonly Request[] = [
   post('sys/config/ui/headers/X-Gone', { values: ['1'] }),
   post('sys/config/cors', { allowed_origins: '*' }),
   post('sys/quotas/rate-limit/gone', { path: 'old', rate: 1000 }),
+  post('sys/quotas/lease-count/gone', { path: 'old', max_leases: 1000 }),
   ...each('narrow gone old-narrow old-gone', (name) => post(`sys/policies/acl/${name}`, grant('read'))),
   ...each('narrow gone', (name) => post(`sys/policies/password/${name}`, letters(8))),
 
@@ -341,6 +342,8 @@ export const LOST: readonly Step[] = [
   tightens('POST sys/quotas/config', { enable_rate_limit_audit_logging: true }),
   tightens('POST sys/quotas/rate-limit/new', { path: 'new', rate: 1000 }),
   back('DELETE sys/quotas/rate-limit/gone'),
+  tightens('POST sys/quotas/lease-count/new', { path: 'new', max_leases: 1000 }),
+  back('DELETE sys/quotas/lease-count/gone'),
   tightens('POST sys/rotate/config', { interval: '48h' }),
   stays('POST sys/rotate'),
   stays('POST sys/import/journal/run', { entries: { a: 'b' } }, { name: 'sys/import/journal' }),

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Charge, RateCounts } from './rate-counts.ts';
+
+const charge = (rate: number, more: Partial<Charge> = {}): Charge => ({
+  ...{ key: 'a', labels: {}, group: '192.0.2.1', groupsMax: 100 },
+  ...{ rate, intervalMs: 1000, blockMs: 0, ...more },
+});
+
+function counting() {
+  let now = 5000;
+  const counts = new RateCounts({ monotonic: () => now });
+  const pass = (ms: number) => {
+    now += ms;
+  };
+  return { counts, pass, allows: (...charges: Charge[]) => counts.take(charges).refused === undefined };
+}
+
+test('a client may ask so often in an interval, whatever others do, and again in the next', () => {
+  const { allows, pass } = counting();
+  const asked = () => allows(charge(2));
+  assert.deepEqual([asked(), asked(), asked()], [true, true, false]);
+  assert.equal(allows(charge(2, { group: '192.0.2.2' })), true);
+  pass(999);
+  assert.equal(asked(), false);
+  pass(1);
+  assert.deepEqual([asked(), asked(), asked()], [true, true, false]);
+});
+
+test('a client that asked too often can be refused for longer', () => {
+  const { counts, allows, pass } = counting();
+  const one = charge(1, { blockMs: 60_000 });
+  assert.deepEqual(
+    [allows(one), allows(one), counts.take([one]).headers],
+    [true, false, { 'retry-after': '60' }],
+  );
+  pass(59_999);
+  assert.equal(allows(one), false);
+  pass(1);
+  assert.equal(allows(one), true);
+});
+
+test('a limit that did not change goes on counting when others do', () => {
+  const { counts, allows } = counting();
+  const [a, b] = [charge(1), charge(1, { key: 'b' })];
+  assert.deepEqual([allows(a), allows(b)], [true, true]);
+  counts.forget('b');
+  assert.deepEqual([allows(a), allows(b)], [false, true]);
+});
+
+test('headers say how many requests are left under the tightest limit', () => {
+  const { counts, pass } = counting();
+  const all = [charge(50, { key: 'b' }), charge(16.7, { intervalMs: 10_000 }), charge(90, { key: 'c' })];
+  counts.take(all);
+  pass(3000);
+  assert.deepEqual(counts.take(all).headers, {
+    'x-ratelimit-limit': '17',
+    'x-ratelimit-remaining': '15',
+    'x-ratelimit-reset': '7',
+  });
+});
+
+test('clients without end cost a bounded memory', () => {
+  const { allows } = counting();
+  const from = (group: string) => allows(charge(1, { group }));
+  assert.deepEqual([from('first'), from('second')], [true, true]);
+  for (let n = 0; n < 99; n++) from(String(n));
+  assert.deepEqual([from('second'), from('first')], [false, true]);
+});

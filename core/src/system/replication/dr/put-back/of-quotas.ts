@@ -1,0 +1,68 @@
+/** Lost changes of quotas, in any namespace. They take effect by themselves: the vault watches their keys. */
+import { getJson, parseJsonEntry } from '../../../../barrier/json-entry.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import type { Core } from '../../../../kernel/core.ts';
+import {
+  copyRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  namedRows,
+  onlyRow,
+  type PutBack,
+  sameJson,
+  settingRow,
+  unlessDeleted,
+} from '../../../../logical/lost-writes.ts';
+import { CONFIG, QUOTA_TYPES, type Quotas, type QuotaType, quotaKey } from '../../../../mounts/quotas.ts';
+import { liveChain } from '../../../../namespaces/registry.ts';
+import { rivalOf, storeQuota } from '../../../quotas/scope.ts';
+
+type Stored = Quotas[QuotaType];
+
+export function quotaRules(core: Core): readonly LostRule[] {
+  return [
+    ...QUOTA_TYPES.map((type) => quotas(core, type)),
+    settingRow(CONFIG, 'quotas/config', unlessDeleted),
+  ];
+}
+
+function quotas(core: Core, type: QuotaType): PutBack {
+  return {
+    ...namedRows('quota', quotaKey(type), `quotas/${type}/`),
+    async plan(at, rows) {
+      const copy = await copyRows(at, rows);
+      const lost = lostQuota(rows);
+      return lost === undefined ? copy : { ...copy, apply: () => putBack(core, at, type, lost) };
+    },
+    async restrictions({ tx }, rows) {
+      const [lost, here] = [lostQuota(rows), await getJson<Stored>(tx, onlyRow(rows)[0])];
+      return lost === undefined || (here !== undefined && onlyRaises(here, lost)) ? [] : [{}];
+    },
+  };
+}
+
+function lostQuota(rows: LostRows): Stored | undefined {
+  const [, stored] = onlyRow(rows);
+  return stored && parseJsonEntry<Stored>(stored);
+}
+
+async function putBack(core: Core, { tx }: Mending, type: QuotaType, lost: Stored): Promise<void> {
+  const rival = await rivalOf(tx, type, lost);
+  if (rival !== undefined)
+    throw badRequest(`the quota "${rival.name}" limits the same path: delete it first`);
+  if ((await liveChain(tx, lost.namespace)) === undefined)
+    throw badRequest('this cluster lacks the namespace of the quota: put that back first');
+  await storeQuota(core, tx, type, lost);
+}
+
+/** "revived -revoke" must not grant. */
+function onlyRaises(here: Stored, lost: Stored): boolean {
+  if ('maxLeases' in here)
+    return (
+      'maxLeases' in lost &&
+      lost.maxLeases >= here.maxLeases &&
+      sameJson({ ...lost, maxLeases: here.maxLeases }, here)
+    );
+  return 'rate' in lost && lost.rate >= here.rate && sameJson({ ...lost, rate: here.rate }, here);
+}
