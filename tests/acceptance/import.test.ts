@@ -136,7 +136,17 @@ test('unknown settings and Sentinel policies of an Enterprise server hold back w
     cidr: { enforcement_level: 'hard-mandatory', paths: ['governed/prod/*'] },
     hint: { enforcement_level: 'advisory', paths: ['*'] },
   });
-  holds('sys/quotas/lease-count', { all: { counter: 7, inheritable: true, max_leases: 900, name: 'all', path: '', role: '', type: 'lease-count' } });
+  holds('sys/quotas/lease-count', {
+    all: {
+      counter: 7,
+      inheritable: true,
+      max_leases: 900,
+      name: 'all',
+      path: '',
+      role: '',
+      type: 'lease-count',
+    },
+  });
   const { status, stdout } = await moveIn([`-source-address=${vault.address}`, '-format=json']);
   const report = JSON.parse(stdout);
   const paths = (rows: { path: string }[]) => rows.map(({ path }) => path);

@@ -152,6 +152,7 @@ export class Scene implements AsyncDisposable {
       mfa_method_ids: this.mfaMethod,
       identity_entity_ids: (await site.must('POST', 'identity/entity', { name: 'on-call' })).data.id,
     });
+    await site.must('POST', 'sys/quotas/rate-limit/cubbyhole', { path: 'cubbyhole', rate: 500 });
     await site.must('POST', 'auth/token/roles/deploy', {
       allowed_policies: ['ci-deploy'],
       token_period: '24h',

@@ -795,6 +795,15 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: '/tokens/roles/edit/deploy',
   },
+  { name: 'quotas', route: '/quotas', at: 'frankfurt' },
+  { name: 'quotas-lease-count', route: '/quotas/:tab', at: 'frankfurt', path: '/quotas/lease-count' },
+  { name: 'quota-create', route: '/quotas/:tab/create', at: 'frankfurt', path: '/quotas/rate-limit/create' },
+  {
+    name: 'quota',
+    route: '/quotas/:tab/edit/:name',
+    at: 'frankfurt',
+    path: '/quotas/rate-limit/edit/cubbyhole',
+  },
   { name: 'leases', route: '/leases', at: 'frankfurt' },
   {
     name: 'leases-prefix',

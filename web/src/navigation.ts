@@ -56,6 +56,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       { to: '/policies', label: 'Policies', needs: [{ path: 'sys/polic' }] },
       { to: '/tokens', label: 'Tokens' },
       { to: '/leases', label: 'Leases', needs: [{ path: 'sys/leases/' }] },
+      { to: '/quotas', label: 'Quotas', needs: [{ path: 'sys/quotas/' }] },
     ],
   },
   {

@@ -45,6 +45,7 @@ const mfaEnforcement = fetched(() => import('./pages/mfa/enforcement.tsx'));
 const members = fetched(() => import('./pages/identity/members.tsx'));
 const oidcList = fetched(() => import('./pages/oidc/list.tsx'));
 const pkiOrder = fetched(() => import('./pages/pki/order.tsx'));
+const quotas = fetched(() => import('./pages/quotas/quotas.tsx'));
 const leases = fetched(() => import('./pages/leases/leases.tsx'));
 
 export const ROUTES: readonly RouteEntry[] = [
@@ -359,6 +360,10 @@ export const ROUTES: readonly RouteEntry[] = [
     page: fetched(() => import('./pages/tokens/create-role.tsx')),
   },
   { path: '/tokens/roles/edit/:name', screen: 'app', page: fetched(() => import('./pages/tokens/role.tsx')) },
+  { path: '/quotas', screen: 'app', page: quotas },
+  { path: '/quotas/:tab', screen: 'app', page: quotas },
+  { path: '/quotas/:tab/create', screen: 'app', page: fetched(() => import('./pages/quotas/create.tsx')) },
+  { path: '/quotas/:tab/edit/:name', screen: 'app', page: fetched(() => import('./pages/quotas/quota.tsx')) },
   { path: '/leases', screen: 'app', page: leases },
   { path: '/leases/list/*', screen: 'app', page: leases },
   { path: '/leases/show/*', screen: 'app', page: fetched(() => import('./pages/leases/lease.tsx')) },

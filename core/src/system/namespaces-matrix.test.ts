@@ -8,7 +8,7 @@ import { Sites } from '../testing/sites.ts';
 import { entriesOf, Team } from '../testing/teams.ts';
 
 /** In every name and value of the others, and in nothing that the administrator sends. */
-const PRIVATE = 'confidential';
+const PRIVATE = 'classified';
 
 const MOUNT_OF: Readonly<Record<string, string>> = {
   sys: 'sys/',

@@ -1,0 +1,47 @@
+/** The form that creates or changes a quota. */
+import type { Json } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
+import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { type QuotaKind, quotasPlace } from './kinds.ts';
+
+type Props = Pick<CheckedFormProps, 'submit' | 'before' | 'onDone' | 'children'> & {
+  readonly kind: QuotaKind;
+  readonly name: string;
+  readonly stored?: Json;
+};
+
+const LABELS = { max_leases: 'Maximum leases', inheritable: 'Include child namespaces' };
+
+export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
+  const request = `sys/quotas/${kind.type}/${name}`;
+  const whyNot = useWhyNotMay(name === '' ? [] : [request]);
+  const required = kind.fields.slice(0, 1);
+  const form = useEndpointForm({
+    endpoint: kind.item,
+    operation: 'update',
+    fields: kind.fields,
+    required,
+    // An empty path is inheritable by default, so a path that is typed later does not keep the mark.
+    initial: {
+      ...stored,
+      secondary_rate: stored['secondary_rate'] || '',
+      inheritable: stored['inheritable'] === true && stored['path'] !== '',
+    },
+    values: { name },
+    shape: (values) =>
+      stored['path'] === '' && stored['inheritable'] === false ? { inheritable: false, ...values } : values,
+  });
+  return (
+    <CheckedForm
+      {...rest}
+      form={form}
+      required={required}
+      labels={LABELS}
+      help={{ inheritable: 'For a path that names a namespace. An empty path includes them by default.' }}
+      why={name === '' ? 'Enter a name.' : whyNot(request, 'update')}
+      cancel={<ButtonLink to={quotasPlace(kind)}>Back to the quotas</ButtonLink>}
+    />
+  );
+}

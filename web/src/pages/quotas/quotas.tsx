@@ -1,0 +1,50 @@
+/** The quotas of one type. */
+import { useNames } from '../../api/use-names.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { NameList } from '../../components/name-list.tsx';
+import { Card, Empty, PageHeader, Tabs } from '../../components/page.tsx';
+import { usePlace } from '../../use-place.ts';
+import { QUOTA_KINDS, type QuotaKind, quotaKind, quotaPlace, quotasPlace } from './kinds.ts';
+
+const TABS = QUOTA_KINDS.map((kind) => ({ to: quotasPlace(kind), label: kind.many }));
+
+export default function Quotas() {
+  const kind = quotaKind(usePlace().tab);
+  return (
+    <>
+      <PageHeader title="Quotas" part={kind.many}>
+        A request over a quota is refused with status 429. Of the quotas here, only the most specific of each
+        type applies.
+      </PageHeader>
+      <Tabs label="Quotas" tabs={TABS} />
+      <Names key={kind.type} kind={kind} />
+    </>
+  );
+}
+
+function Names({ kind }: { readonly kind: QuotaKind }) {
+  const list = useNames(kind.list, {});
+  const create = (
+    <ButtonLink
+      to={`/quotas/${kind.type}/create`}
+      kind="primary"
+      needs={{ path: `sys/quotas/${kind.type}/`, change: true }}
+    >
+      Create quota
+    </ButtonLink>
+  );
+  return (
+    <Card title={kind.many} actions={list.names.length > 0 && create}>
+      <NameList
+        label={kind.many}
+        list={list}
+        to={(name) => quotaPlace(kind, name)}
+        empty={
+          <Empty title={`There is no ${kind.one}`} action={create}>
+            {kind.about}
+          </Empty>
+        }
+      />
+    </Card>
+  );
+}
