@@ -6,7 +6,7 @@ import { admit, admitUnderLease, routingFacts } from '../kernel/admission.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
 import type { Core } from '../kernel/core.ts';
 import { settled } from '../kernel/pipeline.ts';
-import type { NewLease } from '../kernel/quotas/lease-quotas.ts';
+import { type NewLease, RoleNeeded } from '../kernel/quotas/lease-quotas.ts';
 import type { WriterNode } from '../node/request-workers.ts';
 import { FencedError } from '../storage/engine.ts';
 import { LEASE_PREFIX } from '../tokens/keys.ts';
@@ -43,6 +43,7 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
         await barrier.commitEncrypted(transaction);
       } catch (failure) {
         publisher.publish();
+        if (failure instanceof RoleNeeded) needsWriter();
         throw failure instanceof Refusal || failure instanceof FencedError ? new NeedsWriter() : failure;
       } finally {
         leaseQuotas.release(leases);

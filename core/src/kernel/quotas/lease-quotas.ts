@@ -25,6 +25,11 @@ export type NewLease = {
   readonly isUncounted?: boolean;
 };
 
+/** The quota of a lease depends on its role, which the caller has not given. */
+export class RoleNeeded extends Error {
+  override readonly name = 'RoleNeeded';
+}
+
 /** A lease under the quota of one owner. */
 type Claim = { readonly lease: NewLease; readonly owned: OwnedQuotas; readonly quota: LeaseQuota };
 
@@ -210,12 +215,11 @@ export class LeaseQuotas {
   }
 }
 
-/** Refusal 400 for a lease without a known role where that decides, unless it `isReserved` already. */
+/** RoleNeeded for a lease without a known role where that decides, unless it `isReserved` already. */
 function claimsOn(owned: OwnedQuotas, leases: readonly NewLease[], isReserved = false): readonly Claim[] {
   return leases.flatMap((lease) => {
     const covering = owned.tally.rules.covering(subjectOfLease(lease.id));
-    if (lease.role === undefined && dependsOnRole(covering) && !isReserved)
-      throw new Refusal(400, 'the role of a lease is needed for its quota');
+    if (lease.role === undefined && dependsOnRole(covering) && !isReserved) throw new RoleNeeded();
     const quota = applying(covering, lease.role ?? '');
     return quota === undefined ? [] : [{ lease, owned, quota }];
   });

@@ -67,7 +67,7 @@ function world(seed: number) {
 test('a count that is called exact is exact, whatever changes while the leases are scanned', async () => {
   for (const seed of [1, 2]) {
     const { tally, source, below, create, check, change } = world(seed);
-    for (let n = 0; n < 4500; n++) create();
+    for (let n = 0; n < 2300; n++) create();
     let changes = 8;
     const step = () => {
       if (below(8) === 0) check();
@@ -84,7 +84,7 @@ test('a count that is called exact is exact, whatever changes while the leases a
 
 test('a new quota reads only its own leases, a new limit none, and each page yields', async () => {
   const { tally, source, create } = world(3);
-  for (let n = 0; n < 4500; n++) create();
+  for (let n = 0; n < 2300; n++) create();
   const steps: string[] = [];
   const reading: LeaseSource = {
     ...source,

@@ -33,7 +33,7 @@ type Rules = QuotaIndex<LeaseQuota>;
 type Transition = { readonly from: Rules; ranges: readonly string[]; after: string | undefined };
 
 /** A page is merged in one step, of a millisecond or two. */
-const PAGE_LEASES = 2048;
+const PAGE_LEASES = 1024;
 const ROLES_AT_ONCE_MAX = 64;
 
 const NO_RULES: Rules = new QuotaIndex([]);
