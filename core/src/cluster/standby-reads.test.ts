@@ -208,6 +208,20 @@ test('a performance standby', async (t) => {
     assert.deepEqual(a.standby.vault.cors?.()?.allowedOrigins, ['https://app.test']);
   });
 
+  await t.test('limits a request by its namespace, in the path or in the header', async () => {
+    await a.write('sys/namespaces/team');
+    await a.write('team/sys/quotas/rate-limit/one', { path: 'cubbyhole', rate: 1, interval: '1h' });
+    await a.serves();
+    const inTeam = { headers: { 'x-vault-namespace': 'team' } };
+    assert.deepEqual(
+      [
+        await a.outcome('read', 'team/cubbyhole/a'),
+        await a.outcome('read', 'cubbyhole/a', {}, a.token, inTeam),
+      ],
+      ['404 standby', '429 standby'],
+    );
+  });
+
   await t.test('reads what was written under a rotated key', async () => {
     await a.write('sys/rotate');
     await a.write('kv/a', { n: 'rotated' });
