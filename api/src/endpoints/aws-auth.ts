@@ -69,6 +69,15 @@ Without an access key the server uses its own AWS credentials. A write changes o
   operations: readWriteDelete('the client configuration'),
 });
 
+export const awsAuthRotateRoot = declare({
+  backend,
+  path: 'config/rotate-root',
+  synopsis: 'Rotates the access key of the mount.',
+  description: 'Creates a new access key for the IAM user of config/client, and deletes the old one.',
+  fields: {},
+  operations: { update: { summary: 'Rotate the access key.', access: 'token' } },
+});
+
 export const awsAuthIdentity = declare({
   backend,
   path: 'config/identity',

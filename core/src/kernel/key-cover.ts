@@ -5,7 +5,7 @@ import { inNamespace } from '../barrier/namespace-view.ts';
 import { type ReadTx, withoutWrites } from '../barrier/store.ts';
 import { type Touched, TrackedTx } from '../barrier/tracked-tx.ts';
 import type { World } from '../logical/reach.ts';
-import { engineNamed } from '../mounts/catalog.ts';
+import { backendAt } from '../mounts/catalog.ts';
 
 import { KEY_TEXT } from '../replication/dr/keys/texts.ts';
 import { demandOfMount } from './demand.ts';
@@ -56,7 +56,7 @@ async function cover(pass: Pass, { read, written }: Touched): Promise<void> {
 function onlyDescribes({ request, target, core }: Pass): boolean {
   if (request.operation !== 'read') return request.operation === 'list';
   if (target.declaration.access === 'unauthenticated') return true;
-  const backend = engineNamed(core.backends, target.mount.type);
+  const backend = backendAt(core.backends, target.mount);
   return backend?.keyMaterial?.describedAt.includes(target.route.endpoint.path) === true;
 }
 

@@ -4,22 +4,25 @@
  */
 
 import { partitionNamed } from '@holdfast/api/aws-partitions';
+import { keysIn } from '../../accounts/aws-iam.ts';
+import { getRootKey, type RootKey, withRootKey } from '../../accounts/aws-root-key.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { AwsFailure, type AwsKeys, type AwsService } from '../../base/aws.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import { fieldOf, itemsAt, textAt } from '../../base/parsed.ts';
 import { badRequest, Fault } from '../../base/refusal.ts';
-import { type AwsAccess, type AwsClient, awsClient } from '../../logical/aws-client.ts';
+import { type AwsClient, awsClient } from '../../logical/aws-client.ts';
 import { pooledCache } from '../../logical/instance.ts';
 import type { Asking } from '../jose/answer.ts';
 import { type Arn, accountPrefix, parseArn } from './arn.ts';
-import { type ClientConfig, getClientConfig } from './client-config.ts';
+import { accessOf, type ClientConfig, getClientConfig } from './client-config.ts';
 import { getStsRole, type StsRole } from './sts-roles.ts';
 
 /** How the mount reaches an account. */
 export type Account = {
   readonly id: string;
   readonly config: ClientConfig;
+  readonly root: RootKey;
   readonly stsRole: StsRole | undefined;
 };
 
@@ -35,7 +38,7 @@ export type Instance = {
   readonly tags: ReadonlyMap<string, string>;
 };
 
-/** `keys` is undefined for the server's own credentials. */
+/** `keys` is undefined without an STS role. */
 type Session = { readonly accountId: string; readonly keys: AwsKeys | undefined; readonly until: number };
 
 /** A session of AssumeRole lasts an hour. */
@@ -51,7 +54,7 @@ const LOOKUPS = {
 
 export async function accountIn(view: ReadTx, id: string): Promise<Account> {
   const stsRole = /^\d+$/.test(id) ? await getStsRole(view, id) : undefined;
-  return { id, config: await getClientConfig(view), stsRole };
+  return { id, config: await getClientConfig(view), root: await getRootKey(view), stsRole };
 }
 
 /** `work`, with a failure of AWS as Refusal 400 behind `what`. */
@@ -61,18 +64,6 @@ export function explained<T>(what: string, work: Promise<T>): Promise<T> {
       ? badRequest(`${what}: ${failure.message}`)
       : failure;
   });
-}
-
-/** With the credentials of config/client. */
-export function ownAccess(config: ClientConfig, service: AwsService, region: string): AwsAccess {
-  const { accessKey: accessKeyId, secretKey: secretAccessKey } = config;
-  return {
-    service,
-    keys: accessKeyId === '' ? undefined : { accessKeyId, secretAccessKey },
-    region: (service === 'sts' && config.stsRegion) || region,
-    endpoint: config[`${service}Endpoint`],
-    retriesMax: config.retriesMax,
-  };
 }
 
 /** The unique ID, and the ARN with its path. Of a session, those of its role. */
@@ -143,9 +134,9 @@ async function clientIn(
   service: AwsService,
   region: string,
 ): Promise<AwsClient> {
-  const { config, stsRole } = account;
+  const { config, root, stsRole } = account;
   const sessions = sessionsOf(world.instance);
-  const key = toHex(world.env.crypto.sha256(utf8(JSON.stringify([config, stsRole]))));
+  const key = toHex(world.env.crypto.sha256(utf8(JSON.stringify([config, root.keys, stsRole]))));
   let session = sessions.get(key);
   if (session === undefined || session.until <= world.env.clock.monotonic()) {
     session = await newSession(world, account, region);
@@ -158,24 +149,26 @@ async function clientIn(
         : `the STS role for account ID "${account.id}" is in another account`,
     );
   }
-  return awsClient(world, { ...ownAccess(config, service, region), keys: session.keys });
+  const { keys } = session;
+  if (keys === undefined) return ownClient(world, account, service, region);
+  return awsClient(world, { ...accessOf(config, service, region), keys });
 }
 
-async function newSession(world: Asking, { config, stsRole }: Account, region: string): Promise<Session> {
-  const access = ownAccess(config, 'sts', region);
-  const sts = awsClient(world, access);
+function ownClient(world: Asking, { config, root }: Account, service: AwsService, region: string): AwsClient {
+  return withRootKey(world, root, accessOf(config, service, region), async () => root);
+}
+
+async function newSession(world: Asking, account: Account, region: string): Promise<Session> {
+  const { stsRole } = account;
+  const sts = ownClient(world, account, 'sts', region);
   const until = world.env.clock.monotonic() + SESSION_REUSE_MS;
   if (stsRole === undefined)
-    return { accountId: textAt(await sts('GetCallerIdentity'), 'Account'), keys: access.keys, until };
+    return { accountId: textAt(await sts('GetCallerIdentity'), 'Account'), keys: undefined, until };
   const answer = await sts('AssumeRole', {
     RoleArn: stsRole.arn,
     RoleSessionName: 'holdfast-auth',
     ExternalId: stsRole.externalId || undefined,
   });
-  const keys = {
-    accessKeyId: textAt(answer, 'Credentials', 'AccessKeyId'),
-    secretAccessKey: textAt(answer, 'Credentials', 'SecretAccessKey'),
-    sessionToken: textAt(answer, 'Credentials', 'SessionToken'),
-  };
+  const keys = keysIn(answer, 'Credentials');
   return { accountId: textAt(answer, 'AssumedRoleUser', 'Arn').split(':')[4] ?? '', keys, until };
 }

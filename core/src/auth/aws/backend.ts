@@ -1,10 +1,13 @@
 /** Logins of IAM principals and EC2 instances. */
 import { isObject } from '@holdfast/api/values';
+import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import type { Backend } from '../../logical/backend.ts';
+import { keysAt } from '../../logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { ACCESS_LIST } from './access-list.ts';
 import { awsPutBack } from './put-back.ts';
 import { awsRenewal, awsRenewalCheck } from './renewal.ts';
+import { rotationJob } from './rotate-root.ts';
 import { awsAuthRoutes } from './routes.ts';
 import { tidyJob } from './tidy.ts';
 
@@ -13,10 +16,11 @@ export const awsAuthBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   routes: awsAuthRoutes,
-  localPaths: [ACCESS_LIST],
   roleOfToken: ({ internal }) => (isObject(internal) ? String(internal['roleName']) : undefined),
+  localPaths: [ACCESS_LIST, SECONDARY_AGENDA],
+  keyMaterial: keysAt([[/^root\/key$/, 'config/client']], ['config/client']),
   renewedTimes: awsRenewal,
   renewalCheck: awsRenewalCheck,
-  jobs: [tidyJob],
+  jobs: [tidyJob, rotationJob],
   putBack: awsPutBack,
 };

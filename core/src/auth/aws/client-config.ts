@@ -1,16 +1,17 @@
 /** auth/<mount>/config/client. */
+
 import { awsAuthClient } from '@holdfast/api/endpoints/aws-auth';
+import { changedKeys, getRootKey, NO_ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
+import { stillValid } from '../../accounts/aws-root-rotation.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
-import { isAwsEndpoint, isAwsRegion } from '../../base/aws.ts';
+import { type AwsService, isAwsEndpoint, isAwsRegion } from '../../base/aws.ts';
 import { badRequest } from '../../base/refusal.ts';
+import type { AwsAccess } from '../../logical/aws-client.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 
 export type ClientConfig = {
-  readonly accessKey: string;
-  /** Secret: never shown. */
-  readonly secretKey: string;
   readonly ec2Endpoint: string;
   readonly iamEndpoint: string;
   readonly stsEndpoint: string;
@@ -27,8 +28,6 @@ type Call = Context<typeof awsAuthClient>;
 export const CLIENT_CONFIG = 'config/client';
 
 const DEFAULTS: ClientConfig = {
-  accessKey: '',
-  secretKey: '',
   ec2Endpoint: '',
   iamEndpoint: '',
   stsEndpoint: '',
@@ -56,6 +55,15 @@ export async function getClientConfig(view: ReadTx): Promise<ClientConfig> {
   return (await getJson<ClientConfig>(view, CLIENT_CONFIG)) ?? DEFAULTS;
 }
 
+export function accessOf(config: ClientConfig, service: AwsService, region: string): Omit<AwsAccess, 'keys'> {
+  return {
+    service,
+    region: (service === 'sts' && config.stsRegion) || region,
+    endpoint: config[`${service}Endpoint`],
+    retriesMax: config.retriesMax,
+  };
+}
+
 /** `x-amz-date` as `X-Amz-Date`. */
 export function shownHeader(name: string): string {
   return name.replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase());
@@ -71,9 +79,10 @@ async function read({ view }: Call): Promise<Response> {
   const config = await getJson<ClientConfig>(view, CLIENT_CONFIG);
   if (config === undefined) return {};
   const { allowedHeaders } = config;
+  const root = await getRootKey(view);
   return {
     data: {
-      access_key: config.accessKey,
+      access_key: root.keys.accessKeyId,
       endpoint: config.ec2Endpoint,
       iam_endpoint: config.iamEndpoint,
       sts_endpoint: config.stsEndpoint,
@@ -84,10 +93,11 @@ async function read({ view }: Call): Promise<Response> {
       max_retries: config.retriesMax,
       ...ABSENT_SETTINGS,
     },
+    warnings: stillValid(root),
   };
 }
 
-async function update({ view, fields }: Call): Promise<Response> {
+async function update({ view, env, fields }: Call): Promise<Response> {
   for (const name of ['endpoint', 'iam_endpoint', 'sts_endpoint'] as const) {
     if (fields[name] && !isAwsEndpoint(fields[name]))
       throw badRequest(`${name} must be a URL like https://host, without credentials or a query`);
@@ -99,8 +109,6 @@ async function update({ view, fields }: Call): Promise<Response> {
     throw badRequest('allowed_sts_header_values must be a list of header names');
   const before = await getClientConfig(view);
   const config: ClientConfig = {
-    accessKey: fields.access_key ?? before.accessKey,
-    secretKey: fields.secret_key ?? before.secretKey,
     ec2Endpoint: fields.endpoint ?? before.ec2Endpoint,
     iamEndpoint: fields.iam_endpoint ?? before.iamEndpoint,
     stsEndpoint: fields.sts_endpoint ?? before.stsEndpoint,
@@ -111,10 +119,15 @@ async function update({ view, fields }: Call): Promise<Response> {
     retriesMax: fields.max_retries ?? before.retriesMax,
   };
   putJson(view, CLIENT_CONFIG, config);
-  return NO_CONTENT;
+  const root = await getRootKey(view);
+  return warned(setRootKey(view, root, changedKeys(fields, root.keys), env.clock.now()));
 }
 
-async function remove({ view }: Call): Promise<Response> {
+async function remove({ view, env }: Call): Promise<Response> {
   view.delete(CLIENT_CONFIG);
-  return NO_CONTENT;
+  return warned(setRootKey(view, await getRootKey(view), NO_ROOT_KEY.keys, env.clock.now()));
+}
+
+function warned(warnings: readonly string[]): Response {
+  return warnings.length === 0 ? NO_CONTENT : { warnings };
 }

@@ -117,3 +117,14 @@ test('a denial of a list holds under its old name too', async () => {
     [403, 204],
   );
 });
+
+test('a rotation keeps the old key while no secondary is known to have the new one', async () => {
+  const { must, read, remove, write, aws } = await awsWorld();
+  const { data, warnings } = await must('config/rotate-root');
+  assert.equal((await read('config/client')).data['access_key'], data['access_key']);
+  assert.match(String(warnings), /is still valid/);
+  aws.intercept = ({ keys }) => (keys.accessKeyId === data['access_key'] ? 'denied' : undefined);
+  await must('role/web', IAM);
+  assert.match(String((await remove('config/client')).warnings), /Delete the access key/);
+  assertRefused(await write('config/rotate-root'), /access_key or secret_key is empty/);
+});

@@ -12,8 +12,8 @@ import { getDeniedTag } from './deny-list.ts';
 import { aliasOf } from './identity-config.ts';
 import { type IdentityDocument, type SignedDocument, verifiedDocument } from './identity-document.ts';
 import { checkInstance } from './instance-bounds.ts';
-import { checkUnchanged, roleForLogin } from './login-role.ts';
-import { getRole, type Role } from './role.ts';
+import { checkCurrent, roleForLogin } from './login-role.ts';
+import type { Role } from './role.ts';
 import { isWithinRole, type RoleTag, verifiedTag } from './role-tag.ts';
 
 export type Ec2Question = {
@@ -92,7 +92,7 @@ export async function grantEc2(
 ): Promise<Grant> {
   const { view, env } = call;
   const { roleName, document, role, account } = finding;
-  checkUnchanged([role, account], [await getRole(view, roleName), await accountIn(view, account.id)]);
+  await checkCurrent(view, roleName, role, account);
   const tag = role.tagKey === '' ? undefined : await tagOf(call, finding);
   const login: Ec2Login = {
     type: 'ec2',

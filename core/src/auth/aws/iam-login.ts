@@ -8,9 +8,9 @@ import { canonicalArn } from './arn.ts';
 import { callerIdentity, type Principal } from './caller-identity.ts';
 import { type ClientConfig, getClientConfig } from './client-config.ts';
 import { aliasOf } from './identity-config.ts';
-import { checkUnchanged, roleForLogin } from './login-role.ts';
+import { checkCurrent, checkUnchanged, roleForLogin } from './login-role.ts';
 import { checkPrincipal } from './principal-bounds.ts';
-import { getRole, type Role } from './role.ts';
+import type { Role } from './role.ts';
 import { INFERRED_TYPE } from './role-fields.ts';
 import { type SignedFields, stsQuestion } from './signed-request.ts';
 
@@ -54,7 +54,7 @@ export async function verifyIam(question: IamQuestion, world: World): Promise<Ia
 
 export async function grantIam({ view }: Call, { role, account, ...login }: IamFinding): Promise<Grant> {
   const { principal, roleName } = login;
-  checkUnchanged([role, account], [await getRole(view, roleName), await accountIn(view, account.id)]);
+  await checkCurrent(view, roleName, role, account);
   const { arn, uniqueId, name, session } = principal;
   const canonical = canonicalArn(principal);
   const alias = await aliasOf(

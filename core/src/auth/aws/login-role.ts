@@ -1,8 +1,10 @@
 /** The role that a login asks for. */
+
 import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { sameJson } from '../../logical/lost-writes.ts';
+import { type Account, accountIn } from './account.ts';
 import { type AuthType, getRole, type Role } from './role.ts';
 
 /** Refusal 400 unless it is there and takes this type of login, and 403 for an address that it excludes. */
@@ -24,4 +26,10 @@ export async function roleForLogin(
 export function checkUnchanged(checked: unknown, now: unknown): void {
   if (!sameJson(checked, now))
     throw new Refusal(503, 'role or configuration were changed during the login; try again');
+}
+
+/** The same for all that is stored. A rotation of the access key does not count. */
+export async function checkCurrent(view: ReadTx, name: string, role: Role, account: Account): Promise<void> {
+  const { config, stsRole } = await accountIn(view, account.id);
+  checkUnchanged([role, account.config, account.stsRole], [await getRole(view, name), config, stsRole]);
 }

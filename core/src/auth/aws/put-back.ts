@@ -1,9 +1,10 @@
 /** What a failover may lose of an AWS auth method. A lost nonce or denied tag lets in whoever the former primary kept out. */
+import { rootKeyRows } from '../../accounts/aws-root-key.ts';
 import { parseJsonEntry } from '../../barrier/json-entry.ts';
 import {
+  bookkeeping,
   copyRows,
   grantingRows,
-  ifPresent,
   type LostRows,
   type LostRule,
   type Mending,
@@ -28,9 +29,8 @@ const OTHER_NONCE =
 export const awsPutBack: readonly LostRule[] = [
   grantingRows('role', ROLES, ROLES),
   // Also a first one restricts: it may set the server ID.
-  settingRow(CLIENT_CONFIG, CLIENT_CONFIG, async (at, rows, plan) =>
-    plan.action === 'write' ? [{}] : ifPresent(at, rows, plan),
-  ),
+  rootKeyRows(CLIENT_CONFIG, async () => [{}]),
+  bookkeeping(/^(?:(?:plan|due|secondary)\/|planned-epoch$)/, 'config/rotate-root'),
   ...[IDENTITY_CONFIG, ACCESS_TIDY.settings, DENY_TIDY.settings].map((key) => settingRow(key, key)),
   grantingRows('certificate', CERTIFICATES, CERTIFICATES),
   grantingRows('sts-role', STS_ROLES, STS_ROLES),

@@ -1,10 +1,10 @@
 /** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
 
+import { getRootKey, NO_ROOT_KEY, type RootKey } from '../../accounts/aws-root-key.ts';
 import type { Schedule } from '../../accounts/schedule.ts';
 import { hasUsers } from '../../accounts/serials.ts';
 import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
-import type { AwsKeys } from '../../base/aws.ts';
 import { sameJson } from '../../logical/lost-writes.ts';
 import type { World } from '../../logical/reach.ts';
 import { isSplit } from '../../mounts/split-view.ts';
@@ -22,22 +22,9 @@ export type Settings = {
   readonly isScheduleDisabled: boolean;
 };
 
-export type RootKey = {
-  /** Both are empty for the server's own credentials. */
-  readonly keys: AwsKeys;
-  /** When it was stored, ms since 1970. */
-  readonly time: number;
-  /** A rotation may have created a key that is not stored, for `user` and at about `time`. */
-  readonly pending?: { readonly user: string; readonly time: number };
-  /** Serves while AWS refuses `keys`. With `user` a rotation has replaced it, and it has yet to be deleted. */
-  readonly previous?: { readonly keys: AwsKeys; readonly user?: string };
-};
-
 export type Account = { readonly settings: Settings; readonly root: RootKey };
 
 export const SETTINGS = 'config/root';
-/** Also the name of its task. */
-export const ROOT_KEY = 'root/key';
 /** A local path. */
 export const KEPT = 'kept-account';
 /** The name under which users are counted: a mount has one account. */
@@ -49,7 +36,7 @@ export const UNCONFIGURED: Account = {
     ...{ retriesMax: -1, usernameTemplate: '', isScheduleDisabled: false },
     schedule: { periodMs: 0, cron: '', windowMs: 0, since: 0 },
   },
-  root: { keys: { accessKeyId: '', secretAccessKey: '' }, time: 0 },
+  root: NO_ROOT_KEY,
 };
 
 /** Undefined before the first write of `config/root`. */
@@ -58,16 +45,8 @@ export async function findAccount(view: ReadTx): Promise<Account | undefined> {
   return settings && { settings, root: await getRootKey(view) };
 }
 
-export async function getRootKey(view: ReadTx): Promise<RootKey> {
-  return (await getFrozenJson<RootKey>(view, ROOT_KEY)) ?? UNCONFIGURED.root;
-}
-
 export async function getAccount(view: ReadTx): Promise<Account> {
   return (await findAccount(view)) ?? (await getFrozenJson<Account>(view, KEPT)) ?? UNCONFIGURED;
-}
-
-export function hasOwnKey({ keys }: RootKey): boolean {
-  return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
 }
 
 /**

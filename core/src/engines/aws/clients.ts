@@ -1,24 +1,10 @@
 /** Calls IAM and STS with the root credentials of a mount. */
-import {
-  type AwsAnswer,
-  AwsFailure,
-  type AwsKeys,
-  type AwsParameters,
-  awsFailedAs,
-  hasAwsCode,
-} from '../../base/aws.ts';
-import { itemsAt, textAt } from '../../base/parsed.ts';
-import type { Refusal } from '../../base/refusal.ts';
+
+import { withRootKey } from '../../accounts/aws-root-key.ts';
+import { type AwsKeys, type AwsParameters, awsFailedAs, hasAwsCode } from '../../base/aws.ts';
 import { type AwsAccess, type AwsClient, awsClient } from '../../logical/aws-client.ts';
 import type { World } from '../../logical/reach.ts';
-import { type Account, getAccount, hasOwnKey, type Settings } from './account.ts';
-
-export type ListedKey = { readonly id: string; readonly createTime: number };
-
-/** A page of users with the longest names and paths stays below the limit of a response. */
-const ITEMS_PER_PAGE = 500;
-/** An account has up to 5,000 users. */
-const PAGES_MAX = 200;
+import { type Account, getAccount, type Settings } from './account.ts';
 
 export function iamOf(world: World, account: Account): AwsClient {
   return asRoot(world, account, iamAccess(account.settings));
@@ -50,75 +36,6 @@ export function stsOf(world: World, account: Account): AwsClient {
   );
 }
 
-/** Every item of the list `field` of an IAM action. */
-export async function listAll(
-  iam: AwsClient,
-  action: string,
-  parameters: AwsParameters,
-  field: string,
-): Promise<readonly unknown[]> {
-  const items: unknown[] = [];
-  let Marker: string | undefined;
-  for (let page = 0; page < PAGES_MAX; page++) {
-    const answer = await iam(action, { ...parameters, MaxItems: ITEMS_PER_PAGE, Marker });
-    items.push(...itemsAt(answer, field, 'member'));
-    if (textAt(answer, 'IsTruncated') !== 'true') return items;
-    Marker = textAt(answer, 'Marker');
-  }
-  throw new AwsFailure('refused', `${action} has more than ${PAGES_MAX} pages`);
-}
-
-/** Oldest first. */
-export async function listKeys(iam: AwsClient, UserName: string): Promise<readonly ListedKey[]> {
-  return (await listAll(iam, 'ListAccessKeys', { UserName }, 'AccessKeyMetadata'))
-    .map((key) => ({
-      id: textAt(key, 'AccessKeyId'),
-      createTime: Date.parse(textAt(key, 'CreateDate')) || 0,
-    }))
-    .sort((a, b) => a.createTime - b.createTime);
-}
-
-export async function createKey(iam: AwsClient, UserName: string): Promise<AwsKeys> {
-  return keysIn(await iam('CreateAccessKey', { UserName }), 'AccessKey');
-}
-
-/** Succeeds for a key that is gone already. */
-export async function deleteKey(iam: AwsClient, UserName: string, AccessKeyId: string): Promise<void> {
-  await iam('DeleteAccessKey', { UserName, AccessKeyId }).catch(unlessGone);
-}
-
-export function keysIn(answer: AwsAnswer, field: 'AccessKey' | 'Credentials'): AwsKeys {
-  const [accessKeyId = '', secretAccessKey = '', sessionToken] = [
-    'AccessKeyId',
-    'SecretAccessKey',
-    'SessionToken',
-  ].map((name) => textAt(answer, field, name));
-  if (accessKeyId === '' || secretAccessKey === '')
-    throw new AwsFailure('lost', 'the response has no access key');
-  return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
-}
-
-export function unlessGone(error: unknown): undefined {
-  if (hasAwsCode(error, 'NoSuchEntity')) return undefined;
-  throw error;
-}
-
-/** For `catch`: puts `what` before the reason of an AwsFailure. */
-export function explained(what: string): (error: unknown) => never {
-  return (error) => {
-    throw error instanceof AwsFailure
-      ? new AwsFailure(error.kind, `${what}: ${error.message}`, error.code)
-      : error;
-  };
-}
-
-/** For `catch`: an AwsFailure becomes the refusal that `refusal` makes of its text. */
-export function refusedAs(refusal: (reason: string) => Refusal): (error: unknown) => never {
-  return (error) => {
-    throw error instanceof AwsFailure ? refusal(error.message) : error;
-  };
-}
-
 export function tagsOf(tags: Readonly<Record<string, string>> | undefined): readonly AwsParameters[] {
   return Object.entries(tags ?? {}).map(([Key, Value]) => ({ Key, Value }));
 }
@@ -127,20 +44,6 @@ function iamAccess({ region, iamEndpoint: endpoint, retriesMax }: Settings): Omi
   return { service: 'iam', region, endpoint, retriesMax };
 }
 
-/** A rotation may overtake a request, and AWS accepts a new key only after some seconds: both keys get their turn. */
 function asRoot(world: World, { root }: Account, access: Omit<AwsAccess, 'keys'>): AwsClient {
-  if (root.keys.accessKeyId === '' && root.keys.secretAccessKey === '')
-    return awsClient(world, { ...access, keys: undefined });
-  return async (action, parameters) => {
-    if (!hasOwnKey(root))
-      throw new AwsFailure('unreached', 'config/root needs both access_key and secret_key');
-    const call = (keys: AwsKeys) => awsClient(world, { ...access, keys })(action, parameters);
-    return call(root.keys).catch(async (error: unknown) => {
-      if (!awsFailedAs(error, 'denied')) throw error;
-      const { root: stored } = await world.read(getAccount);
-      const other = stored.keys.accessKeyId === root.keys.accessKeyId ? stored.previous?.keys : stored.keys;
-      if (!other?.secretAccessKey) throw error;
-      return call(other);
-    });
-  };
+  return withRootKey(world, root, access, async () => (await world.read(getAccount)).root);
 }

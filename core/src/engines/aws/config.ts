@@ -1,17 +1,19 @@
 /** config/root: the account. */
+
 import { awsRootConfig } from '@holdfast/api/endpoints/aws';
 import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
+import { changedKeys, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
+import { stillValid } from '../../accounts/aws-root-rotation.ts';
 import { changedSchedule, seconds } from '../../accounts/schedule.ts';
 import { putJson } from '../../barrier/json-entry.ts';
-import { type AwsKeys, isAwsEndpoint, isAwsRegion } from '../../base/aws.ts';
+import { isAwsEndpoint, isAwsRegion } from '../../base/aws.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
-import { sameJson } from '../../logical/lost-writes.ts';
 import type { Response } from '../../logical/request.ts';
-import { findAccount, ROOT_KEY, type RootKey, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
+import { findAccount, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
 import { checkSize, warned } from './entry.ts';
 import { checkTemplate, templateOf } from './names.ts';
-import { isScheduled, stillValid } from './root-rotation.ts';
+import { isScheduled } from './root-rotation.ts';
 
 type Call = Context<typeof awsRootConfig>;
 
@@ -35,21 +37,9 @@ async function update(call: Call): Promise<Response> {
   else if (keys.accessKeyId !== root.keys.accessKeyId && keys.secretAccessKey === root.keys.secretAccessKey)
     warnings.push('access_key has changed, but secret_key is still that of the previous key.');
   putJson(view, SETTINGS, settings);
-  if (!sameJson(keys, root.keys)) {
-    if (root.previous?.user !== undefined && root.previous.keys.accessKeyId !== keys.accessKeyId)
-      warnings.push(`Delete the access key ${root.previous.keys.accessKeyId} in AWS: a rotation had yet to.`);
-    putJson(view, ROOT_KEY, { keys, time: env.clock.now() } satisfies RootKey);
-  }
+  warnings.push(...setRootKey(view, root, keys, env.clock.now()));
   if (isScheduled(settings) || isScheduled(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
   return warned(warnings);
-}
-
-/** Typed clients send an empty text for a field that they leave out, and a rotated key has no other copy. */
-function changedKeys({ access_key, secret_key }: Call['fields'], old: AwsKeys): AwsKeys {
-  return {
-    accessKeyId: access_key ?? old.accessKeyId,
-    secretAccessKey: secret_key || (access_key === '' ? '' : old.secretAccessKey),
-  };
 }
 
 async function changedSettings(call: Call, old: Settings): Promise<Settings> {

@@ -1,5 +1,6 @@
 /** Dynamic IAM users: created after their lease is stored (docs/decisions/0027-secrets-made-outside.md), and deleted with it. */
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
+import { createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
 import { failure } from '../../accounts/failure.ts';
 import { serialHasher } from '../../accounts/names/mark.ts';
 import { currentEpoch, getSeed } from '../../accounts/seed.ts';
@@ -14,7 +15,7 @@ import { NothingMade, type World } from '../../logical/reach.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import type { GrantedTtl } from '../../tokens/ttl.ts';
 import { type Account, CONNECTION, getAccount, keepAccount } from './account.ts';
-import { createKey, explained, iamOf, listAll, refusedAs, tagsOf, unlessGone } from './clients.ts';
+import { iamOf, tagsOf } from './clients.ts';
 import { getLeaseTimes, lifeOf } from './lease-config.ts';
 import { userName } from './names.ts';
 import type { Role } from './role.ts';

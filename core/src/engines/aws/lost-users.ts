@@ -1,6 +1,7 @@
 /** The search for IAM users whose leases a failover has lost: lists those of the account, and tells their roles and ends. */
 
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { listAll } from '../../accounts/aws-iam.ts';
 import { searchLost } from '../../accounts/lost-users.ts';
 import { AFTERMATH_MS, ensureSeed } from '../../accounts/seed.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
@@ -14,7 +15,7 @@ import type { World } from '../../logical/reach.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
 import { CONNECTION, getAccount } from './account.ts';
-import { iamOf, listAll } from './clients.ts';
+import { iamOf } from './clients.ts';
 import type { User } from './iam-user.ts';
 import { getLeaseTimes, lifeOf } from './lease-config.ts';
 import { markOf, type Namer } from './names.ts';

@@ -1,9 +1,9 @@
 /** IAM policy documents, and the session policies that a role gives its STS credentials. */
 import { isObject } from '@holdfast/api/values';
+import { listAll } from '../../accounts/aws-iam.ts';
 import { AwsFailure, type AwsParameters } from '../../base/aws.ts';
 import { itemsAt, textAt } from '../../base/parsed.ts';
 import type { AwsClient } from '../../logical/aws-client.ts';
-import { listAll } from './clients.ts';
 import type { Role } from './role.ts';
 
 const POLICY_VERSION = '2012-10-17';

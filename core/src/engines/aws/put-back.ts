@@ -1,6 +1,7 @@
 /** Lost settings, roles and keys. A key that comes back may have been deleted in AWS since, so the job checks it. */
 
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { rootKeyRows } from '../../accounts/aws-root-key.ts';
 import { ensureSeed } from '../../accounts/seed.ts';
 import { parseJsonEntry, putJson } from '../../barrier/json-entry.ts';
 import {
@@ -13,10 +14,9 @@ import {
   type Mending,
   onlyRow,
   type PutBackPlan,
-  sameJson,
   settingRow,
 } from '../../logical/lost-writes.ts';
-import { getRootKey, hasOwnKey, ROOT_KEY, type RootKey, SETTINGS } from './account.ts';
+import { SETTINGS } from './account.ts';
 import { LEASE_TIMES } from './lease-config.ts';
 import { SEARCH } from './lost-users.ts';
 import { ROLES } from './role.ts';
@@ -34,13 +34,7 @@ import {
 const SEED = 'seed';
 
 export const awsPutBack: readonly LostRule[] = [
-  {
-    kind: 'config',
-    withMount: true,
-    pathOf: (key) => (key === SETTINGS || key === ROOT_KEY ? 'config/root' : undefined),
-    plan: planRoot,
-    restrictions: (at, rows, plan) => (rows.has(SETTINGS) ? ifPresent(at, rows, plan) : Promise.resolve([])),
-  },
+  rootKeyRows(SETTINGS, ifPresent),
   settingRow(LEASE_TIMES, 'config/lease', async () => [{}]),
   { ...grantingRows('role', ROLES, 'roles/'), withMount: true, needs: [SEED, SEARCH], plan: planRole },
   {
@@ -57,28 +51,6 @@ export const awsPutBack: readonly LostRule[] = [
   bookkeeping(/^(?:(?:series|user)\/|kept-account$)/, 'creds'),
   bookkeeping(/^(?:(?:plan|due|retired|findings|search|secondary)\/|seed$|planned-epoch$)/, 'roles'),
 ];
-
-/** This cluster's key serves until AWS has accepted the lost one. */
-async function planRoot(at: Mending, rows: LostRows): Promise<PutBackPlan> {
-  const { view, env } = at;
-  const row = rows.get(ROOT_KEY);
-  const lost = row && parseJsonEntry<RootKey>(row);
-  const here = await getRootKey(view);
-  const settings = await copyRows(at, new Map([...rows].filter(([key]) => key === SETTINGS)));
-  const isOtherKey = lost !== undefined && !sameJson(lost.keys, here.keys);
-  return {
-    action: 'write',
-    state: isOtherKey ? (at.untouched ? 'ready' : 'conflict') : settings.state,
-    async apply() {
-      await settings.apply();
-      await setPlan(view, ROOT_KEY, AT_ONCE);
-      if (!isOtherKey) return;
-      const replaced = sameJson(lost.previous?.keys, here.keys) ? lost.previous : undefined;
-      const previous = hasOwnKey(lost) && hasOwnKey(here) && { previous: replaced ?? { keys: here.keys } };
-      putJson(view, ROOT_KEY, { keys: lost.keys, time: env.clock.now(), ...previous } satisfies RootKey);
-    },
-  };
-}
 
 /** The first role for IAM users brings the seed of their names. One that this cluster has made since is in use. */
 async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {

@@ -1,6 +1,8 @@
 /** static-roles/{name} and static-creds/{name}. A role is stored before its first key is created, so the job can finish it. */
 import { awsStaticCreds, awsStaticRole, awsStaticRoles } from '@holdfast/api/endpoints/aws';
 import { getPlan, setPlan } from '../../accounts/agenda.ts';
+import { explained, refusedAs } from '../../accounts/aws-iam.ts';
+import { getRootKey } from '../../accounts/aws-root-key.ts';
 import { failure } from '../../accounts/failure.ts';
 import { exclusively } from '../../accounts/locks.ts';
 import { seconds } from '../../accounts/schedule.ts';
@@ -12,8 +14,6 @@ import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
-import { getRootKey } from './account.ts';
-import { explained, refusedAs } from './clients.ts';
 import { checkName, checkSize, warned } from './entry.ts';
 import {
   getStaticKey,

@@ -6,6 +6,8 @@
  */
 
 import { setPlan } from '../../accounts/agenda.ts';
+import { createKey, deleteKey, keysIn, type ListedKey, listKeys } from '../../accounts/aws-iam.ts';
+import { getRootKey } from '../../accounts/aws-root-key.ts';
 import { failure } from '../../accounts/failure.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
@@ -13,8 +15,8 @@ import { textAt } from '../../base/parsed.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { AwsClient } from '../../logical/aws-client.ts';
 import type { World } from '../../logical/reach.ts';
-import { getAccount, getRootKey } from './account.ts';
-import { createKey, deleteKey, iamAs, iamOf, keysIn, type ListedKey, listKeys, stsOf } from './clients.ts';
+import { getAccount } from './account.ts';
+import { iamAs, iamOf, stsOf } from './clients.ts';
 import {
   getStaticKey,
   getStaticRole,

@@ -1,5 +1,6 @@
 /** Credentials from STS: assumed roles, federation tokens and session tokens. They end by themselves. */
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
+import { explained, keysIn, refusedAs } from '../../accounts/aws-iam.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import type { AwsParameters } from '../../base/aws.ts';
 import { textAt } from '../../base/parsed.ts';
@@ -8,7 +9,7 @@ import type { Context } from '../../logical/context.ts';
 import { NothingMade, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import type { Account } from './account.ts';
-import { explained, iamOf, keysIn, refusedAs, stsOf, tagsOf } from './clients.ts';
+import { iamOf, stsOf, tagsOf } from './clients.ts';
 import { lifeOf } from './lease-config.ts';
 import { allowedInNames, sessionName } from './names.ts';
 import { sessionPolicies } from './policies.ts';

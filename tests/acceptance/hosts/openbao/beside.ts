@@ -210,7 +210,7 @@ export async function devServer(
       `-dev-listen-address=${address}`,
       ...(storage === undefined ? [] : [`-config=${configFile}`]),
     ],
-    { env: { HOME: home }, stdio: 'ignore' },
+    { env: { HOME: home, AWS_EC2_METADATA_DISABLED: 'true' }, stdio: 'ignore' },
   );
   t.after(async () => {
     await ended(server);

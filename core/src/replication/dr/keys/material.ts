@@ -4,7 +4,7 @@ import { KEYRING_KEY, SEALED_ROOT_KEY, SET_KEYRING_KEY } from '../../../barrier/
 import { isSetReadOnly } from '../../../barrier/set-keys.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import type { Backend } from '../../../logical/backend.ts';
-import { engineNamed } from '../../../mounts/catalog.ts';
+import { backendAt } from '../../../mounts/catalog.ts';
 import { durabilityOf } from '../../../mounts/durability.ts';
 import { mountRequestPath } from '../../../mounts/mount.ts';
 import { mountAt, mountByUuid } from '../../../mounts/table.ts';
@@ -26,11 +26,11 @@ const OF_THE_BARRIER: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Identity stores its entries beside the mounts. */
-const IN_A_MOUNT = /^(shared|local)\/(?:logical\/([^/]+)|identity)\/(.+)$/s;
+const IN_A_MOUNT = /^(shared|local)\/(?:(logical|auth)\/([^/]+)|identity)\/(.+)$/s;
 
 /** Without a look at the mount table: true for all key material, and for little else. */
 export function mayBeKeyMaterial(backends: readonly Backend[], key: string): boolean {
-  const rest = IN_A_MOUNT.exec(key)?.[3];
+  const rest = IN_A_MOUNT.exec(key)?.[4];
   if (rest === undefined) return OF_THE_BARRIER.has(key);
   return backends.some(({ keyMaterial }) => keyMaterial?.pathOf(rest) !== undefined);
 }
@@ -42,11 +42,11 @@ export async function keyMaterialAt(
 ): Promise<StoredKey | undefined> {
   const ofBarrier = OF_THE_BARRIER.get(key);
   if (ofBarrier !== undefined) return { key, name: ofBarrier, demand: undefined };
-  const [, keyClass, uuid, rest = ''] = IN_A_MOUNT.exec(key) ?? [];
+  const [, keyClass, folder, uuid, rest = ''] = IN_A_MOUNT.exec(key) ?? [];
   const mount = await (uuid === undefined
     ? mountAt(tx, 'mounts', 'identity/')
-    : mountByUuid(tx, { table: 'mounts', local: keyClass === 'local' }, uuid));
-  const below = engineNamed(backends, mount?.type ?? '')?.keyMaterial?.pathOf(rest);
+    : mountByUuid(tx, { table: folder === 'auth' ? 'auth' : 'mounts', local: keyClass === 'local' }, uuid));
+  const below = mount && backendAt(backends, mount)?.keyMaterial?.pathOf(rest);
   if (mount === undefined || below === undefined) return undefined;
   const path = mountRequestPath(mount);
   const secondaries = durabilityOf(mount, await isSetReadOnly(tx));

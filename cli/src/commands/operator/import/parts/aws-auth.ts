@@ -74,20 +74,16 @@ function accessList(place: Place): Section {
   };
 }
 
-/** Named by their tags in base64url. Vault's own list ends a tag at its first slash. */
-function denyList({ target, mount }: Place, raw: RawStorage): Section {
-  const below = async (folder: string): Promise<readonly string[]> => {
-    const tags: string[] = [];
-    for (const name of await raw.list(RAW_DENY_LIST + folder))
-      tags.push(...(name.endsWith('/') ? await below(folder + name) : [folder + name]));
-    return tags;
-  };
+/** Named by their tags in base64url, because a tag may contain slashes. */
+function denyList({ source, target, mount }: Place, raw: RawStorage): Section {
+  const folder = 'roletag-denylist/';
   return {
-    folder: 'roletag-denylist/',
-    names: async () => (await below('')).map((tag) => Buffer.from(tag).toString('base64url')),
+    folder,
+    names: async () =>
+      (await source.list(mount + folder)).map((tag) => Buffer.from(tag).toString('base64url')),
     async load(name) {
       const tag = Buffer.from(name, 'base64url').toString();
-      const content = pick(await raw.json(RAW_DENY_LIST + tag), ['creation_time', 'expiration_time']);
+      const content = pick(await raw.json(RAW_DENY_LIST + btoa(tag)), ['creation_time', 'expiration_time']);
       return {
         content,
         write: () => target.write('sys/import/aws-denied-tag', plus(content, { mount, tag })),

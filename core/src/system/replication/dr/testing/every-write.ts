@@ -433,7 +433,11 @@ export const LOST: readonly Step[] = [
   nothing('POST auth/approle/role/ids/secret-id/lookup', { secret_id: 's5' }),
   nothing('POST auth/approle/role/ids/secret-id-accessor/lookup', { secret_id_accessor: '$s5' }),
 
-  tightens('POST auth/aws/config/client', { iam_server_id_header_value: 'only' }),
+  tightens('POST auth/aws/config/client', {
+    iam_server_id_header_value: 'only',
+    access_key: 'A',
+    secret_key: 's',
+  }),
   tightens('DELETE auth/aws-gone/config/client'),
   back('POST auth/aws/config/identity', { iam_alias: 'unique_id' }),
   ...['identity-accesslist', 'roletag-denylist'].flatMap((list) => [

@@ -106,6 +106,8 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     [...of('ldap', 'rotate-root'), ...of('ldap-auth', 'config/rotate-root')],
   'It needs a performance primary. It is put back, and has a test of its own in replication/performance/filters.test.ts.':
     of('sys', 'replication/performance/primary/paths-filter/{id}'),
+  'It writes the key of config/client, which has a step. The AWS engine has one for the rotation that both share.':
+    of('aws-auth', 'config/rotate-root'),
   'ACME accounts and certificates are put back. Orders stay lost with a reason: clients order again.': of(
     'pki',
     'acme/new-account acme/mgmt/account/keyid/{keyid}',
