@@ -18,8 +18,8 @@ export type ClientConfig = {
   readonly stsRegion: string;
   readonly usesClientRegion: boolean;
   readonly serverId: string;
-  /** In lower case. */
-  readonly allowedHeaders: readonly string[];
+  /** In lower case. Null until it is first written, as Vault shows it. */
+  readonly allowedHeaders: readonly string[] | null;
   readonly retriesMax: number;
 };
 
@@ -34,7 +34,7 @@ const DEFAULTS: ClientConfig = {
   stsRegion: '',
   usesClientRegion: false,
   serverId: '',
-  allowedHeaders: [],
+  allowedHeaders: null,
   retriesMax: -1,
 };
 
@@ -89,7 +89,7 @@ async function read({ view }: Call): Promise<Response> {
       sts_region: config.stsRegion,
       use_sts_region_from_client: config.usesClientRegion,
       iam_server_id_header_value: config.serverId,
-      allowed_sts_header_values: allowedHeaders.length > 0 ? allowedHeaders.map(shownHeader) : null,
+      allowed_sts_header_values: allowedHeaders?.map(shownHeader) ?? null,
       max_retries: config.retriesMax,
       ...ABSENT_SETTINGS,
     },

@@ -75,6 +75,9 @@ test('a configuration changes in parts, hides its secret and refuses what cannot
   ] as const)
     assertRefused(await write(`config/${path}`, body), reason);
   assert.deepEqual((await read('config/client')).data, data);
+  // Terraform empties the list with null.
+  await must('config/client', { allowed_sts_header_values: null });
+  assert.deepEqual((await read('config/client')).data['allowed_sts_header_values'], []);
 });
 
 test('a tidy removes entries only after their safety buffer, and the job heeds its settings', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { test } from 'node:test';
+import { pem } from '@holdfast/api/pem';
 import type { Answer } from '../jwt/testing/world.ts';
 import { DSA_KEYS, RSA_KEYS } from './published-keys.ts';
 import { DocumentSigner } from './testing/signer.ts';
@@ -39,7 +40,7 @@ test('each of the three signatures logs in, by a certificate of its type', async
   assertRefused(await login(RSA.pkcs7(DOCUMENT)), /failed to verify the signature/);
   await must('config/certificate/rsa2048', { aws_public_cert: RSA.certificate });
   await must('config/certificate/dsa', { aws_public_cert: DSA.certificate });
-  const inLines = { pkcs7: DSA.pkcs7(DOCUMENT).pkcs7.replace(/.{64}/g, '$&\n') };
+  const inLines = { pkcs7: pem('PKCS7', DSA.pkcs7(DOCUMENT).pkcs7) };
   for (const signed of [RSA.identity(DOCUMENT), RSA.pkcs7(DOCUMENT), inLines])
     assert.deepEqual((await login({ ...signed, nonce: 'n' })).auth['policies'], ['a', 'b', 'default']);
 });

@@ -64,9 +64,12 @@ function signedDataOf({ env }: World, given: SignedDocument): SignedData {
   return { content, message: content, signature, kind: 'rsa-pkcs1v15', hash: 'sha2-256' };
 }
 
-/** The metadata service breaks its base64 into lines. */
+/** The metadata service breaks its base64 into lines, and AWS's instructions put PEM lines around it. */
 function decoded(base64: string, refusal: string): Bytes {
-  const bytes = base64.length > FIELD_LENGTH_MAX ? undefined : fromBase64(base64.replace(/\s/g, ''));
+  const bytes =
+    base64.length > FIELD_LENGTH_MAX
+      ? undefined
+      : fromBase64(base64.replace(/-----(?:BEGIN|END) PKCS7-----|\s/g, ''));
   if (bytes === undefined) throw badRequest(refusal);
   return bytes;
 }

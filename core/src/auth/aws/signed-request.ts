@@ -231,7 +231,7 @@ function forwardedHeaders(
   { allowedHeaders }: ClientConfig,
 ): Readonly<Record<string, string>> {
   const forwarded = [...headers].filter(([name, value]) => {
-    const isConfigured = allowedHeaders.includes(name);
+    const isConfigured = allowedHeaders?.includes(name) ?? false;
     const isNeeded =
       signedHeaders.includes(name) || /^(?:authorization$|content-type$|date$|x-amz-)/.test(name);
     if (!isNeeded && !isConfigured) return false;
