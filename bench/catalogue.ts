@@ -14,6 +14,7 @@ import { launch } from './measurements/launch.ts';
 import { ledger } from './measurements/ledger.ts';
 import { memory } from './measurements/memory.ts';
 import { mounts } from './measurements/mounts.ts';
+import { namespaces } from './measurements/namespaces.ts';
 import { oldFolder } from './measurements/old-folder.ts';
 import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
@@ -57,7 +58,14 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     stalls,
     'dr-stalls': drStalls,
   },
-  scale: { 'stored-certs': storedCertificates, 'large-raft': largeRaft, tokens, policies, secondaries },
+  scale: {
+    'stored-certs': storedCertificates,
+    'large-raft': largeRaft,
+    tokens,
+    policies,
+    namespaces,
+    secondaries,
+  },
   context: { vault, etcd, floors, syncs },
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };
