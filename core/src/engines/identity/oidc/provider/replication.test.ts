@@ -1,9 +1,11 @@
-/** The provider through a failover, and on a performance secondary. */
+/** The provider through a failover and a change of the active node, and on a performance secondary. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Json } from '../../../../logical/request.ts';
 import { Regions } from '../../../../testing/regions.ts';
+import { type Node, SeveralNodes } from '../../../../testing/several-nodes.ts';
 import { DR, PERFORMANCE, Sites } from '../../../../testing/sites.ts';
-import { claimsIn, Flow, OIDC, outcome, prepare } from './testing/flow.ts';
+import { CALLBACK, claimsIn, Flow, OIDC, outcome, prepare } from './testing/flow.ts';
 
 test('a failover that loses the exchange of a code does not revive it; issuer, tokens and a lost client go on', async () => {
   const { sites, a, b } = await Sites.pair();
@@ -51,4 +53,30 @@ test('a performance secondary logs users in without its primary, under its own i
   const issuer = `${b.vault.core.config.apiAddress}/v1/${OIDC}/provider/default`;
   assert.equal(claimsIn(answer.text('id_token'))['iss'], issuer);
   assert.equal(outcome(await secondary.userinfo(answer.text('access_token'))), 'ok');
+});
+
+test('a code outlives a change of the active node, and is used once whichever node gets it', async () => {
+  const cluster = new SeveralNodes();
+  await cluster.begin(2);
+  const first = cluster.active();
+  const second = cluster.nodes.find((node) => node !== first);
+  assert.ok(first !== undefined && second !== undefined);
+  const send = async (operation: 'read' | 'update', path: string, body: Json = {}, token?: string) =>
+    (await cluster.settle(cluster.call(second, operation, path, body, token))).json;
+  await send('update', `${OIDC}/key/default`, { algorithm: 'EdDSA' });
+  await send('update', `${OIDC}/client/app`, { redirect_uris: CALLBACK, assignments: 'allow_all' });
+  const { client_id, client_secret } = (await send('read', `${OIDC}/client/app`))['data'] as Json;
+  await send('update', 'auth/token/roles/people', { allowed_entity_aliases: 'ann' });
+  const user = await send('update', 'auth/token/create/people', { entity_alias: 'ann', policies: 'default' });
+  const request = { client_id, redirect_uri: CALLBACK, response_type: 'code', scope: 'openid' };
+  const token = String((user['auth'] as Json)['client_token']);
+  const { code } = await send('update', `${OIDC}/provider/default/authorize`, request, token);
+  await send('update', 'sys/step-down');
+  await cluster.until('the other node is active', () => cluster.active() === second);
+
+  const grant = { client_id, client_secret, code, grant_type: 'authorization_code', redirect_uri: CALLBACK };
+  const exchange = (node: Node) => cluster.call(node, 'update', `${OIDC}/provider/default/token`, grant, '');
+  const answers = await cluster.settle(Promise.all(cluster.nodes.map(exchange)));
+  assert.deepEqual(answers.map(({ status }) => status).sort(), [200, 400]);
+  await cluster.close();
 });
