@@ -7,6 +7,7 @@ import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { passcodeOf } from '../../../core/src/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { startMoto } from '../moto.ts';
 import { startSite } from '../site.ts';
 import { vaultServer } from './vault-server.ts';
 
@@ -252,4 +253,33 @@ test('TOTP enforcements arrive with their IDs, and with -source-raw the secrets 
   await ann.destroy();
   await moveIn('-source-raw');
   assert.equal(await ann.logIn(1), 403);
+});
+
+test('an AWS engine works at once with -source-raw, and its static key arrives without a change in AWS', async (t) => {
+  const moto = await startMoto(t);
+  await moto.checkKeys();
+  const [root] = [await moto.addUser('engine'), await moto.addUser('app')];
+  const endpoints = { region: 'us-east-1', iam_endpoint: moto.endpoint, sts_endpoint: moto.endpoint };
+  await old('sys/mounts/cloud', { type: 'aws' });
+  await old('cloud/config/root', {
+    access_key: root.accessKeyId,
+    secret_key: root.secretAccessKey,
+    ...endpoints,
+  });
+  await old('cloud/roles/own', { credential_type: 'session_token' });
+  await old('cloud/static-roles/app', { username: 'app', rotation_period: '1h' });
+  const keys = () => moto.call('iam', 'ListAccessKeys', { UserName: 'app' });
+  const before = await keys();
+  const { failed } = await moveIn('-source-raw');
+  assert.deepEqual(
+    failed.filter((path) => path.startsWith('cloud/')),
+    [],
+  );
+  const { access_key, secret_key } = (await vault.must('GET', 'cloud/static-creds/app')).data;
+  assert.partialDeepStrictEqual((await site.must('GET', 'cloud/static-creds/app')).data, {
+    access_key,
+    secret_key,
+  });
+  assert.ok((await site.must('GET', 'cloud/creds/own')).data.session_token);
+  assert.deepEqual(await keys(), before);
 });

@@ -144,12 +144,16 @@ test('a mistaken write is refused and changes nothing', async () => {
   assert.deepEqual(await shown(), before);
 });
 
-test("only a mount without any key uses the server's credentials", async () => {
+test("only a mount of the root namespace without any key uses the server's credentials", async () => {
   const { aws, a, own } = await awsWorld();
   aws.ambient = { region: () => undefined, keys: async () => own, forget: () => undefined };
   await a.write('aws/config/root', { access_key: '' });
   await a.write('aws/creds/reader');
   assert.deepEqual(aws.calls.at(-1)?.keys, own);
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/mounts/aws', { type: 'aws' });
+  await a.write('team/aws/roles/own', { credential_type: 'session_token' });
+  await refused(a.read('team/aws/creds/own'), /may not use the server's own/);
   await refused(a.send('update', 'aws/config/rotate-root'), /Cannot call config\/rotate-root/);
   assert.match((await a.write('aws/config/root', { access_key: 'AKIA' })).text('warnings'), /until both/);
   await refused(a.read('aws/creds/reader'), /needs both/);

@@ -9,9 +9,9 @@ const LEASE = { secondaries: 1, ttlMs: 4000 };
 
 const rootKeyOf = async (site: Site) => (await site.read('aws/config/root')).text('data.access_key');
 
-/** With the static role `app`, and a DR secondary. */
-async function awsPair(safety: Parameters<typeof awsWorld>[1] = {}) {
-  const world = await awsWorld(new Sites(), safety);
+/** With the static role `app`, and a DR secondary. Only a role for IAM users makes a failover search for them. */
+async function awsPair(type = 'federation_token', safety: Parameters<typeof awsWorld>[1] = {}) {
+  const world = await awsWorld(new Sites(), safety, type);
   const { sites, a } = world;
   const b = await sites.add('b');
   await a.write('aws/static-roles/app', { username: 'app', rotation_period: 1000 });
@@ -32,7 +32,7 @@ async function awsPair(safety: Parameters<typeof awsWorld>[1] = {}) {
 }
 
 test('users without a lease live as long as their leases would have, and those of others stay', async () => {
-  const { sites, aws, a, b, root, works, pass, failOver } = await awsPair();
+  const { sites, aws, a, b, root, works, pass, failOver } = await awsPair('iam_user');
   const long = 'a-role-whose-name-is-as-long-as-the-template-allows';
   await a.write(`aws/roles/${long}`, { credential_type: 'iam_user', policy_document: POLICY });
   await sites.part(a, b);
@@ -114,7 +114,7 @@ test('after one lost static rotation both keys keep their period, and after two 
 });
 
 test('nothing changes in AWS without the write lease', async () => {
-  const { sites, aws, a, b, pass } = await awsPair({ writeLease: LEASE });
+  const { sites, aws, a, b, pass } = await awsPair('iam_user', { writeLease: LEASE });
   await a.write('aws/creds/reader');
   await sites.part(a, b);
   const before = structuredClone(aws.users);
@@ -143,4 +143,24 @@ test('a performance secondary creates its own users, forwards rotations, and del
   await regions.settle(a.send('delete', 'sys/mounts/aws'));
   await pass(6);
   assert.deepEqual([...aws.users.keys()], ['engine', 'app']);
+});
+
+test('in a namespace too, the previous root key waits for the secondary and a lost user is deleted', async () => {
+  const { sites, aws, a, b, works, pass, failOver } = await awsPair();
+  const { accessKeyId: access_key, secretAccessKey: secret_key } = aws.addUser('team');
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/mounts/aws', { type: 'aws', config: { default_lease_ttl: 50 } });
+  await sites.settle(a.write('team/aws/config/root', { access_key, secret_key }));
+  await sites.settle(a.write('team/aws/roles/reader', { credential_type: 'iam_user' }));
+  await sites.part(a, b);
+  const lost = await a.read('team/aws/creds/reader');
+  assert.match(
+    (await sites.settle(a.write('team/aws/config/rotate-root'))).text('warnings'),
+    /is still valid/,
+  );
+  await failOver();
+  await pass(6);
+  assert.ok(works(lost));
+  await pass(50);
+  assert.equal(works(lost), false);
 });

@@ -8,7 +8,11 @@ export const POLICY = '{"Statement":{"Effect":"Allow","Action":"s3:*","Resource"
 export const ROLE_ARN = 'arn:aws:iam::123456789012:role/deploy';
 
 /** With the root user `engine`, the user `app`, and the role `reader` whose users live 100 s. */
-export async function awsWorld(sites = new Sites(), safety: Partial<SafetySettings> = {}) {
+export async function awsWorld(
+  sites = new Sites(),
+  safety: Partial<SafetySettings> = {},
+  credential_type = 'iam_user',
+) {
   const aws = new FakeAws(sites.env.clock);
   const root = aws.addUser('engine');
   const own = aws.addUser('app');
@@ -21,7 +25,7 @@ export async function awsWorld(sites = new Sites(), safety: Partial<SafetySettin
     max_retries: 0,
   });
   await a.write('aws/config/lease', { lease: 100, lease_max: 1000 });
-  await a.write('aws/roles/reader', { credential_type: 'iam_user', policy_document: POLICY });
+  await a.write('aws/roles/reader', { credential_type, policy_document: POLICY });
   const ownerOf = (answer: Answer) =>
     aws.ownerOf({
       accessKeyId: answer.text('data.access_key'),
