@@ -92,7 +92,7 @@ async function create(
       const reason = `${change.kind} ${change.dn}: ${error.message}`;
       if (at === 0) throw new DirectoryFailure(error.kind, reason);
       if (rollback.length === 0 || !failedAs(error, 'refused')) throw new DirectoryFailure('lost', reason);
-      await undo(session, rollback).catch((second: unknown) => {
+      await undo(session, root, rollback).catch((second: unknown) => {
         if (!(second instanceof DirectoryFailure)) throw second;
         throw new DirectoryFailure('lost', `${reason}; failed to roll back user creation: ${second.message}`);
       });

@@ -9,6 +9,9 @@ import {
   RESULT,
 } from '../../../base/directories.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { Root } from '../../../directory/connection.ts';
+import { find } from '../../../directory/session.ts';
 import { asRoot } from '../../../directory/root.ts';
 import type { World } from '../../../logical/reach.ts';
 import { getRootOfUsers } from './kept.ts';
@@ -25,9 +28,6 @@ export type User = UserId &
     readonly isUnique: boolean;
   };
 
-/** Active Directory's ERROR_MEMBER_NOT_IN_ALIAS. */
-const NO_MEMBER = /\b00000561\b/;
-
 export function checkUsername(name: string): void {
   if (!isPlainName(name))
     throw badRequest(
@@ -36,19 +36,27 @@ export function checkUsername(name: string): void {
 }
 
 /** Tries every change, and then throws what was refused. Whatever is gone already counts as removed. */
-export async function undo(session: DirectorySession, changes: readonly Change[]): Promise<void> {
+export async function undo(session: DirectorySession, root: Root, changes: readonly Change[]): Promise<void> {
   const refusals: string[] = [];
   for (const change of changes) {
-    await session.change(change).catch((error: unknown) => {
+    await session.change(change).catch(async (error: unknown) => {
       if (!failedAs(error, 'refused')) throw error;
-      const isGone =
-        NO_MEMBER.test(error.message) ||
-        error.code === RESULT.noSuchObject ||
-        error.code === RESULT.noSuchAttribute;
-      if (!isGone) refusals.push(`${change.kind} ${change.dn}: ${error.message}`);
+      if (!(await isGone(session, root, change, error.code))) refusals.push(`${change.kind} ${change.dn}: ${error.message}`);
     });
   }
   if (refusals.length > 0) throw new DirectoryFailure('refused', refusals.join('; '));
+}
+
+/** Active Directory is "unwilling" to remove a member that a group does not have, so the group has to be asked. */
+async function isGone(session: DirectorySession, root: Root, change: Change, code: number | undefined): Promise<boolean> {
+  const modifications = change.kind === 'modify' ? change.modifications : [];
+  const [only] = modifications.length === 1 ? modifications : [];
+  // A record is applied whole or not at all, so a missing value says nothing about its other parts.
+  if (code === RESULT.noSuchAttribute) return only !== undefined && only.values.length <= 1;
+  if (code !== RESULT.unwillingToPerform || only?.operation !== 'delete') return code === RESULT.noSuchObject;
+  const comparisons = only.values.map((value) => `(${only.name}=${toHex(value).replace(/../g, '\\$&')})`);
+  const query = { base: change.dn, filter: `(|${comparisons.join('')})` };
+  return comparisons.length > 0 && (await find(session, root.connection.settings, query)).length === 0;
 }
 
 export async function deleteUser(world: World, user: User): Promise<void> {
@@ -59,7 +67,7 @@ export async function deleteUser(world: World, user: User): Promise<void> {
   if (state === undefined && (root === undefined || !user.isUnique)) return;
   if (root === undefined) throw badRequest('missing LDAP configuration');
   const changes = changesOf(world.env, 'deletion_ldif', user.deletion, user);
-  await asRoot(world, root, (session) => undo(session, changes));
+  await asRoot(world, root, (session) => undo(session, root, changes));
   await world.write(async (view) => {
     // A deletion may only disable the entry.
     if (user.isUnique && !changes.some(({ kind }) => kind === 'delete')) noteLeftBehind(view, user);
