@@ -33,6 +33,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'aws/configuration.tsx': { screens: ['aws-configuration'] },
   'aws/credentials.tsx': { screens: ['aws-role'], unguarded: 'a request for credentials' },
   'aws/role-form.tsx': { screens: ['aws-role'] },
+  'ldap/configuration.tsx': { screens: ['ldap-configuration'] },
+  'ldap/entry-form.tsx': { screens: ['ldap-role'] },
   'database/entry-form.tsx': { screens: ['database-role'] },
   'backups/create.tsx': { screens: ['backup-create'], valid: { Name: 'other' } },
   'backups/restore.tsx': { screens: ['backup-restore'], unguarded: 'a dry run' },

@@ -1,8 +1,10 @@
 /** Two clusters with what a small company would keep in them, and a third one that is new. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ROLE as LDAP_ROLE, PEOPLE } from '@holdfast/core/directory/testing/memory-directory';
 import { follow, promote, type Site, startSite } from '../../tests/acceptance/site.ts';
 import { ClusterNode, until } from '../../tools/cluster/node.ts';
 
@@ -198,6 +200,14 @@ export class Scene implements AsyncDisposable {
       creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,
       default_ttl: '1h',
     });
+    await site.must('POST', 'sys/mounts/ldap', { type: 'ldap' });
+    // Without a bind password the engine connects to nobody.
+    await site.must('POST', 'ldap/config', {
+      url: 'ldaps://ldap.example.test',
+      binddn: 'cn=engine',
+      userdn: PEOPLE,
+    });
+    await site.must('POST', 'ldap/role/shop/reader', LDAP_ROLE);
     await site.must('POST', 'sys/mounts/aws', { type: 'aws' });
     // Without its secret key the engine calls nobody.
     await site.must('POST', 'aws/config/root', {

@@ -472,6 +472,36 @@ const FRANKFURT: readonly Screen[] = [
     path: '/secrets/aws/aws/roles/show/deploy',
   },
   {
+    name: 'ldap-configuration',
+    route: '/secrets/ldap/:mount/configuration',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/configuration',
+  },
+  {
+    name: 'ldap-roles',
+    route: '/secrets/ldap/:mount/:tab',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/roles',
+  },
+  {
+    name: 'ldap-folder',
+    route: '/secrets/ldap/:mount/:tab/in/:name',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/roles/in/shop',
+  },
+  {
+    name: 'ldap-create',
+    route: '/secrets/ldap/:mount/:tab/create',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/libraries/create',
+  },
+  {
+    name: 'ldap-role',
+    route: '/secrets/ldap/:mount/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/roles/show/shop~2Freader',
+  },
+  {
     name: 'database-roles',
     route: '/secrets/database/:mount/:tab',
     at: 'frankfurt',

@@ -27,6 +27,7 @@ test('lists, configuration and login of a type follow from its declarations', as
       true,
       'login',
     ],
+    ['ldap', ['groups by name', 'users by name'], true, 'login/{username...}'],
     ['cert', ['certs by name', 'crls by name'], true, 'login'],
     ['transit', ['keys by name'], false, undefined],
     ['unknown', [], false, undefined],

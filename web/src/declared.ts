@@ -44,7 +44,7 @@ export function declaredBy(module: object): Declared {
       ({ path, operations }) =>
         /^config(?:\/[^{]+)?$/.test(path) && operations.read !== undefined && operations.update !== undefined,
     ),
-    login: at('login') ?? endpoints.find(({ path }) => /^login\/\{\w+\}$/.test(path)),
+    login: at('login') ?? endpoints.find(({ path }) => /^login\/\{[\w.]+\}$/.test(path)),
     at,
   };
 }
@@ -74,6 +74,7 @@ type Noun = {
 
 const NOUNS: Readonly<Record<string, Noun>> = {
   users: { one: 'user', many: 'Users' },
+  groups: { one: 'group', many: 'Groups', isMapping: true },
   role: { one: 'role', many: 'Roles' },
   certs: { one: 'role', many: 'Roles' },
   crls: { one: 'revocation list', many: 'Revocation lists' },

@@ -8,6 +8,7 @@ import {
   awsPlace,
   databasePlace,
   folderPlace,
+  ldapPlace,
   pkiPlace,
   sshPlace,
   totpPlace,
@@ -51,6 +52,11 @@ const TYPES: Readonly<Record<string, MountType>> = {
     text: 'Creates short-lived users and rotates passwords in PostgreSQL, MySQL and Redis.',
     contents: databasePlace,
   },
+  ldap: {
+    label: 'LDAP',
+    text: 'Rotates passwords, creates users and lends accounts in OpenLDAP or Active Directory.',
+    contents: ldapPlace,
+  },
   aws: {
     label: 'AWS',
     text: 'Issues IAM users and STS credentials, and rotates access keys.',
@@ -90,6 +96,13 @@ const TYPES: Readonly<Record<string, MountType>> = {
     text: 'Users log in through an OIDC provider such as Keycloak, Entra ID or Google.',
     login: 'OIDC',
     declared: jwt,
+  },
+  'ldap-auth': {
+    label: 'LDAP',
+    text: 'Users log in with their account in OpenLDAP or Active Directory.',
+    login: 'LDAP',
+    lockout: true,
+    declared: () => import('@holdfast/api/endpoints/ldap-auth'),
   },
   github: {
     label: 'GitHub',
@@ -139,7 +152,7 @@ const TYPES: Readonly<Record<string, MountType>> = {
 };
 
 export function mountType(name: string): MountType {
-  return TYPES[name.replace(/^ns_/, '')] ?? { label: name };
+  return TYPES[name.replace(/^ns_|^open(?=ldap$)/, '')] ?? { label: name };
 }
 
 /** The name of an auth method's line: `<type>-auth` where a secrets engine has the same type. */

@@ -65,6 +65,10 @@ export function awsPlace(mount: string, tab = 'roles'): string {
   return `/secrets/aws/${mountInUrl(mount)}/${tab}`;
 }
 
+export function ldapPlace(mount: string, tab = 'static-roles'): string {
+  return `/secrets/ldap/${mountInUrl(mount)}/${tab}`;
+}
+
 export function databasePlace(mount: string, tab = 'connections'): string {
   return `/secrets/database/${mountInUrl(mount)}/${tab}`;
 }

@@ -39,6 +39,7 @@ const drSecondary = fetched(() => import('./pages/secondary/secondary.tsx'));
 const replaced = fetched(() => import('./pages/replication/fenced.tsx'));
 const folder = fetched(() => import('./pages/secrets/folder.tsx'));
 const createSecret = fetched(() => import('./pages/secrets/create.tsx'));
+const ldapEntries = fetched(() => import('./pages/ldap/entries.tsx'));
 const authMethod = fetched(() => import('./pages/auth/mount.tsx'));
 const mfaMethod = fetched(() => import('./pages/mfa/method.tsx'));
 const mfaEnforcement = fetched(() => import('./pages/mfa/enforcement.tsx'));
@@ -215,6 +216,23 @@ export const ROUTES: readonly RouteEntry[] = [
     path: '/secrets/aws/:mount/:tab/show/:name',
     screen: 'app',
     page: fetched(() => import('./pages/aws/entry.tsx')),
+  },
+  {
+    path: '/secrets/ldap/:mount/configuration',
+    screen: 'app',
+    page: fetched(() => import('./pages/ldap/configuration.tsx')),
+  },
+  { path: '/secrets/ldap/:mount/:tab', screen: 'app', page: ldapEntries },
+  { path: '/secrets/ldap/:mount/:tab/in/:name', screen: 'app', page: ldapEntries },
+  {
+    path: '/secrets/ldap/:mount/:tab/create',
+    screen: 'app',
+    page: fetched(() => import('./pages/ldap/create.tsx')),
+  },
+  {
+    path: '/secrets/ldap/:mount/:tab/show/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/ldap/entry.tsx')),
   },
   {
     path: '/secrets/database/:mount/:tab',

@@ -25,6 +25,7 @@ fields about logins and groups have no effect here.`,
     ...LDAP_CONNECTION,
     userattr: {
       ...LDAP_CONNECTION.userattr,
+      default: '',
       description: 'Attribute that holds the name of a user. By schema: cn, userPrincipalName or racfid.',
     },
     credential_type: {

@@ -23,7 +23,7 @@ export type FieldInputProps = {
 
 /** Texts that are pasted whole and may be long. */
 const LONG =
-  /(?:^|_)(?:token|cert|certificates?|crl|csr|pem|tls_ca|(?<!password_)policy|policy_document|rules|public_key|pgp_key)$/;
+  /(?:^|_)(?:token|cert|certificates?|crl|csr|pem|tls_ca|(?<!password_)policy|policy_document|rules|ldif|public_key|pgp_key)$/;
 
 export function FieldInput(props: FieldInputProps) {
   const { name, field, value, onChange, error } = props;

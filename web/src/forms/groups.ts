@@ -10,6 +10,12 @@ export type FieldGroup = {
 };
 
 const GROUPS: readonly { readonly title: string; readonly fits: RegExp; readonly folded?: true }[] = [
+  { title: 'Connection', fits: /^(?:url|starttls|insecure_tls|certificate|binddn|bindpass|schema)$/ },
+  { title: 'Finding users', fits: /^(?:user(?:dn|attr|filter)|upndomain|discoverdn|username_as_alias)$/ },
+  {
+    title: 'Finding groups',
+    fits: /^(?:group(?:dn|attr|filter)|use_token_groups|anonymous_group_search|max_page_size)$/,
+  },
   { title: 'Login constraints', fits: /^(?:bound_(?!issuer)|allowed_(?!redirect)|required_)/ },
   { title: 'AWS endpoints', fits: /^(?:(?:iam_|sts_)?endpoint|sts_region|use_sts_.*|max_retries)$/ },
   { title: 'EC2 logins', fits: /^(?:role_tag|allow_instance_migration|disallow_reauthentication)$/ },
@@ -20,10 +26,20 @@ const GROUPS: readonly { readonly title: string; readonly fits: RegExp; readonly
   { title: 'Tokens', fits: /^token_(?:policies|ttl|max_ttl)$/ },
   { title: 'More token settings', fits: /^token_(?!reviewer)/, folded: true },
   { title: 'Revoked certificates (OCSP)', fits: /^ocsp_/, folded: true },
+  {
+    title: 'More connection settings',
+    fits: /^client_tls_|^tls_m.._version$|^(?:connection|request)_timeout$/,
+    folded: true,
+  },
+  {
+    title: 'Password rotation',
+    fits: /^rotation_|_rotation$|^password_policy$|^credential_type$/,
+    folded: true,
+  },
   { title: 'Clock skew', fits: /_leeway$/, folded: true },
   {
     title: 'More options',
-    fits: /_hash$|^local_|^verbose_|^provider_config$|^namespace_|_json_pointer$|^disable_|^use_|^enable_/,
+    fits: /_hash$|^local_|^verbose_|^provider_config$|^namespace_|_json_pointer$|^disable_|^use_|^enable_|^case_|^dereference_/,
     folded: true,
   },
 ];

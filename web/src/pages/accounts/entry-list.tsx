@@ -1,8 +1,10 @@
-/** The entries of the open tab of an engine. */
+/** The entries of the open tab of an engine, or of one folder where its names have slashes. */
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
+import { folderOf } from '../../declared.ts';
+import { segmentInUrl } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { type Engine, kindOf, showPlace } from './engine.ts';
 import { EngineHeader } from './engine-header.tsx';
@@ -10,14 +12,18 @@ import { EngineHeader } from './engine-header.tsx';
 const NAMES_PER_PAGE = 500;
 
 export function EntryList({ engine }: { readonly engine: Engine }) {
-  const { mount, tab } = usePlace();
+  const { mount, tab, name: inside } = usePlace();
+  const folder = inside && `${inside}/`;
   const kind = kindOf(engine, tab);
-  const list = useNames(kind.list, {}, { mount, pageSize: NAMES_PER_PAGE });
+  const list = useNames(kind.list, inside === '' ? {} : { name: inside }, {
+    mount,
+    pageSize: NAMES_PER_PAGE,
+  });
   const create = (
     <ButtonLink
       to={`${engine.place(mount, kind.tab)}/create`}
       kind="primary"
-      needs={{ path: `${mount}${kind.list.path}/`, change: true }}
+      needs={{ path: `${mount}${folderOf(kind.list.path)}/`, change: true }}
     >
       Create {kind.one}
     </ButtonLink>
@@ -25,11 +31,19 @@ export function EntryList({ engine }: { readonly engine: Engine }) {
   return (
     <>
       <EngineHeader engine={engine} mount={mount} />
-      <Card key={tab} title={kind.many} actions={list.names.length > 0 && create}>
+      <Card
+        key={tab + folder}
+        title={folder === '' ? kind.many : `${kind.many} in ${folder}`}
+        actions={list.names.length > 0 && create}
+      >
         <NameList
           label={kind.many}
           list={list}
-          to={(name) => showPlace(engine, { mount, name }, kind)}
+          to={(name) =>
+            name.endsWith('/')
+              ? `${engine.place(mount, kind.tab)}/in/${segmentInUrl(folder + name.slice(0, -1))}`
+              : showPlace(engine, { mount, name: folder + name }, kind)
+          }
           empty={
             <Empty title={`There are no ${kind.many.toLowerCase()} yet`} action={create}>
               {kind.purpose}

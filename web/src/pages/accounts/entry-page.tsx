@@ -5,6 +5,7 @@ import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Warnings } from '../../components/page.tsx';
+import { folderOf } from '../../declared.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { usePlace } from '../../use-place.ts';
@@ -42,7 +43,7 @@ function Shown<K extends Kind>({
   const { answer, error, loading, again } = useRead(kind.item, { name }, { mount });
   const data = useSettled(answer)?.data;
   const [saves, setSaves] = useState<readonly Answer[]>([]);
-  const request = `${mount}${kind.list.path}/${name}`;
+  const request = `${mount}${folderOf(kind.list.path)}/${name}`;
   const whyNot = useWhyNotMay([request]);
   const back = engine.place(mount, kind.tab);
   return (

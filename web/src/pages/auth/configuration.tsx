@@ -32,7 +32,7 @@ export function Configuration({
   const whyNot = useWhyNotMay([request]);
   const { fields, groups, help } = layoutOf(
     endpoint,
-    endpoint.path === 'config'
+    endpoint.path === 'config' && method.mount.type !== 'ldap'
       ? 'It is not shown: enter it again when you save.'
       : 'Leave empty to keep the current value.',
   );

@@ -46,7 +46,8 @@ function NewEntry({
   const name = typed.value.trim();
   const options = { mount: `auth/${mount}` };
   const keyField = list.item.fields[list.key];
-  const isCaseless = keyField?.compared === 'caseless';
+  // An LDAP mount may be configured to keep the case.
+  const isCaseless = keyField?.compared === 'caseless' && type !== 'ldap';
   const required = neededFor(list.item);
   const { fields, groups } = layoutOf(list.item);
   const form = useEndpointForm({

@@ -148,13 +148,14 @@ function Change({
 function Leave(entry: EntryProps) {
   const { method, list, name } = entry;
   const { path: mount } = method.mount;
-  const { one, isMapping, deletion } = nounOf(list.path);
+  const { one, isMapping = list.item.backend === 'ldap-auth', deletion } = nounOf(list.path);
   const go = useGo();
   const [ended, setEnded] = useState(false);
   const request = requestOf(entry);
   const whyNot = useWhyNotMay([request, `sys/leases/revoke-prefix/auth/${mount}login/${name}`]);
   // Only where each has a login path of its own can its tokens be told from others.
-  const prefix = method.declared.login?.path.includes('{') ? `auth/${mount}login/${name}` : undefined;
+  const prefix =
+    method.declared.login?.path.includes('{') && !isMapping ? `auth/${mount}login/${name}` : undefined;
   return (
     <Card title={`${one.charAt(0).toUpperCase()}${one.slice(1)} actions`}>
       {ended && <Notice tone="success" live title={`All tokens of this ${one} are revoked.`} />}

@@ -4,6 +4,7 @@ import { useLocation } from 'wouter';
 import { Notice } from '../../components/page.tsx';
 import { authMountPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
+import { BindRotation } from '../ldap/bind-rotation.tsx';
 import { Configuration } from './configuration.tsx';
 import { Entries } from './entries.tsx';
 import { MethodLayout, tabsOf } from './method-layout.tsx';
@@ -31,9 +32,15 @@ function Part({ method, tab }: { readonly method: Method; readonly tab: string }
   if (list !== undefined) return <Entries method={method} list={list} />;
   if (tab === 'settings') return <MethodSettings method={method} />;
   if (tab === 'config' && declared.config !== undefined) {
-    return declared.settings.map((endpoint) => (
-      <Configuration key={endpoint.path} method={method} endpoint={endpoint} />
-    ));
+    const rotation = method.mount.type === 'ldap' ? declared.at('config/rotate-root') : undefined;
+    return (
+      <>
+        {declared.settings.map((endpoint) => (
+          <Configuration key={endpoint.path} method={method} endpoint={endpoint} />
+        ))}
+        {rotation !== undefined && <BindRotation mount={`auth/${method.mount.path}`} endpoint={rotation} />}
+      </>
+    );
   }
   return <Notice tone="warning" title={`This method has no tab "${tab}".`} />;
 }

@@ -6,5 +6,11 @@ import { inOrder, knownTypes } from '../../mount-types.ts';
 export function useMountable(kind: 'auth' | 'secret'): readonly string[] {
   const { answer } = useRead(sysPluginsCatalog);
   const listed = answer?.data[kind];
-  return Array.isArray(listed) ? inOrder(listed.map(String), kind) : knownTypes(kind);
+  // openldap is another name of ldap.
+  return Array.isArray(listed)
+    ? inOrder(
+        listed.map(String).filter((name) => name !== 'openldap'),
+        kind,
+      )
+    : knownTypes(kind);
 }

@@ -8,6 +8,7 @@ import { paceOf } from '../../../base/pace.ts';
 import { CONNECTIONS, DIRECTORY, getRoot, type Root } from '../../../directory/connection.ts';
 import { parseDn } from '../../../directory/names.ts';
 import { asRoot } from '../../../directory/root.ts';
+import { hasRootAccount } from '../../../directory/rotation.ts';
 import { find } from '../../../directory/session.ts';
 import type { World } from '../../../logical/reach.ts';
 import type { TtlLimits } from '../../../tokens/ttl.ts';
@@ -27,7 +28,7 @@ export const searchDuty: Duty = {
   runsOnSecondary: true,
   async run(world, _name, mount) {
     const root = await world.read(getRoot<Config>);
-    if (root === undefined) return undefined;
+    if (root === undefined || !hasRootAccount(root)) return undefined;
     const limits = {
       defaultTtlMs: mount.config.defaultLeaseTtlMs || root.connection.limits.defaultTtlMs,
       maxTtlMs: mount.config.maxLeaseTtlMs || root.connection.limits.maxTtlMs,

@@ -1,6 +1,7 @@
 /** A dynamic user as its lease knows it, and its deletion. */
 import { getUserState, noteLeftBehind, setUserState, type UserId } from '../../../accounts/serials.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
+import { toHex } from '../../../base/bytes.ts';
 import {
   type Change,
   DirectoryFailure,
@@ -9,10 +10,9 @@ import {
   RESULT,
 } from '../../../base/directories.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { toHex } from '../../../base/bytes.ts';
 import type { Root } from '../../../directory/connection.ts';
-import { find } from '../../../directory/session.ts';
 import { asRoot } from '../../../directory/root.ts';
+import { find } from '../../../directory/session.ts';
 import type { World } from '../../../logical/reach.ts';
 import { getRootOfUsers } from './kept.ts';
 import { getRole, type Role } from './role.ts';
@@ -41,14 +41,20 @@ export async function undo(session: DirectorySession, root: Root, changes: reado
   for (const change of changes) {
     await session.change(change).catch(async (error: unknown) => {
       if (!failedAs(error, 'refused')) throw error;
-      if (!(await isGone(session, root, change, error.code))) refusals.push(`${change.kind} ${change.dn}: ${error.message}`);
+      if (!(await isGone(session, root, change, error.code)))
+        refusals.push(`${change.kind} ${change.dn}: ${error.message}`);
     });
   }
   if (refusals.length > 0) throw new DirectoryFailure('refused', refusals.join('; '));
 }
 
 /** Active Directory is "unwilling" to remove a member that a group does not have, so the group has to be asked. */
-async function isGone(session: DirectorySession, root: Root, change: Change, code: number | undefined): Promise<boolean> {
+async function isGone(
+  session: DirectorySession,
+  root: Root,
+  change: Change,
+  code: number | undefined,
+): Promise<boolean> {
   const modifications = change.kind === 'modify' ? change.modifications : [];
   const [only] = modifications.length === 1 ? modifications : [];
   // A record is applied whole or not at all, so a missing value says nothing about its other parts.

@@ -1,6 +1,5 @@
 /** Credentials of a role. The page asks for none before a click: each request makes a user or reveals a password. */
 import type { Endpoint } from '@holdfast/api';
-import { databaseCreds, databaseRotateRole, databaseStaticCreds } from '@holdfast/api/endpoints/database';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { type Answer, call } from '../../api/call.ts';
@@ -11,21 +10,25 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
+import { folderOf } from '../../declared.ts';
 import { askBefore } from '../../leaving/guards.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
-import type { Entry } from '../accounts/engine.ts';
+import type { Entry } from './engine.ts';
+
+type Source = Entry & { readonly endpoint: Endpoint };
 
 const MEMBERS = {
   username: 'Username',
+  service_account_name: 'Username',
   password: 'Password',
   client_certificate: 'Certificate',
   private_key: 'Private key',
 };
 
-function useCredentials(endpoint: Endpoint, { mount, name }: Entry) {
+function useCredentials({ endpoint, mount, name }: Source) {
   const [answer, setAnswer] = useState<Answer>();
   const { busy, failure, send } = useSending();
-  const request = mount + endpoint.path.replace('{name}', name);
+  const request = `${mount}${folderOf(endpoint.path)}/${name}`;
   return {
     answer,
     why: useWhyNotMay([request])(request, 'read'),
@@ -39,12 +42,12 @@ function useCredentials(endpoint: Endpoint, { mount, name }: Entry) {
   };
 }
 
-export function NewUser(entry: Entry) {
-  const { answer, why, read, forget, progress } = useCredentials(databaseCreds, entry);
+export function NewUser(entry: Source) {
+  const { answer, why, read, forget, progress } = useCredentials(entry);
   return (
     <Card title="Credentials">
       {progress}
-      {answer !== undefined && <Made answer={answer} />}
+      {answer !== undefined && <Made answer={answer} ending="deletes this user" />}
       <div className="form-actions">
         {answer === undefined ? (
           <Button kind="primary" why={why} onClick={read}>
@@ -59,7 +62,8 @@ export function NewUser(entry: Entry) {
   );
 }
 
-function Made({ answer }: { readonly answer: Answer }) {
+/** `ending` is what the engine does when the lease ends. */
+export function Made({ answer, ending }: { readonly answer: Answer; readonly ending: string }) {
   const { password, private_key } = answer.data;
   const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
   useShownOnce(String(password ?? private_key), password === undefined ? 'the private key' : 'the password');
@@ -67,7 +71,7 @@ function Made({ answer }: { readonly answer: Answer }) {
     <>
       <Notice tone="warning" title="They are shown only now.">
         <p>
-          The engine drops this user after {durationText(envelope.lease_duration)}.{' '}
+          The engine {ending} after {durationText(envelope.lease_duration)}.{' '}
           <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
         </p>
       </Notice>
@@ -76,8 +80,9 @@ function Made({ answer }: { readonly answer: Answer }) {
   );
 }
 
-export function StaticPassword({ mount, name }: Entry) {
-  const { answer, why, read, progress } = useCredentials(databaseStaticCreds, { mount, name });
+export function StaticPassword({ rotate, ...source }: Source & { readonly rotate: Endpoint }) {
+  const { mount, name } = source;
+  const { answer, why, read, progress } = useCredentials(source);
   const [isRotated, setRotated] = useState(false);
   const rotation = `${mount}rotate-role/${name}`;
   const whyNot = useWhyNotMay([rotation]);
@@ -108,7 +113,7 @@ export function StaticPassword({ mount, name }: Entry) {
           title={`Rotate the password of ${name}?`}
           confirm="Rotate"
           act={async () => {
-            await call(databaseRotateRole, 'update', { name }, { mount });
+            await call(rotate, 'update', { name }, { mount });
             setRotated(true);
             if (answer !== undefined) read();
           }}
@@ -132,7 +137,7 @@ function Values({ answer: { data, warnings } }: { readonly answer: Answer }) {
             label={label}
             value={String(data[member])}
             copyLabel={`Copy ${label.toLowerCase()}`}
-            startShown={member === 'username'}
+            startShown={label === 'Username'}
           />
         ))}
     </>
