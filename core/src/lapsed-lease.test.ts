@@ -1,6 +1,7 @@
 /** A primary that cannot store a write changes no external system, and with `stop_reads` serves no clients. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CONFIG, MemoryDirectory } from './directory/testing/memory-directory.ts';
 import { AclServer, CONNECTION } from './engines/database/testing/world.ts';
 import { OUT_OF_SERVICE } from './kernel/admission.ts';
 import { DR, Sites } from './testing/sites.ts';
@@ -82,6 +83,26 @@ test('no password of a database changes without the write lease, whoever asks', 
     assert.equal((await sites.settle(a.send('update', path))).status, 503, path);
   assert.deepEqual(database.users, before);
   assert.equal((await a.read('db/status/cache')).at('data.connected'), true);
+});
+
+test('nothing in a directory changes without the write lease, not even for a check-in', async () => {
+  const sites = new Sites();
+  const directory = new MemoryDirectory('lent');
+  sites.outside = { ...sites.outside, directories: directory };
+  const [a, b] = [await sites.add('a', { writeLease: LEASE }), await sites.add('b')];
+  await a.write('sys/mounts/ldap', { type: 'ldap' });
+  await a.write('ldap/config', CONFIG);
+  await a.write('ldap/library/pool', { service_account_names: 'lent', ttl: 20 });
+  await a.write(`${DR}/primary/enable`);
+  await sites.enable(a, b);
+  await sites.settle(a.write('ldap/library/pool/check-out'));
+  await sites.part(a, b);
+  let changes = 0;
+  directory.beforeChange = () => changes++;
+  await sites.env.clock.advance(30_000);
+  for (const path of ['ldap/rotate-root', 'ldap/library/pool/check-in'])
+    assert.equal((await sites.settle(a.send('update', path))).status, 503, path);
+  assert.equal(changes, 0);
 });
 
 test('with stop_reads a primary without its lease serves operators only, until it has it again', async () => {

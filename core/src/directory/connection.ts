@@ -195,7 +195,7 @@ function checkSettings(settings: Settings): void {
       throw badRequest(`invalid '${name}': it must be the name of one attribute`);
   }
   for (const name of ['connection_timeout', 'request_timeout'] as const) {
-    if (settings[name] < 0) throw badRequest(`'${name}' cannot be negative`);
+    if (settings[name] < 0) throw badRequest(`invalid '${name}': cannot provide negative value`);
   }
   if (settings.max_page_size > PAGE_SIZE_MAX)
     throw badRequest(`'max_page_size' cannot exceed ${PAGE_SIZE_MAX}`);

@@ -24,7 +24,7 @@ const GROUPS: readonly { readonly title: string; readonly fits: RegExp; readonly
   { title: 'Issuer keys (without OpenID Connect)', fits: /^jw(?:ks|t)_/ },
   { title: 'Logins', fits: /^(?:bound_issuer|default_role)$/ },
   { title: 'Tokens', fits: /^token_(?:policies|ttl|max_ttl)$/ },
-  { title: 'More token settings', fits: /^token_(?!reviewer)/, folded: true },
+  { title: 'More token settings', fits: /^token_(?!reviewer)|^alias_metadata$/, folded: true },
   { title: 'Revoked certificates (OCSP)', fits: /^ocsp_/, folded: true },
   {
     title: 'More connection settings',

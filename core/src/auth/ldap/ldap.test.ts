@@ -62,6 +62,20 @@ test('all spellings count against one lockout, and one that cannot be counted re
   );
 });
 
+test('no spelling of a name escapes the MFA enforcement of its entity', async () => {
+  const { must, login } = await world({ username_as_alias: true });
+  const { entity_id: entity } = await login();
+  const method = (await must('update', 'identity/mfa/method/totp', { issuer: 'i' }))['data'] as Json;
+  await must('update', 'identity/mfa/method/totp/admin-generate', { ...method, entity_id: entity });
+  const enforcement = { mfa_method_ids: [method['method_id']], identity_entity_ids: [entity] };
+  await must('update', 'identity/mfa/login-enforcement/ann', enforcement);
+  for (const name of ['ann', 'ANN', 'ａnn', 'ann ']) {
+    const auth = await login(name);
+    assert.ok(auth.client_token === '' && auth.mfa_requirement !== null, name);
+    assert.doesNotMatch(JSON.stringify(auth), /Ann-pw/);
+  }
+});
+
 test('names stay text in filters and DNs, and an empty password never binds', async () => {
   for (const config of [{ deny_null_bind: false }, DIRECT]) {
     const { tried, login, directory } = await world(config);
@@ -174,6 +188,7 @@ test('a mistake in the configuration is refused, and changes nothing', async () 
     { userattr: 'cn=*)(uid' },
     { userfilter: '({{.Name}})' },
     { groupfilter: '{{' },
+    { request_timeout: -20 },
     { rotation_policy: 'any' },
     { rotation_period: 60, ...DIRECT },
   ]) {

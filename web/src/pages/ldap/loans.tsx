@@ -55,7 +55,7 @@ export function Loans({ mount, name, saves }: Entry & { readonly saves: number }
         <Table label="Accounts" columns={['Account', 'Status', 'Borrowing entity', 'Check-in']}>
           {accounts.map(([account, { available, borrower_entity_id: entity }]) => (
             <tr key={account}>
-              <th scope="row">{account}</th>
+              <td>{account}</td>
               <td>
                 {available ? <Tag tone="success">Available</Tag> : <Tag tone="warning">Checked out</Tag>}
               </td>
