@@ -1,10 +1,10 @@
 /** sys/replication/dr/*: readiness, the four workflows and their reports. `../failover.ts` has the types of the answers. */
 import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { CLUSTER_ADDR, CONNECT, STATUS } from './sys-replication.ts';
-import { DR_OPERATION, UNSEALED } from './sys-states.ts';
+import { CLUSTER_ADDR, CONNECT } from './sys-replication.ts';
+import { ALSO_SEALED, STATUS } from './sys-replication-status.ts';
+import { DR_OPERATION } from './sys-states.ts';
 
-const ALSO_SEALED = { ...STATUS, states: ['sealed', ...UNSEALED] } as const;
 const PLAN = { summary: 'Show the plan without changing anything.', ...STATUS } as const;
 
 const VERB = {
@@ -56,16 +56,6 @@ export const sysReplicationDrVerdict = declare({
 reason and a remedy. Host checks run every minute. Connection and data checks are always current.`,
   fields: {},
   operations: { read: { summary: 'Show failover readiness.', ...ALSO_SEALED } },
-});
-
-export const sysReplicationDrServing = declare({
-  backend: 'sys',
-  path: 'replication/dr/serving',
-  synopsis: 'Reports which cluster of the replication set is the active primary.',
-  description: `Queries every known cluster, even while this server is sealed. Each DR secondary reports the time and address
-of its last contact with the primary.`,
-  fields: {},
-  operations: { read: { summary: 'Find the active primary.', ...ALSO_SEALED } },
 });
 
 export const sysReplicationDrServingCluster = declare({

@@ -1,6 +1,6 @@
 /** sys/replication/dr/lost-rekey: a rekey that a failover has lost. `../lost-rekey.ts` has the type of the answers. */
 import { declare } from '../endpoint.ts';
-import { STATUS } from './sys-replication.ts';
+import { STATUS } from './sys-replication-status.ts';
 import { SUDO_CONTROL } from './sys-states.ts';
 
 export const sysReplicationDrLostRekey = declare({

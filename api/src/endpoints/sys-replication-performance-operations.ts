@@ -2,7 +2,6 @@
 import { declare, type Endpoint } from '../endpoint.ts';
 import {
   CONNECT,
-  STATUS,
   sysReplicationDrStranded,
   sysReplicationDrStrandedRecords,
   sysReplicationDrStrandedSet,
@@ -16,6 +15,7 @@ import {
   sysReplicationDrRevived,
   sysReplicationDrRevivedRevoke,
 } from './sys-replication-safety.ts';
+import { STATUS } from './sys-replication-status.ts';
 import { SUDO_CONTROL } from './sys-states.ts';
 
 /** The same endpoint below `replication/performance/`. */

@@ -1,6 +1,7 @@
 /** sys/replication/performance/*: roles and enrolment. Most commands also have an older path without `performance/`. */
 import { declare, type Endpoint } from '../endpoint.ts';
-import { CLUSTER_ADDR, CONNECT, STATUS, sysReplicationDrPrimarySecondaryToken } from './sys-replication.ts';
+import { CLUSTER_ADDR, CONNECT, sysReplicationDrPrimarySecondaryToken } from './sys-replication.ts';
+import { STATUS } from './sys-replication-status.ts';
 import { CONTROL } from './sys-states.ts';
 
 type Unplaced = Omit<Endpoint, 'backend' | 'path'>;

@@ -1,14 +1,8 @@
 /** sys/replication/*: disaster-recovery replication. */
 import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { CONTROL, DR_OPERATION, SUDO_CONTROL, UNSEALED } from './sys-states.ts';
+import { CONTROL, DR_OPERATION, SUDO_CONTROL } from './sys-states.ts';
 
-export const STATUS = {
-  access: 'unauthenticated',
-  unaudited: true,
-  outsideTransaction: true,
-  states: UNSEALED,
-} as const;
 /** Ways out of being a primary. Key holders have them on a fenced cluster, too. */
 const LEAVING = { ...CONTROL, states: ['active', 'fenced'], onFenced: 'dr-operation' } as const;
 
@@ -93,28 +87,6 @@ the cluster is in use. The report names what differs as pages and subpages.`;
 
 const RECOVER_HELP = `Closes all replication links, clears errors and reconnects. Use it after replication stopped
 because repeated synchronizations did not converge, or when a link hangs.`;
-
-const STATUS_HELP = `Vault's fields keep their names and types. Additional fields show the current primary, whether a
-primary is protected, how far a secondary is behind, what its promotion would stop and lose, what its host lacks for it,
-and which commands are allowed now. An unknown value is null.`;
-
-export const sysReplicationStatus = declare({
-  backend: 'sys',
-  path: 'replication/status',
-  synopsis: 'Shows the state of DR and performance replication.',
-  description: `Both modes in one response. ${STATUS_HELP}`,
-  fields: {},
-  operations: { read: { summary: 'Show the state of replication.', ...STATUS } },
-});
-
-export const sysReplicationDrStatus = declare({
-  backend: 'sys',
-  path: 'replication/dr/status',
-  synopsis: 'Shows the state of DR replication.',
-  description: STATUS_HELP,
-  fields: {},
-  operations: { read: { summary: 'Show the state of DR replication.', ...STATUS } },
-});
 
 export const sysReplicationRecover = declare({
   backend: 'sys',

@@ -2,7 +2,7 @@
  * Who serves, once the server of this page is dead. The page itself may connect to that server alone. So while the server
  * lives, the page starts a worker whose policy names the peers, and starts it anew when they change.
  */
-import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-failover';
+import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import type { Sighting, WhoServes } from '@holdfast/api/failover';
 import { servingUrl, whoServes } from '@holdfast/api/who-serves';
 import { useEffect, useState } from 'react';

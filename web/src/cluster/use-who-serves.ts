@@ -1,4 +1,4 @@
-import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-failover';
+import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import type { WhoServes } from '@holdfast/api/failover';
 import { useAnswer } from '../api/use-answer.ts';
 

@@ -1,4 +1,4 @@
-import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { Refusal } from '../../base/refusal.ts';
 import { type SystemContext, type SystemHandler, systemRoute } from '../../kernel/core.ts';
 

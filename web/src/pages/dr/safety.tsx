@@ -1,9 +1,10 @@
 /** The write lease and synchronous mode, on a cluster that uses either. */
-import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication';
+
 import {
   sysReplicationDrSafetyResume,
   sysReplicationDrSafetySuspend,
 } from '@holdfast/api/endpoints/sys-replication-safety';
+import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { call } from '../../api/call.ts';
 import { useAnswer } from '../../api/use-answer.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';

@@ -1,7 +1,5 @@
-import {
-  sysReplicationDrServing,
-  sysReplicationDrServingCluster,
-} from '@holdfast/api/endpoints/sys-replication-failover';
+import { sysReplicationDrServingCluster } from '@holdfast/api/endpoints/sys-replication-failover';
+import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import { notFound } from '../../../base/refusal.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { checkListener } from '../status.ts';

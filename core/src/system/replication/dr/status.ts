@@ -1,4 +1,4 @@
-import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { type SystemHandler, systemRoute } from '../../../kernel/core.ts';
 import { checkListener } from '../status.ts';
 
