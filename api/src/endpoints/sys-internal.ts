@@ -51,7 +51,14 @@ export const sysInternalUiResultantAcl = declare({
   inNamespaces: true,
   synopsis: 'The combined ACL of the caller.',
   description: 'Shows the rules that follow from all policies of the calling token.',
-  fields: {},
+  fields: {
+    namespace: {
+      type: 'string',
+      in: 'query',
+      default: '',
+      description: 'A descendant namespace: show the rules that apply there.',
+    },
+  },
   operations: { read: { summary: "Show the caller's rules.", access: 'token', onStandbyNode: 'serve' } },
 });
 

@@ -6,16 +6,16 @@ import { permissionDenied } from '../base/refusal.ts';
 import { systemRoute } from '../kernel/core.ts';
 import { aclBelow } from '../policy/acl-below.ts';
 import { capabilitiesOn } from './capabilities-on.ts';
-import { namespaceAt } from './namespaces/given.ts';
+import { descendantNamed, namespaceAt } from './namespaces/given.ts';
 
 export const capabilitiesSelfRoute = systemRoute(sysCapabilitiesSelf, {
   update: async ({ caller, tx, fields, core }) => {
     if (caller === undefined) throw permissionDenied();
-    const given = fields.namespace.replace(/^\/*root(?:\/|$)/, '').replace(/^\/+|\/+$/g, '');
+    const given = descendantNamed(fields.namespace);
     if (given === '') return capabilitiesOn({ tx, fields, core }, caller.acl);
     // An unknown namespace gets the same answer, so that nobody learns names.
     const below = await namespaceAt(tx, given);
-    const acl = aclBelow(caller.acl, `${given}/`);
+    const acl = aclBelow(caller.acl, given);
     return capabilitiesOn({ tx: below ? inNamespace(tx, below) : tx, fields, core }, acl);
   },
 });

@@ -84,8 +84,8 @@ export async function confirmNamespace(tx: ReadTx, request: Request): Promise<vo
 }
 
 /** The namespace that the header names, with a trailing slash; '' for the root. */
-function headerPath({ headers }: Request): string {
-  const sent = headers['x-vault-namespace'];
+function headerPath(request: Request): string {
+  const sent = request.headers['x-vault-namespace'] ?? namedByProvider(request);
   if (sent === undefined) return '';
   const names = sent
     .slice(0, HEADER_CHARACTERS_MAX)
@@ -96,9 +96,17 @@ function headerPath({ headers }: Request): string {
   return names.map((name) => `${name}/`).join('');
 }
 
+/** An OIDC provider that posts its response sends no header. The namespace is in the redirect URI, or in the state. */
+function namedByProvider({ operation, path, query, body }: Request): string | undefined {
+  if (operation !== 'update' || !path.endsWith('/oidc/callback') || !path.startsWith('auth/'))
+    return undefined;
+  const state = body['state'];
+  return query['namespace']?.[0] ?? (typeof state === 'string' ? /,ns=(.+)/.exec(state)?.[1] : undefined);
+}
+
 function mayLeaveRoot(request: Request): boolean {
-  const { headers, path } = request;
-  if (headers['x-vault-namespace'] !== undefined && headerPath(request) !== '') return true;
+  const { path } = request;
+  if (headerPath(request) !== '') return true;
   if (path.startsWith('sys/')) return path.startsWith(ABOUT_MOUNT) || subjectOf(request)?.id !== undefined;
   return path.startsWith('auth/token/') && subjectOf(request)?.id !== undefined;
 }

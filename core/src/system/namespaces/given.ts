@@ -11,6 +11,11 @@ function folderOf(given: string): string {
   return bare === '' ? '' : `${bare}/`;
 }
 
+/** The field `namespace`, with which a token asks about its rights in a descendant: with a trailing slash, or ''. */
+export function descendantNamed(given: string): string {
+  return folderOf(given.replace(/^\/*root(?:\/|$)/, ''));
+}
+
 async function storedAt(tx: ReadTx, given: string): Promise<NamespaceEntry | undefined> {
   const { chain, rest } = await descend(tx, undefined, namespacePath(tx.namespace) + folderOf(given));
   return rest === '' ? chain.at(-1) : undefined;

@@ -9,9 +9,13 @@ import { storeNamespace } from '../../../namespaces/registry.ts';
 import { subjectOfNamespace } from '../given.ts';
 import { lockableAt, unlockKeyHash } from './lock.ts';
 
+/** What Vault's CLI sends without -unlock-key. */
+const NO_KEY = '(not set)';
+
 export const namespaceUnlockRoute = withSubject(
   systemRoute(sysNamespaceUnlock, {
-    async update({ tx, env, caller, fields: { path, unlock_key: key } }) {
+    async update({ tx, env, caller, fields: { path, unlock_key: given } }) {
+      const key = given === NO_KEY ? '' : given;
       const entry = await lockableAt(tx, path);
       if (entry.lock === undefined) throw badRequest(`the namespace ${quoted(entry.path)} is not locked`);
       if (key === '' && !caller?.acl.root) throw badRequest('"unlock_key" is required without a root token');
