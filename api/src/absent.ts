@@ -13,7 +13,6 @@ export type Absent = {
 const OTHER_SERVER = 'keep a Vault or OpenBao server for it alongside this one';
 const FOR_PEOPLE = 'use oidc with your identity provider, or userpass';
 const FOR_MACHINES = 'use jwt with the identity token of the platform, or approle, kubernetes or cert';
-const NO_NAMESPACES = 'give each team its own mount and policies, or its own server';
 const BUILT_IN = 'engines are part of the server; "plugin list" shows them';
 const COUNTS = '"read sys/leases/count" and sys/metrics count tokens and leases';
 const MORE_NODES =
@@ -28,7 +27,6 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   { name: 'hcp', code: 1, instead: 'set VAULT_ADDR to the address of the server' },
   { name: 'license', code: 2, instead: NO_LICENSE },
   { name: 'monitor', code: 2, instead: "run Vault's monitor command, which works with this server" },
-  { name: 'namespace', code: 2, instead: NO_NAMESPACES },
   {
     name: 'operator diagnose',
     code: 1,

@@ -5,6 +5,8 @@
  */
 
 import { parseBool } from '@holdfast/api/values';
+import type { HttpFlags } from './client/connect.ts';
+import { ignoresNamespace, isRootOnly, namespacePath } from './client/namespace.ts';
 import type { Call, Command } from './command.ts';
 import { flagGroups } from './command.ts';
 import { find, load } from './commands/registry.ts';
@@ -12,6 +14,7 @@ import { variable } from './environment.ts';
 import { Failure, Generated, HelpWanted, RequestError } from './failure.ts';
 import type { Flags } from './flags/flag.ts';
 import { FlagError, parseFlags } from './flags/parse.ts';
+import { NOT_SET } from './flags/standard-flags.ts';
 import type { Host } from './host.ts';
 import { type Format, type Terminal, terminal } from './terminal.ts';
 
@@ -162,11 +165,11 @@ async function runCommand(
       return 1;
     }
     if (error instanceof Failure) {
-      screen.error(withWayOut(error.message, program));
+      screen.error(withWayOut(error.message, program, found));
       return error.code;
     }
     if (error instanceof RequestError) {
-      screen.error(withWayOut(error.message, program));
+      screen.error(withWayOut(error.message, program, found));
       return 2;
     }
     throw error;
@@ -194,8 +197,15 @@ const WAYS_OUT: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-function withWayOut(message: string, program: string): string {
-  const way = WAYS_OUT.find(([words]) => words.test(message))?.[1];
+/** A token without rights on the path gets a plain 403, so the command decides. */
+const ROOT_ONLY_WAY_OUT = [
+  /^Namespace: .+\nURL: .+\nCode: 40[34]\./m,
+  'This command applies to the whole cluster and works only in the root namespace. Unset VAULT_NAMESPACE, or use -namespace=root.',
+] as const;
+
+function withWayOut(message: string, program: string, { name }: Command): string {
+  const ways = isRootOnly(name) ? [...WAYS_OUT, ROOT_ONLY_WAY_OUT] : WAYS_OUT;
+  const way = ways.find(([words]) => words.test(message))?.[1];
   return way === undefined ? message : `${message.trimEnd()}\n\n${way.replace('{program}', program)}`;
 }
 
@@ -217,7 +227,8 @@ function callOf(
   }
   // Every command has the HTTP flags, so their values are there.
   const flags = parsed.values as Call<Flags>['flags'];
-  const http = flags as unknown as import('./client/connect.ts').HttpFlags;
+  const given = flags as unknown as HttpFlags;
+  const http = ignoresNamespace(found.name) ? withoutNamespace(screen, given, parsed.given) : given;
   return {
     host,
     terminal: screen,
@@ -231,6 +242,16 @@ function callOf(
     connectWithoutToken: async () =>
       (await import('./client/connect.ts')).connectWithoutToken(host, screen, http, program),
   };
+}
+
+/** Throws FlagError for -namespace, which would seem to limit the command. */
+function withoutNamespace(screen: Terminal, http: HttpFlags, given: ReadonlySet<string>): HttpFlags {
+  const named = http.ns === NOT_SET ? http.namespace : http.ns;
+  if (named === NOT_SET || namespacePath(named) === '') return http;
+  if (given.has('namespace') || given.has('ns'))
+    throw new FlagError('This command applies to the whole cluster, and does not take -namespace.');
+  screen.warn('WARNING! VAULT_NAMESPACE is ignored: this command applies to the whole cluster.');
+  return { ...http, namespace: NOT_SET };
 }
 
 /** Flags behind an argument are taken for arguments. The warning names them, but shows none of their values. */

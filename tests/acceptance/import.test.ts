@@ -67,6 +67,17 @@ test('a mount follows its move, and outlasts its removal until -overwrite', asyn
   assert.equal((await here.call('GET', 'moved/data/own')).status, 404);
 });
 
+test('namespaces arrive with their secrets and their own quotas', async () => {
+  await old.must('POST', 'sys/namespaces/team', {});
+  await old.must('POST', 'team/sys/mounts/kv', { type: 'kv' });
+  await old.must('POST', 'team/kv/app', { a: 'b' });
+  await old.must('POST', 'team/sys/quotas/rate-limit/own', { path: 'kv/', rate: 500 });
+  const { status, stdout } = await moveIn();
+  assert.equal(status, 0, stdout);
+  assert.deepEqual((await here.must('GET', 'team/kv/app')).data, { a: 'b' });
+  assert.equal((await here.must('GET', 'team/sys/quotas/rate-limit/own')).data.rate, 500);
+});
+
 test('a wrong token, an unknown authority, -source-raw at a Holdfast and one cluster on both sides end the run before it begins', async () => {
   assert.match((await moveIn([], 'wrong')).stderr, /the source server returned 403/);
   assert.match((await moveIn(['-source-raw'])).stderr, /is Holdfast.*snapshot/);

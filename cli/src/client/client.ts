@@ -7,6 +7,7 @@ import { mapOf, type Tree, type TreeMap } from '../output/tree.ts';
 import { type Address, requestUrl } from './address.ts';
 import { curlCommand } from './curl.ts';
 import { ApiError } from './errors.ts';
+import { NAMESPACE_HEADER, namespacePath } from './namespace.ts';
 import { samplePolicy } from './sample-policy.ts';
 import { parseAnswer, parseSecret, type Secret, saysSomething } from './secret.ts';
 import {
@@ -41,6 +42,9 @@ type Request = {
   readonly headers?: readonly (readonly [string, string])[];
 };
 
+/** A 404 that does not mean "nothing is there". */
+const EXPLAINED = /not in Holdfast|only available in root namespace|\* namespace not found/;
+
 export class Client {
   readonly settings: ClientSettings;
 
@@ -51,6 +55,17 @@ export class Client {
   /** As Vault prints it. */
   get addressText(): string {
     return this.settings.address.url.origin + this.settings.address.url.pathname.replace(/\/$/, '');
+  }
+
+  /** With a trailing slash; '' for the root namespace. */
+  get namespace(): string {
+    return namespacePath(this.settings.headers.find(([name]) => name === NAMESPACE_HEADER)?.[1] ?? '');
+  }
+
+  /** `path` is from the root; '' is the root namespace. */
+  inNamespace(path: string): Client {
+    const others = this.settings.headers.filter(([name]) => name !== NAMESPACE_HEADER);
+    return this.with({ headers: path === '' ? others : [...others, [NAMESPACE_HEADER, path]] });
   }
 
   with(change: Partial<ClientSettings>): Client {
@@ -78,7 +93,7 @@ export class Client {
     }
     const healthOfStandby = (answer.status === 429 || answer.status === 473) && path === 'sys/health';
     if ((answer.status >= 200 && answer.status < 400) || healthOfStandby) return answer;
-    throw new ApiError(method, url, answer.status, answer.body, answer.retryAfter);
+    throw new ApiError(method, url, answer.status, answer.body, answer.retryAfter, this.namespace);
   }
 
   /** A bare JSON answer (seal status and the like). */
@@ -139,7 +154,7 @@ export class Client {
     }
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
-    throw new ApiError(method, url, status, (await answerOf(response)).body);
+    throw new ApiError(method, url, status, (await answerOf(response)).body, undefined, this.namespace);
   }
 
   private async secretOrNothing(answer: Promise<Answer>): Promise<Secret | undefined> {
@@ -147,8 +162,7 @@ export class Client {
       return parseSecret((await answer).body);
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
-      // Not "nothing is there": the server says what to do instead.
-      if (error.message.includes('not in Holdfast')) throw error;
+      if (EXPLAINED.test(error.message)) throw error;
       const secret = secretOfError(error);
       return saysSomething(secret) ? secret : undefined;
     }

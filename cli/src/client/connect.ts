@@ -13,6 +13,7 @@ import type { Terminal } from '../terminal.ts';
 import { tokenStore } from '../token-store.ts';
 import { parseAddress } from './address.ts';
 import { Client } from './client.ts';
+import { NAMESPACE_HEADER } from './namespace.ts';
 import { tlsFiles } from './tls-files.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -91,7 +92,7 @@ function headers(flags: HttpFlags): readonly (readonly [string, string])[] {
   const namespace = flags.ns === NOT_SET ? flags.namespace : flags.ns;
   const all: (readonly [string, string])[] = [...flags.header];
   if (namespace !== NOT_SET && namespace !== '') {
-    all.push(['X-Vault-Namespace', `${namespace.replace(/^\/+|\/+$/g, '')}/`]);
+    all.push([NAMESPACE_HEADER, `${namespace.replace(/^\/+|\/+$/g, '')}/`]);
   }
   for (const credential of flags.mfa) all.push(['X-Vault-MFA', credential]);
   if (flags['policy-override']) all.push(['X-Vault-Policy-Override', 'true']);

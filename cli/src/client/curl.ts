@@ -1,5 +1,6 @@
 /** The cURL command that does what a request would do (-output-curl-string). The token is never in it. */
 
+import { NAMESPACE_HEADER } from './namespace.ts';
 import type { TlsNames } from './tls-files.ts';
 import type { Exchange } from './transport.ts';
 
@@ -14,7 +15,9 @@ export function curlCommand(request: Exchange, tls: TlsNames, program: string): 
   if (request.socketPath !== undefined) parts.push(`--unix-socket ${quoted(request.socketPath)}`);
   for (const [name, value] of request.headers) {
     const shown = name.toLowerCase() === 'x-vault-token' ? `$(${program} print token)` : value;
-    parts.push(`-H "${name}: ${shown}"`);
+    // The name of a namespace may hold characters that a shell expands between double quotes.
+    const expands = name === NAMESPACE_HEADER && /[$!`"\\]/.test(value);
+    parts.push(expands ? `-H ${quoted(`${name}: ${value}`)}` : `-H "${name}: ${shown}"`);
   }
   if (request.body) parts.push(`-d ${quoted(request.body)}`);
   parts.push(request.url);

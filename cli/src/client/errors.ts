@@ -12,11 +12,21 @@ export class ApiError extends RequestError {
   /** The header Retry-After: seconds, or a date. */
   readonly retryAfter: string | undefined;
 
-  constructor(method: string, url: string, status: number, body: string, retryAfter?: string) {
+  constructor(
+    method: string,
+    url: string,
+    status: number,
+    body: string,
+    retryAfter?: string,
+    namespace = '',
+  ) {
     const errors = decodedErrors(body);
     const texts = errors?.map((text) => `* ${text}`).join('\n') ?? body;
     const kind = errors === undefined ? 'Raw Message' : 'Errors';
-    super(`Error making API request.\n\nURL: ${method} ${url}\nCode: ${status}. ${kind}:\n\n${texts}`);
+    const where = namespace === '' ? '' : `Namespace: ${namespace}\n`;
+    super(
+      `Error making API request.\n\n${where}URL: ${method} ${url}\nCode: ${status}. ${kind}:\n\n${texts}`,
+    );
     this.status = status;
     this.body = body;
     this.retryAfter = retryAfter;

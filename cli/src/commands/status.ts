@@ -36,9 +36,7 @@ Usage: {program} status [options]
  */
 async function ask(call: BaseCall): Promise<SealStatus> {
   try {
-    const client = await call.connectWithoutToken();
-    const headers = client.settings.headers.filter(([name]) => name !== 'X-Vault-Namespace');
-    const plain = client.with({ headers });
+    const plain = (await call.connectWithoutToken()).inNamespace('');
     const seal = await orFail('Error checking seal status', plain.json('GET', 'sys/seal-status'));
     return await sealStatus(plain, seal, call.terminal.format === 'table' && call.field === '');
   } catch (error) {

@@ -48,7 +48,7 @@ async function preflight(client: Client, path: string): Promise<Mount> {
     const data = parseSecret(answer.body)?.data;
     if (data === undefined) throw new Failure(2, 'nil response from pre-flight request');
     const version = textOf(mapOf(data.get('options')).get('version'));
-    return { mountPath: textOf(data.get('path')), versioned: version === '2' };
+    return { mountPath: asTyped(textOf(data.get('path')), path), versioned: version === '2' };
   } catch (error) {
     // A server without this path is older than versioned engines.
     if (error instanceof ApiError && error.status === 404) return { mountPath: '', versioned: false };
@@ -63,12 +63,16 @@ async function preflight(client: Client, path: string): Promise<Mount> {
   }
 }
 
+/** The server names a mount of a descendant from the root, also the part that -namespace supplies. */
+function asTyped(mountPath: string, path: string): string {
+  const typed = `${sanitizePath(path)}/`;
+  let mount = mountPath;
+  while (!typed.startsWith(mount) && /\/./.test(mount)) mount = mount.slice(mount.indexOf('/') + 1);
+  return typed.startsWith(mount) ? mount : mountPath;
+}
+
 /** `secret/foo` on mount `secret/` becomes `secret/data/foo`. */
 function branchPath(path: string, mountPath: string, branch: string): string {
   if (path === mountPath || path === mountPath.replace(/\/$/, '')) return posix.join(mountPath, branch);
-  let mount = mountPath;
-  // The server names a mount with its namespace; the person may not have typed that.
-  while (!path.startsWith(mount) && /\/./.test(mount)) mount = mount.slice(mount.indexOf('/') + 1);
-  const key = path.startsWith(mount) ? path.slice(mount.length) : path;
-  return posix.join(mount, branch, key);
+  return posix.join(mountPath, branch, path.startsWith(mountPath) ? path.slice(mountPath.length) : path);
 }

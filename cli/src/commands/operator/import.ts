@@ -2,6 +2,7 @@
 import { pastedText } from '@holdfast/api/text';
 import { parseAddress } from '../../client/address.ts';
 import type { Client } from '../../client/client.ts';
+import { namespacePath } from '../../client/namespace.ts';
 import { tlsFiles } from '../../client/tls-files.ts';
 import { type Call, command } from '../../command.ts';
 import { variable } from '../../environment.ts';
@@ -21,7 +22,7 @@ const importFlags = flags({
   'source-namespace': {
     kind: 'string',
     env: 'SOURCE_NAMESPACE',
-    usage: 'Namespace to copy from the source server.',
+    usage: 'Namespace of the source server to copy, with its descendants. -namespace names the destination.',
   },
   'source-ca-cert': {
     kind: 'string',
@@ -50,7 +51,8 @@ const importFlags = flags({
   },
   exclude: {
     kind: 'list',
-    usage: 'Skip a mount or a section, such as auth/ldap/ or sys/audit/. May be given several times.',
+    usage:
+      'Skip a namespace, a mount or a section, such as auth/ldap/ or team-a/database/; */database/ skips it in every namespace. May be given several times.',
   },
   verbose: { kind: 'bool', usage: 'List every item that is changed or not imported.' },
 });
@@ -63,11 +65,11 @@ export const operatorImport = command({
   help: `
 Usage: {program} operator import -source-address=ADDRESS [options]
 
-  Copies mounts, secrets with their versions, policies, identity, auth
-  methods, roles and exportable keys, and reports what cannot be imported. IDs
-  and accessors are preserved. The command only reads from the source server.
-  It takes the token for that server from VAULT_SOURCE_TOKEN, or prompts for
-  it.
+  Copies namespaces, mounts, secrets with their versions, policies, identity,
+  auth methods, roles and exportable keys, and reports what cannot be
+  imported. Entity IDs and accessors are preserved. The command only reads
+  from the source server. It takes the token for that server from
+  VAULT_SOURCE_TOKEN, or prompts for it.
 
   Preview the import:
 
@@ -76,6 +78,11 @@ Usage: {program} operator import -source-address=ADDRESS [options]
   Import. Later runs are incremental and include deletions:
 
       $ {program} operator import -source-address=https://old:8200
+
+  Import one namespace and its descendants into an existing namespace:
+
+      $ {program} operator import -source-address=https://old:8200 \\
+          -source-namespace=admin/shop -namespace=shop
 
   An item is never imported without a restriction that it has on the source
   server. The exit code is 2 if an item failed, was skipped, or was changed on
@@ -118,12 +125,14 @@ async function sourceOf(call: ImportCall, target: Client): Promise<Client> {
     serverName: given['source-tls-server-name'],
     skipVerify: given['source-tls-skip-verify'],
   });
-  return target.with({
-    address: parseAddress(given['source-address'].trim()),
-    transport: { ...target.settings.transport, tls },
-    headers: given['source-namespace'] === '' ? [] : [['X-Vault-Namespace', given['source-namespace']]],
-    token: pastedText(await sourceToken(call)),
-  });
+  return target
+    .with({
+      address: parseAddress(given['source-address'].trim()),
+      transport: { ...target.settings.transport, tls },
+      headers: [],
+      token: pastedText(await sourceToken(call)),
+    })
+    .inNamespace(namespacePath(given['source-namespace']));
 }
 
 async function sourceToken({

@@ -1,9 +1,12 @@
 /** `token capabilities [TOKEN] PATH`: what a token may do at a path. */
+import type { Client } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
+import type { Secret } from '../../client/secret.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { printTree } from '../../output/print.ts';
-import { textsOf } from '../../output/tree.ts';
+import { textOf, textsOf } from '../../output/tree.ts';
 
 export const tokenCapabilities = command({
   name: 'token capabilities',
@@ -33,7 +36,9 @@ Usage: {program} token capabilities [options] [TOKEN | ACCESSOR] PATH
     const self = !accessor && token === client.settings.token;
     const asked = accessor
       ? client.write('sys/capabilities-accessor', { accessor: who, path }, 'POST')
-      : client.write(self ? 'sys/capabilities-self' : 'sys/capabilities', { path, token }, 'POST');
+      : self
+        ? ownCapabilities(client, path)
+        : client.write('sys/capabilities', { path, token }, 'POST');
     const secret = await orFail('Error listing capabilities', asked);
     const capabilities = textsOf(secret?.data?.get(path) ?? secret?.data?.get('capabilities'));
     if (capabilities.length === 0) throw new Failure(1, 'No capabilities found');
@@ -42,3 +47,21 @@ Usage: {program} token capabilities [options] [TOKEN | ACCESSOR] PATH
     return 0;
   },
 });
+
+/** The default policy grants nothing in a descendant, so a token of an ancestor asks in its own namespace. */
+async function ownCapabilities(client: Client, path: string): Promise<Secret | undefined> {
+  const body = { path, token: client.settings.token };
+  try {
+    return await client.write('sys/capabilities-self', body, 'POST');
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 403 || client.namespace === '') throw error;
+    const own = await client
+      .forPreflight()
+      .read('auth/token/lookup-self')
+      .catch(() => undefined);
+    const home = textOf(own?.data?.get('namespace_path'));
+    if (own === undefined || home === client.namespace || !client.namespace.startsWith(home)) throw error;
+    const namespace = client.namespace.slice(home.length);
+    return client.inNamespace(home).write('sys/capabilities-self', { ...body, namespace }, 'POST');
+  }
+}

@@ -11,6 +11,7 @@ import { ItemFailure } from './server.ts';
 
 const ENFORCEMENTS = 'identity/mfa/login-enforcement/';
 const ENDPOINT_POLICIES = 'sys/policies/egp/';
+const NAMESPACES = 'sys/namespaces/';
 const ACL = 'sys/policies/acl/';
 const ENTITIES = 'identity/entity/id/';
 const GROUPS = 'identity/group/id/';
@@ -22,13 +23,30 @@ export class Holds {
   readonly #report: Report;
   /** By the beginning of the paths that are held back: the path of the missing restriction. */
   readonly #causes = new Map<string, string>();
+  /** The same for what is held back in every descendant namespace. */
+  readonly #inherited = new Map<string, string>();
 
   constructor(report: Report) {
     this.#report = report;
   }
 
   hold(prefix: string, cause: string): void {
-    if (!this.#causes.has(prefix)) this.#causes.set(prefix, cause);
+    if (!this.#causes.has(prefix)) this.#causes.set(prefix, this.#report.fullPath(cause));
+  }
+
+  /** For a restriction that also applies in the descendants. */
+  holdBelow(prefix: string, cause: string): void {
+    if (!this.#inherited.has(prefix)) this.#inherited.set(prefix, this.#report.fullPath(cause));
+  }
+
+  /** Those of a child namespace. */
+  below(report: Report): Holds {
+    const holds = new Holds(report);
+    for (const [prefix, cause] of this.#inherited) {
+      holds.#causes.set(prefix, cause);
+      holds.#inherited.set(prefix, cause);
+    }
+    return holds;
   }
 
   /** Throws ItemFailure when `path` is held back. */
@@ -47,7 +65,7 @@ export class Holds {
         [ACL, 'sys/policies/rgp/'].flatMap((folder) => [folder + name.toLowerCase(), folder]),
       )
       .find((path) => this.#report.isMissing(path));
-    if (cause !== undefined) throw weakerWithout(cause);
+    if (cause !== undefined) throw weakerWithout(this.#report.fullPath(cause));
   }
 
   #causeOf(path: string): string | undefined {
@@ -59,6 +77,12 @@ export class Holds {
 /** Before anything is written. A restriction that cannot be read may cover everything of its kind. */
 export async function holdForSentinel(run: Run): Promise<void> {
   await holdEach(run, ENDPOINT_POLICIES, [''], (policy) => governedPaths(run, policy));
+}
+
+/** Before the child namespaces. An enforcement also covers logins in the descendants. */
+export function holdDescendantsForMfa({ report, holds }: Run): void {
+  const [missing] = report.isMissing('identity/') ? ['identity/'] : report.missingBelow(ENFORCEMENTS);
+  if (missing !== undefined) holds.holdBelow('auth/', missing);
 }
 
 /** After the policies. Nearly every token has this one. */
@@ -165,7 +189,7 @@ async function mountsWith(
     .map(([path]) => `auth/${path}`);
 }
 
-/** The mounts that a Sentinel policy has a say in, whole. */
+/** The mounts and child namespaces that a Sentinel policy has a say in, whole. */
 async function governedPaths({ source }: Run, policy: TreeMap): Promise<readonly string[]> {
   if (policy.get('enforcement_level') === 'advisory') return [];
   const prefixes = textsOf(policy.get('paths')).map((path) => path.replace(/^\/|[*+].*/g, ''));
@@ -175,7 +199,10 @@ async function governedPaths({ source }: Run, policy: TreeMap): Promise<readonly
     ...mapOf(await source.read('sys/mounts')).keys(),
     ...[...mapOf(await source.read('sys/auth')).keys()].map((path) => `auth/${path}`),
   ];
-  return mounts.filter(isGoverned).map((mount) => (BUILT_IN.includes(mount) ? ACL : mount));
+  return [
+    ...mounts.filter(isGoverned).map((mount) => (BUILT_IN.includes(mount) ? ACL : mount)),
+    ...(await source.list(NAMESPACES)).filter(isGoverned).map((name) => NAMESPACES + name),
+  ];
 }
 
 function weakerWithout(cause: string): ItemFailure {

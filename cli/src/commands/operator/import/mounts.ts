@@ -18,7 +18,7 @@ import { totp } from './parts/totp.ts';
 import { transit } from './parts/transit.ts';
 import { RawStorage } from './raw-storage.ts';
 import { reconcile, settle } from './reconcile.ts';
-import { type Item, isExcluded, type Place, type Section, type Sections } from './section.ts';
+import { excludedHere, type Item, isExcluded, type Place, type Section, type Sections } from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
 import { checkSettings } from './settings.ts';
 
@@ -109,11 +109,12 @@ export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
   for (const table of TABLES) {
     const old = await sys.report.attempt(`sys/${table.folder}`, () => rowsOf(sys.source, table));
     if (old === undefined) continue;
-    const both = { sys, table, old, here: await rowsOf(sys.target, table), ttls };
+    const here: Rows = sys.uuid === undefined ? new Map() : await rowsOf(sys.target, table);
+    const both = { sys, table, old, here, ttls };
     const moved = await followMoves(both);
-    const excluded = sys.excluded.flatMap((path) => [
+    const excluded = excludedHere(sys).flatMap((path) => [
       path,
-      `sys/${table.prefix ? '' : table.folder}${path.trim().replace(/^\/+/, '')}`,
+      `sys/${table.prefix ? '' : table.folder}${path}`,
     ]);
     await settle(await reconcile({ ...sys, excluded }, sectionOf(both)));
     // A dry run leaves a moved mount at its old path, where no comparison finds its items.
@@ -285,8 +286,9 @@ function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Moun
       mount,
       'its contents require the mount; -overwrite re-enables a mount that was disabled here',
     );
-  const raw = sys.readsRaw
-    ? new RawStorage(sys.source, `${table.storage}${textOf(row.get('uuid'))}/`)
-    : undefined;
+  const raw =
+    sys.storage !== undefined
+      ? new RawStorage(sys.source, `${sys.storage}${table.storage}${textOf(row.get('uuid'))}/`)
+      : undefined;
   return { sections, place: { ...sys, mount, raw, uuid: own && textOf(own.get('uuid')) } };
 }

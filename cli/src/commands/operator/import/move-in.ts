@@ -2,12 +2,20 @@
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail, RequestError } from '../../../failure.ts';
-import { mapOf, textOf } from '../../../output/tree.ts';
-import { Holds, holdForDefaultPolicy, holdForIdentity, holdForMfa, holdForSentinel } from './holds.ts';
-import { BEGUN, Journal } from './journal.ts';
+import { textOf } from '../../../output/tree.ts';
+import {
+  Holds,
+  holdDescendantsForMfa,
+  holdForDefaultPolicy,
+  holdForIdentity,
+  holdForMfa,
+  holdForSentinel,
+} from './holds.ts';
 import { bringMounts } from './mounts.ts';
+import { bringNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
 import { identity } from './parts/identity.ts';
-import { policies, reportTheRest, serverSettings } from './parts/system.ts';
+import { policies, quotas, reportCredentials, reportTheRest, settingsOf } from './parts/system.ts';
+import { storageOf } from './raw-storage.ts';
 import { type Refused, reconcile, settle } from './reconcile.ts';
 import { Report } from './report.ts';
 import { isExcluded, type Options, type Place, type Run, type Sections } from './section.ts';
@@ -17,24 +25,40 @@ import { ItemFailure, Server } from './server.ts';
 const EMPTY_JOURNAL = 'sys/import/journal/none';
 const RAW_OF_HOLDFAST =
   '-source-raw reads only the storage of Vault and OpenBao. Copy a Holdfast cluster with a snapshot or by DR replication.';
+const NO_DESTINATION =
+  'Create the namespace that -namespace or VAULT_NAMESPACE names with "namespace create" first.';
 const SOURCE_TLS =
   'The source server has its own TLS flags: -source-ca-cert for its CA, -source-tls-server-name for its name.';
 
 export async function moveIn(call: BaseCall, from: Client, to: Client, options: Options): Promise<ExitCode> {
   const tell = (line: string) => void call.host.stderr.write(`${line}\n`);
-  const source = new Server(from, 'the source server', tell, options.sourceRate);
-  const target = new Server(to, 'this server', tell);
-  const origin = await orFail('Error reading the source server', originOf(source)).catch(
+  const source = Server.of(from, 'the source server', tell, options.sourceRate);
+  const target = Server.of(to, 'this server', tell);
+  const { origin, cluster } = await orFail('Error reading the source server', identify(source)).catch(
     hinting(/x509:/, SOURCE_TLS),
   );
   const fromHoldfast = await orFail('Error reading the source server', isHoldfast(source));
   if (fromHoldfast && options.readsRaw)
     throw new Failure(2, `The source server is Holdfast. ${RAW_OF_HOLDFAST}`);
-  const report = new Report(call, { ...options, fromHoldfast });
-  const run: Run = { ...options, source, target, report, holds: new Holds(report), origin };
-  await orFail('Error checking the servers', check(run));
+  const namespaces = { source: from.namespace, target: to.namespace };
+  const report = new Report(call, { ...options, fromHoldfast, namespaces });
+  const begun = { ...options, source, target, report, holds: new Holds(report), origin, isPlanned: false };
+  await orFail('Error checking the servers', check(begun, cluster)).catch(
+    hinting(/namespace (?:not found|\S+ does not exist)/, NO_DESTINATION),
+  );
+  const storage = options.readsRaw
+    ? await orFail('Error reading the source server', storageOf(source))
+    : undefined;
+  const run: Run = { ...begun, storage };
+  await mustKeepRaw(run).catch((error: unknown) => {
+    throw error instanceof ItemFailure ? new Failure(1, error.message) : error;
+  });
   try {
+    reportCredentials(run);
     await bringAll(run);
+    // Last, because quotas and audit devices would slow the run.
+    await bring(builtIn(run, 'sys/'), settingsOf(run));
+    await bring(builtIn(run, 'sys/'), quotas);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     report.fail(
@@ -45,20 +69,29 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
   return report.print();
 }
 
+function builtIn(run: Run, mount: string): Place {
+  return { ...run, mount, uuid: run.isPlanned ? undefined : mount, raw: undefined };
+}
+
+/** A namespace, then its descendants, whose groups may have its entities as members. */
 async function bringAll(run: Run): Promise<void> {
-  const builtIn = (mount: string): Place => ({ ...run, mount, uuid: mount, raw: undefined });
   await reportTheRest(run);
   await holdForSentinel(run);
-  await bring(builtIn('sys/'), policies);
+  await bring(builtIn(run, 'sys/'), policies);
   holdForDefaultPolicy(run);
-  const mounts = await bringMounts(builtIn('sys/'));
+  const mounts = await bringMounts(builtIn(run, 'sys/'));
   // Before the auth methods can log anybody in: a first login would make a second entity.
-  await bring(builtIn('identity/'), identity);
+  await bring(builtIn(run, 'identity/'), identity);
   await holdForIdentity(run);
   await holdForMfa(run);
   for (const { place, sections } of mounts) await bring(place, sections);
-  // Last, because quotas and audit devices would slow the run.
-  await bring(builtIn('sys/'), serverSettings);
+  holdDescendantsForMfa(run);
+  for (const name of await bringNamespaces(builtIn(run, 'sys/')))
+    await run.report.attempt(name, async () => {
+      const child = await runBelow(run, name);
+      await bringAll(child);
+      await bring(builtIn(child, 'sys/'), quotas);
+    });
 }
 
 async function bring(place: Place, sections: Sections): Promise<void> {
@@ -79,13 +112,11 @@ async function bring(place: Place, sections: Sections): Promise<void> {
   await settle(refused.flat());
 }
 
-/** The UUID of the mount `sys/` belongs to one namespace of one set of data, at whatever address it is served. */
-async function originOf(server: Server): Promise<string> {
+/** Who the server is: the ID of its cluster, and the origin of the namespace. */
+async function identify(server: Server): Promise<{ readonly cluster: string; readonly origin: string }> {
   const status = await server.read('sys/seal-status');
   if (status?.get('sealed') === true) throw new RequestError('the server is sealed');
-  const uuid = textOf(mapOf((await server.read('sys/mounts'))?.get('sys/')).get('uuid'));
-  if (uuid === '') throw new RequestError('the response contains no mount table');
-  return uuid;
+  return { cluster: textOf(status?.get('cluster_id')), origin: await originOf(server) };
 }
 
 /** False also for release 0.1.0, and for a token without sudo. */
@@ -98,8 +129,12 @@ async function isHoldfast(server: Server): Promise<boolean> {
   }
 }
 
-async function check({ source, target, origin, readsRaw, isDry }: Run): Promise<void> {
-  if ((await originOf(target)) === origin)
+async function check(
+  { source, target, origin, readsRaw }: Omit<Run, 'storage'>,
+  cluster: string,
+): Promise<void> {
+  const here = await identify(target);
+  if (here.origin === origin || (cluster !== '' && here.cluster === cluster))
     throw new Failure(1, '-source-address and -address point to the same cluster.');
   // An older server would take a role, and ignore the restrictions that it does not know.
   if (!(await target.read(EMPTY_JOURNAL))?.get('refuses_unsupported_fields')) {
@@ -108,18 +143,10 @@ async function check({ source, target, origin, readsRaw, isDry }: Run): Promise<
       'The server at -address lacks sys/import, or has that of version 0.1.0. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.',
     );
   }
-  if (readsRaw && (await source.list('sys/raw/core')).length === 0) {
+  if (readsRaw && (await source.root().list('sys/raw/core')).length === 0) {
     throw new Failure(
       2,
       `sys/raw is disabled on the source server. Start it with raw_storage_endpoint = true, or omit -source-raw.\n${RAW_OF_HOLDFAST}`,
     );
   }
-  const journal = await new Journal(target, [origin]).load();
-  if (journal.entries.has('raw') && !readsRaw) {
-    throw new Failure(
-      1,
-      'An earlier run used -source-raw. Use it again, or this run would replace configurations and lose their passwords.',
-    );
-  }
-  if (readsRaw && !isDry && !journal.entries.has('raw')) await journal.record([['raw', BEGUN]]);
 }

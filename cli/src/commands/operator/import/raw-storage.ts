@@ -8,7 +8,7 @@ export class RawStorage {
   readonly #path: string;
 
   constructor(source: Server, prefix: string) {
-    this.#source = source;
+    this.#source = source.root();
     this.#path = `sys/raw/${prefix}`;
   }
 
@@ -31,4 +31,19 @@ export class RawStorage {
       throw new ItemFailure('its entry in sys/raw on the source server is not JSON');
     }
   }
+}
+
+/** Where sys/raw has the namespace of `source`. Throws ItemFailure when it is not there, because lists would seem empty. */
+export async function storageOf(source: Server): Promise<string> {
+  const [, parent = '', name] = /^(.*?)([^/]+)\/$/.exec(source.namespace) ?? [];
+  if (name === undefined) return '';
+  const shown = await source.root().below(parent).read(`sys/namespaces/${name}`);
+  // OpenBao stores a namespace under its UUID. Vault shows only an ID.
+  const id = textOf(shown?.get('uuid')) || textOf(shown?.get('id'));
+  const prefix = `namespaces/${id}/`;
+  if (id === '' || (await source.root().list(`sys/raw/${prefix}`)).length === 0)
+    throw new ItemFailure(
+      `sys/raw of the source server has no data for the namespace ${source.namespace} at ${prefix}; import it in a separate run with -source-namespace and without -source-raw`,
+    );
+  return prefix;
 }

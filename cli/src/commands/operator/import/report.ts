@@ -3,13 +3,17 @@ import type { BaseCall, ExitCode } from '../../../command.ts';
 import { printTree } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { sortedEntries } from '../../../output/tree.ts';
-import { isExcluded, type Options } from './section.ts';
+import { excludedBelow, isExcluded, type Options } from './section.ts';
 import { Conflict, ItemFailure } from './server.ts';
 
 const CHANGES = ['created', 'updated', 'deleted', 'unchanged'] as const;
 export type Change = (typeof CHANGES)[number];
 
-type ReportOptions = Options & { readonly fromHoldfast: boolean };
+type ReportOptions = Options & {
+  readonly fromHoldfast: boolean;
+  /** Where the run begins on either server; '' for the root namespace. */
+  readonly namespaces: { readonly source: string; readonly target: string };
+};
 type Remark = { readonly path: string; readonly reason: string };
 
 /** Paths below one reason, without -verbose. */
@@ -19,27 +23,59 @@ const PROGRESS_MS = { terminal: 100, log: 5000 } as const;
 const RAW_ADVICE = /(?:, or use|;) -source-raw.*/;
 const CLEAR_LINE = '\r\x1b[K';
 
+/** What the reports of all namespaces share. Paths start at the namespace that the run began in. */
+type Findings = {
+  readonly counts: Map<string, Record<Change, number>>;
+  readonly changes: { readonly path: string; readonly change: Change }[];
+  readonly left: (Remark & { readonly omitted: boolean })[];
+  readonly failed: Remark[];
+  toldAt: number;
+};
+
+/** Takes paths as one namespace names them. */
 export class Report {
   readonly #call: BaseCall;
   readonly #options: ReportOptions;
-  readonly #counts = new Map<string, Record<Change, number>>();
-  readonly #changes: { readonly path: string; readonly change: Change }[] = [];
-  readonly #left: (Remark & { readonly omitted: boolean })[] = [];
-  readonly #failed: Remark[] = [];
+  readonly #prefix: string;
+  readonly #all: Findings;
   /** Paths of the items that did not arrive. */
   readonly #missing = new Set<string>();
-  #toldAt = performance.now();
+  /** Paths of the items that differ here. */
+  readonly #conflicts = new Set<string>();
 
-  constructor(call: BaseCall, options: ReportOptions) {
+  constructor(
+    call: BaseCall,
+    options: ReportOptions,
+    prefix = '',
+    all: Findings = { counts: new Map(), changes: [], left: [], failed: [], toldAt: performance.now() },
+  ) {
     this.#call = call;
     this.#options = options;
+    this.#prefix = prefix;
+    this.#all = all;
+  }
+
+  /** For the child namespace `name`, with its slash. */
+  below(name: string): Report {
+    const options = { ...this.#options, excluded: excludedBelow(this.#options, name) };
+    return new Report(this.#call, options, this.#prefix + name, this.#all);
+  }
+
+  /** As the report shows it, and -exclude takes it. */
+  fullPath(path: string): string {
+    return this.#prefix + path;
   }
 
   count(mount: string, path: string, change: Change): void {
-    const counts = this.#counts.get(mount) ?? { created: 0, updated: 0, deleted: 0, unchanged: 0 };
+    const counts = this.#all.counts.get(this.fullPath(mount)) ?? {
+      created: 0,
+      updated: 0,
+      deleted: 0,
+      unchanged: 0,
+    };
     counts[change] += 1;
-    this.#counts.set(mount, counts);
-    if (change !== 'unchanged') this.#changes.push({ path, change });
+    this.#all.counts.set(this.fullPath(mount), counts);
+    if (change !== 'unchanged') this.#all.changes.push({ path: this.fullPath(path), change });
   }
 
   /** An item cannot come along, and another run would not change that. The import is incomplete, unless it is excluded. */
@@ -58,6 +94,10 @@ export class Report {
     return this.#missing.has(path);
   }
 
+  isConflict(path: string): boolean {
+    return this.#conflicts.has(path);
+  }
+
   missingBelow(prefix: string): readonly string[] {
     return [...this.#missing].filter((path) => path.startsWith(prefix));
   }
@@ -66,12 +106,12 @@ export class Report {
     const told = this.#options.fromHoldfast
       ? reason.replace(RAW_ADVICE, '; a snapshot or DR replication copies everything')
       : reason;
-    this.#left.push({ path, reason: told, omitted });
+    this.#all.left.push({ path: this.fullPath(path), reason: told, omitted });
   }
 
   fail(path: string, reason: string): undefined {
     this.#missing.add(path);
-    this.#failed.push({ path, reason });
+    this.#all.failed.push({ path: this.fullPath(path), reason });
   }
 
   /** Undefined when the work failed in a way that concerns `path` alone. */
@@ -81,58 +121,69 @@ export class Report {
     } catch (error) {
       if (!(error instanceof ItemFailure)) throw error;
       if (!(error instanceof Conflict)) return this.fail(path, error.message);
-      this.#failed.push({ path, reason: error.message });
+      this.#conflicts.add(path);
+      this.#all.failed.push({ path: this.fullPath(path), reason: error.message });
       return undefined;
     }
   }
 
-  progress(text: string): void {
+  progress(line: string): void {
+    const text = this.fullPath(line);
     const { stderr } = this.#call.host;
-    if (performance.now() - this.#toldAt < PROGRESS_MS[stderr.isTerminal ? 'terminal' : 'log']) return;
-    this.#toldAt = performance.now();
+    if (performance.now() - this.#all.toldAt < PROGRESS_MS[stderr.isTerminal ? 'terminal' : 'log']) return;
+    this.#all.toldAt = performance.now();
     stderr.write(stderr.isTerminal ? CLEAR_LINE + printable(text).slice(-78) : `${printable(text)}\n`);
   }
 
   print(): ExitCode {
     const { host, terminal } = this.#call;
     if (host.stderr.isTerminal) host.stderr.write(CLEAR_LINE);
-    for (const rows of [this.#changes, this.#left, this.#failed])
+    for (const rows of [this.#all.changes, this.#all.left, this.#all.failed])
       rows.sort((a, b) => (a.path < b.path ? -1 : 1));
     if (terminal.format === 'table') terminal.output(this.#text());
     else
       printTree(terminal, {
         dry_run: this.#options.isDry,
-        counts: this.#counts,
-        changes: this.#changes,
-        left_behind: this.#left,
-        failed: this.#failed,
+        source_namespace: this.#options.namespaces.source,
+        namespace: this.#options.namespaces.target,
+        counts: this.#all.counts,
+        changes: this.#all.changes,
+        left_behind: this.#all.left,
+        failed: this.#all.failed,
       });
     return this.#isComplete() ? 0 : 2;
   }
 
   #isComplete(): boolean {
-    return this.#failed.length === 0 && this.#missing.size === 0;
+    return this.#all.failed.length === 0 && !this.#all.left.some(({ omitted }) => omitted);
   }
 
   #text(): string {
-    const { isDry, isVerbose } = this.#options;
-    const rows = sortedEntries(this.#counts).map(([mount, counts]) => [
+    const {
+      isDry,
+      isVerbose,
+      namespaces: { source, target },
+    } = this.#options;
+    const rows = sortedEntries(this.#all.counts).map(([mount, counts]) => [
       printable(mount),
       ...CHANGES.map((change) => String(counts[change])),
     ]);
-    const sums = `Changes: ${this.#changes.length}. Left behind: ${this.#left.length}. Failed: ${this.#failed.length}.`;
+    const sums = `Changes: ${this.#all.changes.length}. Left behind: ${this.#all.left.length}. Failed: ${this.#all.failed.length}.`;
     return [
-      isVerbose ? this.#changes.map(({ change, path }) => `${change} ${printable(path)}`).join('\n') : '',
+      source + target === ''
+        ? ''
+        : `From namespace ${source || 'root'} to namespace ${target || 'root'}. Paths are relative to them.`,
+      isVerbose ? this.#all.changes.map(({ change, path }) => `${change} ${printable(path)}`).join('\n') : '',
       table([['Path', 'Created', 'Updated', 'Deleted', 'Unchanged'], ...rows]),
       ...this.#paragraphs(
         'Left behind:',
-        this.#left.filter(({ omitted }) => !omitted),
+        this.#all.left.filter(({ omitted }) => !omitted),
       ),
       ...this.#paragraphs(
         'Left behind, and not imported at all (-exclude=PATH accepts that):',
-        this.#left.filter(({ omitted }) => omitted),
+        this.#all.left.filter(({ omitted }) => omitted),
       ),
-      ...this.#paragraphs('Failed:', this.#failed),
+      ...this.#paragraphs('Failed:', this.#all.failed),
       `${isDry ? 'Dry run: nothing was written.' : this.#isComplete() ? 'Success!' : 'The import is incomplete.'} ${sums}`,
     ]
       .filter((part) => part !== '')

@@ -23,6 +23,10 @@ export type Run = Options & {
   readonly holds: Holds;
   /** Names the old cluster and its namespace: a run deletes only what came from there. */
   readonly origin: string;
+  /** A dry run has not created this namespace. */
+  readonly isPlanned: boolean;
+  /** Where sys/raw of the old server has this namespace; undefined without -source-raw. */
+  readonly storage: string | undefined;
 };
 
 /** A mount that is being copied. */
@@ -66,6 +70,26 @@ export type Section = {
 /** The sections of a mount, each after those that it refers to. */
 export type Sections = (place: Place) => Iterable<Section> | AsyncIterable<Section>;
 
-export function isExcluded({ excluded }: Options, path: string): boolean {
-  return excluded.some((given) => `${path}/`.startsWith(`${given.trim().replace(/^\/+|\/+$/g, '')}/`));
+/** Before a path, it excludes that in every namespace. */
+const EVERY_NAMESPACE = /^\*\/(?=.)/;
+
+export function isExcluded(options: Options, path: string): boolean {
+  return excludedHere(options).some((folder) => `${path}/`.startsWith(folder));
+}
+
+/** The exclusions as the child namespace `name`, with its slash, names them. */
+export function excludedBelow({ excluded }: Options, name: string): readonly string[] {
+  return excluded.map(folderOf).flatMap((path) => {
+    if (EVERY_NAMESPACE.test(path)) return [path];
+    return path.startsWith(name) ? [path.slice(name.length)] : [];
+  });
+}
+
+/** Without the mark for every namespace. */
+export function excludedHere({ excluded }: Options): readonly string[] {
+  return excluded.map((given) => folderOf(given).replace(EVERY_NAMESPACE, ''));
+}
+
+function folderOf(given: string): string {
+  return `${given.trim().replace(/^\/+|\/+$/g, '')}/`;
 }

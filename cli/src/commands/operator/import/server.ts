@@ -26,28 +26,62 @@ const UNSUPPORTED = /unsupported (?:path|operation)|enterprise-only|only availab
 const MISSING =
   /haven't been configured|no default (?:issuer|key)|unable to find|failed to find accessor|(?:role .+|policy) does not exist|no such CRL/i;
 
+/** A 503 that no waiting ends. OpenBao can seal a namespace. */
+const CLOSED = /namespace has been locked|namespace is sealed/;
+
+/** What all namespaces of a server share. */
+type Connection = { readonly name: string; readonly throttle: Throttle };
+
+/** One namespace of a server. */
 export class Server {
   readonly #client: Client;
-  readonly #name: string;
-  readonly #throttle: Throttle;
+  readonly #connection: Connection;
+  /** From the client's namespace. In the path, where no server ignores it. Undefined: the namespace does not exist. */
+  readonly #prefix: string | undefined;
+
+  private constructor(client: Client, connection: Connection, prefix: string | undefined) {
+    this.#client = client;
+    this.#connection = connection;
+    this.#prefix = prefix;
+  }
 
   /** `tell` gets a line for each wait. `rate` is in requests a second; 0 sets no limit. */
-  constructor(
+  static of(
     client: Client,
     name: 'the source server' | 'this server',
     tell: (line: string) => void,
     rate = 0,
-  ) {
-    this.#client = client.with({
-      wrapTtl: '',
-      transport: { ...client.settings.transport, keepsAlive: true },
-    });
-    this.#name = name;
-    this.#throttle = new Throttle(rate, client.settings.transport.pause, (waitMs) =>
+  ): Server {
+    const transport = { ...client.settings.transport, keepsAlive: true } as const;
+    const throttle = new Throttle(rate, client.settings.transport.pause, (waitMs) =>
       tell(
         `Rate limit of ${name} reached: waiting ${Math.ceil(waitMs / 1000)}s, then continuing at a lower rate.`,
       ),
     );
+    return new Server(client.with({ wrapTtl: '', transport }), { name, throttle }, '');
+  }
+
+  /** From the root, with a trailing slash; '' for the root namespace. */
+  get namespace(): string {
+    return this.#client.namespace + (this.#prefix ?? '');
+  }
+
+  /** `path` is that of a descendant, with a trailing slash. */
+  below(path: string): Server {
+    return new Server(
+      this.#client,
+      this.#connection,
+      this.#prefix === undefined ? undefined : this.#prefix + path,
+    );
+  }
+
+  root(): Server {
+    return new Server(this.#client.inNamespace(''), this.#connection, '');
+  }
+
+  /** A namespace that a dry run has not created: every read finds nothing. */
+  planned(): Server {
+    return new Server(this.#client, this.#connection, undefined);
   }
 
   /** Undefined when nothing is there. */
@@ -75,18 +109,21 @@ export class Server {
   /** With `absent`, an empty 404 and refusals in those words mean that nothing is there. */
   async #ask(
     method: string,
-    path: string,
+    inNamespace: string,
     options: { query?: Query; body?: Tree },
     absent?: readonly RegExp[],
   ): Promise<TreeMap | undefined> {
+    if (this.#prefix === undefined) return undefined;
+    const path = this.#prefix + inNamespace;
     // An address would resolve such a name, and lead to another path.
-    if (/\/\/|\/\.\.?(?:\/|$)/.test(path))
+    if (/\/\/|(?:^|\/)\.\.?(?:\/|$)/.test(path))
       throw new ItemFailure('a path with "//", "." or ".." cannot be requested');
     for (let waitMs = WAIT_MS_MIN; ; waitMs *= 2) {
       try {
         return parseSecret(await this.#send(method, path, options))?.data;
       } catch (error) {
-        if (error instanceof ApiError && !PASSING.includes(error.status)) return this.#refused(error, absent);
+        if (error instanceof ApiError && (!PASSING.includes(error.status) || CLOSED.test(error.body)))
+          return this.#refused(error, absent);
         if (waitMs > patienceWith(error)) throw error;
         const askedMs = Math.min(retryAfterMs(error) ?? 0, RETRY_AFTER_MS_MAX);
         await this.#client.settings.transport.pause(Math.max(waitMs, askedMs));
@@ -96,16 +133,17 @@ export class Server {
 
   /** The body of the answer. */
   async #send(method: string, path: string, options: { query?: Query; body?: Tree }): Promise<string> {
+    const { throttle } = this.#connection;
     for (;;) {
-      const round = await this.#throttle.turn();
+      const round = await throttle.turn();
       try {
         const { body } = await this.#client.request(method, path, options);
-        this.#throttle.served();
+        throttle.served();
         return body;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        if (error.status !== 429) this.#throttle.served();
-        if (error.status !== 429 || !this.#throttle.refused(round, retryAfterMs(error))) throw error;
+        if (error.status !== 429) throttle.served();
+        if (error.status !== 429 || !throttle.refused(round, retryAfterMs(error))) throw error;
       }
     }
   }
@@ -124,7 +162,7 @@ export class Server {
       ((status === 404 && text === '') || absent.some((words) => words.test(text)))
     )
       return undefined;
-    const message = `${this.#name} returned ${status}: ${text ?? 'the response is not JSON'}`;
+    const message = `${this.#connection.name} returned ${status}: ${text ?? 'the response is not JSON'}`;
     throw text?.includes('invalid token') && status === 403
       ? new RequestError(message)
       : new ItemFailure(message);

@@ -40,7 +40,9 @@ async function pathsBelow(place: Place, root: string): Promise<readonly string[]
   const list = async (folder: string): Promise<readonly string[]> => {
     const names = await place.source.list(root + folder).catch((error: unknown) => {
       throw error instanceof ItemFailure
-        ? new ItemFailure(`${error.message}; -exclude=${root}${folder} skips that folder`)
+        ? new ItemFailure(
+            `${error.message}; -exclude=${place.report.fullPath(root + folder)} skips that folder`,
+          )
         : error;
     });
     for (const name of names) if (!name.endsWith('/')) paths.push(folder + name);

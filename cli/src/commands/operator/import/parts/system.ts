@@ -5,7 +5,7 @@ import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpo
 import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
 import { isSet, pick, without } from '../members.ts';
-import { isExcluded, type Place, type Run, type Section } from '../section.ts';
+import { isExcluded, type Place, type Run, type Section, type Sections } from '../section.ts';
 import type { Server } from '../server.ts';
 import { named, single } from '../settings.ts';
 
@@ -14,7 +14,6 @@ const FIXED_POLICIES: readonly string[] = ['root', 'response-wrapping', 'control
 
 /** Lists of things that Holdfast lacks. */
 const LACKING: readonly string[] = [
-  'sys/namespaces',
   'sys/policies/egp',
   'sys/policies/rgp',
   'sys/mfa/method',
@@ -40,7 +39,26 @@ export function* policies(place: Place): Iterable<Section> {
   yield named(place, sysPoliciesPasswordName);
 }
 
-export function* serverSettings(place: Place): Iterable<Section> {
+/** Settings of the whole server go only from one root namespace to the other. */
+export function settingsOf({ source, target, report }: Run): Sections {
+  if (source.namespace === '') return target.namespace === '' ? serverSettings : leaveServerSettings;
+  report.note(
+    'sys/',
+    'audit devices and other server settings stay on the source server, as do the quotas, groups, login MFA and Sentinel policies of ancestor namespaces',
+  );
+  return () => [];
+}
+
+function* leaveServerSettings(place: Place): Iterable<Section> {
+  const reason = 'it applies to the whole server, so it is not imported into a namespace';
+  for (const section of serverSettings(place)) {
+    // Every server has a quota configuration.
+    if (section.kind === sysQuotasConfig.path) continue;
+    yield { ...section, load: async (name) => place.report.leave(`sys/${section.folder}${name}`, reason) };
+  }
+}
+
+function* serverSettings(place: Place): Iterable<Section> {
   const cors = single(place, sysConfigCors, (config) => without(config, ['enabled']));
   yield {
     ...cors,
@@ -50,12 +68,15 @@ export function* serverSettings(place: Place): Iterable<Section> {
   yield auditedHeaders(place);
   yield auditDevices(place);
   yield single(place, sysQuotasConfig);
+}
+
+/** Those that a namespace sets itself. Their paths are relative to it. */
+export function* quotas(place: Place): Iterable<Section> {
   yield named(place, sysQuotasRateLimit);
   yield named(place, sysQuotasLeaseCount, (quota) => without(quota, ['counter']));
 }
 
-export async function reportTheRest(run: Run): Promise<void> {
-  const { source, report } = run;
+export function reportCredentials({ report }: Run): void {
   report.note(
     'auth/token/accessors',
     'tokens and their cubbyholes stay on the source server; clients must log in again',
@@ -64,6 +85,10 @@ export async function reportTheRest(run: Run): Promise<void> {
     'sys/leases',
     'leases stay on the source server; keep it running until they expire, or revoke them',
   );
+}
+
+export async function reportTheRest(run: Run): Promise<void> {
+  const { source, report } = run;
   for (const path of LACKING) {
     const absent = absentAt(ABSENT_PATHS, path, '/');
     if (absent === undefined || isExcluded(run, path)) continue;

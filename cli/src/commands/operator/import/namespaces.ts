@@ -1,0 +1,124 @@
+/** The child namespaces of a run. Each is an item of its parent, and its contents are a run of their own. */
+import { mapOf, textOf } from '../../../output/tree.ts';
+import { BEGUN, Journal } from './journal.ts';
+import { pick } from './members.ts';
+import { storageOf } from './raw-storage.ts';
+import { reconcile, settle } from './reconcile.ts';
+import { excludedBelow, excludedHere, type Item, isExcluded, type Place, type Run } from './section.ts';
+import { ItemFailure, type Server } from './server.ts';
+
+const FOLDER = 'sys/namespaces/';
+
+/** Creates the children. Gives the names, with their slashes, of those whose contents may follow. */
+export async function bringNamespaces(sys: Place): Promise<readonly string[]> {
+  const { source, target, report } = sys;
+  const found: string[] = [];
+  const place = { ...sys, excluded: excludedHere(sys).flatMap((path) => [path, FOLDER + path]) };
+  const refused = await reconcile(place, {
+    folder: 'namespaces/',
+    async names() {
+      for (const name of await source.list(FOLDER)) found.push(name);
+      return found;
+    },
+    load: (name) => itemOf(sys, name),
+    async present(name) {
+      const shown = await target.read(FOLDER + name);
+      return shown && pick(shown, ['custom_metadata']);
+    },
+    async remove(name) {
+      if (!sys.overwrites)
+        throw new ItemFailure(
+          'the namespace no longer exists on the source server; delete it here, or use -overwrite',
+        );
+      await deleteTree(target, name);
+    },
+  });
+  await settle(refused);
+  return found.filter((name) => {
+    if (isExcluded(place, FOLDER + name)) return false;
+    if (!report.isMissing(FOLDER + name) && !report.isConflict(FOLDER + name)) return true;
+    return report.fail(
+      name,
+      'its contents and descendants were not imported, because the namespace itself failed',
+    );
+  });
+}
+
+/** The run for the contents of a child. Throws ItemFailure. */
+export async function runBelow(parent: Run, name: string): Promise<Run> {
+  const source = parent.source.below(name);
+  const isPlanned = (await parent.target.read(FOLDER + name)) === undefined;
+  if (isPlanned && !parent.isDry)
+    throw new ItemFailure(
+      'its contents require the namespace; -overwrite creates a namespace again that was deleted here',
+    );
+  const report = parent.report.below(name);
+  const run: Run = {
+    ...parent,
+    source,
+    target: isPlanned ? parent.target.planned() : parent.target.below(name),
+    isPlanned,
+    report,
+    holds: parent.holds.below(report),
+    excluded: excludedBelow(parent, name),
+    origin: await originOf(source),
+    storage: parent.readsRaw ? await storageOf(source) : undefined,
+  };
+  await mustContinue(run, parent.origin);
+  await mustKeepRaw(run);
+  return run;
+}
+
+/** The UUID of the mount `sys/` belongs to one namespace of one set of data, at whatever address it is served. */
+export async function originOf(server: Server): Promise<string> {
+  const system = mapOf((await server.read('sys/mounts'))?.get('sys/'));
+  const uuid = textOf(system.get('uuid'));
+  if (uuid === '') throw new ItemFailure('the response contains no mount table');
+  // A server without namespaces ignores the header.
+  if (server.namespace !== '' && system.get('type') !== 'ns_system')
+    throw new ItemFailure(`the namespace ${server.namespace} does not exist`);
+  return uuid;
+}
+
+/** Throws ItemFailure when an earlier run read sys/raw and this one does not. */
+export async function mustKeepRaw({ target, origin, readsRaw, isDry }: Run): Promise<void> {
+  const journal = await new Journal(target, [origin]).load();
+  if (journal.entries.has('raw') && !readsRaw)
+    throw new ItemFailure(
+      'An earlier run used -source-raw. Use it again, or this run would replace configurations and lose their passwords.',
+    );
+  if (readsRaw && !isDry && !journal.entries.has('raw')) await journal.record([['raw', BEGUN]]);
+}
+
+/** A namespace that was deleted and created again has new journals, so the copies of its former items would stay. */
+async function mustContinue({ target, origin, isDry }: Run, parentOrigin: string): Promise<void> {
+  const journal = await new Journal(target, [parentOrigin, 'child']).load();
+  const known = journal.entries.get('origin')?.source;
+  if (known !== undefined && known !== origin)
+    throw new ItemFailure(
+      'the namespace was deleted and created again on the source server; delete it here, then use -overwrite',
+    );
+  if (known === undefined && !isDry) await journal.record([['origin', { ...BEGUN, source: origin }]]);
+}
+
+async function itemOf({ source, target }: Place, name: string): Promise<Item> {
+  const shown = mapOf(await source.read(FOLDER + name));
+  if (shown.get('locked') === true)
+    throw new ItemFailure(
+      'the namespace is locked on the source server, so it cannot be read; unlock it there',
+    );
+  // Vault shows no lock, and OpenBao no seal. Neither may arrive as an empty namespace that is open.
+  await originOf(source.below(name));
+  const metadata = mapOf(shown.get('custom_metadata'));
+  return {
+    // With the ID it never equals a namespace that was created here, whose administrators would get these secrets.
+    content: { id: textOf(shown.get('id')), custom_metadata: metadata },
+    write: () => target.write(FOLDER + name, { custom_metadata: metadata }),
+  };
+}
+
+async function deleteTree(parent: Server, name: string): Promise<void> {
+  const namespace = parent.below(name);
+  for (const child of await namespace.list(FOLDER)) await deleteTree(namespace, child);
+  await parent.delete(FOLDER + name);
+}
