@@ -44,6 +44,9 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'dr/doctor.tsx': { screens: ['doctor-form'] },
   'dr/drills.tsx': { screens: ['drill-form'], valid: { 'Your checks': 'other' }, unguarded: 'a trial' },
   'dr/key-form.tsx': { screens: ['key-link'], unguarded: 'a key that somebody holds' },
+  'namespaces/create.tsx': { screens: ['namespace-create'], valid: { Name: 'other' } },
+  'namespaces/namespace.tsx': { screens: ['namespace'] },
+  'namespaces/unlock.tsx': { screens: ['namespace-unlock-dialog'], unguarded: 'a key that somebody holds' },
   'oidc/create.tsx': { screens: ['oidc-scope-create'], valid: { Name: 'other' } },
   'oidc/form.tsx': { screens: ['oidc-client', 'oidc-provider'] },
   'identity/aliases.tsx': { screens: ['entity'] },
@@ -118,6 +121,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     valid: { 'Key shares': '2', 'Key threshold': '2', 'PGP key 1': 'mQENBFv=', 'PGP key 2': 'mQENBFv=' },
   },
   'start/join.tsx': { screens: ['init-join'] },
+  'start/login-namespace.tsx': { screens: ['login-userpass'], unguarded: 'a login' },
   'start/login.tsx': { screens: ['login-userpass', 'login-oidc'], unguarded: 'a login' },
   // It shows only during a login with MFA, which the tour has not: mfa.test.ts fills it in.
   'start/second-factor.tsx': { screens: [] },

@@ -112,6 +112,10 @@ export class Scene implements AsyncDisposable {
     for (const [name, policy] of Object.entries(POLICIES)) {
       await site.must('PUT', `sys/policies/acl/${name}`, { policy });
     }
+    await site.must('POST', 'sys/namespaces/engineering', { custom_metadata: { owner: 'platform team' } });
+    await site.must('POST', 'engineering/sys/namespaces/payments', {});
+    await site.must('POST', 'sys/namespaces/contractors', {});
+    await site.must('POST', 'sys/namespaces/api-lock/lock/contractors', {});
     for (const data of DATABASE) await site.must('POST', 'secret/data/payments/database', { data });
     await site.must('POST', 'secret/delete/payments/database', { versions: [2] });
     await site.must('POST', 'secret/destroy/payments/database', { versions: [1] });

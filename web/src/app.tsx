@@ -1,17 +1,21 @@
 /** Chooses what to show from what the cluster is and where the browser stands, and moves the user on. */
 import { type ReactNode, useEffect } from 'react';
 import { matchRoute, Route, Router, Switch, useLocation, useRouter, useSearchParams } from 'wouter';
-import { type Owner, redirectFor } from './cluster/screen.ts';
+import { type Owner, redirectFor, type Screen } from './cluster/screen.ts';
 import { useCluster } from './cluster/use-cluster.ts';
 import { Fault } from './components/fault.tsx';
 import { Loading } from './components/page.tsx';
-import { usePath, useQuery } from './leaving/history.ts';
+import { fetched } from './fetched.tsx';
+import { hrefOf, usePath, useQuery } from './leaving/history.ts';
 import { NotFound } from './pages/not-found.tsx';
 import { InitialKeysPage } from './pages/start/initial-keys.tsx';
 import { fetchPages, ROUTES } from './routes.tsx';
 import { initialisingStore, initialKeysStore } from './session/initial-keys.ts';
-import { useStore } from './session/use-store.ts';
+import { addressOf, homeStore, inNamespace, isWithin } from './session/namespace.ts';
+import { useNamespace, useSession, useStore } from './session/use-store.ts';
 import { Shell } from './shell/shell.tsx';
+
+const NamespaceGate = fetched<{ readonly children: ReactNode }>(() => import('./shell/namespace-gate.tsx'));
 
 export function App() {
   const { screen } = useCluster();
@@ -19,7 +23,7 @@ export function App() {
     if (screen !== 'connecting') fetchPages(screen);
   }, [screen]);
   return (
-    <Router base="/ui" hook={usePath} searchHook={useQuery}>
+    <Router base="/ui" hook={usePath} searchHook={useQuery} hrefs={hrefOf}>
       <Shell>
         <Gate>
           <Pages />
@@ -50,11 +54,9 @@ function Gate({ children }: { readonly children: ReactNode }) {
   const { screen: reached, dr } = useCluster();
   const screen = useStore(initialisingStore) ? 'uninitialized' : reached;
   const [path, go] = useLocation();
-  const [search] = useSearchParams();
   const owner = useOwner(path);
-  const query = search.toString();
-  const here = query === '' ? path : `${path}?${query}`;
-  const redirect = redirectFor(screen, owner, here, search.get('next') ?? undefined);
+  const namespace = useNamespace();
+  const redirect = useRedirect(screen, owner);
   const keys = useStore(initialKeysStore);
   // Arriving elsewhere begins at the top: keys that are shown once do not move under the hand that ticks them off.
   const stays = redirect === undefined || keys !== undefined;
@@ -69,9 +71,33 @@ function Gate({ children }: { readonly children: ReactNode }) {
   const role = screen === 'login' ? screen : `${screen}/${dr?.mode ?? ''}`;
   return (
     <div key={owner === 'unsealed' ? owner : role} className="page">
-      {children}
+      {/* Nothing that was read or typed in one namespace lives on in another. */}
+      {screen === 'app' && owner !== 'unsealed' && namespace !== '' ? (
+        <Fault place={namespace}>
+          <NamespaceGate key={namespace}>{children}</NamespaceGate>
+        </Fault>
+      ) : (
+        children
+      )}
     </div>
   );
+}
+
+/** Where the browser has to go: to a page of the screen, in a namespace in which the token works. */
+function useRedirect(screen: Screen, owner: Owner | undefined): string | undefined {
+  const [path] = useLocation();
+  const [search] = useSearchParams();
+  const namespace = useNamespace();
+  const home = useStore(homeStore);
+  const { ended } = useSession();
+  // A login returns to the namespace of a link, but starts in its own.
+  const here = addressOf(inNamespace(`${path}?${search}`, path === '/' ? '' : namespace), '');
+  const redirect = redirectFor(screen, owner, here, search.get('next') ?? undefined);
+  if (redirect !== undefined)
+    return screen === 'login' && ended !== 'never' ? inNamespace(redirect, home) : redirect;
+  if (screen !== 'app' || owner === 'unsealed' || isWithin(namespace, home)) return undefined;
+  // The same path in another namespace is another secret.
+  return inNamespace(namespace === '' ? here : '/', home);
 }
 
 function useOwner(path: string): Owner | undefined {

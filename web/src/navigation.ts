@@ -8,6 +8,8 @@ export type NavigationEntry = {
   readonly also?: readonly string[];
   /** Only for tokens that reach one of these; for all when absent. */
   readonly needs?: readonly Area[];
+  /** It manages the whole cluster, so no other namespace has it. */
+  readonly rootOnly?: true;
   /** Only on a server with this storage type. */
   readonly storage?: string;
 };
@@ -19,11 +21,17 @@ export const NAVIGATION: readonly NavigationGroup[] = [
     label: 'Cluster',
     entries: [
       { to: '/', label: 'Overview' },
-      { to: '/replication', label: 'Replication' },
-      { to: '/dr', label: 'Readiness', needs: [{ path: 'sys/replication/' }] },
-      { to: '/storage/raft', label: 'Raft storage', needs: [{ path: 'sys/storage/raft/' }], storage: 'raft' },
-      { to: '/backups', label: 'Backups', needs: [{ path: 'sys/replication/dr/backup/' }] },
-      { to: '/seal', label: 'Seal', needs: [{ path: 'sys/rekey' }, { path: 'sys/seal' }] },
+      { to: '/replication', label: 'Replication', rootOnly: true },
+      { to: '/dr', label: 'Readiness', rootOnly: true, needs: [{ path: 'sys/replication/' }] },
+      {
+        to: '/storage/raft',
+        label: 'Raft storage',
+        rootOnly: true,
+        needs: [{ path: 'sys/storage/raft/' }],
+        storage: 'raft',
+      },
+      { to: '/backups', label: 'Backups', rootOnly: true, needs: [{ path: 'sys/replication/dr/backup/' }] },
+      { to: '/seal', label: 'Seal', rootOnly: true, needs: [{ path: 'sys/rekey' }, { path: 'sys/seal' }] },
     ],
   },
   {
@@ -54,6 +62,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       },
       { to: '/oidc', label: 'OIDC provider', needs: [{ path: 'identity/oidc/client' }] },
       { to: '/policies', label: 'Policies', needs: [{ path: 'sys/polic' }] },
+      { to: '/namespaces', label: 'Namespaces', needs: [{ path: 'sys/namespaces' }] },
       { to: '/tokens', label: 'Tokens' },
       { to: '/leases', label: 'Leases', needs: [{ path: 'sys/leases/' }] },
       { to: '/quotas', label: 'Quotas', needs: [{ path: 'sys/quotas/' }] },
@@ -61,7 +70,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
   },
   {
     label: 'Audit',
-    entries: [{ to: '/audit', label: 'Audit devices', needs: [{ path: 'sys/audit' }] }],
+    entries: [{ to: '/audit', label: 'Audit devices', rootOnly: true, needs: [{ path: 'sys/audit' }] }],
   },
 ];
 
@@ -69,4 +78,8 @@ export const NAVIGATION: readonly NavigationGroup[] = [
 export function isHere(entry: NavigationEntry, path: string): boolean {
   if (entry.to === '/') return path === '/';
   return [entry.to, ...(entry.also ?? [])].some((place) => path === place || path.startsWith(`${place}/`));
+}
+
+export function isRootOnlyPage(path: string): boolean {
+  return NAVIGATION.some(({ entries }) => entries.some((entry) => entry.rootOnly && isHere(entry, path)));
 }

@@ -34,6 +34,11 @@ function mountInUrl(mount: string): string {
 
 export type SecretPage = 'show' | 'edit' | 'versions' | 'diff' | 'metadata';
 
+/** A child namespace, with or without its slash. */
+export function namespacePlace(name: string): string {
+  return `/namespaces/show/${mountInUrl(name)}`;
+}
+
 export function mountPlace(mount: string): string {
   return `/secrets/mount/${mountInUrl(mount)}`;
 }

@@ -363,6 +363,13 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/policies', screen: 'app', page: fetched(() => import('./pages/policies/policies.tsx')) },
   { path: '/policies/create', screen: 'app', page: fetched(() => import('./pages/policies/create.tsx')) },
   { path: '/policies/edit/*', screen: 'app', page: fetched(() => import('./pages/policies/policy.tsx')) },
+  { path: '/namespaces', screen: 'app', page: fetched(() => import('./pages/namespaces/namespaces.tsx')) },
+  { path: '/namespaces/create', screen: 'app', page: fetched(() => import('./pages/namespaces/create.tsx')) },
+  {
+    path: '/namespaces/show/:name',
+    screen: 'app',
+    page: fetched(() => import('./pages/namespaces/namespace.tsx')),
+  },
   { path: '/tokens', screen: 'app', page: fetched(() => import('./pages/tokens/tokens.tsx')) },
   { path: '/tokens/create', screen: 'app', page: fetched(() => import('./pages/tokens/create.tsx')) },
   { path: '/tokens/lookup', screen: 'app', page: fetched(() => import('./pages/tokens/lookup.tsx')) },

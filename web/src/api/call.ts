@@ -1,6 +1,7 @@
 /** Calls of declared endpoints from the browser. The token of the session goes as a header, never in the URL. */
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
+import { namespaceStore } from '../session/namespace.ts';
 import { currentToken, forgetSession } from '../session/session.ts';
 import { endpointRequest, type FieldValues } from './endpoint-request.ts';
 import { ServerError } from './server-error.ts';
@@ -24,7 +25,7 @@ export type CallOptions = {
   readonly mount?: string;
   /** A token in place of the session's; `null` sends none. */
   readonly token?: string | null;
-  /** Sent as `X-Vault-Namespace`. */
+  /** In place of the one that shows; '' is the root. */
   readonly namespace?: string | undefined;
   /** Duration after which a wrapped answer expires (`X-Vault-Wrap-TTL`). */
   readonly wrapTtl?: string;
@@ -51,7 +52,9 @@ export async function call(
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
-  if (options.namespace !== undefined) headers['X-Vault-Namespace'] = options.namespace;
+  const namespace = options.namespace ?? (isRootOnly(endpoint) ? '' : namespaceStore.get());
+  // No valid name changes by this, and a header cannot hold every character.
+  if (namespace !== '') headers['X-Vault-Namespace'] = encodeURI(namespace);
   if (options.wrapTtl !== undefined) headers['X-Vault-Wrap-TTL'] = options.wrapTtl;
   let status: number;
   let text: string;
@@ -74,6 +77,10 @@ export async function call(
   return parseAnswer(status, text, () => {
     if (token && token === currentToken() && options.token === undefined) forgetSession('expired');
   });
+}
+
+function isRootOnly({ backend, inNamespaces }: Endpoint): boolean {
+  return backend === 'sys' && inNamespaces !== true;
 }
 
 /** `invalidToken` is called when the server says that it does not know the token any more. */

@@ -1,5 +1,5 @@
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
-import { useRead } from './use-read.ts';
+import { useOwnRights } from './use-own-rights.ts';
 
 export type Capability = 'create' | 'read' | 'update' | 'delete' | 'list' | 'sudo' | 'patch';
 
@@ -12,7 +12,11 @@ export type Capability = 'create' | 'read' | 'update' | 'delete' | 'list' | 'sud
 export function useWhyNotMay(
   paths: readonly string[],
 ): (path: string, ...needed: readonly Capability[]) => string | undefined {
-  const { answer } = useRead(sysCapabilitiesSelf, { paths }, { operation: 'update', when: paths.length > 0 });
+  const { answer } = useOwnRights(
+    sysCapabilitiesSelf,
+    { paths },
+    { operation: 'update', when: paths.length > 0 },
+  );
   return (path, ...needed) => {
     const granted = answer?.data[path];
     if (!Array.isArray(granted) || granted.includes('root')) return undefined;

@@ -3,7 +3,7 @@
  * answers need no token. A step to another screen forgets what must not outlive it.
  */
 
-import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
@@ -113,7 +113,7 @@ export async function refresh(): Promise<void> {
   const mine = asked;
   const waitedMs = patienceMs;
   const begun = performance.now();
-  const options = { token: null, signal: AbortSignal.timeout(waitedMs) };
+  const options = { token: null, namespace: '', signal: AbortSignal.timeout(waitedMs) };
   const sent = Date.now();
   const [seal, health, replication] = await Promise.all([
     ask(() => call(sysSealStatus, 'read', {}, options)),

@@ -18,6 +18,8 @@ const losses = new Map<symbol, Loss>();
 /** Whether something is being sent: what follows from that is the app's own step and no loss. */
 let sending = 0;
 
+const waiting: (() => void)[] = [];
+
 export const leavingStore: Store<Leaving | undefined> = createStore<Leaving | undefined>(undefined);
 
 /** True from the first moment at which there was something to lose: until then nobody needs the dialog. */
@@ -51,7 +53,14 @@ export async function whileSending<T>(act: () => Promise<T>): Promise<T> {
     return await act();
   } finally {
     sending -= 1;
+    if (sending === 0) for (const step of waiting.splice(0)) step();
   }
+}
+
+/** At once, or when all that is being sent has ended. */
+export function afterSending(step: () => void): void {
+  if (sending === 0) step();
+  else waiting.push(step);
 }
 
 /** Until the answer is called, pages are left only after the question, and the browser asks before it closes the tab. */

@@ -3,9 +3,10 @@
  * from something unsaved is undone at once, and done again when the user agreed. Until then the page that shows does
  * not follow the address: it is what was last accepted.
  */
+import { addressOf, inNamespace, namespaceOfQuery, namespaceStore } from '../session/namespace.ts';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
-import { askBefore, isGuarded } from './guards.ts';
+import { afterSending, askBefore, isGuarded } from './guards.ts';
 
 export type Place = { readonly path: string; readonly search: string };
 
@@ -22,7 +23,7 @@ let agreed: number | undefined;
 export function followHistory(): void {
   position = numberOf(history.state) ?? 0;
   history.replaceState({ at: position }, '');
-  placeStore.set(here());
+  show();
   // Before all others that listen, as they must not hear of a step that is undone.
   window.addEventListener('popstate', stepped, true);
 }
@@ -41,7 +42,7 @@ function stepped(event: PopStateEvent): void {
   } else if (agreed === to || !isGuarded()) {
     agreed = undefined;
     position = to;
-    placeStore.set(here());
+    show();
   } else {
     event.stopImmediatePropagation();
     history.go(-step);
@@ -57,8 +58,8 @@ function navigate(to: string, options: { readonly replace?: boolean } = {}): voi
   const go = (push: boolean): void => {
     if (push) position += 1;
     agreed = undefined;
-    history[push ? 'pushState' : 'replaceState']({ at: position }, '', to);
-    placeStore.set(here());
+    history[push ? 'pushState' : 'replaceState']({ at: position }, '', addressOf(to, namespaceStore.get()));
+    show();
   };
   if (options.replace === true) go(false);
   else askBefore(() => go(true));
@@ -69,8 +70,15 @@ function numberOf(state: unknown): number | undefined {
   return typeof at === 'number' ? at : undefined;
 }
 
-function here(): Place {
-  return { path: location.pathname, search: location.search };
+/** An action of several requests ends in the namespace in which it began. */
+function show(): void {
+  const follow = (): void => {
+    namespaceStore.set(namespaceOfQuery(location.search));
+    // Pages write their query back, and must not bring along a namespace that was left meanwhile.
+    placeStore.set({ path: location.pathname, search: addressOf(inNamespace(location.search, ''), '') });
+  };
+  if (namespaceOfQuery(location.search) === namespaceStore.get()) follow();
+  else afterSending(follow);
 }
 
 /** For the router's `hook`. */
@@ -83,7 +91,12 @@ export function useQuery(): string {
   return useStore(placeStore).search;
 }
 
-/** The path of the page that shows. */
+/** For the router's `hrefs`: a link that is copied or opened in a new tab keeps the namespace. */
+export function hrefOf(to: string): string {
+  return addressOf(to, namespaceStore.get());
+}
+
+/** The path of the page that shows, with its namespace. */
 export function currentPath(): string {
-  return placeStore.get().path;
+  return hrefOf(placeStore.get().path);
 }

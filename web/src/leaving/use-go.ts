@@ -1,4 +1,6 @@
 import { useLocation } from 'wouter';
+import { addressOf } from '../session/namespace.ts';
+import { useNamespace } from '../session/use-store.ts';
 import { currentPath, usePath } from './history.ts';
 
 /**
@@ -8,7 +10,8 @@ import { currentPath, usePath } from './history.ts';
 export function useGo(): (to: string) => void {
   const [, navigate] = useLocation();
   const [path] = usePath();
+  const place = addressOf(path, useNamespace());
   return (to) => {
-    if (currentPath() === path) navigate(to);
+    if (currentPath() === place) navigate(to);
   };
 }

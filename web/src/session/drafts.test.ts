@@ -13,6 +13,7 @@ function session(identity: string): Session {
     token: `token of ${identity}`,
     displayName: identity,
     identity,
+    namespace: '',
     policies: [],
     expires: undefined,
     renewable: false,

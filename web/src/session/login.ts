@@ -5,6 +5,7 @@ import { tokenLookupSelf, tokenRenewSelf, tokenRevokeSelf } from '@holdfast/api/
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type Answer, call, type Json } from '../api/call.ts';
 import { ServerError } from '../api/server-error.ts';
+import { parseNamespace } from './namespace.ts';
 import {
   beginSession,
   forgetSession,
@@ -16,6 +17,9 @@ import {
 
 /** A token, or what a second factor must add to get one. */
 export type LoginOutcome = string | MfaRequirement;
+
+/** The server finds the namespace of a token by itself, and the one that shows may be gone. */
+const OF_TOKEN = { namespace: '' } as const;
 
 /** Asks the server what the token is; throws ServerError when it is not valid. */
 export async function loginWithToken(token: string, keep: boolean): Promise<void> {
@@ -55,11 +59,12 @@ export async function resumeSession(): Promise<void> {
 }
 
 async function lookUp(token: string): Promise<Session> {
-  const { data } = await call(tokenLookupSelf, 'read', {}, { token });
+  const { data } = await call(tokenLookupSelf, 'read', {}, { token, ...OF_TOKEN });
   return {
     token,
     displayName: typeof data['display_name'] === 'string' ? data['display_name'] : 'token',
     identity: identityOf(data, token),
+    namespace: parseNamespace(String(data['namespace_path'] ?? '')),
     policies: Array.isArray(data['policies']) ? data['policies'].map(String) : [],
     expires: typeof data['expire_time'] === 'string' ? Date.parse(data['expire_time']) : undefined,
     renewable: data['renewable'] === true,
@@ -69,14 +74,16 @@ async function lookUp(token: string): Promise<Session> {
 /** The entity, or else the login and the name it gave; a token that was made, whatever its name, by itself only. */
 export function identityOf(data: Json, token: string): string {
   const { entity_id: entity, path, display_name: name } = data;
-  if (typeof entity === 'string' && entity !== '') return `entity ${entity}`;
+  // The administrator of a namespace can choose the IDs of its entities.
+  const where = data['namespace_path'] ? `${String(data['namespace_path'])} ` : '';
+  if (typeof entity === 'string' && entity !== '') return `${where}entity ${entity}`;
   const named = name !== undefined && name !== '';
   if (!named || String(path).startsWith('auth/token/')) return `token ${token}`;
-  return `login ${String(path)} ${String(name)}`;
+  return `${where}login ${String(path)} ${String(name)}`;
 }
 
 export async function renewSession(): Promise<Answer> {
-  const answer = await call(tokenRenewSelf, 'update');
+  const answer = await call(tokenRenewSelf, 'update', {}, OF_TOKEN);
   const { session } = sessionStore.get();
   if (session !== undefined) {
     const { token: _, ...facts } = await lookUp(session.token);
@@ -92,6 +99,6 @@ export function logOut(): void {
 
 /** Ends the token with everything that was made with it, then forgets it here. */
 export async function revokeSession(): Promise<void> {
-  await call(tokenRevokeSelf, 'update');
+  await call(tokenRevokeSelf, 'update', {}, OF_TOKEN);
   forgetSession('logout');
 }

@@ -4,6 +4,7 @@
  * tab.
  */
 import { dropDrafts, keepDrafts, welcome } from './drafts.ts';
+import { homeStore } from './namespace.ts';
 import { clearSecrets } from './secrets.ts';
 import { createStore, type Store } from './store.ts';
 
@@ -13,6 +14,8 @@ export type Session = {
   readonly displayName: string;
   /** The same for every token of one person; of no use but to be compared. */
   readonly identity: string;
+  /** Of the token, which works there and in the descendants. */
+  readonly namespace: string;
   readonly policies: readonly string[];
   /** When the token ends, ms since 1970; undefined when it does not. */
   readonly expires: number | undefined;
@@ -39,6 +42,8 @@ export function currentToken(): string | undefined {
 export function beginSession(session: Session, keep: boolean): void {
   if (keep) globalThis.sessionStorage?.setItem(KEPT, session.token);
   welcome(session.identity);
+  // A tab of the version before namespaces shares a session without one.
+  homeStore.set(session.namespace ?? '');
   sessionStore.set({ session, ended: 'never' });
 }
 

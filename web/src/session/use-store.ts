@@ -1,4 +1,5 @@
 import { useSyncExternalStore } from 'react';
+import { namespaceStore } from './namespace.ts';
 import { type SecretName, secretsStore } from './secrets.ts';
 import { type SessionState, sessionStore } from './session.ts';
 import type { Store } from './store.ts';
@@ -9,6 +10,10 @@ export function useStore<T>(store: Store<T>): T {
 
 export function useSession(): SessionState {
   return useStore(sessionStore);
+}
+
+export function useNamespace(): string {
+  return useStore(namespaceStore);
 }
 
 export function useSecret(name: SecretName): string | undefined {

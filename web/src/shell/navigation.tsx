@@ -4,9 +4,10 @@ import { useEffect } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
 import { reaches } from '../api/reach.ts';
-import { useRead } from '../api/use-read.ts';
+import { useOwnRights } from '../api/use-own-rights.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { isHere, NAVIGATION, type NavigationEntry } from '../navigation.ts';
+import { useNamespace } from '../session/use-store.ts';
 
 export function Navigation({
   isOpen,
@@ -19,13 +20,15 @@ export function Navigation({
   readonly onLeave: () => void;
 }) {
   // Once: a token may be good for few requests, and the server refuses what it must when policies change.
-  const { answer } = useRead(sysInternalUiResultantAcl);
+  const { answer } = useOwnRights(sysInternalUiResultantAcl);
   useEffect(() => {
     aclStore.set(answer?.data);
     return () => aclStore.set(undefined);
   }, [answer]);
   const { seal } = useCluster();
-  const isFor = ({ needs, storage }: NavigationEntry): boolean =>
+  const isInRoot = useNamespace() === '';
+  const isFor = ({ needs, storage, rootOnly }: NavigationEntry): boolean =>
+    (rootOnly === undefined || isInRoot) &&
     (storage === undefined || storage === seal?.storage) &&
     (needs === undefined || answer === undefined || needs.some((area) => reaches(answer.data, area)));
   const groups = NAVIGATION.map((group) => ({ ...group, entries: group.entries.filter(isFor) }));
@@ -35,7 +38,7 @@ export function Navigation({
         .filter(({ entries }) => entries.length > 0)
         .map((group) => (
           <div key={group.label} className="side-group">
-            <h2>{group.label}</h2>
+            <h2>{group.label === 'Cluster' && !isInRoot ? 'Namespace' : group.label}</h2>
             <ul>
               {group.entries.map((entry) => (
                 <li key={entry.to}>

@@ -15,7 +15,7 @@ import { currentPath } from '../leaving/history.ts';
 import { patiently } from '../patiently.ts';
 import { returnedStore } from '../session/drafts.ts';
 import { logOut } from '../session/login.ts';
-import { useStore } from '../session/use-store.ts';
+import { useNamespace, useStore } from '../session/use-store.ts';
 import { Navigation } from './navigation.tsx';
 import { PerformanceBanner } from './performance-banner.tsx';
 import { RoleTag } from './role-tag.tsx';
@@ -33,6 +33,10 @@ const LeaveDialog = lazy<ComponentType>(() =>
   import('./leave-dialog.tsx').catch((): { readonly default: ComponentType } => ({ default: PlainQuestion })),
 );
 
+const NamespaceSwitch = lazy<ComponentType>(() =>
+  patiently(() => import('./namespace-switch.tsx')).catch(() => ({ default: NamespaceName })),
+);
+
 const LostWritesBanner = lazy<ComponentType>(() =>
   patiently(() => import('./lost-writes-banner.tsx')).catch(() => ({ default: () => null })),
 );
@@ -45,6 +49,8 @@ export function Shell({ children }: { readonly children: ReactNode }) {
   useArrival(main);
   const title = useStore(titleStore);
   const guarded = useStore(guardedStore);
+  // The links of the frame name the namespace.
+  useNamespace();
   const withNavigation = cluster.screen === 'app';
   return (
     <div
@@ -76,6 +82,11 @@ export function Shell({ children }: { readonly children: ReactNode }) {
           <span className="cluster-name">{cluster.seal?.clusterName}</span>
           <RoleTag />
         </span>
+        {withNavigation && (
+          <Suspense>
+            <NamespaceSwitch />
+          </Suspense>
+        )}
         <span className="top-end">
           <ThemeSwitch />
           {cluster.screen === 'app' && (
@@ -107,6 +118,7 @@ function Banners() {
   useLocation();
   const { screen, dr, reachable } = useCluster();
   const since = useUnknownSince();
+  const isInRoot = useNamespace() === '';
   const isReturned = useStore(returnedStore) === currentPath();
   return (
     <div className="banners">
@@ -117,7 +129,7 @@ function Banners() {
       )}
       <ServingNow />
       <PerformanceBanner />
-      {screen === 'app' && dr?.lostWrites !== undefined && (
+      {screen === 'app' && isInRoot && dr?.lostWrites !== undefined && (
         <Suspense>
           <LostWritesBanner />
         </Suspense>
@@ -157,6 +169,10 @@ function UnderWay() {
       )}
     </div>
   );
+}
+
+function NamespaceName() {
+  return <span>{useNamespace()}</span>;
 }
 
 function LogOut() {

@@ -8,6 +8,7 @@ import { Button } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
+import { useNamespace } from '../../session/use-store.ts';
 import { parseMounts } from '../secrets/mounts.ts';
 import { type LockedUser, lockedUsers } from './locked-users.ts';
 
@@ -17,7 +18,7 @@ const READ_AGAIN_MS = 10_000;
 export default function LockedUsers() {
   const { answer, error, loading, again } = useRead(sysLockedUsers, {}, { everyMs: READ_AGAIN_MS });
   const methods = parseMounts(useRead(sysAuth).answer?.data);
-  const users = lockedUsers(answer?.data);
+  const users = lockedUsers(answer?.data, useNamespace());
   return (
     <>
       <PageHeader title="Locked users" crumbs={[{ to: '/auth', label: 'Auth methods' }]}>

@@ -36,7 +36,7 @@ export default function Authorize() {
   const check = useRead(
     identityOidcCheckRedirect,
     { name, client_id, redirect_uri },
-    { token: null, namespace: request.namespace },
+    { token: null, namespace: request.namespace ?? '' },
   );
   if (check.answer !== undefined && isNavigable(redirect_uri)) return <Confirmed request={request} />;
   const error = check.answer
@@ -108,7 +108,7 @@ function Frame({ children }: { readonly children: ReactNode }) {
 
 /** What the application is told; undefined when the user has to log in first. Throws what only the user is told. */
 async function resultOf(request: AuthorizationRequest, signal: AbortSignal): Promise<Result | undefined> {
-  const { fields, namespace, prompt } = request;
+  const { fields, namespace = '', prompt } = request;
   const isSilent = prompt === 'none';
   if (prompt === 'invalid') return INVALID_PROMPT;
   if (currentToken() === undefined) return isSilent ? LOGIN_REQUIRED : undefined;

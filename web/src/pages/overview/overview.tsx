@@ -11,7 +11,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Card, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 import { fetched } from '../../fetched.tsx';
-import { useSession, useStore } from '../../session/use-store.ts';
+import { useNamespace, useSession, useStore } from '../../session/use-store.ts';
 import { Gaps } from '../replication/gaps.tsx';
 import { furthestBehindText, protectionText } from './protection.ts';
 
@@ -31,12 +31,18 @@ const SealNotice = fetched(() =>
 const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
+const NamespaceOverview = fetched(() => import('./of-namespace.tsx'));
 
 /** A cluster of a performance replication set is not standalone. */
 const NO_DR: Words = { text: 'No DR replication', tone: 'neutral' };
 
-/** Where one lands after login: what this cluster is and whether it is protected. */
+/** Where one lands after login. */
 export default function Overview() {
+  return useNamespace() === '' ? <ClusterOverview /> : <NamespaceOverview />;
+}
+
+/** What this cluster is and whether it is protected. */
+function ClusterOverview() {
   const { seal, dr, performance } = useCluster();
   const { session } = useSession();
   const acl = useStore(aclStore);

@@ -1,13 +1,15 @@
 /** The choice of a mount filter, with the labels of Vault's UI. */
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { useState } from 'react';
+import { useNamespaces } from '../../api/use-namespaces.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CheckboxField, RadioCards } from '../../components/field.tsx';
+import { Filtered } from '../../components/filtered.tsx';
 import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';
-import { PickTable } from '../../components/pick-table.tsx';
+import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { member, type TypedState } from '../../leaving/use-typed.ts';
 import { isBuiltIn, parseMounts, typeWords } from '../secrets/mounts.ts';
-import type { FilterChoice } from './filter.ts';
+import { type FilterChoice, replicatedText } from './filter.ts';
 
 const MODES = [
   {
@@ -18,7 +20,7 @@ const MODES = [
   {
     value: 'allow',
     label: 'Allow (Whitelist)',
-    text: 'Replicates only the selected mounts. Policies and identity are always replicated.',
+    text: 'Replicates only the selected mounts. The policies and identity of the root namespace are always replicated.',
   },
 ];
 
@@ -51,6 +53,8 @@ export function FilterFields({ choice }: Props) {
 
 function Mounts({ choice }: Props) {
   const { answer, error, loading } = useRead(sysInternalUiMounts);
+  const { names, error: namespacesError, loading: isListing } = useNamespaces();
+  const namespaces = names.map((name) => `${name}/`);
   const { mode, paths } = choice.value;
   // A filter may name mounts that were disabled, or that this token cannot see. They stay in it until they are cleared.
   const [listed] = useState(paths);
@@ -62,30 +66,50 @@ function Mounts({ choice }: Props) {
       .filter(({ local, type }) => !local && !isBuiltIn(type))
       .map((mount) => [mount.path, typeWords(mount)]),
   );
-  const rows = [...new Set([...types.keys(), ...listed])].map((path) => ({
-    key: path,
-    label: path,
-    cells: (
-      <>
-        <td>{types.get(path) ?? <span className="muted">Unknown</span>}</td>
-        <td>{paths.includes(path) === (mode === 'allow') ? 'Yes' : <strong>No</strong>}</td>
-      </>
-    ),
-  }));
-  if (loading) return <Loading what="Loading the mounts" />;
+  for (const path of namespaces) types.set(path, 'Namespace');
+  const rowOf = (path: string): PickRow => {
+    const replicated = replicatedText(mode, paths, path, (other) => types.get(other) === 'Namespace');
+    return {
+      key: path,
+      label: path,
+      cells: (
+        <>
+          <td>
+            {types.get(path) ?? (
+              <span className="muted">
+                {namespaces.some((above) => path.startsWith(above)) ? 'In a namespace' : 'Unknown'}
+              </span>
+            )}
+          </td>
+          <td>{replicated === 'Yes' ? replicated : <strong>{replicated}</strong>}</td>
+        </>
+      ),
+    };
+  };
+  // What is in the filter comes first, because a long table shows only its beginning.
+  const all = [...new Set([...(namespaces.length > 0 ? listed : []), ...types.keys(), ...listed])];
+  if (loading || isListing) return <Loading what="Loading the mounts" />;
   return (
     <>
       <ErrorNotice error={error} title="The mounts cannot be listed" />
-      {rows.length === 0 ? (
+      <ErrorNotice error={namespacesError} title="The namespaces cannot be listed" />
+      {namespaces.length > 0 && (
+        <p className="help">A namespace stands for its mounts, policies, identities and descendants.</p>
+      )}
+      {all.length === 0 ? (
         <p className="muted">This token sees no mount that can be filtered.</p>
       ) : (
-        <PickTable
-          label="Mounts"
-          columns={['Mount', 'Type', 'Replicated']}
-          rows={rows}
-          picked={new Set(paths)}
-          onPick={(picked) => member(choice, 'paths').onChange([...picked].sort())}
-        />
+        <Filtered label="Mounts" items={all} text={(path) => path}>
+          {(shown) => (
+            <PickTable
+              label="Mounts"
+              columns={['Mount', 'Type', 'Replicated']}
+              rows={shown.map(rowOf)}
+              picked={new Set(paths)}
+              onPick={(picked) => member(choice, 'paths').onChange([...picked].sort())}
+            />
+          )}
+        </Filtered>
       )}
     </>
   );

@@ -29,3 +29,15 @@ export function filterText({ mode, paths }: ShownFilter): string {
   const names = listText([...paths.slice(0, NAMED_MAX), ...more]);
   return mode === 'allow' ? `Only ${names}` : `All mounts except ${names}`;
 }
+
+/** Whether a mount or a namespace reaches the secondary. A listed namespace covers all below it. */
+export function replicatedText(
+  mode: FilterChoice['mode'],
+  paths: readonly string[],
+  path: string,
+  isNamespace: (path: string) => boolean,
+): 'Yes' | 'No' | 'Partly' {
+  const isListed = paths.some((other) => other === path || (path.startsWith(other) && isNamespace(other)));
+  if (!isListed && isNamespace(path) && paths.some((other) => other.startsWith(path))) return 'Partly';
+  return isListed === (mode === 'allow') ? 'Yes' : 'No';
+}

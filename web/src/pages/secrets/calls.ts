@@ -1,10 +1,13 @@
 /** The commands that read or write one secret from a terminal. The token stays in the terminal's environment. Pure. */
 import { encodePath } from '../../api/endpoint-request.ts';
+import { namespaceFlag } from '../../components/namespace-flag.ts';
 import { shellWord } from '../../components/shell-word.ts';
 import type { Mount } from './mounts.ts';
 
 export type SecretAddress = {
   readonly origin: string;
+  /** Absent or '' for the root. */
+  readonly namespace?: string;
   readonly mount: Pick<Mount, 'path' | 'version'>;
   readonly path: string;
 };
@@ -31,16 +34,16 @@ export function writeCalls(secret: SecretAddress, json: string): Calls {
   };
 }
 
-function argumentsOf({ origin, mount, path }: SecretAddress): string {
+function argumentsOf({ origin, namespace = '', mount, path }: SecretAddress): string {
   const words = [
     `-address=${origin}`,
     `-mount=${mount.path.slice(0, -1)}`,
     ...(path.startsWith('-') ? ['--'] : []),
     path,
   ];
-  return words.map(shellWord).join(' ');
+  return namespaceFlag(namespace) + words.map(shellWord).join(' ');
 }
 
-function urlOf({ origin, mount, path }: SecretAddress): string {
-  return `${origin}/v1/${encodePath(`${mount.path}${mount.version === 2 ? 'data/' : ''}${path}`)}`;
+function urlOf({ origin, namespace, mount, path }: SecretAddress): string {
+  return `${origin}/v1/${encodePath(`${namespace ? `${namespace}/` : ''}${mount.path}${mount.version === 2 ? 'data/' : ''}${path}`)}`;
 }

@@ -3,6 +3,7 @@ import { Button } from '../../components/button.tsx';
 import { CommandBox } from '../../components/copy.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { Segments } from '../../components/segments.tsx';
+import { useNamespace } from '../../session/use-store.ts';
 import { readCalls, type SecretAddress, writeCalls } from './calls.ts';
 
 export function CopyAsCall({
@@ -18,8 +19,9 @@ export function CopyAsCall({
 }) {
   const [open, setOpen] = useState(false);
   const [way, setWay] = useState<'Read' | 'Write'>('Read');
+  const address = { ...secret, namespace: useNamespace() };
   const callsWith = (values: string) =>
-    way === 'Read' ? readCalls(secret, version) : writeCalls(secret, values);
+    way === 'Read' ? readCalls(address, version) : writeCalls(address, values);
   const whole = callsWith(json);
   const shown = callsWith(masked);
   return (

@@ -28,7 +28,8 @@ export function parseMounts(listing: unknown): readonly Mount[] {
 export function parseMount(path: string, facts: Json): Mount {
   return {
     path,
-    type: String(facts['type'] ?? ''),
+    // The built-in mounts of a namespace are ns_system and so on.
+    type: String(facts['type'] ?? '').replace(/^ns_/, ''),
     description: String(facts['description'] ?? ''),
     accessor: String(facts['accessor'] ?? ''),
     local: facts['local'] === true,

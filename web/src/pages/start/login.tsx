@@ -1,9 +1,7 @@
-import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { deniedText } from '../../api/denied.ts';
-import { useRead } from '../../api/use-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
@@ -21,8 +19,10 @@ import { useSession, useStore } from '../../session/use-store.ts';
 import { useDeclared } from '../../use-declared.ts';
 import { type Credentials, missingCredential, sentCredentials } from './credentials.ts';
 import { LoginFields } from './login-fields.tsx';
+import { LoginNamespace } from './login-namespace.tsx';
 import { chosenMethod, type LoginMethod, loginMethods } from './methods.ts';
 import { SecondFactor } from './second-factor.tsx';
+import { useListing } from './use-listing.ts';
 
 const WHY: Readonly<Record<Ended, string | undefined>> = {
   never: undefined,
@@ -45,7 +45,7 @@ export default function Login({ children }: { readonly children?: ReactNode }) {
   useUnloadWarning(kept !== undefined);
   const [search, setSearch] = useSearchParams();
   const [last] = useState(lastLogin);
-  const listing = useRead(sysInternalUiMounts, {}, { token: null });
+  const listing = useListing();
   const methods = loginMethods(listing.answer?.data);
   const method = chosenMethod(methods, search.get('with'), last);
   return (
@@ -66,6 +66,7 @@ export default function Login({ children }: { readonly children?: ReactNode }) {
       )}
       <Card title="Your login">
         <LoginForm method={method} last={last}>
+          <LoginNamespace listing={listing} />
           <SelectField
             label="Method"
             value={method.key}

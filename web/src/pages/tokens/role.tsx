@@ -8,11 +8,13 @@ import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
+import { namespaceFlag } from '../../components/namespace-flag.ts';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { shellWord } from '../../components/shell-word.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSettled } from '../../leaving/use-settled.ts';
+import { namespaceStore } from '../../session/namespace.ts';
 import { usePlace } from '../../use-place.ts';
 import { ROLE_FIELDS, ROLE_LABELS, ROLE_MORE } from './role-fields.ts';
 
@@ -80,7 +82,7 @@ function Change({
       <Card title="Usage">
         <CommandBox
           label="Create a token with this role"
-          command={`holdfast token create -role=${shellWord(name)}`}
+          command={`holdfast token create ${namespaceFlag(namespaceStore.get())}-role=${shellWord(name)}`}
         />
       </Card>
       <Card title="Role actions">

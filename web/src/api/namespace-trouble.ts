@@ -1,0 +1,16 @@
+/** Why a namespace cannot be used, from any reading in it. Pure. */
+import { ServerError } from './server-error.ts';
+import type { Reading } from './use-read.ts';
+
+export function namespaceTrouble({
+  answer,
+  error,
+}: Pick<Reading, 'answer' | 'error'>): 'unknown' | 'locked' | undefined {
+  if (error instanceof ServerError && error.status === 503 && error.message.includes('has been locked'))
+    return 'locked';
+  if (error instanceof ServerError && error.status === 404) return 'unknown';
+  // A cluster that never had a namespace answers from the root.
+  return answer?.warnings.some((warning) => /^Namespace ".*" was ignored/.test(warning))
+    ? 'unknown'
+    : undefined;
+}

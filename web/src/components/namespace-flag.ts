@@ -1,0 +1,6 @@
+import { shellWord } from './shell-word.ts';
+
+/** For a command line, with a space after it; nothing in the root namespace. */
+export function namespaceFlag(namespace: string): string {
+  return namespace === '' ? '' : `${shellWord(`-namespace=${namespace}`)} `;
+}

@@ -1,0 +1,71 @@
+import { sysNamespace } from '@holdfast/api/endpoints/sys-namespaces';
+import { call } from '../../api/call.ts';
+import { isThere } from '../../api/is-there.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { saidStore } from '../../cluster/watch.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { TextField } from '../../components/field.tsx';
+import { Form } from '../../components/form.tsx';
+import { Card, PageHeader } from '../../components/page.tsx';
+import { PairRows } from '../../components/pair-rows.tsx';
+import { checkPairs, membersOf, pairsOf, samePairs } from '../../components/pairs.ts';
+import { useGo } from '../../leaving/use-go.ts';
+import { useTyped } from '../../leaving/use-typed.ts';
+import { namespacePlace } from '../../places.ts';
+import { namespaceLabel, noteNamespaceChange } from '../../session/namespace.ts';
+import { useNamespace } from '../../session/use-store.ts';
+import { checkPath } from '../secrets/path.ts';
+import { CRUMBS } from './shown.ts';
+
+export default function CreateNamespace() {
+  const go = useGo();
+  const parent = useNamespace();
+  const typed = useTyped('name', '');
+  const pairs = useTyped('pairs', () => pairsOf({}), samePairs);
+  const name = typed.value.trim().replace(/\/$/, '');
+  const wrong = whyNoName(name);
+  const errors = checkPairs(pairs.value);
+  const request = `sys/namespaces/${name}`;
+  const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
+  const create = async (): Promise<void> => {
+    if (await isThere(sysNamespace, { path: name }))
+      throw new Error(`A namespace named "${name}" already exists.`);
+    const { warnings } = await call(sysNamespace, 'update', {
+      path: name,
+      custom_metadata: membersOf(pairs.value),
+    });
+    saidStore.set(warnings);
+    noteNamespaceChange();
+    go(namespacePlace(name));
+  };
+  return (
+    <>
+      <PageHeader title="Create namespace" crumbs={CRUMBS} />
+      <Card title={`New child of ${namespaceLabel(parent)}`}>
+        <Form
+          submit="Create namespace"
+          why={wrong ?? Object.values(errors)[0] ?? whyNot(request, 'update')}
+          act={create}
+          cancel={<ButtonLink to="/namespaces">Cancel</ButtonLink>}
+        >
+          <TextField
+            label="Name"
+            value={typed.value}
+            onChange={typed.set}
+            help="The name cannot be changed later."
+            error={typed.value === '' ? undefined : wrong}
+          />
+          <PairRows label="Custom metadata" pairs={pairs.value} onChange={pairs.set} errors={errors} />
+        </Form>
+      </Card>
+    </>
+  );
+}
+
+/** The server checks the rest. */
+function whyNoName(name: string): string | undefined {
+  if (name === '') return 'Enter a name.';
+  return name.includes('/')
+    ? 'A name has no "/". Switch to the parent to create a nested namespace.'
+    : checkPath(name);
+}

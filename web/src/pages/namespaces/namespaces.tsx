@@ -1,0 +1,106 @@
+/** The children of the namespace that shows. */
+import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
+import { useState } from 'react';
+import { Link } from 'wouter';
+import { ServerError } from '../../api/server-error.ts';
+import { useAnswer } from '../../api/use-answer.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
+import { Filtered } from '../../components/filtered.tsx';
+import { Card, Empty, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
+import { numberText } from '../../components/time.ts';
+import { namespacePlace } from '../../places.ts';
+import { inNamespace, namespaceLabel, parseNamespace } from '../../session/namespace.ts';
+import { useNamespace } from '../../session/use-store.ts';
+import type { ShownNamespace } from './shown.ts';
+
+type Child = readonly [name: string, shown: ShownNamespace];
+
+const ROWS_PER_PART = 100;
+
+export default function Namespaces() {
+  const current = useNamespace();
+  const { data, error, loading } = useAnswer<{
+    readonly key_info?: Readonly<Record<string, ShownNamespace>>;
+  }>(sysNamespaces, {}, { operation: 'list' });
+  const children = Object.entries(data?.key_info ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+  const failure = error instanceof ServerError && error.status === 404 ? undefined : error;
+  return (
+    <>
+      <PageHeader
+        title="Namespaces"
+        actions={
+          <ButtonLink
+            to="/namespaces/create"
+            kind="primary"
+            needs={{ path: 'sys/namespaces/', change: true }}
+          >
+            Create namespace
+          </ButtonLink>
+        }
+      >
+        Each namespace has its own secrets engines, auth methods, policies, tokens and identities.
+      </PageHeader>
+      <Card title={`Children of ${namespaceLabel(current)}`}>
+        {loading && <Loading what="Loading the list" />}
+        <ErrorNotice error={failure} title="The namespaces cannot be listed" />
+        {!loading && failure === undefined && children.length === 0 && (
+          <Empty title="There is no child namespace" />
+        )}
+        {children.length > 0 && (
+          <Filtered
+            label="Namespaces"
+            items={children}
+            text={([name, shown]) => `${name} ${shown.id} ${metadataText(shown)}`}
+          >
+            {(shown) => <Rows all={shown} />}
+          </Filtered>
+        )}
+      </Card>
+    </>
+  );
+}
+
+function Rows({ all }: { readonly all: readonly Child[] }) {
+  const [count, setCount] = useState(ROWS_PER_PART);
+  return (
+    <>
+      <Table label="Namespaces" columns={['Name', 'ID', 'Custom metadata', 'Contents']}>
+        {all.slice(0, count).map(([name, shown]) => (
+          <tr key={name}>
+            <td>
+              <Link href={namespacePlace(name)} className="wide-name">
+                {name}
+              </Link>
+            </td>
+            <td>
+              <code>{shown.id}</code>
+            </td>
+            <td>
+              <span className="wide-name">{metadataText(shown) || <span className="muted">–</span>}</span>
+            </td>
+            <td>
+              {shown.locked ? (
+                <Tag tone="warning">Locked</Tag>
+              ) : (
+                <Link href={inNamespace('/', parseNamespace(shown.path))} aria-label={`Open ${name}`}>
+                  Open
+                </Link>
+              )}
+            </td>
+          </tr>
+        ))}
+      </Table>
+      {all.length > count && (
+        <div className="form-actions">
+          <Button onClick={() => setCount(2 * count)}>Show more of the {numberText(all.length)}</Button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function metadataText({ custom_metadata: metadata }: ShownNamespace): string {
+  return Object.entries(metadata)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(', ');
+}

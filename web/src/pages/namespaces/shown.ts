@@ -1,0 +1,10 @@
+/** A namespace as sys/namespaces shows it. */
+export type ShownNamespace = {
+  readonly id: string;
+  /** From the root. */
+  readonly path: string;
+  readonly custom_metadata: Readonly<Record<string, string>>;
+  readonly locked: boolean;
+};
+
+export const CRUMBS = [{ to: '/namespaces', label: 'Namespaces' }] as const;

@@ -1,0 +1,64 @@
+/** The namespace that the page shows. It is in the address as `?namespace=`, without a trailing slash; '' is the root. */
+import { createStore, type Store } from './store.ts';
+
+const PARAMETER = 'namespace';
+
+/** Follows the address. Requests go there unless they name another one. */
+export const namespaceStore: Store<string> = createStore('');
+
+/** That of the session's token. It outlives the session, so that the next login is offered there. */
+export const homeStore: Store<string> = createStore('');
+
+/** Counts the namespaces that this tab created, deleted or unlocked. */
+export const namespacesChanged: Store<number> = createStore(0);
+
+export function noteNamespaceChange(): void {
+  namespacesChanged.set(namespacesChanged.get() + 1);
+}
+
+/** As a person or the server writes it. */
+export function parseNamespace(text: string): string {
+  const names = text
+    .toWellFormed()
+    .split('/')
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+  return names.slice(names[0] === 'root' ? 1 : 0).join('/');
+}
+
+export function namespaceOfQuery(search: string): string {
+  return parseNamespace(new URLSearchParams(search).get(PARAMETER) ?? '');
+}
+
+export function namespaceLabel(namespace: string): string {
+  return namespace || 'root';
+}
+
+export function childOf(parent: string, path: string): string {
+  return parseNamespace(`${parent}/${path}`);
+}
+
+/** Whether `inner` is `outer` or one of its descendants. */
+export function isWithin(inner: string, outer: string): boolean {
+  return outer === '' || `${inner}/`.startsWith(`${outer}/`);
+}
+
+/** A link into `namespace`. The root is named too, because a link that names none stays in the current one. */
+export function inNamespace(to: string, namespace: string): string {
+  return withParameter(to, () => namespace, true);
+}
+
+/** The address that a link stands for while `current` shows. */
+export function addressOf(to: string, current: string): string {
+  return withParameter(to, (named) => named ?? current, false);
+}
+
+/** The other parameters stay as they are written. */
+function withParameter(to: string, choose: (named: string | null) => string, namesRoot: boolean): string {
+  const [, path = '', query = '', fragment = ''] = /^([^?#]*)(?:\?([^#]*))?(#.*)?$/s.exec(to) ?? [];
+  const namespace = choose(new URLSearchParams(query).get(PARAMETER));
+  const pairs = query.split('&').filter((pair) => pair !== '' && pair.split('=')[0] !== PARAMETER);
+  if (namespace !== '' || namesRoot)
+    pairs.push(`${PARAMETER}=${namespace.split('/').map(encodeURIComponent).join('/')}`);
+  return path + (pairs.length === 0 ? '' : `?${pairs.join('&')}`) + fragment;
+}
