@@ -88,10 +88,6 @@ export const ABSENT_PATHS: readonly Absent[] = [
   })),
   { name: 'sys/activation-flags', instead: 'every feature works without an activation' },
   { name: 'sys/config/control-group', instead: 'do not grant the policy to any single person' },
-  {
-    name: 'sys/config/group-policy-application',
-    instead: 'policies of a group apply to members from its own namespace and its ancestors',
-  },
   { name: 'sys/config/reload', instead: 'send SIGHUP to the server' },
   { name: 'sys/config/ui/custom-messages', instead: 'notify the users by mail or chat' },
   { name: 'sys/control-group', instead: 'do not grant the policy to any single person' },

@@ -28,6 +28,20 @@ allows all.`,
   },
 });
 
+export const sysConfigGroupPolicyApplication = declare({
+  backend: 'sys',
+  path: 'config/group-policy-application',
+  synopsis: 'Shows where the policies of groups apply.',
+  description: 'The policies of a group apply to its members from the same namespace and from its ancestors.',
+  fields: {
+    group_policy_application_mode: { type: 'string', description: 'Only "within_namespace_hierarchy".' },
+  },
+  operations: {
+    read: { summary: 'Show the mode.', access: 'token' },
+    update: { summary: 'Confirm the mode.', access: 'token', status: 204, onPerformanceSecondary: 'forward' },
+  },
+});
+
 export const sysConfigUiHeaders = declare({
   backend: 'sys',
   path: 'config/ui/headers',

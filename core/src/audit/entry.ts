@@ -149,8 +149,10 @@ function loginAuth(record: AuditRecord, style: LineStyle): string {
 function policyResults({ caller, allowed, asked, operation, request }: AuditRecord): string {
   if (allowed === undefined) return '';
   const question = { path: request.path, ...asked, operation: operation ?? request.operation };
-  const names = allowed ? (caller?.acl.grantingPolicies(question) ?? []) : [];
-  const granting = names.map((name) => grantingPolicy(name, caller?.token.namespace)).join();
+  const policies = allowed ? (caller?.acl.grantingPolicies(question) ?? []) : [];
+  const granting = policies
+    .map(({ name, namespace }) => grantingPolicy(name, namespace ?? caller?.token.namespace))
+    .join();
   const more = jsonMember('granting_policies', granting && `[${granting}]`);
   return jsonMember('policy_results', `{"allowed":${allowed}${more}}`);
 }
@@ -203,11 +205,22 @@ function callerAuth(caller: Caller, known: TokenMembers, record: AuditRecord, no
     known.clientToken +
     known.names +
     (policies === token.policies ? known.policies : policyMembers(policies, token)) +
+    externalPolicies(caller) +
     policyResults(record) +
     known.facts +
     member('token_ttl', ttlOf(caller, now)) +
     known.issueTime
   );
+}
+
+function externalPolicies({ memberships }: Caller): string {
+  if (memberships === undefined) return '';
+  const byNamespace = memberships
+    .filter(({ policies }) => policies.length > 0)
+    .map(({ namespace, policies }) => [namespace.id, policies]);
+  return byNamespace.length === 0
+    ? ''
+    : jsonMember('external_namespace_policies', JSON.stringify(Object.fromEntries(byNamespace)));
 }
 
 /** Seconds. */

@@ -186,15 +186,23 @@ export type IdentityOfToken = {
   readonly policies: readonly string[];
   /** What policy templates may say. */
   readonly template: TemplateIdentity;
+  /** Its own, and those of the entities merged into it. */
+  readonly entityIds: readonly string[];
 };
 
 /** The identity behind a token. Refusal 403 when the entity is disabled or gone: its tokens are worth nothing then. */
 export async function identityOfToken(tx: ReadTx, entityId: string): Promise<IdentityOfToken> {
   const entity = await entityOfToken(tx, entityId);
   if (entity === undefined || entity.disabled) throw permissionDenied();
+  return identityOf(tx, entity);
+}
+
+/** Whether the entity is disabled or not. */
+export async function identityOf(tx: ReadTx, entity: Entity): Promise<IdentityOfToken> {
   const { direct, inherited } = await groupsOfEntity(tx, entity.id);
   const groups = [...direct, ...inherited];
-  return { policies: allPolicies(entity, groups), template: templateOf(entity, groups) };
+  const entityIds = [entity.id, ...(entity.mergedEntityIds ?? [])];
+  return { policies: allPolicies(entity, groups), template: templateOf(entity, groups), entityIds };
 }
 
 /** Policies of the entity and of all its groups, sorted, whether it is disabled or not. */
@@ -221,8 +229,12 @@ function templateOf(entity: Entity, groups: readonly Group[]): TemplateIdentity 
         customMetadata: alias.customMetadata ?? {},
       })),
     },
-    groups: groups.map(({ id, name, metadata }) => ({ id, name, metadata: metadata ?? {} })),
+    groups: groups.map(templateGroup),
   };
+}
+
+export function templateGroup({ id, name, metadata }: Group): TemplateIdentity['groups'][number] {
+  return { id, name, metadata: metadata ?? {} };
 }
 
 /** Makes `key` point to `id` unless it points elsewhere. */

@@ -1,4 +1,5 @@
 /** Groups of entities and of other groups. Members have the policies of the group and of all groups above it. */
+
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
@@ -7,6 +8,7 @@ import { GROUPS_OF_ENTITY_MAX } from '../base/limits.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { policyNames } from '../policy/names.ts';
+import { indexAncestorMembers, type Members } from './ancestor-members.ts';
 import { forgetMembers } from './gone-members.ts';
 import {
   entityGroupKey,
@@ -40,6 +42,8 @@ export type Group = {
   /** Of internal groups. Those of external groups have rows of their own (`memberEntityIds` reads both). */
   readonly memberEntityIds: readonly string[];
   readonly memberGroupIds: readonly string[];
+  /** Those from ancestor namespaces, which the two lists leave out. */
+  readonly ancestorMembers?: Members['ancestorMembers'];
   /** ms since 1970. */
   readonly creationTime: number;
   readonly lastUpdateTime: number;
@@ -133,6 +137,7 @@ export async function saveGroup(
   await moveAlias(tx, group, before);
   await moveMembers(tx, pace, before?.memberEntityIds ?? [], entities, (id) => entityGroupKey(id, group.id));
   await moveMembers(tx, pace, before?.memberGroupIds ?? [], groups, (id) => groupParentKey(id, group.id));
+  indexAncestorMembers(tx, group.id, before?.ancestorMembers, group.ancestorMembers);
   putJson(tx, groupKey(group.id), {
     ...group,
     policies,
@@ -145,6 +150,7 @@ export async function saveGroup(
 /** Removes the group from its members, from the groups it is in, and itself. */
 export async function deleteGroup(tx: Tx, group: Group, pace: Pace = UNPACED): Promise<void> {
   await forgetMembers(tx, group.id, group.memberEntityIds);
+  indexAncestorMembers(tx, group.id, group.ancestorMembers);
   for (const id of group.memberGroupIds) tx.delete(groupParentKey(id, group.id));
   for (const parent of await groupsOf(tx, await parentIds(tx, group.id))) {
     const memberGroupIds = parent.memberGroupIds.filter((id) => id !== group.id);
@@ -277,7 +283,7 @@ async function checkMembers(
 export async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<readonly string[]> {
   const seen = new Set<string>();
   const queue = [...ids];
-  const nested = ids.length < NESTED_ASKED_MIN ? undefined : await nestedGroups(tx);
+  const nested = await foldersAmong(tx, GROUP_PARENTS, ids.length);
   for (let id = queue.pop(); id !== undefined; id = queue.pop()) {
     if (nested !== undefined && !nested.has(id)) continue;
     for (const parent of await parentIds(tx, id)) {
@@ -290,14 +296,19 @@ export async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<r
   return [...seen];
 }
 
-/** From so many groups on it is quicker to ask once which groups are in others than to ask for each. */
-const NESTED_ASKED_MIN = 8;
-const NESTED_LISTED_MAX = 256;
+/** From so many on it is quicker to ask once which IDs have a folder than to list the folder of each. */
+const FOLDERS_WANTED_MIN = 8;
+const FOLDERS_LISTED_MAX = 256;
 
-/** The groups that are in others; undefined when there are too many to list. */
-async function nestedGroups(tx: ReadTx): Promise<ReadonlySet<string> | undefined> {
-  const names = await tx.list(GROUP_PARENTS, { limit: NESTED_LISTED_MAX + 1 });
-  return names.length > NESTED_LISTED_MAX ? undefined : new Set(names.map((name) => name.slice(0, -1)));
+/** The IDs that have a folder below `prefix`; undefined when listing each of the `wanted` ones is quicker. */
+export async function foldersAmong(
+  tx: ReadTx,
+  prefix: string,
+  wanted: number,
+): Promise<ReadonlySet<string> | undefined> {
+  if (wanted < FOLDERS_WANTED_MIN) return undefined;
+  const names = await tx.list(prefix, { limit: FOLDERS_LISTED_MAX + 1 });
+  return names.length > FOLDERS_LISTED_MAX ? undefined : new Set(names.map((name) => name.slice(0, -1)));
 }
 
 async function groupsOf(tx: ReadTx, ids: readonly string[]): Promise<readonly Group[]> {

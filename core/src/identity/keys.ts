@@ -13,6 +13,7 @@
  *   group-alias/<id>               the id of the group that the alias belongs to
  *   group-factor/<accessor>/<name> likewise, by mount and by what the auth method calls the group
  *   group-parent/<group>/<parent>  membership of groups in groups
+ *   group-open/<group>             it has members from ancestor namespaces (ancestor-members.ts)
  *   mfa/…                          login MFA (mfa/), which also has entries below `local/identity/mfa/` on every cluster
  *
  * Below `local/identity/`, besides the codes of OIDC providers, only on a cluster that has been in a performance replication set:
@@ -58,6 +59,7 @@ export const GROUP_PARENTS = `${ROOT}group-parent/`;
 /** With no parent it is the prefix of all parents of the group. */
 export const groupParentKey = (groupId: string, parentId = ''): string =>
   `${GROUP_PARENTS}${groupId}/${parentId}`;
+export const OPEN_GROUPS = `${ROOT}group-open/`;
 
 export const LOCAL_ROOT = 'local/identity/';
 

@@ -21,7 +21,7 @@ import {
 } from './entity.ts';
 import { externalGroupChanges, joinExternalGroup, leaveExternalGroup } from './group.ts';
 import { storeLoginMetadata } from './local-aliases.ts';
-import { methodById } from './mfa/methods.ts';
+import { usableMethod } from './mfa/methods.ts';
 import { addSecrets } from './mfa/secrets.ts';
 
 /** `identityChanged` is set when the performance primary has made this request's change. */
@@ -111,7 +111,7 @@ export async function applyIdentityChange(
       const entity = await entityOfToken(tx, change.entityId);
       if (entity === undefined || entity.disabled) throw permissionDenied();
       for (const id of Object.keys(change.secrets))
-        if (!(await methodById(tx, id))?.selfEnrollment) throw permissionDenied();
+        if (!(await usableMethod(tx, id))?.selfEnrollment) throw permissionDenied();
       await addSecrets(tx, entity.id, change.secrets);
       return {};
     }

@@ -4,6 +4,7 @@
  */
 
 import { getJson } from '../barrier/json-entry.ts';
+import { storedKey } from '../barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../barrier/store.ts';
 import type { Env, Labels, Metrics, Signal } from '../base/env.ts';
 import { USAGE_ROWS_MAX } from '../base/limits.ts';
@@ -80,8 +81,14 @@ export async function gaugeUsage(
   metrics.gauge('vault.expire.num_leases', leases.all);
   metrics.gauge('vault.expire.num_irrevocable_leases', leases.irrevocable);
   await gaugeTokens(store, env, signal, gauges);
-  const entities = await countRows(store, env, ENTITIES, signal);
-  metrics.gauge('vault.identity.entity.count', entities, { namespace: 'root' });
+  const entities = new Map([[series('root', 'root'), await countRows(store, env, ENTITIES, signal)]]);
+  const identity = { table: 'mounts', type: 'identity' } as const;
+  for await (const { namespace } of mountsForJob(store, env, identity, signal, MOUNTS_PAUSE_MS)) {
+    if (namespace === undefined) continue;
+    const label = namespaceLabel(namespace);
+    entities.set(series(label, label), await countRows(store, env, storedKey(namespace, ENTITIES), signal));
+  }
+  gauges.set('vault.identity.entity.count', 'namespace', entities);
 }
 
 /** Sets the gauge of secrets for the fullest key-value mounts. */

@@ -10,15 +10,17 @@ import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX } from '../base/limits.ts';
 import type { Memory } from '../base/memory.ts';
-import { isWithin, namespacePath, relativeTo } from '../base/namespace.ts';
+import { isWithin, namespacePath, relativeTo, sameNamespace } from '../base/namespace.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import type { StringMap } from '../identity/alias.ts';
+import { type Membership, membershipsOnTheWay, type Person } from '../identity/descendant-groups.ts';
 import { type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
 import { findMountInCluster } from '../mounts/table.ts';
+import type { Acl } from '../policy/acl.ts';
 import { aclBelow } from '../policy/acl-below.ts';
 import { emptyAcl } from '../policy/compile.ts';
 import { loadAcl } from '../policy/load.ts';
-import type { TemplateAlias } from '../policy/template.ts';
+import type { TemplateAlias, TemplateIdentity } from '../policy/template.ts';
 import { tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Caller } from './context.ts';
@@ -26,6 +28,7 @@ import type { Caller } from './context.ts';
 /**
  * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
  * namespace, and the Acl answers for paths in that of `tx`. Outside the token's namespace and its descendants it grants nothing.
+ * In a descendant, the policies of the entity's groups there and on the way there join them.
  */
 export async function callerOf(
   tx: ReadTx,
@@ -50,17 +53,72 @@ export async function callerWith(
   const policies = inherited.length === 0 ? entry.policies : [...new Set([...entry.policies, ...inherited])];
   const { namespace } = entry;
   if (!isWithin(tx.namespace, namespace)) return { token: entry, tokenText, policies, acl: emptyAcl() };
-  const own = await loadAcl(inNamespace(tx, namespace), memory, policies, identity?.template, pace);
-  const acl = aclBelow(own, relativeTo(namespace, namespacePath(tx.namespace)));
-  return { token: entry, tokenText, policies, acl };
+  const isBelow = !sameNamespace(tx.namespace, namespace);
+  const person = isBelow && !entry.noIdentityPolicies && identity && { ...identity, namespace };
+  const memberships = person ? await membershipsOnTheWay(tx, person, pace) : [];
+  const acl = await aclWith(
+    tx,
+    memory,
+    { namespace, policies, template: identity?.template },
+    memberships,
+    pace,
+  );
+  return { token: entry, tokenText, policies, acl, ...(memberships.length > 0 && { memberships }) };
+}
+
+/** A token's policies and those of its `memberships` as one Acl, for paths in the namespace of `tx`. */
+export async function aclWith(
+  tx: ReadTx,
+  memory: Memory,
+  own: Pick<Person, 'namespace' | 'policies'> & { readonly template: TemplateIdentity | undefined },
+  memberships: readonly Membership[],
+  pace: Pace,
+): Promise<Acl> {
+  const { namespace, policies, template } = own;
+  const below =
+    template &&
+    memberships.map((one) => ({
+      namespace: one.namespace,
+      names: one.policies,
+      identity: templateIn(one.namespace, template, memberships),
+    }));
+  const acl = await loadAcl(inNamespace(tx, namespace), memory, policies, template, pace, below);
+  return aclBelow(acl, relativeTo(namespace, namespacePath(tx.namespace)));
+}
+
+/** What the templates of an engine in the namespace of `tx` see of the caller. Undefined without an entity. */
+export async function templateOfCaller(
+  tx: ReadTx,
+  caller: Caller | undefined,
+): Promise<TemplateIdentity | undefined> {
+  if (!caller?.token.entityId) return undefined;
+  const { template } = await identityOfLogin(tx, caller.token);
+  return sameNamespace(tx.namespace, caller.token.namespace)
+    ? template
+    : templateIn(tx.namespace, template, caller.memberships ?? []);
+}
+
+/** An identity as a descendant sees it. Groups further down are left out, so a tenant cannot fill its parent's templates. */
+function templateIn(
+  namespace: Person['namespace'],
+  { entity, groups }: TemplateIdentity,
+  memberships: readonly Membership[],
+): TemplateIdentity {
+  const here = memberships.find((one) => sameNamespace(one.namespace, namespace));
+  const between = memberships.filter((one) => one !== here && isWithin(namespace, one.namespace));
+  const above = [...groups, ...between.flatMap((one) => one.groups)];
+  return {
+    entity,
+    groups: [...(here?.groups ?? []), ...above.map((group) => ({ ...group, isOfAncestor: true as const }))],
+  };
 }
 
 /** The identity of a token that has an entity. Refusal 403 when that is disabled or gone. */
 export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<IdentityOfToken> {
-  const { policies, template } = await identityOfToken(inNamespace(tx, entry.namespace), entry.entityId);
+  const identity = await identityOfToken(inNamespace(tx, entry.namespace), entry.entityId);
+  const { template } = identity;
   const { entity } = template;
-  if (entity.aliases.every(({ metadata }) => Object.keys(metadata).length === 0))
-    return { policies, template };
+  if (entity.aliases.every(({ metadata }) => Object.keys(metadata).length === 0)) return identity;
   const login = await loginToken(tx, entry);
   const mount = (await findMountInCluster(tx, login.mountPath))?.mount;
   const own = entity.aliases.find(({ mountAccessor }) => mountAccessor === mount?.accessor);
@@ -69,7 +127,7 @@ export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<Id
     if (own === undefined) return { ...alias, metadata: {} };
     return alias === own ? { ...alias, metadata: loginMetadata(mount?.type ?? '', alias, login) } : alias;
   });
-  return { policies, template: { ...template, entity: { ...entity, aliases } } };
+  return { ...identity, template: { ...template, entity: { ...entity, aliases } } };
 }
 
 /** The token that a child got its entity from. A child's own metadata is whatever its creator asked for. */

@@ -462,11 +462,11 @@ test('the policies that grant are those of the deciding rule that name the opera
   );
   const rules = compileAcl(named, undefined);
   const granting = (operation: AccessQuestion['operation'], path: string) =>
-    rules.grantingPolicies({ operation, path });
+    rules.grantingPolicies({ operation, path }).map(({ name }) => name);
   assert.deepEqual(granting('read', 'secret/a'), ['reader', 'both']);
   assert.deepEqual(granting('update', 'secret/a'), ['writer', 'both']);
   assert.deepEqual(granting('read', 'secret/b'), ['wide']);
   assert.deepEqual(granting('delete', 'secret/a'), []);
   assert.deepEqual(granting('read', 'other'), []);
-  assert.deepEqual(ROOT_ACL.grantingPolicies({ operation: 'read', path: 'x' }), ['root']);
+  assert.deepEqual(ROOT_ACL.grantingPolicies({ operation: 'read', path: 'x' }), [{ name: 'root' }]);
 });

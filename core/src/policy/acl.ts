@@ -1,5 +1,7 @@
 /** Compiled policies of one caller. `policy/compile.ts` makes it. */
+
 import type { OperationName } from '@holdfast/api';
+import type { Namespace } from '../base/namespace.ts';
 import type { Parameter } from './parameters.ts';
 
 export type Capability =
@@ -47,11 +49,14 @@ export type AccessAnswer = {
   readonly sudo: boolean;
 };
 
+/** `namespace` is absent for a policy of the Acl's own namespace. */
+export type GrantingPolicy = { readonly name: string; readonly namespace?: Namespace };
+
 export interface Acl {
   readonly root: boolean;
   decide(question: AccessQuestion): AccessAnswer;
-  /** Names of the policies whose rule grants what `decide` allows: what audit lines show. */
-  grantingPolicies(question: AccessPath & Pick<AccessQuestion, 'operation'>): readonly string[];
+  /** The policies whose rule grants what `decide` allows: what audit lines show. */
+  grantingPolicies(question: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[];
   /** Whether an explicit `deny` holds for the path. False when no rule matches. */
   denies(path: AccessPath): boolean;
   /** The path of the rule that decides, as its policy has it; undefined when no rule matches. */

@@ -5,8 +5,17 @@
  * slash; else the most specific pattern (see `moreSpecific`). Rules for the same path in several policies add
  * up, a denial winning. What no rule names is denied. Where a handler ignores the letter case of a name, so do the rules.
  */
+import type { Namespace } from '../base/namespace.ts';
 import { atOnce, type Steps } from '../base/pace.ts';
-import type { AccessAnswer, AccessPath, AccessQuestion, Acl, Capability, ResultantAcl } from './acl.ts';
+import type {
+  AccessAnswer,
+  AccessPath,
+  AccessQuestion,
+  Acl,
+  Capability,
+  GrantingPolicy,
+  ResultantAcl,
+} from './acl.ts';
 import { matchesPath, moreSpecific, type Pattern, parsePattern } from './pattern.ts';
 import { mergePermissions, type Permissions, permits } from './permissions.ts';
 import type { PathRule } from './policy.ts';
@@ -19,7 +28,7 @@ const REFUSED: AccessAnswer = { allowed: false, sudo: false };
 export const ROOT_ACL: Acl = {
   root: true,
   decide: () => ({ allowed: true, sudo: true }),
-  grantingPolicies: () => ['root'],
+  grantingPolicies: () => [{ name: 'root' }],
   denies: () => false,
   rulePath: () => '*',
   capabilities: () => ['root'],
@@ -49,8 +58,8 @@ export type RuleIndex = {
   readonly capitalized: readonly Entry[];
 };
 
-/** `policy` names the rules of `index` that have no name of their own. */
-export type AclPart = { readonly index: RuleIndex; readonly policy?: string };
+/** `policy` names the rules of `index` that have no name of their own. `namespace` is set when they are a descendant's. */
+export type AclPart = { readonly index: RuleIndex; readonly policy?: string; readonly namespace?: Namespace };
 
 /** The Acl of all rules in `parts`. It asks each part at each question, so that many Acls can share one index. */
 export function aclOf(parts: readonly AclPart[]): Acl {
@@ -156,15 +165,17 @@ class CompiledAcl implements Acl {
     return this.#find({ path }, false)?.pattern.text;
   }
 
-  grantingPolicies(asked: AccessPath & Pick<AccessQuestion, 'operation'>): readonly string[] {
+  grantingPolicies(asked: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[] {
     const { operation } = asked;
-    const names = new Set<string>();
+    const granting = new Map<string, GrantingPolicy>();
     for (const [part, { rules }] of this.#find(asked, operation === 'list')?.sources ?? []) {
-      for (const { permissions, policy = part.policy } of rules) {
-        if (policy !== undefined && permissions.capabilities.has(operation)) names.add(policy);
+      const { namespace } = part;
+      for (const { permissions, policy: name = part.policy } of rules) {
+        if (name !== undefined && permissions.capabilities.has(operation))
+          granting.set(`${namespace?.id} ${name}`, namespace ? { name, namespace } : { name });
       }
     }
-    return [...names];
+    return [...granting.values()];
   }
 
   capabilities(path: string | AccessPath): readonly Capability[] {

@@ -131,7 +131,7 @@ test('50,000 random questions get the answer of the slow matcher, however the ru
       assert.equal(answer.sudo, expected.includes('sudo'), context);
       assert.deepEqual(acl.capabilities(asked), slowCapabilities(rules, asked, true), context);
       const question = { operation, path: asked };
-      assert.equal(acl.grantingPolicies(question).join(), whole.grantingPolicies(question).join(), context);
+      assert.deepEqual(acl.grantingPolicies(question), whole.grantingPolicies(question), context);
       if (answer.allowed) granted += 1;
     }
   }

@@ -192,7 +192,7 @@ test('a templated denial outweighs the grant of another policy, in small sets an
           : { entity: { id: name, name, metadata: {}, aliases: [] }, groups: [] };
       const acl = await store.read((tx) => loadAcl(tx, memory, names, identity));
       assert.equal(acl.decide(read('ann')).allowed, name !== 'ann', `${more} ${name}`);
-      assert.deepEqual(acl.grantingPolicies(read('ann')), ['grant']);
+      assert.deepEqual(acl.grantingPolicies(read('ann')), [{ name: 'grant' }]);
     }
   }
 });

@@ -5,9 +5,11 @@
  * transaction, so a changed policy holds from its commit on and nothing here can be stale.
  */
 
+import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { ACL_CACHE_MAX } from '../base/limits.ts';
 import type { Memory, Slot } from '../base/memory.ts';
+import { type Namespace, relativeTo } from '../base/namespace.ts';
 import { inTurns, type Pace, UNPACED } from '../base/pace.ts';
 import { RecentlyUsed } from '../base/recently-used.ts';
 import type { Acl } from './acl.ts';
@@ -18,8 +20,24 @@ import { getPolicy } from './policies.ts';
 import { isTemplated, type ParsedPolicy } from './policy.ts';
 import type { TemplateIdentity } from './template.ts';
 
-/** `acl` may still be under way: all who need it wait for the same one. */
-type CompiledSet = { readonly texts: readonly string[]; readonly acl: Promise<Acl> };
+/** Policies that a token has in a descendant of its namespace, and what their templates see. */
+export type DescendantPolicies = {
+  readonly namespace: Namespace;
+  readonly names: readonly string[];
+  readonly identity: TemplateIdentity;
+};
+
+/** `prefix` stands before the path of each rule. */
+type PolicySet = {
+  readonly names: readonly string[];
+  readonly identity: TemplateIdentity | undefined;
+  readonly prefix: string;
+};
+
+type Compiled = { readonly parts: readonly AclPart[]; readonly acl: Acl };
+
+/** `compiled` may still be under way: all who need it wait for the same one. */
+type CompiledSet = { readonly texts: readonly string[]; readonly compiled: Promise<Compiled> };
 
 const COMPILED_BY_NAMES: Slot<RecentlyUsed<CompiledSet>> = { create: () => new RecentlyUsed(ACL_CACHE_MAX) };
 
@@ -31,7 +49,7 @@ const SHARED_POLICIES_MAX = 8;
 
 /**
  * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone,
- * as a root token carries it, and only in the root namespace.
+ * as a root token carries it, and only in the root namespace. The rules of `below` join them, each behind the path of its namespace.
  */
 export async function loadAcl(
   tx: ReadTx,
@@ -39,35 +57,37 @@ export async function loadAcl(
   names: readonly string[],
   identity: TemplateIdentity | undefined,
   pace: Pace = UNPACED,
+  below: readonly DescendantPolicies[] = [],
 ): Promise<Acl> {
   const wanted = policyNames(names);
   if (wanted.length === 1 && wanted[0] === 'root' && tx.namespace === undefined) return ROOT_ACL;
+  const own = await loadSet(tx, memory, { names: wanted, identity, prefix: '' }, pace);
+  if (below.length === 0) return own.acl;
+  const parts = [...own.parts];
+  for (const { namespace, ...set } of below) {
+    const prefix = relativeTo(tx.namespace, namespace.path);
+    const loaded = await loadSet(inNamespace(tx, namespace), memory, { ...set, prefix }, pace);
+    parts.push(...loaded.parts.map((part) => ({ ...part, namespace })));
+  }
+  return aclOf(parts);
+}
+
+async function loadSet(tx: ReadTx, memory: Memory, wanted: PolicySet, pace: Pace): Promise<Compiled> {
+  const { names, identity, prefix } = wanted;
   const texts: string[] = [];
-  for (const name of wanted) {
+  for (const name of names) {
     const policy = await getPolicy(tx, name);
     texts.push(policy?.text ?? '');
   }
-  return await aclOfTexts(memory, tx.namespace?.id ?? '', wanted, texts, identity, pace);
-}
-
-async function aclOfTexts(
-  memory: Memory,
-  namespaceId: string,
-  names: readonly string[],
-  texts: readonly string[],
-  identity: TemplateIdentity | undefined,
-  pace: Pace,
-): Promise<Acl> {
   const templated =
     identity !== undefined && (await parsedAll(memory, texts, pace)).some((policy) => policy.templated);
-  const key = namespaceId + JSON.stringify(templated ? [names, identity] : [names]);
+  const key = (tx.namespace?.id ?? '') + prefix + JSON.stringify(templated ? [names, identity] : [names]);
   const compiledByNames = memory.of(COMPILED_BY_NAMES);
   const known = compiledByNames.get(key);
-  const isCurrent = known?.texts.every((text, i) => text === texts[i]);
-  const set =
-    known !== undefined && isCurrent ? known : { texts, acl: compiled(memory, names, texts, identity, pace) };
-  if (set !== known) compiledByNames.set(key, set);
-  return await set.acl;
+  if (known?.texts.every((text, i) => text === texts[i])) return await known.compiled;
+  const compiled = compileParts(memory, wanted, texts, pace).then((parts) => ({ parts, acl: aclOf(parts) }));
+  compiledByNames.set(key, { texts, compiled });
+  return await compiled;
 }
 
 async function parsedAll(
@@ -83,20 +103,24 @@ async function parsedAll(
   return policies;
 }
 
-async function compiled(
+async function compileParts(
   memory: Memory,
-  names: readonly string[],
+  { names, identity, prefix }: PolicySet,
   texts: readonly string[],
-  identity: TemplateIdentity | undefined,
   pace: Pace,
-): Promise<Acl> {
+): Promise<readonly AclPart[]> {
   const policies = await parsedAll(memory, texts, pace);
   const indexOf = (rules: readonly NamedRule[]) => inTurns(compileRules(rules, identity), pace);
-  if (policies.length > SHARED_POLICIES_MAX) {
+  if (prefix !== '' || policies.length > SHARED_POLICIES_MAX) {
+    const start = { kind: 'text', text: prefix } as const;
     const named = policies.flatMap(({ rules }, i) =>
-      rules.map((rule) => ({ ...rule, policy: names[i] ?? '' })),
+      rules.map((rule) => ({
+        ...rule,
+        path: prefix === '' ? rule.path : [start, ...rule.path],
+        policy: names[i] ?? '',
+      })),
     );
-    return aclOf([{ index: await indexOf(named) }]);
+    return [{ index: await indexOf(named) }];
   }
   const fixedRules = memory.of(FIXED_RULES);
   const parts: AclPart[] = [];
@@ -109,5 +133,5 @@ async function compiled(
       parts.push({ policy, index: await indexOf(parsed.rules.filter(isTemplated)) });
     }
   }
-  return aclOf(parts);
+  return parts;
 }

@@ -12,6 +12,6 @@ export const capabilitiesAccessorRoute = systemRoute(sysCapabilitiesAccessor, {
     if (fields.accessor === undefined || fields.accessor === '') throw badRequest('missing accessor');
     const entry = await lookupByAccessor(tx, tokenDeps(core), fields.accessor);
     if (entry === undefined) throw badRequest('invalid accessor');
-    return capabilitiesOn({ tx, fields, core }, await aclOfToken(tx, core, entry));
+    return capabilitiesOn({ tx, fields, core }, entry, await aclOfToken(tx, core, entry));
   },
 });

@@ -1,14 +1,19 @@
 /** The answer that the three capabilities endpoints share. */
+import { inNamespace } from '../barrier/namespace-view.ts';
 import { CAPABILITY_PATHS_MAX } from '../base/limits.ts';
 import type { Slot } from '../base/memory.ts';
+import { isWithin } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { accessPath } from '../kernel/access-question.ts';
 import type { SystemContext } from '../kernel/core.ts';
 import { createRouter, type Router } from '../kernel/router.ts';
+import { callerOf } from '../logical/caller.ts';
 import type { Response } from '../logical/request.ts';
 import { backendOf, findMount } from '../mounts/table.ts';
+import { descend } from '../namespaces/registry.ts';
 import type { AccessPath, Acl, Capability } from '../policy/acl.ts';
+import type { TokenEntry } from '../tokens/token.ts';
 
 type Call = Pick<SystemContext, 'tx' | 'core'> & {
   readonly fields: {
@@ -20,21 +25,46 @@ type Call = Pick<SystemContext, 'tx' | 'core'> & {
 const ROUTER: Slot<{ router?: Router }> = { create: () => ({}) };
 
 /** Capabilities by path; for a single path repeated as `capabilities`. Refusal 400 without paths. */
-export async function capabilitiesOn(call: Call, acl: Pick<Acl, 'capabilities'>): Promise<Response> {
+export async function capabilitiesOn(
+  call: Call,
+  token: TokenEntry,
+  acl: Pick<Acl, 'capabilities'>,
+): Promise<Response> {
   const { fields } = call;
   const pace = paceOf(call.core.env);
   const paths = fields.paths?.length ? fields.paths : (fields.path ?? []);
   if (paths.length === 0) throw badRequest('paths must be supplied');
   if (paths.length > CAPABILITY_PATHS_MAX) throw badRequest(`more than ${CAPABILITY_PATHS_MAX} paths`);
   const data: Record<string, readonly Capability[]> = Object.create(null);
+  const below = new Map<string, Acl>();
   for (const path of paths) {
     if (path === '') throw badRequest('missing path');
-    data[path] = acl.capabilities(await asHandled(call, path));
+    data[path] =
+      (await throughGroups(call, token, path, below)) ?? acl.capabilities(await asHandled(call, path));
     await pace();
   }
   const [only] = paths;
   if (paths.length === 1 && only !== undefined) data['capabilities'] = data[only] ?? [];
   return { data, topLevel: true };
+}
+
+/** For a path in a descendant of the token's namespace, whose groups may have its entity. `acls` are by namespace ID. */
+async function throughGroups(
+  call: Call,
+  token: TokenEntry,
+  path: string,
+  acls: Map<string, Acl>,
+): Promise<readonly Capability[] | undefined> {
+  if (token.entityId === '') return undefined;
+  const { core } = call;
+  const { chain, rest } = await descend(call.tx, call.tx.namespace, path);
+  const namespace = chain.at(-1) ?? call.tx.namespace;
+  if (!namespace || namespace.id === token.namespace?.id || !isWithin(namespace, token.namespace))
+    return undefined;
+  const tx = inNamespace(call.tx, namespace);
+  const acl = acls.get(namespace.id) ?? (await callerOf(tx, core.memory, token, '', paceOf(core.env))).acl;
+  acls.set(namespace.id, acl);
+  return acl.capabilities(await asHandled({ ...call, tx }, rest));
 }
 
 /** `path` as policies would be asked about a request for it. */

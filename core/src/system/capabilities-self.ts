@@ -12,10 +12,11 @@ export const capabilitiesSelfRoute = systemRoute(sysCapabilitiesSelf, {
   update: async ({ caller, tx, fields, core }) => {
     if (caller === undefined) throw permissionDenied();
     const given = descendantNamed(fields.namespace);
-    if (given === '') return capabilitiesOn({ tx, fields, core }, caller.acl);
+    if (given === '') return capabilitiesOn({ tx, fields, core }, caller.token, caller.acl);
     // An unknown namespace gets the same answer, so that nobody learns names.
     const below = await namespaceAt(tx, given);
     const acl = aclBelow(caller.acl, given);
-    return capabilitiesOn({ tx: below ? inNamespace(tx, below) : tx, fields, core }, acl);
+    if (below) return capabilitiesOn({ tx: inNamespace(tx, below), fields, core }, caller.token, acl);
+    return capabilitiesOn({ tx, fields, core }, { ...caller.token, entityId: '' }, acl);
   },
 });

@@ -12,6 +12,6 @@ export const capabilitiesRoute = systemRoute(sysCapabilities, {
     if (fields.token === undefined || fields.token === '') throw badRequest('no token found');
     const entry = await lookupToken(tx, tokenDeps(core), fields.token);
     if (entry === undefined) throw badRequest('invalid token');
-    return capabilitiesOn({ tx, fields, core }, await aclOfToken(tx, core, entry));
+    return capabilitiesOn({ tx, fields, core }, entry, await aclOfToken(tx, core, entry));
   },
 });

@@ -13,6 +13,7 @@ import {
   configAuditingRequestHeadersRoute,
 } from './config/auditing/request-headers.ts';
 import { configCorsRoute } from './config/cors.ts';
+import { groupPolicyApplicationRoute } from './config/group-policy-application.ts';
 import { configStateSanitizedRoute } from './config/state/sanitized.ts';
 import { configUiHeaderRoute, configUiHeadersRoute } from './config/ui/headers.ts';
 import { decodeTokenRoute } from './decode-token.ts';
@@ -96,6 +97,7 @@ export const systemRoutes: readonly Route[] = [
   configAuditingRequestHeaderRoute,
   configAuditingRequestHeadersRoute,
   configCorsRoute,
+  groupPolicyApplicationRoute,
   configStateSanitizedRoute,
   configUiHeaderRoute,
   configUiHeadersRoute,

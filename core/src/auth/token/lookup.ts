@@ -1,15 +1,22 @@
 /** auth/token/lookup, lookup-self and lookup-accessor. */
 
 import { tokenLookup, tokenLookupAccessor, tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import { relativeTo } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
+import { surveyMemberships } from '../../identity/descendant-groups.ts';
+import { entityOfToken, identityOf } from '../../identity/entity.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import { tokenGraceEnd } from '../../tokens/grace.ts';
 import { lookupByAccessor, lookupToken, lookupTokenById } from '../../tokens/lookup.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
-import { callerOf, depsOf, inheritedPolicies } from './deps.ts';
+import { callerOf, depsOf } from './deps.ts';
+
+/** A lookup shows the policies in so many child namespaces and their descendants. */
+const CHILDREN_SHOWN_MAX = 256;
 
 async function lookup(call: Context<typeof tokenLookup>): Promise<Response> {
   const text = call.fields.token ?? '';
@@ -41,7 +48,6 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
   const now = call.env.clock.now();
   // Clients take a ttl of 0 for a token that never ends.
   const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
-  const inherited = await inheritedPolicies(call.tx, entry);
   return {
     id: text,
     accessor: entry.accessor,
@@ -71,8 +77,27 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
       renewable: entry.renewable,
       issue_time: rfc3339(entry.creationTime),
     }),
-    ...(inherited.length > 0 && { identity_policies: inherited, external_namespace_policies: {} }),
+    ...(await identityPolicies(call, entry)),
   };
+}
+
+/** As in Vault, both fields are there when the entity gives a policy in any namespace. */
+async function identityPolicies(
+  call: Context,
+  { namespace, entityId, noIdentityPolicies }: TokenEntry,
+): Promise<Json> {
+  const tx = inNamespace(call.tx, namespace);
+  const entity = entityId === '' || noIdentityPolicies ? undefined : await entityOfToken(tx, entityId);
+  if (entity === undefined) return {};
+  const person = { ...(await identityOf(tx, entity)), namespace };
+  const external: Record<string, readonly string[]> = {};
+  for await (const way of surveyMemberships(tx, person, paceOf(call.env), CHILDREN_SHOWN_MAX)) {
+    const last = way.at(-1);
+    if (last?.policies.length) external[last.namespace.id] = last.policies;
+  }
+  const own = person.policies.length > 0 ? person.policies : null;
+  if (own === null && Object.keys(external).length === 0) return {};
+  return { identity_policies: own, external_namespace_policies: external };
 }
 
 /** Rounded: a token asked about in the second it was made still shows its whole TTL. */

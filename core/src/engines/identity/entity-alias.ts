@@ -1,4 +1,5 @@
 /** identity/entity-alias and identity/entity-alias/id, and what they were called before: `alias` and `persona`. */
+
 import {
   identityAlias,
   identityAliasId,
@@ -12,6 +13,7 @@ import {
 } from '@holdfast/api/endpoints/identity';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
+import { namespaceId } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Alias } from '../../identity/alias.ts';
 import {
@@ -78,7 +80,7 @@ const onAliasId = {
     const found = await findAlias(tx, fields.id);
     if (found === undefined) return {};
     const shown = shownAlias(await mountsOf(tx, [found.alias]), found.alias, found.entity.id);
-    return { data: { ...shown, namespace_id: 'root' } };
+    return { data: { ...shown, namespace_id: namespaceId(tx.namespace) } };
   },
   update: ({ tx, env, fields }: Context<typeof identityEntityAliasId>) =>
     changeById(tx, env, fields.id, fields),

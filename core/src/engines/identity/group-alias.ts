@@ -7,6 +7,7 @@ import {
 } from '@holdfast/api/endpoints/identity';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
+import { namespaceId } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import {
   type Group,
@@ -56,7 +57,9 @@ export const groupAliasIdRoute = withSubject(
       const group = await groupByAliasId(tx, fields.id);
       if (group?.alias === undefined) return {};
       const shown = shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id);
-      return { data: { ...shown, custom_metadata: null, local: false, namespace_id: 'root' } };
+      return {
+        data: { ...shown, custom_metadata: null, local: false, namespace_id: namespaceId(tx.namespace) },
+      };
     },
     update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
     delete: async ({ tx, fields }) => {

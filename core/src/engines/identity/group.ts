@@ -1,4 +1,5 @@
 /** identity/group, identity/group/id and identity/group/name. */
+
 import {
   identityGroup,
   identityGroupId,
@@ -10,6 +11,7 @@ import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { resolveMembers } from '../../identity/ancestor-members.ts';
 import { deleteGroup, type Group, getGroup, groupByName, newGroup, saveGroup } from '../../identity/group.ts';
 import { GROUPS } from '../../identity/keys.ts';
 import { route } from '../../logical/context.ts';
@@ -79,14 +81,14 @@ async function save(tx: Tx, env: Env, before: Group | undefined, given: Given): 
     }
     if (given.member_group_ids?.length) throw badRequest("member groups can't be set for external groups");
   }
+  const members = { entity: given.member_entity_ids, group: given.member_group_ids };
   const group: Group = {
     ...base,
     type,
     name: checkedName(given.name, base.name),
     metadata: checkedMetadata('group', given.metadata, base.metadata),
     policies: given.policies ?? base.policies,
-    memberEntityIds: given.member_entity_ids ?? base.memberEntityIds,
-    memberGroupIds: given.member_group_ids ?? base.memberGroupIds,
+    ...(await resolveMembers(tx, members, before, paceOf(env))),
     lastUpdateTime: env.clock.now(),
   };
   await saveGroup(tx, group, before, paceOf(env));

@@ -1,10 +1,13 @@
 /** The background work for local aliases: moving them out of the shared entities, and removing those of deleted entities. */
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Slot } from '../../base/memory.ts';
+import { builtinUuid, parseBuiltinUuid } from '../../base/namespace.ts';
 import { entityOfToken, getEntity, saveEntity } from '../../identity/entity.ts';
 import { ENTITIES, LOCAL_ENTITIES } from '../../identity/keys.ts';
 import { dropLocalRow } from '../../identity/local-aliases.ts';
 import type { BackendJob, MigrationStep } from '../../logical/backend.ts';
+import { namespaceById } from '../../namespaces/registry.ts';
 import { loadProgress } from '../../replication/performance/rows.ts';
 import { withLocalFlags } from './alias-mounts.ts';
 
@@ -15,7 +18,22 @@ const STEP_PAUSE_MS = 1000;
 /** The last entity ID that the job has looked at. */
 const CURSOR: Slot<{ after: string }> = { create: () => ({ after: '' }) };
 
-export async function moveLocalAliases(tx: Tx, after: string): Promise<MigrationStep> {
+/** The cursor is the last entity ID. Outside the root namespace, which is first, the UUID of the identity mount and a slash precede it. */
+export async function moveLocalAliases(tx: Tx, cursor: string): Promise<MigrationStep> {
+  const folder = cursor.slice(0, cursor.indexOf('/') + 1);
+  const id = parseBuiltinUuid(folder.slice(0, -1))?.id;
+  const namespace = id === undefined ? undefined : await namespaceById(tx, id);
+  const step =
+    folder === '' || namespace !== undefined
+      ? await moveInNamespace(inNamespace(tx, namespace), cursor.slice(folder.length))
+      : { moved: 0, cursor: undefined };
+  if (step.cursor !== undefined) return { ...step, cursor: folder + step.cursor };
+  const first = builtinUuid('identity', '');
+  const [next] = await tx.list('shared/logical/', { after: folder || first, limit: 1 });
+  return { ...step, cursor: next?.startsWith(first) && next.endsWith('/') ? next : undefined };
+}
+
+async function moveInNamespace(tx: Tx, after: string): Promise<MigrationStep> {
   const ids = await tx.list(ENTITIES, { after, limit: ENTITIES_PER_STEP_MAX });
   let moved = 0;
   for (const id of ids) {

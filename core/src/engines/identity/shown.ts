@@ -1,7 +1,10 @@
 /** Entities, aliases and groups as answers show them. */
+
 import type { ReadTx } from '../../barrier/store.ts';
+import { namespaceId } from '../../base/namespace.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Alias } from '../../identity/alias.ts';
+import { ancestorMemberIds } from '../../identity/ancestor-members.ts';
 import type { Entity } from '../../identity/entity.ts';
 import {
   type Group,
@@ -73,7 +76,7 @@ export async function shownEntity(tx: ReadTx, entity: Entity): Promise<Json> {
     merged_entity_ids: orNull(entity.mergedEntityIds ?? []),
     metadata: entity.metadata,
     name: entity.name,
-    namespace_id: 'root',
+    namespace_id: namespaceId(tx.namespace),
     policies: entity.policies,
   };
 }
@@ -101,16 +104,22 @@ export async function shownGroup(tx: ReadTx, group: Group): Promise<Json> {
     creation_time: rfc3339(group.creationTime),
     id: group.id,
     last_update_time: rfc3339(group.lastUpdateTime),
-    member_entity_ids: orNull((await memberEntityIds(tx, group)).toSorted()),
-    member_group_ids: orNull(group.memberGroupIds.toSorted()),
+    member_entity_ids: orNull((await allEntityIds(tx, group)).toSorted()),
+    member_group_ids: orNull(
+      [...group.memberGroupIds, ...(await ancestorMemberIds(tx, group, 'group'))].sort(),
+    ),
     metadata: group.metadata,
     modify_index: group.modifyIndex,
     name: group.name,
-    namespace_id: 'root',
+    namespace_id: namespaceId(tx.namespace),
     parent_group_ids: orNull(await parentIds(tx, group.id)),
     policies: orNull(group.policies),
     type: group.type,
   };
+}
+
+async function allEntityIds(tx: ReadTx, group: Group): Promise<readonly string[]> {
+  return [...(await memberEntityIds(tx, group)), ...(await ancestorMemberIds(tx, group, 'entity'))];
 }
 
 function aliasRow(mounts: Mounts, { id, name, mountAccessor }: Alias | GroupAlias): Json {
@@ -154,7 +163,7 @@ export async function groupInfo(tx: ReadTx, group: Group): Promise<Json> {
   return {
     ...(group.alias && { alias: aliasRow(await mountsOf(tx, [group.alias]), group.alias) }),
     name: group.name,
-    num_member_entities: (await memberEntityIds(tx, group)).length,
+    num_member_entities: (await allEntityIds(tx, group)).length,
     num_parent_groups: (await parentIds(tx, group.id)).length,
   };
 }

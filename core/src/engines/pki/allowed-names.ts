@@ -4,7 +4,7 @@ import { type Bytes, toHex } from '../../base/bytes.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { matchesAny } from '../../base/glob.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { identityOfLogin } from '../../logical/caller.ts';
+import { templateOfCaller } from '../../logical/caller.ts';
 import type { Context } from '../../logical/context.ts';
 import { parseTemplate, renderTemplate } from '../../policy/template.ts';
 import type { OtherName } from '../../x509/names.ts';
@@ -126,7 +126,7 @@ export async function roleOfCaller(
   { tx, caller }: Pick<Context, 'tx' | 'caller'>,
 ): Promise<Role> {
   if (!role.allowed_domains_template && !role.allowed_uri_sans_template) return role;
-  const identity = caller?.token.entityId ? (await identityOfLogin(tx, caller.token)).template : undefined;
+  const identity = await templateOfCaller(tx, caller);
   const filled = (separators: RegExp) => (pattern: string) => {
     const template = parseTemplate(pattern);
     const result = template && renderTemplate(template, identity);

@@ -3,7 +3,7 @@ import { sshIssue, sshSign } from '@holdfast/api/endpoints/ssh';
 import { EMPTY, fromBase64, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { identityOfLogin } from '../../logical/caller.ts';
+import { templateOfCaller } from '../../logical/caller.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
@@ -70,7 +70,7 @@ async function approve<Key extends KeyShape>(
     throw badRequest(`role "${fields.role}" issues one-time passwords: use creds/${fields.role}`);
   checkKey(role, key);
   const token = call.caller?.token;
-  const identity = token?.entityId ? (await identityOfLogin(call.tx, token)).template : undefined;
+  const identity = await templateOfCaller(call.tx, call.caller);
   const application = {
     role,
     fields,

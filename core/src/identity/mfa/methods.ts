@@ -3,6 +3,8 @@
 import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { isUuid } from '../../base/ids.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import { inAncestors } from '../../namespaces/lineage.ts';
 import { ROOT } from '../keys.ts';
 
 export const METHODS = `${ROOT}mfa/method/`;
@@ -26,9 +28,20 @@ export type MfaMethod = TotpSettings & {
   readonly selfEnrollment: boolean;
 };
 
+export type PlacedMethod = MfaMethod & { readonly namespace: Namespace | undefined };
+
 /** `id` may be any text of a client. */
 export async function methodById(tx: ReadTx, id: string): Promise<MfaMethod | undefined> {
   return isUuid(id) ? getFrozenJson<MfaMethod>(tx, METHODS + id) : undefined;
+}
+
+/** A method of the namespace of `tx` or of an ancestor. The outermost one has the ID, so a tenant cannot replace it. */
+export async function usableMethod(tx: ReadTx, id: string): Promise<PlacedMethod | undefined> {
+  for (const home of [...(await inAncestors(tx)), tx]) {
+    const method = await methodById(home, id);
+    if (method !== undefined) return { ...method, namespace: home.namespace };
+  }
+  return undefined;
 }
 
 export async function allMethods(tx: ReadTx): Promise<readonly MfaMethod[]> {

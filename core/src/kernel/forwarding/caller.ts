@@ -71,9 +71,15 @@ const NO_TOKEN = {
 } as const;
 
 /** A local alias leaves its cluster only for a policy that has it in a template. */
-async function aliasesToSend(tx: ReadTx, { token, policies }: Caller): Promise<readonly TemplateAlias[]> {
+async function aliasesToSend(
+  tx: ReadTx,
+  { token, policies, memberships = [] }: Caller,
+): Promise<readonly TemplateAlias[]> {
   const texts: string[] = [];
-  for (const name of policies) texts.push((await getPolicy(tx, name))?.text ?? '');
+  for (const set of [{ namespace: token.namespace, policies }, ...memberships]) {
+    for (const name of set.policies)
+      texts.push((await getPolicy(inNamespace(tx, set.namespace), name))?.text ?? '');
+  }
   const sent: TemplateAlias[] = [];
   for (const alias of (await identityOfLogin(tx, token)).template.entity.aliases) {
     const isLocal = (await mountByAccessor(tx, alias.mountAccessor))?.local === true;
@@ -87,7 +93,8 @@ async function identityFrom(
   tx: ReadTx,
   { entityId, aliases: sent }: ForwardedCaller,
 ): Promise<IdentityOfToken> {
-  const { policies, template } = await identityOfToken(tx, entityId);
+  const identity = await identityOfToken(tx, entityId);
+  const { template } = identity;
   const aliases: TemplateAlias[] = [];
   for (const alias of template.entity.aliases) {
     if ((await mountByAccessor(tx, alias.mountAccessor))?.local) continue;
@@ -96,5 +103,5 @@ async function identityFrom(
   for (const alias of sent) {
     if ((await mountByAccessor(tx, alias.mountAccessor)) === undefined) aliases.push(alias);
   }
-  return { policies, template: { ...template, entity: { ...template.entity, aliases } } };
+  return { ...identity, template: { ...template, entity: { ...template.entity, aliases } } };
 }

@@ -2,12 +2,14 @@
  * Deleting a namespace that is marked. Each step is one commit and removes one mount, which revokes its tokens and leases and
  * orders its data deleted. So a crash or a promotion only continues the work.
  */
+
 import { inNamespace } from '../../barrier/namespace-view.ts';
 import { isSetReadOnly } from '../../barrier/set-keys.ts';
 import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
 import type { Signal } from '../../base/env.ts';
 import { type Namespace, sameNamespace } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
+import { unindexNextGroup } from '../../identity/ancestor-members.ts';
 import { featureKey } from '../../ledger/features.ts';
 import { SINGLETON_TYPES } from '../../mounts/catalog.ts';
 import { type MountDeps, unmount } from '../../mounts/lifecycle.ts';
@@ -31,6 +33,7 @@ export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise
   const entry = await namespaceById(tx, id);
   if (!entry?.isDeleting) return 'done';
   if ((await childNames(tx, entry, { limit: 1 })).length > 0) return 'waits';
+  if (await unindexNextGroup(inNamespace(tx, entry))) return 'again';
   const mount = await nextMount(tx, entry);
   if (mount !== undefined) {
     await unmount(inNamespace(tx, undefined), deps, mount);

@@ -5,6 +5,7 @@ import type { Tx } from '../../barrier/store.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { subjectOfAliases } from '../../engines/identity/alias-mounts.ts';
+import { resolveMembers } from '../../identity/ancestor-members.ts';
 import { getEntity } from '../../identity/entity.ts';
 import {
   type Group,
@@ -29,7 +30,11 @@ export const groupRoute = withSubject(
       const before = await getGroup(tx, identity.id);
       if (before !== undefined && before.type !== type) throw badRequest('group type cannot be changed');
       const present = new Set(before && (await memberEntityIds(tx, before)));
-      const wanted = new Set(fields.member_entity_ids);
+      const given = { entity: fields.member_entity_ids ?? [], group: fields.member_group_ids ?? [] };
+      const resolved = await resolveMembers(tx, given, before, paceOf(env));
+      if (type === 'external' && resolved.ancestorMembers)
+        throw badRequest('an external group has no members from other namespaces');
+      const wanted = new Set(resolved.memberEntityIds);
       const differing = [...new Set([...present, ...wanted])].filter(
         (id) => present.has(id) !== wanted.has(id),
       );
@@ -40,8 +45,8 @@ export const groupRoute = withSubject(
         type,
         metadata: fields.metadata ?? null,
         policies: fields.policies ?? [],
+        ...resolved,
         memberEntityIds: type === 'internal' ? members : [],
-        memberGroupIds: fields.member_group_ids ?? [],
         modifyIndex: 0,
         ...(type === 'external' && fields.alias?.['id'] !== undefined && { alias: aliasOf(fields.alias) }),
       };

@@ -1,10 +1,14 @@
 /** What a login must show, and whether it does. Both flows decide here. */
+
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import type { ReadTx } from '../../../barrier/store.ts';
-import { errorList } from '../../../base/refusal.ts';
+import { namespaceLabel } from '../../../base/namespace.ts';
+import { errorList, Refusal } from '../../../base/refusal.ts';
 import { enforcementsOfLogin, type LoginSubject } from '../../../identity/mfa/enforcements.ts';
-import { type MfaMethod, methodById } from '../../../identity/mfa/methods.ts';
+import { type MfaMethod, usableMethod } from '../../../identity/mfa/methods.ts';
 import { getSecret, type MfaSecret, type MfaSecrets } from '../../../identity/mfa/secrets.ts';
+import { holdsNamespace } from '../../../mounts/builtin.ts';
+import { inAncestors } from '../../../namespaces/lineage.ts';
 import { type Credentials, valuesFor } from './credentials.ts';
 import { type Checked, checkPasscode, type MfaCall } from './passcode.ts';
 
@@ -26,17 +30,29 @@ export type Verdict =
   /** The transaction has counted the attempt, and must be committed. */
   | { readonly kind: 'failed'; readonly reason: string };
 
+const FILTERED =
+  'a paths filter withholds a parent namespace from this cluster, so its login enforcements are unknown';
+
+/** Those of the login's namespace and of its ancestors. Secrets are stored with the entity, whichever has the method. */
 export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<readonly Constraint[]> {
   const constraints: Constraint[] = [];
-  for (const { id, name, methodIds } of await enforcementsOfLogin(tx, subject)) {
-    const factors: Factor[] = [];
-    for (const methodId of methodIds) {
-      const method = await methodById(tx, methodId);
-      if (method === undefined) continue;
-      const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, methodId);
-      factors.push({ method, secret });
+  for (const home of [...(await inAncestors(tx)), tx]) {
+    if (home !== tx && home.namespace && !(await holdsNamespace(tx, home.namespace)))
+      throw new Refusal(403, FILTERED);
+    // The entity and the groups that an ancestor names are its own, whatever has the same ID here.
+    const asked = home === tx ? subject : { ...subject, entityId: '' };
+    for (const { id, name, methodIds } of await enforcementsOfLogin(home, asked)) {
+      const factors: Factor[] = [];
+      for (const methodId of methodIds) {
+        const method = await usableMethod(home, methodId);
+        if (method === undefined) continue;
+        const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, methodId);
+        factors.push({ method, secret });
+      }
+      // The response has them by name.
+      const isTaken = constraints.some((other) => other.name === name);
+      constraints.push({ id, name: isTaken ? `${namespaceLabel(home.namespace)}/${name}` : name, factors });
     }
-    constraints.push({ id, name, factors });
   }
   return constraints;
 }

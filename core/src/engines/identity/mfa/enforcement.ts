@@ -13,18 +13,18 @@ import {
   enforcementByName,
   putEnforcement,
 } from '../../../identity/mfa/enforcements.ts';
-import { methodById } from '../../../identity/mfa/methods.ts';
+import { usableMethod } from '../../../identity/mfa/methods.ts';
 import { type Context, route } from '../../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
 import { mountByAccessor, mountsBehind } from '../../../mounts/table.ts';
-import { NAMESPACE_FIELDS } from './method.ts';
+import { namespaceFields } from './method.ts';
 
 /** Each login reads all of them. */
 const ENFORCEMENTS_MAX = 1024;
 
 /** The lists of an enforcement: their fields, how an item is found, and Vault's text when it is not. */
 const LISTS = [
-  ['methodIds', 'mfa_method_ids', methodById, "one of the provided method ids doesn't exist"],
+  ['methodIds', 'mfa_method_ids', usableMethod, "one of the provided method ids doesn't exist"],
   ['accessors', 'auth_method_accessors', authMount, 'one of the auth method accessors provided is invalid'],
   ['types', 'auth_method_types', mountOfType, 'one of the auth method types provided is invalid'],
   ['groupIds', 'identity_group_ids', getGroup, "one of the provided group ids doesn't exist"],
@@ -39,7 +39,7 @@ const NO_TARGET =
 export const mfaEnforcementsRoute = route(mfaEnforcements, {
   async list({ tx }) {
     const all = await allEnforcements(tx);
-    const infos = Object.fromEntries(all.map((one) => [one.name, shown(one)]));
+    const infos = Object.fromEntries(all.map((one) => [one.name, shown(tx, one)]));
     return { data: { keys: all.map(({ name }) => name), key_info: infos } };
   },
 });
@@ -47,7 +47,7 @@ export const mfaEnforcementsRoute = route(mfaEnforcements, {
 export const mfaEnforcementRoute = route(mfaEnforcement, {
   async read({ tx, fields }) {
     const enforcement = await enforcementByName(tx, fields.name);
-    return enforcement === undefined ? {} : { data: shown(enforcement) };
+    return enforcement === undefined ? {} : { data: shown(tx, enforcement) };
   },
   update: (call) => writeEnforcement(call),
   async delete({ tx, fields }) {
@@ -89,9 +89,9 @@ export async function writeEnforcement(
   return NO_CONTENT;
 }
 
-function shown(enforcement: Enforcement): Json {
+function shown(tx: ReadTx, enforcement: Enforcement): Json {
   const lists = Object.fromEntries(LISTS.map(([list, field]) => [field, enforcement[list]]));
-  return { id: enforcement.id, name: enforcement.name, ...lists, ...NAMESPACE_FIELDS };
+  return { id: enforcement.id, name: enforcement.name, ...lists, ...namespaceFields(tx) };
 }
 
 async function authMount(tx: ReadTx, accessor: string): Promise<unknown> {

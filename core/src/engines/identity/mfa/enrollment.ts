@@ -1,4 +1,5 @@
 /** identity/mfa/method/totp/generate, admin-generate, admin-destroy and self-enroll. */
+
 import {
   mfaAdminDestroy,
   mfaAdminGenerate,
@@ -7,9 +8,10 @@ import {
 } from '@holdfast/api/endpoints/identity-mfa';
 import { putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
+import { sameNamespace } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { entityOfToken, sharedEntity } from '../../../identity/entity.ts';
-import { type MfaMethod, methodById } from '../../../identity/mfa/methods.ts';
+import { type MfaMethod, usableMethod } from '../../../identity/mfa/methods.ts';
 import { addSecrets, getSecret, secretKey } from '../../../identity/mfa/secrets.ts';
 import { route } from '../../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../logical/request.ts';
@@ -20,7 +22,10 @@ import { type Pending, resume } from './pending.ts';
 
 export const mfaGenerateRoute = route(mfaGenerate, {
   async update(call) {
-    const ofToken = call.caller?.token.entityId;
+    const token = call.caller?.token;
+    const ofToken = token?.entityId;
+    if (ofToken && !sameNamespace(token.namespace, call.tx.namespace))
+      throw badRequest('entity namespace ID does not match the current namespace ID');
     const entity = ofToken ? await entityOfToken(call.tx, ofToken) : undefined;
     return generate(call, call.fields.method_id, entity?.id);
   },
@@ -73,7 +78,7 @@ async function generate(
 
 async function existingMethod(tx: ReadTx, id: string | undefined): Promise<MfaMethod> {
   if (!id) throw badRequest('missing method ID');
-  const method = await methodById(tx, id);
+  const method = await usableMethod(tx, id);
   if (method === undefined)
     throw badRequest(`configuration for method ID ${JSON.stringify(id.slice(0, 64))} does not exist`);
   return method;

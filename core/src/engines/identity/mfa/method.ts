@@ -1,20 +1,24 @@
 /** identity/mfa/method and identity/mfa/method/totp. */
+
 import type { Fields } from '@holdfast/api';
 import { mfaMethod, mfaMethods, mfaTotpMethod, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
 import { putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../barrier/store.ts';
 import { uuid } from '../../../base/ids.ts';
+import { namespaceId, namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements } from '../../../identity/mfa/enforcements.ts';
 import {
   allMethods,
   METHODS,
   type MfaMethod,
-  methodById,
+  type PlacedMethod,
   type TotpSettings,
+  usableMethod,
 } from '../../../identity/mfa/methods.ts';
 import { route } from '../../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
+import { inAncestors } from '../../../namespaces/lineage.ts';
 import { isAlgorithm, KEY_BYTES_MAX } from '../../totp/key.ts';
 import { newSecret } from './new-secret.ts';
 import type { MfaCall } from './passcode.ts';
@@ -25,7 +29,9 @@ type Given = Fields<typeof mfaTotpMethods>;
 const METHODS_MAX = 1024;
 const TEXT_LETTERS_MAX = 256;
 
-export const NAMESPACE_FIELDS = { namespace_id: 'root', namespace_path: '' } as const;
+export function namespaceFields({ namespace }: Pick<ReadTx, 'namespace'>): Json {
+  return { namespace_id: namespaceId(namespace), namespace_path: namespacePath(namespace) };
+}
 
 export const mfaMethodsRoute = route(mfaMethods, { list });
 
@@ -46,20 +52,21 @@ export const mfaTotpMethodRoute = route(mfaTotpMethod, {
   read,
   async update(call) {
     const { tx, fields } = call;
-    if ((await methodById(tx, fields.method_id)) === undefined)
+    if ((await ownMethod(tx, fields.method_id)) === undefined)
       throw new Refusal(404, 'there is no MFA method with this ID');
     await writeMethod(call, fields.method_id, fields);
     return NO_CONTENT;
   },
   async delete({ tx, fields }) {
-    if ((await methodById(tx, fields.method_id)) !== undefined) await deleteMethod(tx, fields.method_id);
+    if ((await ownMethod(tx, fields.method_id)) !== undefined) await deleteMethod(tx, fields.method_id);
     return NO_CONTENT;
   },
 });
 
 /** Creates the method `id`, or replaces its settings. */
 export async function writeMethod({ tx, env }: MfaCall, id: string, given: Given): Promise<void> {
-  const name = given.method_name || ((await methodById(tx, id))?.name ?? '');
+  const before = await ownMethod(tx, id);
+  const name = given.method_name || (before?.name ?? '');
   const method = { id, name, ...settingsOf(given) };
   // Settings whose QR code cannot be drawn are refused now, and not at each enrollment.
   await newSecret(env, method, id);
@@ -85,17 +92,28 @@ export async function deleteMethod(tx: Tx, id: string): Promise<void> {
   tx.delete(METHODS + id);
 }
 
+/** Refusal 400 for a method of an ancestor. */
+async function ownMethod(tx: ReadTx, id: string): Promise<MfaMethod | undefined> {
+  const method = await usableMethod(tx, id);
+  if (method === undefined || sameNamespace(method.namespace, tx.namespace)) return method;
+  throw badRequest('request namespace does not match method namespace');
+}
+
 async function read(call: { tx: ReadTx; fields: { method_id: string } }): Promise<Response> {
-  const method = await methodById(call.tx, call.fields.method_id);
+  const method = await usableMethod(call.tx, call.fields.method_id);
   return method === undefined ? {} : { data: shown(method) };
 }
 
 async function list({ tx }: { tx: ReadTx }): Promise<Response> {
-  const infos = Object.fromEntries((await allMethods(tx)).map((method) => [method.id, shown(method)]));
+  const infos: Record<string, Json> = {};
+  for (const home of [...(await inAncestors(tx)), tx]) {
+    for (const method of await allMethods(home))
+      infos[method.id] ??= shown({ ...method, namespace: home.namespace });
+  }
   return { data: { keys: Object.keys(infos), key_info: infos } };
 }
 
-function shown(method: MfaMethod): Json {
+function shown(method: PlacedMethod): Json {
   const { algorithm, digits, id, issuer, name, skew } = method;
   return {
     ...{ algorithm, digits, id, issuer, name, skew, type: 'totp' },
@@ -104,7 +122,7 @@ function shown(method: MfaMethod): Json {
     max_validation_attempts: method.attemptsMax,
     period: method.periodSeconds,
     qr_size: method.qrPixels,
-    ...NAMESPACE_FIELDS,
+    ...namespaceFields(method),
   };
 }
 

@@ -5,6 +5,7 @@ import { claimsAt } from '../../../auth/jwt/testing/world.ts';
 import { ROOT } from '../../../identity/keys.ts';
 import { mountAt } from '../../../mounts/table.ts';
 import { Sites } from '../../../testing/sites.ts';
+import { Team } from '../../../testing/teams.ts';
 import { constraintNames, ENFORCEMENT, hasToken, mfaWorld, requestIdOf, TOTP } from './testing/world.ts';
 
 async function world(workers = 0) {
@@ -309,4 +310,24 @@ test("a namespace's enforcement holds its logins back, and only that namespace c
   assert.equal((await validate(mfa_request_id, mfa_payload)).status, 400);
   const validated = await a.write('team/sys/mfa/validate', { mfa_request_id, mfa_payload }, '');
   await a.write('team/auth/token/renew-self', {}, validated.text('auth.client_token'));
+});
+
+test('an enforcement by type covers descendants, whose administrators cannot change or replace its method', async () => {
+  const { a, method, code, enforce } = await world();
+  const team = await Team.create(a, 'team');
+  await team.write('sys/auth/approle', { type: 'approle' });
+  const role = { role_id: 'ann', bind_secret_id: false, token_bound_cidrs: '127.0.0.0/8' };
+  await team.write('auth/approle/role/ann', role);
+  const logIn = () => team.with('').write('auth/approle/login', { role_id: 'ann' });
+  const entity_id = (await logIn()).text('auth.entity_id');
+  await enforce('all');
+  await team.write(`${ENFORCEMENT}/all`, { mfa_method_ids: method, identity_entity_ids: entity_id });
+  assert.deepEqual(constraintNames(await logIn()), ['all', 'team/all']);
+  assert.equal((await team.read(`${TOTP}/${method}`)).at('data.namespace_id'), 'root');
+  for (const operation of ['update', 'delete'] as const)
+    assert.equal((await team.send(operation, `${TOTP}/${method}`, { issuer: 'x' })).status, 400);
+  await team.send('delete', `${ENFORCEMENT}/all`);
+  const url = (await team.write(`${TOTP}/admin-generate`, { method_id: method, entity_id })).text('data.url');
+  const payload = { mfa_request_id: requestIdOf(await logIn()), mfa_payload: { [method]: [code(url)] } };
+  assert.ok(hasToken(await team.with('').write('sys/mfa/validate', payload)));
 });

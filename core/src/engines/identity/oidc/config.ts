@@ -62,7 +62,7 @@ export async function noteClusterAddress(tx: Tx, here: Here): Promise<void> {
 }
 
 export async function identityTokenUrls(tx: ReadTx, here: Here): Promise<OidcUrls> {
-  return oidcUrls((await sharedConfig(tx)).issuer || (await clusterAddress(tx, here)));
+  return oidcUrls((await sharedConfig(tx)).issuer || (await clusterAddress(tx, here)), tx.namespace);
 }
 
 /** Notes whose address an identity token names. */

@@ -1,10 +1,13 @@
 /** What identity tokens and the ID tokens of providers have in common. */
+
 import { toBase64Url, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
+import { type Namespace, namespaceId } from '../../../base/namespace.ts';
 import type { Json } from '../../../logical/request.ts';
 import { ALGORITHMS, type KeyPair, privateKeyOf } from './named-key.ts';
 
 type Facts = {
+  readonly namespace: Namespace | undefined;
   readonly issuer: string;
   readonly clientId: string;
   readonly entityId: string;
@@ -12,13 +15,16 @@ type Facts = {
   readonly ttlMs: number;
 };
 
-export function standardClaims({ issuer, clientId, entityId, now, ttlMs }: Facts): Json {
+/** The subject of a token is an entity of the issuer's namespace: its ID may mean somebody else there. */
+export const OTHER_NAMESPACE = "the token's entity belongs to a parent namespace; log in to this namespace";
+
+export function standardClaims({ namespace, issuer, clientId, entityId, now, ttlMs }: Facts): Json {
   return {
     aud: clientId,
     exp: Math.floor((now + ttlMs) / 1000),
     iat: Math.floor(now / 1000),
     iss: issuer,
-    namespace: 'root',
+    namespace: namespaceId(namespace),
     sub: entityId,
   };
 }

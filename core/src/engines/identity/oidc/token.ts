@@ -1,5 +1,7 @@
 /** identity/oidc/token/{name}. */
+
 import { identityOidcToken } from '@holdfast/api/endpoints/identity-oidc';
+import { sameNamespace } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { identityOfLogin } from '../../../logical/caller.ts';
 import { type Context, route } from '../../../logical/context.ts';
@@ -9,7 +11,7 @@ import { claimsOf } from './claims.ts';
 import { identityTokenUrls, noteIssuer } from './config.ts';
 import { allowsClient, getNamedKey, type KeyPair } from './named-key.ts';
 import { getRole } from './role-entry.ts';
-import { signedToken, standardClaims } from './signed-token.ts';
+import { OTHER_NAMESPACE, signedToken, standardClaims } from './signed-token.ts';
 
 /** What will be signed, and the answer around it. */
 type Question = {
@@ -38,12 +40,20 @@ async function ask({
     );
   }
   if (!caller?.token.entityId) throw badRequest("no entity associated with the request's token");
+  if (!sameNamespace(caller.token.namespace, tx.namespace)) throw badRequest(OTHER_NAMESPACE);
   const { template: identity } = await identityOfLogin(tx, caller.token);
   const now = env.clock.now();
   const { issuer } = await identityTokenUrls(tx, here);
   const claims: Json = {
     ...claimsOf(role.template, identity, now),
-    ...standardClaims({ issuer, clientId, entityId: identity.entity.id, now, ttlMs }),
+    ...standardClaims({
+      namespace: tx.namespace,
+      issuer,
+      clientId,
+      entityId: identity.entity.id,
+      now,
+      ttlMs,
+    }),
   };
   return { claims, pair: key.pairs.signing, clientId, ttlMs };
 }

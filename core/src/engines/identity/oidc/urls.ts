@@ -1,4 +1,5 @@
 /** Every URL that identity tokens and OIDC providers publish. */
+import { type Namespace, namespaceLabel, namespacePath } from '../../../base/namespace.ts';
 
 export type OidcUrls = {
   /** The `iss` claim. Discovery works below it. */
@@ -11,13 +12,14 @@ export type OidcUrls = {
 };
 
 /** `address` is scheme, host and port. Without `provider` they are the URLs of identity tokens. */
-export function oidcUrls(address: string, provider?: string): OidcUrls {
+export function oidcUrls(address: string, namespace: Namespace | undefined, provider?: string): OidcUrls {
   const path = provider === undefined ? 'identity/oidc' : `identity/oidc/provider/${provider}`;
-  const issuer = `${address}/v1/${path}`;
+  const issuer = `${address}/v1/${namespacePath(namespace)}${path}`;
+  const query = namespace === undefined ? '' : `?namespace=${encodeURIComponent(namespaceLabel(namespace))}`;
   return {
     issuer,
     keys: `${issuer}/.well-known/keys`,
-    authorization: `${address}/ui/vault/${path}/authorize`,
+    authorization: `${address}/ui/vault/${path}/authorize${query}`,
     token: `${issuer}/token`,
     userinfo: `${issuer}/userinfo`,
   };

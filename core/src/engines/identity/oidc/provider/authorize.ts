@@ -1,15 +1,18 @@
 /** identity/oidc/provider/{name}/authorize and check-redirect. The checks run in Vault's order. */
+
 import {
   identityOidcAuthorize,
   identityOidcCheckRedirect,
 } from '@holdfast/api/endpoints/identity-oidc-provider';
 import type { ReadTx } from '../../../../barrier/store.ts';
+import { sameNamespace } from '../../../../base/namespace.ts';
 import { identityOfLogin, loginToken } from '../../../../logical/caller.ts';
 import { type Context, route } from '../../../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../../logical/request.ts';
 import type { TokenEntry } from '../../../../tokens/token.ts';
 import { noteClusterAddress } from '../config.ts';
 import { allowsClient } from '../named-key.ts';
+import { OTHER_NAMESPACE } from '../signed-token.ts';
 import { isAssigned } from './assignment.ts';
 import { neededAliasMetadata, supportedScopes } from './authorization.ts';
 import { createCode } from './codes.ts';
@@ -71,6 +74,8 @@ async function authorize(call: Call): Promise<string> {
 
   if (!caller?.token.entityId)
     throw new OAuthError('access_denied', 'identity entity must be associated with the request');
+  if (!sameNamespace(caller.token.namespace, tx.namespace))
+    throw new OAuthError('access_denied', OTHER_NAMESPACE);
   const { template: identity } = await identityOfLogin(tx, caller.token);
   if (!(await isAssigned(tx, client, identity))) throw new OAuthError('access_denied', NOT_ASSIGNED);
   if (challenge === undefined && client.secret === undefined)

@@ -19,7 +19,7 @@ export const providersRoute = route(identityOidcProviders, {
     const address = await clusterAddress(tx, call);
     const rows = (await providers.all(tx, env))
       .filter(([, provider]) => !clientId || allowsClient(provider, clientId))
-      .map(([name, provider]) => [name, shown(name, provider, address)] as const);
+      .map(([name, provider]) => [name, shown(tx, name, provider, address)] as const);
     return { data: { keys: rows.map(([name]) => name), key_info: Object.fromEntries(rows) } };
   },
 });
@@ -32,7 +32,7 @@ export const providerRoute = route(
       const provider = await providers.get(tx, fields.name);
       if (provider === undefined) return {};
       const address = await clusterAddress(tx, call);
-      const data = shown(fields.name, provider, address);
+      const data = shown(tx, fields.name, provider, address);
       if (provider.issuer !== '') return { data };
       if (address === '') return { data, warnings: [NO_ADDRESS] };
       if (address === apiAddress) return { data };
@@ -56,7 +56,7 @@ export async function providerUrls(
   name: string,
   provider: Provider,
 ): Promise<OidcUrls> {
-  return oidcUrls(provider.issuer || (await clusterAddress(tx, here)), name);
+  return oidcUrls(provider.issuer || (await clusterAddress(tx, here)), tx.namespace, name);
 }
 
 async function update(call: Context<typeof identityOidcProvider>): Promise<Response> {
@@ -81,10 +81,10 @@ async function update(call: Context<typeof identityOidcProvider>): Promise<Respo
   return { ...NO_CONTENT, warnings };
 }
 
-function shown(name: string, provider: Provider, address: string): Json {
+function shown(tx: ReadTx, name: string, provider: Provider, address: string): Json {
   return {
     allowed_client_ids: provider.allowedClientIds,
-    issuer: oidcUrls(provider.issuer || address, name).issuer,
+    issuer: oidcUrls(provider.issuer || address, tx.namespace, name).issuer,
     scopes_supported: provider.scopes,
   };
 }

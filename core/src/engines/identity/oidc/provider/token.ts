@@ -66,6 +66,7 @@ async function exchange(call: Call): Promise<Response> {
   const idToken = await signedToken(env, signing, {
     ...(await authorizedClaims(call, authorization, provider, identity)),
     ...standardClaims({
+      namespace: tx.namespace,
       issuer: (await providerUrls(tx, call, fields.name, provider)).issuer,
       clientId: client.id,
       entityId: identity.entity.id,

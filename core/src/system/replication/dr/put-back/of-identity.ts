@@ -8,6 +8,7 @@ import type { ReadTx, Tx } from '../../../../barrier/store.ts';
 import type { Bytes } from '../../../../base/bytes.ts';
 import { type Pace, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
+import { memberFolder } from '../../../../identity/ancestor-members.ts';
 import {
   deleteEntity,
   type Entity,
@@ -202,7 +203,11 @@ async function groupRestrictions({ tx }: Mending, rows: LostRows): Promise<reado
   const here = await getGroup(tx, key.slice(GROUPS.length));
   if (lost === undefined) return [{}];
   const membersOf = (group?: Group) =>
-    new Set([...(group?.memberEntityIds ?? []), ...(group?.memberGroupIds ?? [])]);
+    new Set([
+      ...(group?.memberEntityIds ?? []),
+      ...(group?.memberGroupIds ?? []),
+      ...(group?.ancestorMembers ?? []).map(memberFolder),
+    ]);
   const [before, after] = [membersOf(here), membersOf(lost)];
   const factsOf = ({ name, metadata, alias }: Group) => [name, metadata, alias?.name, alias?.mountAccessor];
   const isNarrower =

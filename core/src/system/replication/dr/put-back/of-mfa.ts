@@ -6,7 +6,7 @@ import { putUse, UNUSED, USES, type Use } from '../../../../engines/identity/mfa
 import { entityOfToken } from '../../../../identity/entity.ts';
 import { mergedKey } from '../../../../identity/keys.ts';
 import { ENFORCEMENTS, type Enforcement, putEnforcement } from '../../../../identity/mfa/enforcements.ts';
-import { METHODS, type MfaMethod, methodById } from '../../../../identity/mfa/methods.ts';
+import { METHODS, type MfaMethod, usableMethod } from '../../../../identity/mfa/methods.ts';
 import { type MfaSecret, SECRETS } from '../../../../identity/mfa/secrets.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import {
@@ -68,7 +68,7 @@ function enforcements({ replication }: Core): PutBack {
         async apply() {
           if (lost === undefined) return copy.apply();
           for (const id of lost.methodIds) {
-            if ((await methodById(tx, id)) !== undefined) continue;
+            if ((await usableMethod(tx, id)) !== undefined) continue;
             const method = related.get(METHODS + id);
             if (method === undefined) throw badRequest(`this cluster has deleted its MFA method ${id}`);
             await saveMethod(tx, parseJsonEntry<MfaMethod>(method));
@@ -110,7 +110,7 @@ const SECRET: PutBack = {
     // Without its secret, whoever has the user's password may enroll.
     const lostMethod = at.related.get(METHODS + methodId);
     const method =
-      (await methodById(at.tx, methodId)) ?? (lostMethod && parseJsonEntry<MfaMethod>(lostMethod));
+      (await usableMethod(at.tx, methodId)) ?? (lostMethod && parseJsonEntry<MfaMethod>(lostMethod));
     return lost !== undefined && method?.selfEnrollment ? [{}] : [];
   },
 };

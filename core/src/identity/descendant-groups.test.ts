@@ -1,0 +1,135 @@
+/** Entities and groups as members of groups in descendant namespaces. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DR, type Site, Sites } from '../testing/sites.ts';
+import { entriesOf, Team } from '../testing/teams.ts';
+
+const READER = 'path "kv/data/*" { capabilities = ["read"] }';
+
+async function logIn(team: Team, name: string) {
+  const role = { role_id: name, bind_secret_id: false, token_bound_cidrs: '127.0.0.0/8' };
+  await team.write(`auth/approle/role/${name}`, role);
+  const answer = await team.with('').write('auth/approle/login', { role_id: name });
+  return { user: team.with(answer.text('auth.client_token')), id: answer.text('auth.entity_id') };
+}
+
+/** Ann logs in to the root namespace. Each team has a secret and the policy `reader`. */
+async function company(site: Site) {
+  const root = new Team(site, '');
+  await root.write('sys/auth/approle', { type: 'approle' });
+  if ((await root.read('sys/mounts/kv')).status !== 200) await root.write('sys/mounts/kv', { type: 'kv-v2' });
+  const [red, blue] = [await Team.create(site, 'red'), await Team.create(site, 'blue')];
+  const app = await Team.create(site, 'red/app');
+  for (const team of [root, red, blue, app]) {
+    await team.put('a', team.namespace);
+    await team.write('sys/policies/acl/reader', { policy: READER });
+  }
+  const { user: ann, id } = await logIn(root, 'ann');
+  return { root, red, blue, app, ann, id };
+}
+
+async function readable(user: Team): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const name of ['', 'red', 'red/app', 'blue'])
+    if ((await user.in(name).got('a')) === name) found.push(name);
+  return found;
+}
+
+const group = async (team: Team, name: string, body: Record<string, unknown>) =>
+  (await team.write(`identity/group/name/${name}`, body)).text('data.id');
+
+test("a group's policies reach a member of an ancestor in the group's namespace only", async () => {
+  const site = await new Sites().add('a');
+  const { root, red, app, ann, id } = await company(site);
+  assert.deepEqual(await readable(ann), []);
+  const staff = await group(root, 'staff', { member_entity_ids: id });
+  const readers = await group(red, 'readers', { member_group_ids: staff, policies: 'reader' });
+  assert.deepEqual(await readable(ann), ['red']);
+  await group(app, 'readers', { member_group_ids: readers, policies: 'reader' });
+  assert.deepEqual(await readable(ann), ['red', 'red/app']);
+
+  const shown = await red.read('identity/group/name/readers');
+  const redId = (await site.read('sys/namespaces/red')).text('data.id');
+  assert.deepEqual([shown.at('data.member_group_ids'), shown.at('data.namespace_id')], [[staff], redId]);
+  const self = await ann.read('auth/token/lookup-self');
+  assert.deepEqual(self.at(`data.external_namespace_policies.${redId}`), ['reader']);
+  assert.deepEqual((await ann.read('sys/internal/ui/namespaces')).at('data.keys'), ['red/', 'red/app/']);
+  const may = async (path: string) =>
+    (await ann.write('sys/capabilities-self', { path })).at('data.capabilities');
+  assert.deepEqual([await may('red/app/kv/data/a'), await may('blue/kv/data/a')], [['read'], ['deny']]);
+
+  await root.write('identity/group/name/staff', { member_entity_ids: [] });
+  assert.deepEqual(await readable(ann), []);
+});
+
+test('a group gives nothing above or beside its namespace, whatever its policies and IDs are', async () => {
+  const site = await new Sites().add('a');
+  const { root, red, blue, ann, id } = await company(site);
+  await red.write('sys/policies/acl/up', { policy: 'path "../kv/*" { capabilities = ["read"] }' });
+  await group(red, 'all', { member_entity_ids: id, policies: 'admin,up' });
+  assert.deepEqual(await readable(ann), ['red', 'red/app']);
+
+  await blue.write('sys/auth/approle', { type: 'approle' });
+  const bob = await logIn(blue, 'bob');
+  for (const team of [root, red]) {
+    const refused = await team.send('update', 'identity/group/name/x', { member_entity_ids: bob.id });
+    assert.equal(refused.status, 400);
+  }
+  await group(blue, 'own', { member_entity_ids: bob.id, policies: 'reader' });
+  assert.deepEqual([await readable(bob.user), await readable(ann)], [['blue'], ['red', 'red/app']]);
+  assert.deepEqual((await root.read(`identity/entity/id/${id}`)).at('data.group_ids'), []);
+});
+
+test('a merged member counts for its successor, and a deleted namespace leaves no membership', async () => {
+  const sites = new Sites();
+  const site = await sites.add('a');
+  const { root, blue, id } = await company(site);
+  await group(blue, 'readers', { member_entity_ids: id, policies: 'reader' });
+  const successor = (await root.write('identity/entity')).text('data.id');
+  await root.write('identity/entity/merge', { from_entity_ids: id, to_entity_id: successor });
+  const { user } = await logIn(root, 'ann');
+  assert.deepEqual(await readable(user), ['blue']);
+  assert.deepEqual((await blue.read('identity/group/name/readers')).at('data.member_entity_ids'), [
+    successor,
+  ]);
+  const indexed = async () =>
+    [...(await entriesOf(site)).keys()].some((key) => key.includes('namespaces/member/'));
+  assert.ok(await indexed());
+  await root.send('delete', 'sys/namespaces/blue');
+  await sites.env.clock.advance(10_000);
+  assert.ok(!(await indexed()));
+});
+
+test('a membership survives a failover; a lost removal is listed as revived, and can be put back', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const { red, ann, id } = await company(a);
+  await group(red, 'readers', { member_entity_ids: id, policies: 'reader' });
+  await sites.part(a, b);
+  await group(red, 'readers', { member_entity_ids: [] });
+  await clock.advance(1000);
+  await sites.settle(b.operate('promote'));
+  assert.deepEqual(await readable(ann.on(b)), ['red']);
+  await sites.rejoin(b, a);
+  const set = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
+  assert.match(
+    (await b.read(`${DR}/revived`)).rows('data.credentials', 'path').join(),
+    /^red\/identity\/group\/id\//,
+  );
+  await b.write(`${DR}/put-back/${set}`, { all: true });
+  assert.deepEqual(await readable(ann.on(b)), []);
+});
+
+test('an identity token names its namespace, and is only for an entity of that namespace', async () => {
+  const site = await new Sites().add('a');
+  const { red, ann, id } = await company(site);
+  await red.write('identity/oidc/key/k', { allowed_client_ids: '*', algorithm: 'ES256' });
+  await red.write('identity/oidc/role/r', { key: 'k' });
+  await red.write('sys/auth/approle', { type: 'approle' });
+  const bob = await logIn(red, 'bob');
+  await group(red, 'all', { member_entity_ids: [id, bob.id], policies: 'admin' });
+  assert.match((await ann.in('red').read('identity/oidc/token/r')).text('errors'), /parent namespace/);
+  const [, payload = ''] = (await bob.user.read('identity/oidc/token/r')).text('data.token').split('.');
+  const { iss, namespace } = JSON.parse(atob(payload.replace(/-/g, '+').replace(/_/g, '/')));
+  assert.match(iss, /\/v1\/red\/identity\/oidc$/);
+  assert.equal(namespace, (await site.read('sys/namespaces/red')).text('data.id'));
+});

@@ -1,0 +1,12 @@
+/** The ancestors of a namespace, for what they pass down: group members, MFA methods and login enforcements. */
+import { inNamespace } from '../barrier/namespace-view.ts';
+import type { ReadTx } from '../barrier/store.ts';
+import { descend } from './registry.ts';
+
+/** `tx` in each ancestor of its namespace, the root first. In the root namespace it reads nothing. */
+export async function inAncestors(tx: ReadTx): Promise<readonly ReadTx[]> {
+  if (tx.namespace === undefined) return [];
+  const { chain } = await descend(tx, undefined, tx.namespace.path);
+  const above = chain.filter(({ path }) => path !== tx.namespace?.path);
+  return [undefined, ...above].map((namespace) => inNamespace(tx, namespace));
+}
