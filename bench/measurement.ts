@@ -10,6 +10,8 @@ export const SIZES = {
   records: { means: 'records that a secondary lacks', tiny: 300 },
   rate: { means: 'writes a second', tiny: 50 },
   connections: { means: 'connections of the load', tiny: 4 },
+  namespaces: { means: 'namespaces', tiny: 20 },
+  rest: { means: 'seconds without requests', tiny: 1 },
   mounts: { means: 'KV mounts', tiny: 30 },
   tokens: { means: 'tokens with leases', tiny: 100 },
   certificates: { means: 'stored certificates', tiny: 100 },

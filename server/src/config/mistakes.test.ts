@@ -182,7 +182,7 @@ test('a mistake in a listener is reported with its place and a hint', () => {
     ],
     [
       'chroot_namespace = "ns1"',
-      '3:1: "chroot_namespace" in listener "tcp" is not supported: there are no namespaces below root',
+      '3:1: "chroot_namespace" in listener "tcp" is not supported: a listener cannot be limited to a namespace; set X-Vault-Namespace in a proxy in front of it',
     ],
     [
       'telemetry { unauthenticated_metrics = true }',

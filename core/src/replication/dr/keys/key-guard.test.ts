@@ -192,7 +192,9 @@ test('the term of the keyring passes those that a failover has lost', async () =
 });
 
 test('every path that is declared to describe a key has a read', () => {
-  for (const { name, keyMaterial, routes } of BACKENDS) {
+  for (const { name, keyMaterial } of BACKENDS) {
+    // A second name of a type has no routes of its own.
+    const routes = BACKENDS.filter((one) => one.keyMaterial === keyMaterial).flatMap((one) => one.routes);
     for (const path of keyMaterial?.describedAt ?? []) {
       assert.ok(
         routes.some(({ endpoint }) => endpoint.path === path && endpoint.operations.read),
