@@ -4,6 +4,7 @@ import type { DocumentFormat } from '../barrier/json-entry.ts';
 import { isTokenRange, shortRange } from '../base/cidr.ts';
 import { badRequest } from '../base/refusal.ts';
 import { parseCustomMetadata } from '../logical/custom-metadata.ts';
+import { checkDuration } from '../logical/duration.ts';
 import type { Grant } from '../logical/request.ts';
 
 export type TokenParameters = {
@@ -80,10 +81,10 @@ export function withTokenFields(before: TokenParameters, given: GivenTokenFields
 
 function check(parameters: TokenParameters): void {
   const { ttlMs, maxTtlMs, explicitMaxTtlMs, periodMs, numUses, boundCidrs, type } = parameters;
-  if (ttlMs < 0) throw badRequest("'token_ttl' cannot be negative");
-  if (maxTtlMs < 0) throw badRequest("'token_max_ttl' cannot be negative");
-  if (explicitMaxTtlMs < 0) throw badRequest("'token_explicit_max_ttl' cannot be negative");
-  if (periodMs < 0) throw badRequest("'token_period' cannot be negative");
+  checkDuration('token_ttl', ttlMs);
+  checkDuration('token_max_ttl', maxTtlMs);
+  checkDuration('token_explicit_max_ttl', explicitMaxTtlMs);
+  checkDuration('token_period', periodMs);
   if (numUses < 0) throw badRequest("'token_num_uses' cannot be negative");
   if (ttlMs > 0 && maxTtlMs > 0 && ttlMs > maxTtlMs) {
     throw badRequest("'token_ttl' cannot be greater than 'token_max_ttl'");

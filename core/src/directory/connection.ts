@@ -1,4 +1,5 @@
 /** The directory of a mount as it is stored. The bind password has an entry of its own. */
+
 import type { Endpoint, Fields } from '@holdfast/api';
 import { type LDAP_CONNECTION, LDAP_SETTINGS } from '@holdfast/api/endpoints/ldap-connection';
 import { certificatesPem, hasDamagedBlock } from '@holdfast/api/pem';
@@ -13,6 +14,7 @@ import type { DirectoryTarget, TlsVersion } from '../base/directories.ts';
 import { badRequest } from '../base/refusal.ts';
 import { parseDuration } from '../base/time.ts';
 import type { Context } from '../logical/context.ts';
+import { checkDuration } from '../logical/duration.ts';
 import type { World } from '../logical/reach.ts';
 import type { Json } from '../logical/request.ts';
 import { isAttributeName } from './names.ts';
@@ -194,9 +196,8 @@ function checkSettings(settings: Settings): void {
     if (settings[name] !== '' && !isAttributeName(settings[name]))
       throw badRequest(`invalid '${name}': it must be the name of one attribute`);
   }
-  for (const name of ['connection_timeout', 'request_timeout'] as const) {
-    if (settings[name] < 0) throw badRequest(`invalid '${name}': cannot provide negative value`);
-  }
+  checkDuration('connection_timeout', settings.connection_timeout);
+  checkDuration('request_timeout', settings.request_timeout);
   if (settings.max_page_size > PAGE_SIZE_MAX)
     throw badRequest(`'max_page_size' cannot exceed ${PAGE_SIZE_MAX}`);
 }

@@ -9,10 +9,10 @@ import {
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { paceOf } from '../../base/pace.ts';
-import { badRequest } from '../../base/refusal.ts';
 import { TIDY_STARTED } from '../../leases/tidy.ts';
 import type { BackendJob } from '../../logical/backend.ts';
 import { type Context, type Handler, type Route, routes } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
@@ -95,7 +95,7 @@ function settingsHandlers(list: List): Record<'read' | 'update' | 'delete', Hand
 }
 
 function checkedBuffer(ms: number): number {
-  if (ms < 0) throw badRequest('safety_buffer cannot be negative');
+  checkDuration('safety_buffer', ms);
   return ms;
 }
 

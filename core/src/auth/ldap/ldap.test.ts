@@ -188,11 +188,17 @@ test('a mistake in the configuration is refused, and changes nothing', async () 
     { userattr: 'cn=*)(uid' },
     { userfilter: '({{.Name}})' },
     { groupfilter: '{{' },
-    { request_timeout: -20 },
     { rotation_policy: 'any' },
     { rotation_period: 60, ...DIRECT },
   ]) {
     assert.match(await refusal('update', 'config', body), /^400 (?!.*secret)/, JSON.stringify(body));
+  }
+  // Terraform's tests look for these words.
+  for (const field of ['request_timeout', 'connection_timeout', 'token_ttl']) {
+    assert.match(
+      await refusal('update', 'config', { [field]: -20 }),
+      new RegExp(`^400 .*"${field}": cannot provide negative value '-20'`),
+    );
   }
   assert.deepEqual(await read('config'), before);
 });

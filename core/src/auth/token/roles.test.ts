@@ -78,9 +78,9 @@ test('roles that may not be', async () => {
     [{ path_suffix: '!' }, /given role path suffix contains invalid characters/],
     [{ path_suffix: 'a..b' }, /parent references/],
     [{ token_type: 'x' }, /invalid 'token_type' value "x"/],
-    [{ token_period: -1 }, /cannot be negative/],
+    [{ token_period: -1 }, /"token_period": cannot provide negative value '-1'$/],
     [{ token_num_uses: -1 }, /cannot be negative/],
-    [{ token_explicit_max_ttl: -1 }, /cannot be negative/],
+    [{ token_explicit_max_ttl: -1 }, /"token_explicit_max_ttl": cannot provide negative value '-1'$/],
     [{ token_bound_cidrs: '10.0.0.0/99' }, /unable to parse address/],
     [
       { token_type: 'batch' },

@@ -1,8 +1,10 @@
 /** auth/token/roles: the rules under which tokens are made. */
+
 import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { isTokenRange, shortRange } from '../../base/cidr.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { pageOf } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { sanitizePolicies } from '../../tokens/policies.ts';
@@ -145,11 +147,9 @@ function renamed(
 }
 
 function checkRole(role: TokenRole): void {
-  if (role.periodMs < 0) throw badRequest("error parsing role fields: 'token_period' cannot be negative");
+  checkDuration('token_period', role.periodMs);
   if (role.numUses < 0) throw badRequest("error parsing role fields: 'token_num_uses' cannot be negative");
-  if (role.explicitMaxTtlMs < 0) {
-    throw badRequest("error parsing role fields: 'token_explicit_max_ttl' cannot be negative");
-  }
+  checkDuration('token_explicit_max_ttl', role.explicitMaxTtlMs);
   const wrong = role.boundCidrs.find((cidr) => !isTokenRange(cidr));
   if (wrong !== undefined) throw badRequest(`error parsing bound_cidrs: unable to parse address "${wrong}"`);
   if (role.type !== 'batch') return;

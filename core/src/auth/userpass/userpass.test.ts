@@ -156,10 +156,10 @@ test('values that cannot be are refused and change nothing', async () => {
   const { write, read, store } = world();
   const keys = store.dump();
   for (const [body, message] of [
-    [{ token_ttl: -1 }, "'token_ttl' cannot be negative"],
-    [{ token_max_ttl: -1 }, "'token_max_ttl' cannot be negative"],
-    [{ token_explicit_max_ttl: -1 }, "'token_explicit_max_ttl' cannot be negative"],
-    [{ token_period: -1 }, "'token_period' cannot be negative"],
+    [{ token_ttl: -1 }, /"token_ttl": cannot provide negative value '-1'$/],
+    [{ token_max_ttl: -1 }, /"token_max_ttl": cannot provide negative value '-1'$/],
+    [{ token_explicit_max_ttl: -1 }, /"token_explicit_max_ttl": cannot provide negative value '-1'$/],
+    [{ token_period: -1 }, /"token_period": cannot provide negative value '-1'$/],
     [{ token_num_uses: -1 }, "'token_num_uses' cannot be negative"],
     [{ token_type: 'default-batch', token_period: 1 }, /periodic tokens/],
     [{ token_ttl: 20, token_max_ttl: 10 }, "'token_ttl' cannot be greater than 'token_max_ttl'"],

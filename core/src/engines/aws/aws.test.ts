@@ -134,11 +134,13 @@ test('a mistaken write is refused and changes nothing', async () => {
     ['roles/reader', { credential_type: 'session_token' }, /cannot supply a policy/],
     ['roles/reader', { role_arns: ROLE_ARN, max_sts_ttl: 900 }, /2 errors occurred/],
     ['roles/reader', { permissions_boundary_arn: ROLE_ARN }, /resource type of policy/],
+    ['roles/reader', { max_sts_ttl: -1 }, /"max_sts_ttl": cannot provide negative value '-1'$/],
     ['roles/reader', { user_path: 'apps' }, /user_path is invalid/],
     ['roles/reader', { policy_document: '[]' }, /cannot parse policy document/],
     ['roles/reader', { policy_document: ' '.repeat(200_000) }, /longer than/],
     ['roles/reader', { arn: ROLE_ARN, policy_arns: 'a' }, /deprecated/],
     ['roles/a b', { credential_type: 'iam_user' }, /a role name/],
+    ['creds/reader', { ttl: -1 }, /"ttl": cannot provide negative value '-1'$/],
   ] as const)
     await refused(a.send('update', `aws/${path}`, body), reason);
   assert.deepEqual(await shown(), before);

@@ -3,6 +3,7 @@ import { awsCreds, awsSts } from '@holdfast/api/endpoints/aws';
 import { setUserState } from '../../accounts/serials.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { reaching } from '../../logical/reach.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import { getAccount } from './account.ts';
@@ -18,6 +19,7 @@ function generating(ofLegacyRole: string) {
   const handler = reaching({
     async ask(call: Call): Promise<Order> {
       const { view, fields } = call;
+      checkDuration('ttl', fields.ttl ?? 0);
       const role = await getRole(view, fields.name);
       if (role === undefined) throw badRequest(`Role ${JSON.stringify(fields.name)} not found`);
       const type = role.types.length > 1 ? ofLegacyRole : String(role.types[0]);

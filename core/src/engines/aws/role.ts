@@ -35,7 +35,6 @@ export function mistakesOf(role: Role): readonly string[] {
     ),
     ttlMs !== 0 && !isSts && `default_sts_ttl ${onlySts}`,
     maxTtlMs !== 0 && !isSts && `max_sts_ttl ${onlySts}`,
-    (ttlMs < 0 || maxTtlMs < 0) && 'default_sts_ttl and max_sts_ttl cannot be negative',
     maxTtlMs > 0 &&
       ttlMs > maxTtlMs &&
       '"default_sts_ttl" value must be less than or equal to "max_sts_ttl" value',

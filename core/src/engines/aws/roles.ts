@@ -1,9 +1,11 @@
 /** roles/{name}: dynamic roles. */
+
 import { awsRole, awsRoles } from '@holdfast/api/endpoints/aws';
 import { seconds } from '../../accounts/schedule.ts';
 import { putJson } from '../../barrier/json-entry.ts';
 import { badRequest, errorList, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { pageOf } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { checkName, checkSize, warned } from './entry.ts';
@@ -33,6 +35,8 @@ async function update(call: Call): Promise<Response> {
   const { name, credential_type, policy: _policy, arn: _arn, ...settings } = fields;
   checkName(name);
   checkSize(fields);
+  checkDuration('default_sts_ttl', fields.default_sts_ttl ?? 0);
+  checkDuration('max_sts_ttl', fields.max_sts_ttl ?? 0);
   const legacy = legacyRole(fields);
   const role: Role = {
     types: [],

@@ -1,10 +1,12 @@
 /** roles/{name}: dynamic roles. */
+
 import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
 import { templateWarnings } from '../../accounts/names/mark.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import { putJson } from '../../barrier/json-entry.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import { pageOf } from '../../logical/page.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { getConnection } from './connection.ts';
@@ -32,7 +34,8 @@ async function update({ view, fields, env }: Call): Promise<Response> {
     maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
   };
   if (role.connection === '') throw badRequest('database name is required');
-  if (role.ttlMs < 0 || role.maxTtlMs < 0) throw badRequest('default_ttl and max_ttl cannot be negative');
+  checkDuration('default_ttl', role.ttlMs);
+  checkDuration('max_ttl', role.maxTtlMs);
   checkEntry(role);
   checkPlaceholders('creation_statements', fields.creation_statements, PLACEHOLDERS.creation);
   checkPlaceholders('renew_statements', fields.renew_statements, PLACEHOLDERS.renewal);

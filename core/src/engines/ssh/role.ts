@@ -3,12 +3,14 @@
  *   role/<name>   Role
  *   zero-address  names of the roles that give passwords for every address
  */
+
 import type { Fields } from '@holdfast/api';
 import type { sshRole } from '@holdfast/api/endpoints/ssh';
 import { getFrozenJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { isCidr } from '../../base/cidr.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { checkDuration } from '../../logical/duration.ts';
 import type { Json } from '../../logical/request.ts';
 import { accountName } from '../account-name.ts';
 import { DEFAULT_REF } from './issuer.ts';
@@ -64,7 +66,7 @@ export function optionsOf(field: string, given: Json = {}): Options {
 }
 
 export function secondsOf(field: string, ms = 0): number {
-  if (ms < 0) throw badRequest(`${field} cannot be negative`);
+  checkDuration(field, ms);
   return Math.floor(ms / 1000);
 }
 

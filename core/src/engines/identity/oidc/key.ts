@@ -1,4 +1,5 @@
 /** identity/oidc/key and identity/oidc/key/{name}/rotate. */
+
 import {
   identityOidcKey,
   identityOidcKeyRotate,
@@ -7,6 +8,7 @@ import {
 import type { ReadTx } from '../../../barrier/store.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../logical/context.ts';
+import { checkDuration } from '../../../logical/duration.ts';
 import { reaching } from '../../../logical/reach.ts';
 import { NO_CONTENT } from '../../../logical/request.ts';
 import { checkPlainName } from '../name.ts';
@@ -85,7 +87,7 @@ export const oidcKeyRoute = route(
 export const oidcKeyRotateRoute = route(identityOidcKeyRotate, {
   update: reaching({
     ask: async ({ tx, fields }) => {
-      if ((fields.verification_ttl ?? 0) < 0) throw badRequest('verification_ttl cannot be negative');
+      checkDuration('verification_ttl', fields.verification_ttl ?? 0);
       const { algorithm, pairs } = await keyToRotate(tx, fields.name);
       return { algorithm, count: pairs === undefined ? 2 : 1 };
     },
@@ -122,7 +124,7 @@ async function checkTimes(tx: ReadTx, name: string, settings: Settings): Promise
   if (rotationPeriodMs < ROTATION_PERIOD_MS_MIN) {
     throw badRequest('rotation_period must be at least one minute');
   }
-  if (verificationTtlMs < 0) throw badRequest('verification_ttl cannot be negative');
+  checkDuration('verification_ttl', verificationTtlMs);
   if (verificationTtlMs > VERIFICATION_PERIODS_MAX * rotationPeriodMs) {
     throw badRequest('verification_ttl cannot be longer than 10x rotation_period');
   }

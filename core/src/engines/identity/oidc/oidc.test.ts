@@ -317,7 +317,7 @@ test('keys and roles that cannot be are refused and change nothing', async () =>
   for (const [body, message] of [
     [{ rotation_period: '59s' }, /^rotation_period must be at least one minute$/],
     [{ rotation_period: '1m', verification_ttl: '11m' }, /^verification_ttl cannot be longer than 10x/],
-    [{ verification_ttl: -1 }, /^verification_ttl cannot be negative$/],
+    [{ verification_ttl: -1 }, /"verification_ttl": cannot provide negative value '-1'$/],
     [{ algorithm: 'HS256' }, /^unknown signing algorithm "HS256"$/],
     [{ algorithm: 'toString' }, /^unknown signing algorithm "toString"$/],
     [
@@ -331,7 +331,7 @@ test('keys and roles that cannot be are refused and change nothing', async () =>
     [{}, /^the key parameter is required$/],
     [{ key: 'x' }, /^cannot find key "x"$/],
     [{ key: 'short', ttl: '6m' }, /^a role's token ttl cannot be longer than the verification_ttl/],
-    [{ key: 'k', ttl: -1 }, /^ttl cannot be negative$/],
+    [{ key: 'k', ttl: -1 }, /"ttl": cannot provide negative value '-1'$/],
     [{ key: 'k', template: '{"a": {{' }, /^error parsing template: unbalanced templating characters$/],
     [
       { key: 'k', template: '{"a": {{identity.entity.x}}}' },

@@ -1,8 +1,10 @@
 /** identity/oidc/role. */
+
 import { identityOidcRole, identityOidcRoles } from '@holdfast/api/endpoints/identity-oidc';
 import { base62 } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../logical/context.ts';
+import { checkDuration } from '../../../logical/duration.ts';
 import { reaching } from '../../../logical/reach.ts';
 import { NO_CONTENT } from '../../../logical/request.ts';
 import { checkPlainName } from '../name.ts';
@@ -57,7 +59,7 @@ async function changeOf({ tx, env, fields, given }: Context<typeof identityOidcR
   const template = plainTemplate(fields.template ?? before?.template ?? '');
   checkClaims(template, env.clock.now());
   const ttlMs = before === undefined || given.has('ttl') ? fields.ttl : before.ttlMs;
-  if (ttlMs < 0) throw badRequest('ttl cannot be negative');
+  checkDuration('ttl', ttlMs);
   const key = await getNamedKey(tx, keyName);
   if (key === undefined) throw badRequest(`cannot find key "${keyName}"`);
   if (ttlMs > key.verificationTtlMs) {

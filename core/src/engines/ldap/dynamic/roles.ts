@@ -1,4 +1,5 @@
 /** role/{name}. */
+
 import { ldapRole } from '@holdfast/api/endpoints/ldap';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
@@ -8,6 +9,7 @@ import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { textOf } from '../../../directory/names.ts';
 import { type Context, route } from '../../../logical/context.ts';
+import { checkDuration } from '../../../logical/duration.ts';
 import { NO_CONTENT, type Response } from '../../../logical/request.ts';
 import { existsBelow, listBelow, nameIn } from '../names.ts';
 import { getRole, homeOf, ROLES, type Role, sampleValues, templateOf } from './role.ts';
@@ -29,7 +31,8 @@ function decoded(ldif: string | undefined): string | undefined {
 function warningsOf(env: Env, role: Role): readonly string[] {
   if (role.creation === '') throw badRequest('missing creation_ldif');
   if (role.deletion === '') throw badRequest('missing deletion_ldif');
-  if (role.ttlMs < 0 || role.maxTtlMs < 0) throw badRequest('default_ttl and max_ttl cannot be negative');
+  checkDuration('default_ttl', role.ttlMs);
+  checkDuration('max_ttl', role.maxTtlMs);
   const home = homeOf(env, role);
   changesOf(env, 'deletion_ldif', role.deletion, sampleValues(env, role));
   if (role.rollback !== '') changesOf(env, 'rollback_ldif', role.rollback, sampleValues(env, role));

@@ -1,4 +1,5 @@
 /** library/{name}/check-out, check-in and status, and the leases of loans. */
+
 import {
   ldapCheckIn,
   ldapCheckOut,
@@ -15,6 +16,7 @@ import { base62 } from '../../../base/ids.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { type Context, route } from '../../../logical/context.ts';
+import { checkDuration } from '../../../logical/duration.ts';
 import { reaching, type World, writesMount } from '../../../logical/reach.ts';
 import type { Json, Response } from '../../../logical/request.ts';
 import { nameIn } from '../names.ts';
@@ -84,7 +86,7 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
   const { view, env, fields } = call;
   const { set, shelf } = await shelfOf(call);
   const { ttl: asked = 0 } = fields;
-  if (asked < 0) throw badRequest('ttl cannot be negative');
+  checkDuration('ttl', asked);
   for (const { name, place, account } of shelf) {
     if (!isReady(call, account)) continue;
     const ttlMs = asked > 0 && set.ttlMs > 0 ? Math.min(asked, set.ttlMs) : asked || set.ttlMs;

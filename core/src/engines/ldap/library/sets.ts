@@ -1,4 +1,5 @@
 /** library/{name}. */
+
 import { ldapLibrary } from '@holdfast/api/endpoints/ldap';
 import { seconds } from '../../../accounts/schedule.ts';
 import { getFrozenJson, putJson } from '../../../barrier/json-entry.ts';
@@ -10,6 +11,7 @@ import { policyOf } from '../../../directory/passwords.ts';
 import { asRoot } from '../../../directory/root.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { type Context, route } from '../../../logical/context.ts';
+import { checkDuration } from '../../../logical/duration.ts';
 import { sameJson } from '../../../logical/lost-writes.ts';
 import { reaching, type World } from '../../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../logical/request.ts';
@@ -98,7 +100,8 @@ function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet): void {
   if (accounts.length === 0) throw badRequest('"service_account_names" must be provided');
   if (accounts.length > ACCOUNTS_MAX) throw badRequest(`a library set has up to ${ACCOUNTS_MAX} accounts`);
   for (const account of accounts) checkAccountName('a service account name', account);
-  if (ttlMs < 0 || maxTtlMs < 0) throw badRequest('ttl and max_ttl cannot be negative');
+  checkDuration('ttl', ttlMs);
+  checkDuration('max_ttl', maxTtlMs);
   if (maxTtlMs > 0 && maxTtlMs < ttlMs)
     throw badRequest(
       `max_ttl (${seconds(maxTtlMs)} seconds) may not be less than ttl (${seconds(ttlMs)} seconds)`,

@@ -1,10 +1,12 @@
 /** identity/oidc/client. */
+
 import type { Endpoint, Fields } from '@holdfast/api';
 import { identityOidcClient, identityOidcClients } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { isNavigable } from '@holdfast/api/redirect-uri';
 import { base62 } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, type Handler, route } from '../../../../logical/context.ts';
+import { checkDuration } from '../../../../logical/duration.ts';
 import { reaching } from '../../../../logical/reach.ts';
 import { type Json, NO_CONTENT } from '../../../../logical/request.ts';
 import { noteClusterAddress } from '../config.ts';
@@ -107,8 +109,8 @@ async function changedClient({ tx, env, fields, given }: Context<typeof identity
 
 /** The key of a client. Refusal 400 when the client may not be stored. */
 async function checkedKey(call: Pick<Context, 'tx' | 'env'>, client: Client): Promise<NamedKey> {
-  if (client.idTokenTtlMs < 0) throw badRequest('id_token_ttl cannot be negative');
-  if (client.accessTokenTtlMs < 0) throw badRequest('access_token_ttl cannot be negative');
+  checkDuration('id_token_ttl', client.idTokenTtlMs);
+  checkDuration('access_token_ttl', client.accessTokenTtlMs);
   await checkReferences(call, 'assignment', assignments, client.assignments);
   const key = isName(client.key) ? await getNamedKey(call.tx, client.key) : undefined;
   if (key === undefined) throw badRequest(`key "${client.key}" does not exist`);

@@ -87,7 +87,11 @@ test('a write that is wrong, or would break a reference, is refused and changes 
     ['client/new', { key: 'a/b' }, /key "a\/b" does not exist/],
     ['client/new', { assignments: 'none' }, /assignment "none" does not exist/],
     ['client/new', { key: 'fast', id_token_ttl: '25h' }, /cannot be greater than the verification_ttl/],
-    ['client/new', { key: 'fast', access_token_ttl: -1 }, /cannot be negative/],
+    [
+      'client/new',
+      { key: 'fast', access_token_ttl: -1 },
+      /"access_token_ttl": cannot provide negative value '-1'$/,
+    ],
     ['client/a b', {}, /unsupported path/],
     ['key/fast', { verification_ttl: '1h' }, /clients with an id_token_ttl greater than 3600 seconds/],
     ['key/fast', undefined, /referenced by these clients: app, native/],
