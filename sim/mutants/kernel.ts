@@ -27,9 +27,9 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'audit-comes-last',
     file: 'kernel/matrix.ts',
-    find: "      'spendUse',\n      'validate',\n      'auditRequest',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],",
+    find: "      'spendUse',\n      'validate',\n      'auditRequest',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],",
     replace:
-      "      'spendUse',\n      'validate',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditRequest', 'auditResponse'],",
+      "      'spendUse',\n      'validate',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditRequest', 'auditResponse'],",
     breaks: 'the audit entry is written after the request takes effect',
     profile: 'audited',
   },
@@ -62,8 +62,8 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'policies-of-yesterday',
     file: 'policy/load.ts',
-    find: 'known !== undefined && isCurrent ? known',
-    replace: 'known !== undefined ? known',
+    find: 'if (known?.texts.every((text, i) => text === texts[i])) return',
+    replace: 'if (known !== undefined) return',
     breaks: 'a policy change applies only after a restart',
     profile: 'tenants',
   },
