@@ -67,12 +67,6 @@ export async function liveChain(
   return last?.id === namespace?.id && !last?.isDeleting ? chain : undefined;
 }
 
-/** A path from the root, for answers that need no token: of what is in a namespace they show only its ID. */
-export async function publicPath(tx: ReadTx, path: string): Promise<string> {
-  const namespace = (await descend(tx, undefined, path)).chain.at(-1);
-  return namespace === undefined ? path : `a mount in the namespace with ID ${namespace.id}`;
-}
-
 export async function namespaceById(tx: ReadTx, id: string): Promise<NamespaceEntry | undefined> {
   const key = await getFrozenJson<string>(tx, IDS + id);
   return key === undefined ? undefined : getFrozenJson<NamespaceEntry>(tx, CHILDREN + key);

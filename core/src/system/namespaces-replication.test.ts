@@ -251,3 +251,30 @@ test("while the secondary is away, one team's keys and synchronous mounts neithe
     statuses.push((await sites.settle(team.send('update', 'auth/token/revoke-self'))).status);
   assert.deepEqual(statuses, [204, 503]);
 });
+
+test('a key of many versions is not named to another team, and a deleted namespace not in readiness', async () => {
+  const sites = new Sites();
+  const [a, b] = [await sites.add('a'), await sites.add('b')];
+  const [red, blue] = [await Team.create(a, 'red'), await Team.create(a, 'blue')];
+  for (const team of [red, blue]) {
+    await team.write('sys/mounts/transit', { type: 'transit' });
+    await team.write('transit/keys/k', { exportable: true, allow_plaintext_backup: true });
+  }
+  for (let n = 0; n < 256; n++) await red.write('transit/keys/k/rotate');
+  const backup = (await red.read('transit/backup/k')).text('data.backup');
+  await a.write(`${DR}/primary/enable`);
+  await sites.enable(a, b);
+  await sites.part(a, b);
+  assert.match(
+    (await sites.settle(red.write('transit/restore/merger', { backup }))).text('warnings'),
+    /merger/,
+  );
+  for (const answer of [
+    await blue.read('transit/keys/k'),
+    await sites.settle(blue.write('transit/keys/new')),
+  ])
+    assert.doesNotMatch(answer.text('warnings'), /merger|\bred\//);
+  await sites.settle(a.send('delete', 'sys/namespaces/red'));
+  const { json } = await sites.settle(a.send('read', `${DR}/verdict`, {}, ''));
+  assert.doesNotMatch(JSON.stringify(json), /merger|\bred\//);
+});

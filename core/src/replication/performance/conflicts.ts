@@ -5,10 +5,9 @@ import { auditConflicts, isAuditTable } from '../../audit/table.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { paceOf } from '../../base/pace.ts';
 import { mountConflicts } from '../../mounts/hidden.ts';
-import { mountRequestPath } from '../../mounts/mount.ts';
 import { HELD_MOUNTS_KEY } from '../../mounts/mount-set.ts';
+import { publicMountPath } from '../../mounts/public-path.ts';
 import { partOfKey } from '../../mounts/stored-table.ts';
-import { publicPath } from '../../namespaces/registry.ts';
 import type { PerformanceDeps } from './deps.ts';
 
 const LISTED_MAX = 100;
@@ -52,8 +51,8 @@ export class Conflicts {
       if (found.length >= LISTED_MAX) break;
       found.push({
         kind: 'mount',
-        path: await publicPath(tx, mountRequestPath(shared)),
-        local_path: await publicPath(tx, mountRequestPath(local)),
+        path: publicMountPath(shared),
+        local_path: publicMountPath(local),
         reason,
       });
     }

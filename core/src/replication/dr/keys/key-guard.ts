@@ -49,6 +49,8 @@ type Unconfirmed = {
   readonly holders: Set<string>;
 };
 
+type Noted = Pick<Unconfirmed, 'note'>;
+
 export type KeyGuardDeps = {
   readonly env: Env;
   readonly barrier: BarrierControl;
@@ -129,7 +131,7 @@ export class KeyGuard {
     if (entries.length === 0) return undefined;
     const demands = await Promise.all(entries.map(({ note }) => this.#demandsOf(note)));
     const required = await guard.required(demands.flat());
-    const lacking = await this.#await(entries, required, env.clock.monotonic());
+    const lacking = await this.#shownTo(written, await this.#await(entries, required, env.clock.monotonic()));
     if (lacking.length === 0) return undefined;
     if (required === 0) return KEY_TEXT.unprotected(namesOf(lacking));
     env.metrics.increment('vault.replication.dr.writes_unconfirmed');
@@ -144,7 +146,7 @@ export class KeyGuard {
     const lacking = await this.#await(entries, required, Math.max(...entries.map(({ since }) => since)));
     if (required === 0 || lacking.length === 0) return;
     this.#deps.env.metrics.increment('vault.replication.dr.key_uses_refused');
-    throw new Uncovered(503, KEY_TEXT.notForUse(namesOf(lacking), required));
+    throw new Uncovered(503, KEY_TEXT.notForUse(namesOf(await this.#shownTo(read, lacking)), required));
   }
 
   /** Waits as `beforeUse` does. Whether each mount's key material among `keys`, or all of it, may be used then. */
@@ -174,7 +176,7 @@ export class KeyGuard {
 
   /** `unprotected` for a request, which may run on a worker. */
   async unprotectedAmong(keys: readonly string[]): Promise<readonly string[]> {
-    return this.unprotected(keys);
+    return namesOf(await this.#shownTo(keys, [{ note: { names: this.unprotected(keys) } }]));
   }
 
   /** The clusters that are not known to have the present unseal key, by name. Undefined when nothing waits for any. */
@@ -321,6 +323,25 @@ export class KeyGuard {
     return entries.filter(lacks);
   }
 
+  /**
+   * `entries` as a request that has touched `keys` may see them: with only the names in the same mounts. A note may span
+   * namespaces, and one without a list of its keys matches every request.
+   */
+  async #shownTo(keys: readonly string[], entries: readonly Noted[]): Promise<readonly Noted[]> {
+    if (namesOf(entries).length === 0) return entries;
+    const { barrier, backends } = this.#deps;
+    const own = new Set<string>();
+    await barrier.read(async (tx) => {
+      for (const key of new Set(keys.filter((one) => this.#mayBeKey(one)))) {
+        const material = await keyMaterialAt(tx, backends(), key);
+        if (material !== undefined) own.add(material.demand?.path ?? material.name);
+      }
+    });
+    const shown = (name: string) =>
+      [...own].some((path) => name.startsWith(path)) ? name : KEY_TEXT.further;
+    return entries.map(({ note }) => ({ note: { names: note.names.map(shown) } }));
+  }
+
   #among(keys: readonly string[]): Unconfirmed[] {
     const candidates = new Set(keys.filter((key) => this.#mayBeKey(key)));
     if (candidates.size === 0) return [];
@@ -370,6 +391,6 @@ function noteOf(found: readonly StoredKey[]): Note {
   };
 }
 
-function namesOf(entries: readonly Unconfirmed[]): readonly string[] {
+function namesOf(entries: readonly Noted[]): readonly string[] {
   return [...new Set(entries.flatMap(({ note }) => note.names))];
 }

@@ -1,7 +1,7 @@
 /** Readiness checks and report notices for key material that another cluster lacks. */
 
 import type { Check } from '@holdfast/api/failover';
-import { publicPath } from '../../../namespaces/registry.ts';
+import { publicPath } from '../../../mounts/public-path.ts';
 import { readSealConfig } from '../../../seal/seal-config.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
