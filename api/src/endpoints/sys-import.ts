@@ -194,6 +194,7 @@ export const sysImportMfaEnforcement = declare({
 export const sysImportOidcClient = declare({
   backend: 'sys',
   path: 'import/oidc-client',
+  inNamespaces: true,
   changesMount: 'identity/',
   synopsis: 'Stores an OIDC client with its old ID and secret.',
   description: 'Creates or replaces a client of the OIDC providers.',
@@ -352,6 +353,7 @@ const { role: _role, ...AWS_ROLE } = awsAuthRole.fields;
 export const sysImportAwsRole = declare({
   backend: 'sys',
   path: 'import/aws-role',
+  inNamespaces: true,
   synopsis: 'Stores a role of AWS logins with its IDs.',
   description: 'The role keeps its entity, its IAM principals and its role tags. AWS is not called.',
   fields: {
@@ -370,6 +372,7 @@ export const sysImportAwsRole = declare({
 export const sysImportAwsInstance = declare({
   backend: 'sys',
   path: 'import/aws-instance',
+  inNamespaces: true,
   synopsis: 'Stores an entry of the identity access list of AWS logins.',
   description: 'The instance keeps the nonce of its first login at the source server.',
   fields: {
@@ -391,6 +394,7 @@ export const sysImportAwsInstance = declare({
 export const sysImportAwsDeniedTag = declare({
   backend: 'sys',
   path: 'import/aws-denied-tag',
+  inNamespaces: true,
   synopsis: 'Stores an entry of the role tag deny list of AWS logins.',
   description: 'The role of the tag need not exist yet.',
   fields: {

@@ -157,3 +157,15 @@ test('whatever it names in its own namespace, it neither sees nor changes anythi
   }
   assert.equal(sites.accounts.accounts.size, 3);
 });
+
+test('every endpoint of the import answers in a namespace', async () => {
+  const ofImport = CELLS.filter(
+    ({ endpoint }) => endpoint.backend === 'sys' && /^import\//.test(endpoint.path),
+  );
+  assert.deepEqual(ofImport.filter(({ endpoint }) => !endpoint.inNamespaces).map(nameOf), []);
+  const site = await new Sites().add('a');
+  const red = await Team.create(site, 'red');
+  await red.write('sys/import/oidc-client', { name: 'app', client_id: 'id', client_secret: 'secret' });
+  assert.equal((await red.read('identity/oidc/client/app')).at('data.client_id'), 'id');
+  assert.equal((await site.read('identity/oidc/client/app')).status, 404);
+});
