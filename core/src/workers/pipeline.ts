@@ -62,7 +62,7 @@ export async function serveOnWorker(deps: WorkerPipelineDeps, work: Work): Promi
     // The writer explains every mistake in a path.
     return handOver(request);
   }
-  if (verdict?.refusedBy !== undefined) return refuseOverLimit(core, request, verdict);
+  if (verdict?.refusedBy !== undefined) return refuseOverLimit(core, request, located.request, verdict);
   const pass = newPass(core, 'active', located.request, located.target);
   work.clientId = () => auditRecord(pass).clientId?.() ?? '';
   let answer: HttpAnswer;

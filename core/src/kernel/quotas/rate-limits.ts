@@ -9,6 +9,7 @@ import { QuotaIndex } from '../../mounts/quota-index.ts';
 import { listQuotas, namespaceChangedBy, QUOTAS, quotaConfig, type RateLimit } from '../../mounts/quotas.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';
+import { enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
 import { errorAnswer, jsonBody, refusalOf } from '../respond.ts';
 import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate-charges.ts';
 import { type Charge, RateCounts } from './rate-counts.ts';
@@ -117,12 +118,17 @@ export function limitRates(
     if (counted !== undefined) return withHeaders(await handle(request), counted);
     if (limits.isIdle()) return handle(request);
     let verdict: Verdict;
+    let entered = request;
     try {
       verdict = limits.take(await limits.chargesOf(deps, request));
+      if (verdict.refusedBy !== undefined && verdict.isAudited) {
+        const found = enterWithoutStorage(request) ?? (await deps.read((tx) => enterNamespace(tx, request)));
+        entered = found.request;
+      }
     } catch (failure) {
       return errorAnswer(refusalOf(core, request, failure));
     }
-    if (verdict.refusedBy !== undefined) return refuseOverLimit(core, request, verdict);
+    if (verdict.refusedBy !== undefined) return refuseOverLimit(core, request, entered, verdict);
     return withHeaders(await handle(request), verdict.headers);
   };
 }
@@ -131,15 +137,17 @@ export function withHeaders(answer: HttpAnswer, headers: Verdict['headers']): Ht
   return { ...answer, headers: { ...answer.headers, ...headers } };
 }
 
+/** `request` is as it was sent, and `entered` the same in its namespace. */
 export async function refuseOverLimit(
   { env, audit }: Pick<Core, 'env' | 'audit'>,
   request: Request,
+  entered: Request,
   { refusedBy, isAudited, headers }: Verdict,
 ): Promise<HttpAnswer> {
   env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
   const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
   if (isAudited) {
-    const record = { request, caller: undefined, mount: undefined };
+    const record = { request: entered, caller: undefined, mount: undefined };
     try {
       await audit.request(record);
       await audit.response({ ...record, errors, status: 429 });

@@ -139,3 +139,29 @@ test('a namespace that has used up its quotas takes none from another', async ()
   assert.equal((await add(team, 100)).text('errors'), 'the limit of 100 rate limit quotas is reached');
   for (const owner of [root, child]) assert.equal((await add(owner, 100)).status, 204);
 });
+
+for (const where of ['the main thread', 'request workers']) {
+  test(`a refused request is audited in its namespace on ${where}`, async () => {
+    const { sites, root, team, set, limit } = await teams(
+      where === 'request workers' ? await servedSite() : undefined,
+    );
+    const lines: string[] = [];
+    sites.openAuditDevice = async () => ({
+      write: async (line) => void lines.push(line),
+      reopen: async () => {},
+      close: async () => {},
+    });
+    await set(root, 'sys/audit/file', { type: 'file', options: { file_path: '/audit' } });
+    await set(root, 'sys/quotas/config', { enable_rate_limit_audit_logging: true });
+    await limit(root, 'kv', 'team/kv', 1);
+    await team.read('kv/data/x');
+    for (const [header, path] of [
+      ['team', 'kv/data/x'],
+      ['', 'team/kv/data/x'],
+    ] as const) {
+      assert.equal((await team.in(header).read(path)).status, 429);
+      const { request } = JSON.parse(lines.at(-1) ?? '');
+      assert.deepEqual([request.namespace.path, request.path], ['team/', 'kv/data/x']);
+    }
+  });
+}
