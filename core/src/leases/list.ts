@@ -2,16 +2,17 @@
 
 import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx } from '../barrier/store.ts';
-import { namespacePath, sameNamespace } from '../base/namespace.ts';
+import { type Namespace, namespacePath, sameNamespace } from '../base/namespace.ts';
+import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { parseMountPrefix } from '../mounts/mount.ts';
 import { descend } from '../namespaces/registry.ts';
-import { prefixEnd } from '../storage/engine.ts';
 import { LEASE_PREFIX } from '../tokens/keys.ts';
 import type { SecretLease } from './lease.ts';
 
 /** Most leases that counting looks at in one request. */
 const COUNT_ROWS_MAX = 10_000;
+const PAGE_ROWS = 500;
 /** Leases of tokens are never given up. Counting jumps over them, or they would hide the secrets behind them. */
 const OF_LOGINS = `${LEASE_PREFIX}auth/`;
 
@@ -33,28 +34,51 @@ export async function listLeases(tx: ReadTx, prefix: string): Promise<readonly s
   return own;
 }
 
-/** Leases of the namespace whose engine could not revoke them, at most `limit`. */
+/** Leases of the namespace whose engine could not revoke them, at most `limit`. Its own come before those of descendants. */
 export async function irrevocableLeases(
   tx: ReadTx,
   limit: number,
   withDescendants = false,
+  pace: Pace = UNPACED,
 ): Promise<readonly SecretLease[]> {
   const found: SecretLease[] = [];
-  const prefix = LEASE_PREFIX + namespacePath(tx.namespace);
-  const ofLogins = `${prefix}auth/`;
-  let after: string | undefined;
-  for (let seen = 0; seen < COUNT_ROWS_MAX && found.length < limit; ) {
-    const keys = await tx.scan(prefix, 500, after);
-    for (const key of keys.filter((one) => !one.startsWith(ofLogins))) {
-      const lease = await getJson<SecretLease>(tx, key);
-      if (lease?.kind !== 'secret' || !lease.irrevocable || found.length === limit) continue;
+  let seen = 0;
+  for await (const key of secretLeaseKeys(tx, tx.namespace, withDescendants, pace)) {
+    const lease = await getJson<SecretLease>(tx, key);
+    if (lease?.kind === 'secret' && lease.irrevocable) {
       if (withDescendants || sameNamespace(lease.namespace, tx.namespace)) found.push(lease);
     }
-    if (keys.length < 500) break;
-    seen += keys.length;
-    after = keys.at(-1)?.startsWith(ofLogins) ? prefixEnd(ofLogins) : keys.at(-1);
+    if (found.length === limit || ++seen === COUNT_ROWS_MAX) break;
+    await pace();
   }
   return found;
+}
+
+/** The keys in every folder but `auth/`. The folder of a deleted child counts as that of a mount. */
+async function* secretLeaseKeys(
+  tx: ReadTx,
+  namespace: Namespace | undefined,
+  withDescendants: boolean,
+  pace: Pace,
+): AsyncGenerator<string> {
+  const prefix = LEASE_PREFIX + namespacePath(namespace);
+  const children: Namespace[] = [];
+  for (const folder of await tx.list(prefix)) {
+    const [child] = (await descend(tx, namespace, folder)).chain;
+    if (child !== undefined) children.push(child);
+    else if (folder !== 'auth/') yield* keysBelow(tx, prefix + folder);
+    await pace();
+  }
+  for (const child of withDescendants ? children : []) yield* secretLeaseKeys(tx, child, true, pace);
+}
+
+async function* keysBelow(tx: ReadTx, prefix: string): AsyncGenerator<string> {
+  let after: string | undefined;
+  do {
+    const keys = await tx.scan(prefix, PAGE_ROWS, after);
+    yield* keys;
+    after = keys[PAGE_ROWS - 1];
+  } while (after !== undefined);
 }
 
 /** The secrets that are made, among the first `limit` leases below a prefix or with this very id. */

@@ -2,6 +2,7 @@
 
 import { sysLeases } from '@holdfast/api/endpoints/sys-leases';
 import { relativeTo } from '../base/namespace.ts';
+import { paceOf } from '../base/pace.ts';
 import { badRequest, notFound } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { irrevocableLeases } from '../leases/list.ts';
@@ -22,7 +23,7 @@ export async function leasesOfType(
 ): Promise<readonly ListedLease[]> {
   if (type?.toLowerCase() !== 'irrevocable') throw notFound();
   const leases: ListedLease[] = [];
-  for (const lease of await irrevocableLeases(context.tx, limit, withDescendants)) {
+  for (const lease of await irrevocableLeases(context.tx, limit, withDescendants, paceOf(context.env))) {
     const mount = (await findMountInCluster(context.tx, lease.mountPath))?.mount;
     const error = lease.revokeError ?? '';
     leases.push({ lease_id: relativeTo(lease.namespace, lease.id), mount_id: mount?.accessor ?? '', error });

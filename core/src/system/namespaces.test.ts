@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import { irrevocableLeases } from '../leases/list.ts';
 import { DR, Sites } from '../testing/sites.ts';
 import { entriesOf, Team } from '../testing/teams.ts';
+import { LEASE_PREFIX } from '../tokens/keys.ts';
 
 async function cluster() {
   const sites = new Sites();
@@ -348,4 +351,39 @@ test('more namespaces add no timer, no work at rest and no read to a request', a
   const [request, rest = 0, timers] = await measure();
   assert.deepEqual([request, timers], [few[0], few[2]]);
   assert.ok(rest < (few[1] ?? 0) + 30, `${rest} transactions against ${few[1]}`);
+});
+
+test('a name stays taken while leases of its former owner remain', async () => {
+  const { sites, site, red, clock } = await cluster();
+  await red.write('sys/mounts/accounts', { type: 'accounts' });
+  await red.read('accounts/creds/merger');
+  sites.accounts.behave = () => 'refuses';
+  await sites.settle(site.send('delete', 'sys/namespaces/red'));
+  await clock.advance(3000);
+  const refused = await site.send('update', 'sys/namespaces/red');
+  assert.match(`${refused.status} ${refused.text('errors')}`, /^409 .*revoke-force\/red/);
+  await sites.settle(site.write('sys/leases/revoke-force/red'));
+  await clock.advance(3000);
+  assert.equal(await (await Team.create(site, 'red')).keys('sys/leases/lookup/accounts'), undefined);
+});
+
+test("a team's leases hide no irrevocable lease of its parent, and its tokens none of a sibling", async () => {
+  const { site, red, root } = await cluster();
+  for (const team of [root, red]) {
+    await team.write('sys/mounts/db', { type: 'accounts' });
+    await team.read('db/creds/app');
+  }
+  await site.vault.core.store.transact(async (tx) => {
+    for (const key of await tx.scan(LEASE_PREFIX, 100))
+      if (key.includes('db/')) putJson(tx, key, { ...(await getJson<object>(tx, key)), irrevocable: true });
+  });
+  const listed = async (folder: string, withDescendants: boolean) => {
+    for (let at = 0; at < 10_000; at += 1000) {
+      await site.vault.core.store.transact(async (tx) => {
+        for (let n = at; n < at + 1000; n++) putJson(tx, LEASE_PREFIX + folder + n, { kind: 'auth' });
+      });
+    }
+    return (await site.vault.core.store.read((tx) => irrevocableLeases(tx, 10, withDescendants))).length;
+  };
+  assert.deepEqual([await listed('blue/auth/token/', true), await listed('blue/db/', false)], [2, 1]);
 });

@@ -4,7 +4,7 @@ import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { base62 } from '../../base/ids.ts';
 import { NAMESPACE_ID_LETTERS, namespaceId, namespacePath } from '../../base/namespace.ts';
-import { badRequest, Fault } from '../../base/refusal.ts';
+import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import type { Core } from '../../kernel/core.ts';
 import { mountDeps } from '../../kernel/mount-deps.ts';
 import { builtinMount, createNamespaceMounts } from '../../mounts/builtin.ts';
@@ -14,6 +14,7 @@ import { writingOf } from '../../mounts/stored-table.ts';
 import { mountInTheWay } from '../../mounts/table.ts';
 import { type NamespaceEntry, nameOf, namespaceById, storeNamespace } from '../../namespaces/registry.ts';
 import { createDefaultPolicies } from '../../policy/policies.ts';
+import { LEASE_PREFIX } from '../../tokens/keys.ts';
 
 /** Leaves room for the path of a mount and of a secret. */
 const PATH_CHARACTERS_MAX = 1024;
@@ -25,6 +26,14 @@ export async function newNamespace(tx: ReadTx, env: Env, name: string): Promise<
   const path = `${namespacePath(tx.namespace)}${name}/`;
   if (path.length > PATH_CHARACTERS_MAX)
     throw badRequest(`the path of a namespace has at most ${PATH_CHARACTERS_MAX} characters`);
+  await refuseMountAt(tx, name);
+  // Leases are stored by path. The new administrator would list those of a former owner, and could remove them by force.
+  if ((await tx.scan(LEASE_PREFIX + path, 1)).length > 0) {
+    throw new Refusal(
+      409,
+      `leases of a former namespace or mount at ${quoted(`${name}/`)} are not revoked yet; try again, or remove them with sys/leases/revoke-force/${name}`,
+    );
+  }
   for (let draw = 0; draw < ID_DRAWS_MAX; draw++) {
     const id = base62(env.entropy, NAMESPACE_ID_LETTERS);
     const entry = { id, path, parentId: namespaceId(tx.namespace), customMetadata: {} };
@@ -42,11 +51,15 @@ export async function isIdFree(tx: ReadTx, entry: NamespaceEntry): Promise<boole
 
 /** `tx` is in the parent. Refusal 400 when a mount has the name, or the version gate is closed. */
 export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void> {
-  const used = await mountInTheWay(tx, { table: 'mounts', local: false }, `${nameOf(entry)}/`);
-  if (used !== undefined)
-    throw badRequest(`new namespace conflicts with existing mount ${quoted(used.path)}`);
+  await refuseMountAt(tx, nameOf(entry));
   await core.replication.versionGate.use(tx, 'namespaces');
   storeNamespace(tx, entry);
   await createNamespaceMounts(tx, entry, writingOf(mountDeps(core)));
   await createDefaultPolicies(inNamespace(tx, entry));
+}
+
+async function refuseMountAt(tx: ReadTx, name: string): Promise<void> {
+  const used = await mountInTheWay(tx, { table: 'mounts', local: false }, `${name}/`);
+  if (used !== undefined)
+    throw badRequest(`new namespace conflicts with existing mount ${quoted(used.path)}`);
 }
