@@ -69,6 +69,7 @@ export interface Directories {
 
 /** Result codes of RFC 4511 appendix A. */
 export const RESULT = {
+  sizeLimitExceeded: 4,
   referral: 10,
   noSuchAttribute: 16,
   constraintViolation: 19,

@@ -25,6 +25,11 @@ export function inDn(value: string): string {
   return value.replace(/^[ #]| $|["+,;<>=\\\0]/g, hexEscape);
 }
 
+/** The same for spellings that differ in case, Unicode form or spaces. No directory tells those apart. */
+export function normalized(name: string): string {
+  return name.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
+}
+
 /**
  * What the spellings of one name have in common. Directories ignore case, compatibility forms and surplus spaces
  * (RFC 4518), and Active Directory ignores accents too.

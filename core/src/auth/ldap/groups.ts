@@ -4,7 +4,7 @@ import type { DirectorySession, Entry } from '../../base/directories.ts';
 import { DirectoryFailure, hasResult, RESULT } from '../../base/directories.ts';
 import type { Env } from '../../base/env.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
-import { isUsableName, parseDn } from '../../directory/names.ts';
+import { isSameDn, isUsableName, parseDn } from '../../directory/names.ts';
 import { find, textsOf } from '../../directory/session.ts';
 import { groupFilter } from './filters.ts';
 
@@ -37,7 +37,8 @@ export async function groupsOf(
     if ([...entry.attributes.keys()].some((key) => key.includes(';range=')))
       throw new DirectoryFailure('refused', `${attribute} has too many values; use use_token_groups`);
     const own = textsOf(entry, attribute);
-    return own.length > 0 ? own : [entry.dn];
+    // With groupattr=memberOf the search finds the user's own entry, which is no group.
+    return own.length > 0 || isSameDn(entry.dn, dn) ? own : [entry.dn];
   });
   return [...new Set(bounded(values).map((value) => groupName(value, settings)))].filter(isUsableName);
 }

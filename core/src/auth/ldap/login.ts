@@ -4,7 +4,7 @@ import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { DirectoryFailure } from '../../base/directories.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
-import { getConnection, getRoot, type Root } from '../../directory/connection.ts';
+import { getConnection, getRoot, type Root, urlsIn } from '../../directory/connection.ts';
 import { isUsableName } from '../../directory/names.ts';
 import { hasRootAccount } from '../../directory/rotation.ts';
 import { entityByFactors } from '../../identity/entity.ts';
@@ -56,6 +56,10 @@ export async function configFor(view: ReadTx, { settings }: Finding): Promise<Co
   return config;
 }
 
+export function urlsOf({ settings }: Config): readonly string[] {
+  return urlsIn('url', settings.url);
+}
+
 export function aliasOf(config: Config, person: Person): string {
   const alias = config.settings.username_as_alias ? person.name : person.attributeValue;
   if (alias === undefined || !isUsableName(alias)) throw badRequest('missing entity alias attribute value');
@@ -72,7 +76,7 @@ async function ask({ view, fields, request }: Call) {
     throw badRequest(`password length exceeds ${PASSWORD_LENGTH_MAX} characters`);
   const root = await rootForLogins(view);
   checkAddress(root.connection, request.remoteAddress);
-  return { root, name, password };
+  return { root, name, password, urls: urlsOf(root.connection) };
 }
 
 function checkAddress({ token: { boundCidrs } }: Config, address: string): void {
@@ -103,7 +107,7 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
       renewable: true,
       alias: { name: alias, metadata: { effectiveUsername: alias, name, rawUsername: name } },
       groupAliases: groups,
-      internal: { name: person.name, password: fields.password, alias },
+      internal: { name: person.name, password: fields.password, urls: urlsOf(config), alias },
     },
   };
 }

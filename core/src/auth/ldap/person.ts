@@ -7,7 +7,7 @@
 import type { DirectorySession, Entry } from '../../base/directories.ts';
 import type { Root, Settings } from '../../directory/connection.ts';
 import { DEFAULT_SETTINGS } from '../../directory/connection.ts';
-import { folded, inDn, inFilter, isUsableName } from '../../directory/names.ts';
+import { folded, inDn, inFilter, isUsableName, normalized } from '../../directory/names.ts';
 import { bindAsRoot } from '../../directory/root.ts';
 import { hasRootAccount } from '../../directory/rotation.ts';
 import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
@@ -15,7 +15,12 @@ import type { World } from '../../logical/reach.ts';
 import { attributesIn, userAttribute, userFilter } from './filters.ts';
 import { groupsOf } from './groups.ts';
 
-export type Credentials = { readonly name: string; readonly password: string };
+/** `urls` are those of the mount to which the password may be sent. */
+export type Credentials = {
+  readonly name: string;
+  readonly password: string;
+  readonly urls: readonly string[];
+};
 
 export type Person = {
   readonly kind: 'accepted';
@@ -33,7 +38,7 @@ export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
 export async function authenticate(world: World, root: Root, given: Credentials): Promise<Person | Denied> {
   const { settings } = root.connection;
   if (!isUsableName(given.name)) return { kind: 'denied', isKnown: false };
-  return inSession(world, settings, async (session) => {
+  const check = async (session: DirectorySession): Promise<Person | Denied> => {
     const searches = settings.discoverdn || hasRootAccount(root);
     const found = await (searches
       ? searchAndBind(world, session, root, given)
@@ -50,7 +55,8 @@ export async function authenticate(world: World, root: Root, given: Credentials)
       attributeValue,
       groups: await groupsOf(world.env, session, settings, name, found.dn),
     };
-  });
+  };
+  return inSession(world, settings, check, given.urls.join());
 }
 
 async function searchAndBind(
@@ -98,8 +104,12 @@ async function bindAndRead(
   const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
   const query = upndomain === '' ? { base: dn } : ({ base: userdn, scope: 'sub', filter: byName } as const);
   const entry = theOnly(await find(session, settings, { ...query, attributes }));
+  if (entry === undefined) return { kind: 'denied', isKnown: true };
+  // An entry outside of userdn may have the principal name, and so the password that was accepted.
+  const isBound =
+    upndomain === '' || textsOf(entry, 'userPrincipalName').some((one) => folded(one) === folded(principal));
   const isAllowed =
-    entry !== undefined &&
+    (isBound || (await denialOf(session, entry.dn, password)) === undefined) &&
     (!isRestricted || (await find(session, settings, { base: entry.dn, filter: restriction })).length === 1);
   return isAllowed ? entry : { kind: 'denied', isKnown: true };
 }
@@ -120,11 +130,13 @@ function namingAttributes(settings: Settings, filter: string): readonly string[]
 function spellingOf(entry: Entry, settings: Settings, typed: string): string | undefined {
   const first = settings.upndomain === '' ? userAttribute(settings) : 'userPrincipalName';
   const values = [first, ...entry.attributes.keys()].flatMap((attribute) => textsOf(entry, attribute));
-  const wanted = folded(typed);
-  const found = values
+  const similar = values
     .flatMap((value) => [value, value.replace(/@[^@]*$/, '')])
-    .find((value) => folded(value) === wanted);
-  return found ?? (/^[!-~]+(?: [!-~]+)*$/.test(typed) ? typed.toLowerCase() : undefined);
+    .filter((value) => folded(value) === folded(typed));
+  if (similar.length === 0) return /^[!-~]+(?: [!-~]+)*$/.test(typed) ? typed.toLowerCase() : undefined;
+  // OpenLDAP tells "josé" from "jose", so of an entry with both, one may be the login name of somebody else.
+  const isAmbiguous = new Set(similar.map(normalized)).size > 1;
+  return similar.find((value) => !isAmbiguous || normalized(value) === normalized(typed));
 }
 
 function enclosed(filter: string): string {

@@ -4,15 +4,19 @@ import { badRequest } from '../../base/refusal.ts';
 import type { Backend } from '../../logical/backend.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
 import { checkPolicies } from '../role-renewal.ts';
-import { aliasOf, askDirectory, configFor, type Finding, rootForLogins } from './login.ts';
+import { aliasOf, askDirectory, configFor, type Finding, rootForLogins, urlsOf } from './login.ts';
 import { rightsOf } from './mappings.ts';
 import type { Credentials } from './person.ts';
 
 export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
   const root = await rootForLogins(view);
   const login = loginOf(token);
+  // Otherwise an administrator of the mount could collect the passwords of past logins.
+  const urls = urlsOf(root.connection).filter((url) => login.urls.includes(url));
+  if (urls.length === 0)
+    throw badRequest('failed to renew entry: url has changed since the login, not renewing');
   // The world of the request is that of auth/token.
-  return () => instance.reach((world) => askDirectory(world, root, login), true);
+  return () => instance.reach((world) => askDirectory(world, root, { ...login, urls }), true);
 };
 
 export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { checked }) => {

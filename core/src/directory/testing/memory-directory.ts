@@ -41,6 +41,9 @@ export class MemoryDirectory implements Directories {
   isAway = false;
   /** As Active Directory does for an hour. */
   acceptsPrevious = false;
+  /** A search with more matches fails. */
+  sizeLimit = Number.POSITIVE_INFINITY;
+  lastUrls: readonly string[] = [];
   binds = 0;
   failedBinds = 0;
   /** Runs once, before the next change. */
@@ -80,7 +83,8 @@ export class MemoryDirectory implements Directories {
 
   readonly keyPairProblem = async () => undefined;
 
-  readonly session: Directories['session'] = async (_target, _signal, work) => {
+  readonly session: Directories['session'] = async ({ urls }, _signal, work) => {
+    this.lastUrls = urls;
     if (this.isAway) throw new DirectoryFailure('unreached', 'directory.test is away');
     let bound = '';
     const session: DirectorySession = {
@@ -97,7 +101,11 @@ export class MemoryDirectory implements Directories {
       bindAnonymously: async () => {
         bound = '';
       },
-      search: async (search) => this.#search(search),
+      search: async (search) => {
+        const entries = this.#search(search);
+        if (entries.length <= this.sizeLimit) return entries;
+        throw new DirectoryFailure('refused', 'size limit exceeded', RESULT.sizeLimitExceeded);
+      },
       change: async (change) => {
         if (bound !== ADMIN) throw new DirectoryFailure('refused', 'insufficient access', 50);
         this.#once('beforeChange');

@@ -4,7 +4,7 @@ import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { isUsableName, NAME_LENGTH_MAX, parseDn } from '../../directory/names.ts';
+import { isUsableName, NAME_LENGTH_MAX, normalized, parseDn } from '../../directory/names.ts';
 
 type Place<T> = { readonly view: T; readonly env: Env };
 
@@ -13,7 +13,7 @@ export const MANAGED = 'managed/';
 /** The same for the spellings of a name or a DN that differ in case, Unicode form or spaces. */
 export function accountId({ crypto }: Env, name: string): string {
   const parts = parseDn(name)?.map(({ type, value }) => `${type}=${value}`);
-  const compared = (parts?.join() ?? name).normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
+  const compared = normalized(parts?.join() ?? name);
   return toHex(crypto.sha256(utf8(compared)).subarray(0, 16));
 }
 
