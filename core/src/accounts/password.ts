@@ -16,6 +16,8 @@ export type Password = {
   readonly current: string;
   /** Stored before the other system is told: it may have either of the two. */
   readonly pending?: string;
+  /** Of a rotation that was given up although the other system may have stored it, where an engine needs it. */
+  readonly abandoned?: string;
   /** The one before the last rotation, where an engine needs it. */
   readonly previous?: string;
   /** Keeps a static role that is created again from repeating its passwords. */

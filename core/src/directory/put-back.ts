@@ -2,8 +2,11 @@
 import { deletePassword } from '../accounts/password.ts';
 import { adoptSeed, withPassword } from '../accounts/put-back.ts';
 import { parseJsonEntry } from '../barrier/json-entry.ts';
+import { keysAt } from '../logical/key-material.ts';
 import { bookkeeping, type LostRule } from '../logical/lost-writes.ts';
 import { CONNECTIONS, type Connection, getConnection, ROOT } from './connection.ts';
+
+export const connectionKeyMaterial = keysAt([[/^(?:password\/root\/directory|seed)$/, 'config']], ['config']);
 
 export function connectionPutBack(rotationPath: string): readonly LostRule[] {
   return [

@@ -94,6 +94,13 @@ async function search(
     .epochs()
     .slice(1)
     .some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
+  async function recovered(password: string): Promise<string> {
+    world.env.log.named('ldap').write('warn', 'recovered a bind password whose rotation was not recorded');
+    world.instance.memory(RECOVERY).found = { stored: stored.current, password };
+    if (isWriter) await replacePassword(world, ROOT, stored, rotated(world, stored, password));
+    return password;
+  }
+  if (stored.abandoned !== undefined && (await binds(stored.abandoned))) return recovered(stored.abandoned);
   // No rotation can be missing, so the password is simply wrong.
   if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(world)))
     return undefined;
@@ -101,11 +108,7 @@ async function search(
   let password = denied;
   for (let step = 0; step < GUESSES_MAX; step++) {
     password = await successor(world, root, account, { ...stored, current: password });
-    if (!(await binds(password))) continue;
-    world.env.log.named('ldap').write('warn', 'recovered a bind password whose rotation was not recorded');
-    world.instance.memory(RECOVERY).found = { stored: stored.current, password };
-    if (isWriter) await replacePassword(world, ROOT, stored, rotated(world, stored, password));
-    return password;
+    if (await binds(password)) return recovered(password);
   }
   return undefined;
 }

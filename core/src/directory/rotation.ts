@@ -98,7 +98,9 @@ async function visiting<T>(world: World, account: Account, work: (visit: Visit) 
 
 async function change(visit: Visit, before: Password): Promise<Password> {
   const { world, root, session, account, dn } = visit;
-  const { pending: _retried, ...stored } = before;
+  const { pending: retried, ...settledOn } = before;
+  // A refusal of this attempt says nothing about the earlier one.
+  const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
   const replace = (after: Password) => replacePassword(world, account.owner, stored, after);
   const pending = await successor(world, root, account, stored);
   await replace({ ...stored, pending });
@@ -111,7 +113,8 @@ async function change(visit: Visit, before: Password): Promise<Password> {
   });
   // With the wrong schema a directory may store the password in an attribute that binds never read.
   if (account.owner === ROOT && !(await binds(visit, pending))) {
-    if (await binds(visit, stored.current)) await replace(stored);
+    // A replica that passes changes on looks the same until the change comes back to it.
+    if (await binds(visit, stored.current)) await replace({ ...stored, abandoned: pending });
     throw new DirectoryFailure(
       'refused',
       'the change was accepted, but the new password does not bind; check "schema"',

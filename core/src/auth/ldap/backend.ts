@@ -2,7 +2,7 @@
 import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { folded, NAME_LENGTH_MAX } from '../../directory/names.ts';
-import { connectionPutBack } from '../../directory/put-back.ts';
+import { connectionKeyMaterial, connectionPutBack } from '../../directory/put-back.ts';
 import { rootDuty } from '../../directory/rotation.ts';
 import type { Backend } from '../../logical/backend.ts';
 import { grantingRows } from '../../logical/lost-writes.ts';
@@ -17,6 +17,7 @@ export const ldapAuthBackend: Backend = {
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   tracksRestores: true,
+  keyMaterial: connectionKeyMaterial,
   routes: [...configRoutes, ...mappingRoutes, loginRoute],
   jobs: [upkeepJob({ engine: 'ldap', duties: { root: rootDuty }, intervalMs: 5000 })],
   localPaths: [SECONDARY_AGENDA],

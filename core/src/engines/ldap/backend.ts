@@ -1,9 +1,9 @@
 /** Passwords and users of an LDAP directory: static roles, dynamic users, and accounts that are lent out. */
 import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
+import { connectionKeyMaterial } from '../../directory/put-back.ts';
 import { rootDuty } from '../../directory/rotation.ts';
 import type { Backend } from '../../logical/backend.ts';
-import { keysAt } from '../../logical/key-material.ts';
 import type { Json } from '../../logical/request.ts';
 import { CORE_PLUGIN_VERSION } from '../../mounts/catalog.ts';
 import { configRoutes } from './config.ts';
@@ -30,7 +30,7 @@ export const ldapBackend: Backend = {
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   tracksRestores: true,
-  keyMaterial: keysAt([[/^(?:password\/root\/directory|seed)$/, 'config']], ['config']),
+  keyMaterial: connectionKeyMaterial,
   routes: [
     ...configRoutes,
     staticRoleRoute,
