@@ -3,10 +3,18 @@ import { lifeOf } from '../../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../../accounts/lost-users.ts';
 import { likeness } from '../../../accounts/names/mark.ts';
 import type { Duty } from '../../../accounts/upkeep.ts';
+import {
+  DirectoryFailure,
+  type DirectorySession,
+  type Entry,
+  failedAs,
+  hasResult,
+  RESULT,
+} from '../../../base/directories.ts';
 import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { CONNECTIONS, DIRECTORY, getRoot, type Root } from '../../../directory/connection.ts';
-import { parseDn } from '../../../directory/names.ts';
+import { inFilter, parseDn } from '../../../directory/names.ts';
 import { asRoot } from '../../../directory/root.ts';
 import { hasRootAccount } from '../../../directory/rotation.ts';
 import { find } from '../../../directory/session.ts';
@@ -33,16 +41,20 @@ export const searchDuty: Duty = {
       defaultTtlMs: mount.config.defaultLeaseTtlMs || root.connection.limits.defaultTtlMs,
       maxTtlMs: mount.config.maxLeaseTtlMs || root.connection.limits.maxTtlMs,
     };
-    return searchLost<Listed>(world, mount, {
+    const refusals: string[] = [];
+    const next = await searchLost<Listed>(world, mount, {
       engine: 'ldap',
       connection: DIRECTORY,
-      list: () => listUsers(world, root),
+      list: () => listUsers(world, root, refusals),
       identifier: async (madeBy) => async (suspect) => identify(world.env, limits, madeBy, suspect),
     });
+    if (refusals.length > 0) throw new DirectoryFailure('refused', refusals.join('; '));
+    return next;
   },
 };
 
-async function listUsers(world: World, root: Root): Promise<readonly Listed[]> {
+/** A search that the directory refuses is added to `refusals`, and does not hide the users of other roles. */
+async function listUsers(world: World, root: Root, refusals: string[]): Promise<readonly Listed[]> {
   const pace = paceOf(world.env);
   const homes = new Map<string, Home & { readonly roles: Role[] }>();
   for (const key of await world.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {
@@ -55,10 +67,10 @@ async function listUsers(world: World, root: Root): Promise<readonly Listed[]> {
     await pace();
   }
   const users: Listed[] = [];
-  for (const { parent, before, after, roles } of homes.values()) {
-    const query = { base: parent, scope: 'one', aliases: 'never', pageSize: PAGE_SIZE } as const;
+  for (const { roles, ...home } of homes.values()) {
+    const { before, after } = home;
     for (const { dn } of await asRoot(world, root, (session) =>
-      find(session, root.connection.settings, query),
+      entriesOf(session, root, home, roles, refusals),
     )) {
       const value = parseDn(dn)?.[0]?.value ?? '';
       const name = value.slice(before.length, value.length - after.length);
@@ -67,6 +79,33 @@ async function listUsers(world: World, root: Root): Promise<readonly Listed[]> {
     }
   }
   return users;
+}
+
+/** By default OpenLDAP returns 500 entries for all pages together. Beyond that, only the names that begin like the templates. */
+async function entriesOf(
+  session: DirectorySession,
+  { connection }: Root,
+  { parent, attribute, before }: Home,
+  roles: readonly Role[],
+  refusals: string[],
+): Promise<readonly Entry[]> {
+  const query = { base: parent, scope: 'one', aliases: 'never', pageSize: PAGE_SIZE } as const;
+  const refused = (error: unknown): readonly Entry[] => {
+    if (!failedAs(error, 'refused')) throw error;
+    refusals.push(`failed to list the users below "${parent}": ${error.message}`);
+    return [];
+  };
+  try {
+    return await find(session, connection.settings, query);
+  } catch (error) {
+    if (!hasResult(error, RESULT.sizeLimitExceeded)) return refused(error);
+  }
+  const found: (readonly Entry[])[] = [];
+  for (const start of new Set(roles.map((role) => before + templateOf(role).replace(/\s*\{\{.*/s, '')))) {
+    const filter = `(${attribute}=${inFilter(start)}*)`;
+    found.push(await find(session, connection.settings, { ...query, filter }).catch(refused));
+  }
+  return found.flat();
 }
 
 /** Among equally likely roles the one with the longest TTL, so that no user ends early. */

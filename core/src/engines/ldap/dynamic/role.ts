@@ -17,8 +17,13 @@ export type Role = {
   readonly maxTtlMs: number;
 };
 
-/** Where a role's users are: the entries directly below `parent` whose first value is `before`, a name, and `after`. */
-export type Home = { readonly parent: string; readonly before: string; readonly after: string };
+/** Where a role's users are: the entries directly below `parent` whose RDN has the `attribute` with `before`, a name, and `after`. */
+export type Home = {
+  readonly parent: string;
+  readonly attribute: string;
+  readonly before: string;
+  readonly after: string;
+};
 
 export const ROLES = 'role/';
 
@@ -52,7 +57,8 @@ export function homeOf(env: Env, role: Role): Home | undefined {
     const [first] = (kind === 'add' && parseDn(dn)) || [];
     const [before = '', after] = first?.value.split(values.name) ?? [];
     const parent = dn.slice(first?.end).trim();
-    if (after !== undefined && !parent.includes(values.name)) return { parent, before, after };
+    if (first !== undefined && after !== undefined && !parent.includes(values.name))
+      return { parent, attribute: first.type, before, after };
   }
   return undefined;
 }

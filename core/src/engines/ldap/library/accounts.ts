@@ -37,8 +37,8 @@ export type Account = { readonly name: string } & (
   | { readonly kind: 'lent'; readonly loan: Loan }
   /** Stored before the directory is told a password. */
   | { readonly kind: 'rotating' }
-  /** It keeps the password that another server gave it, until its first check-out. */
-  | { readonly kind: 'imported' }
+  /** It keeps the password that another server gave it, until its first check-out or the end of this epoch. */
+  | { readonly kind: 'imported'; readonly epoch: string }
 );
 
 export const ACCOUNTS = 'library-account/';
@@ -115,7 +115,8 @@ export const lendingDuty: Duty = {
     const account = await world.read((view) => getAccount(view, place));
     const loan = account?.kind === 'lent' ? account.loan : undefined;
     if (loan !== undefined && world.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
-    if (account?.kind !== 'imported') await makeReady(world, place, loan?.id);
+    if (account?.kind !== 'imported' || account.epoch !== currentEpoch(world))
+      await makeReady(world, place, loan?.id);
     return undefined;
   },
 };

@@ -2,6 +2,7 @@
 
 import { ldapLibrary } from '@holdfast/api/endpoints/ldap';
 import { seconds } from '../../../accounts/schedule.ts';
+import { currentEpoch } from '../../../accounts/seed.ts';
 import { getFrozenJson, putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import { failedAs } from '../../../base/directories.ts';
@@ -30,6 +31,7 @@ export type LibrarySet = {
 };
 
 type Call = Context<typeof ldapLibrary>;
+type NewAccount = { readonly kind: 'rotating' } | { readonly kind: 'imported'; readonly epoch: string };
 type Order = Awaited<ReturnType<typeof ask>>;
 
 export const SETS = 'library/';
@@ -46,7 +48,7 @@ export async function storeSet(
   place: Pick<Context, 'view' | 'env'>,
   name: string,
   set: LibrarySet | undefined,
-  kind: 'rotating' | 'imported' = 'rotating',
+  state: NewAccount = { kind: 'rotating' },
 ): Promise<void> {
   const { view, env } = place;
   const before = (await getSet(view, name))?.accounts ?? [];
@@ -59,7 +61,7 @@ export async function storeSet(
       throw badRequest(`${JSON.stringify(account)} can't be deleted because it is currently checked out`);
     await storeAccount(view, env, at, undefined);
   }
-  for (const [at, account] of wanted) await storeAccount(view, env, at, { kind, name: account });
+  for (const [at, account] of wanted) await storeAccount(view, env, at, { ...state, name: account });
   if (set === undefined) view.delete(SETS + name);
   else putJson(view, SETS + name, set);
 }
@@ -89,11 +91,13 @@ async function ask(call: Call) {
   if (new Set(ids).size < ids.length) throw badRequest('service_account_names has an account twice');
   await refuseManaged(call, SETS + name, set.accounts);
   const known = new Set(old?.accounts.map((account) => accountId(env, account)));
-  const kind = fields.skip_import_rotation ? 'imported' : 'rotating';
+  const state: NewAccount = fields.skip_import_rotation
+    ? { kind: 'imported', epoch: currentEpoch(call) }
+    : { kind: 'rotating' };
   const added =
-    kind === 'imported' ? [] : set.accounts.filter((account) => !known.has(accountId(env, account)));
+    state.kind === 'imported' ? [] : set.accounts.filter((account) => !known.has(accountId(env, account)));
   if (added.length > 0) await policyOf(call.tx, root.connection);
-  return { root, old, set, added, kind } as const;
+  return { root, old, set, added, state } as const;
 }
 
 function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet): void {
@@ -109,13 +113,13 @@ function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet): void {
 }
 
 /** No password changes until every new account is found, and the set is stored. */
-async function write({ root, old, set, added, kind }: Order, world: World): Promise<true> {
+async function write({ root, old, set, added, state }: Order, world: World): Promise<true> {
   const { env } = world;
   const replace = (from: LibrarySet | undefined, to: LibrarySet | undefined) =>
     world.write(async (view) => {
       if (!sameJson(await getSet(view, set.name), from))
         throw badRequest('another request changed this library set concurrently; try again');
-      await storeSet({ view, env }, set.name, to, kind);
+      await storeSet({ view, env }, set.name, to, state);
     });
   if (added.length > 0) {
     await asRoot(world, root, async (session) => {
