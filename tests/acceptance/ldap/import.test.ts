@@ -68,3 +68,25 @@ test('an import changes no password, and brings the bind passwords with -source-
     assert.ok(await directory.letsIn((await site.must('GET', `ldap/${path}`)).data), path);
   assert.ok(await directory.letsIn((await site.must('POST', 'ldap/library/team/pool/check-out', {})).data));
 });
+
+test('the automated rotation of a bind password arrives disabled', async (t) => {
+  const [source, site] = await Promise.all([startSite(t, 'source'), startSite(t, 'target')]);
+  const config = { url: 'ldap://127.0.0.1:1', binddn: 'cn=a', bindpass: PASSWORD, rotation_period: '24h' };
+  const mounts = { ldap: 'sys/mounts/ldap', 'auth/ldap': 'sys/auth/ldap' };
+  for (const [mount, path] of Object.entries(mounts)) {
+    await source.must('POST', path, { type: 'ldap' });
+    await source.must('POST', `${mount}/config`, config);
+  }
+  const env = {
+    ...site.node.clientEnv(site.rootToken),
+    VAULT_SOURCE_ADDR: source.node.address,
+    VAULT_SOURCE_CACERT: source.node.tls.caFile,
+    VAULT_SOURCE_TOKEN: source.rootToken,
+  };
+  const { status, stdout, stderr } = await runCli(['operator', 'import'], { env });
+  assert.equal(status, 0, stdout + stderr);
+  for (const mount of Object.keys(mounts)) {
+    const { data } = await site.must('GET', `${mount}/config`);
+    assert.partialDeepStrictEqual(data, { rotation_period: 86_400, disable_automated_rotation: true });
+  }
+});

@@ -67,8 +67,16 @@ async function configItem(place: Place, endpoint: Endpoint): Promise<Item | unde
   const path = `${place.mount}config`;
   const shown = await listed(place, 'config');
   if (shown === undefined) return undefined;
-  if (shown.get('rotation_period') || shown.get('rotation_schedule')) report.note(path, ROTATED_TWICE);
-  const settings = bodyOf(place, endpoint, path, without(shown, ['last_bind_password_rotation']));
+  // A rotation on either server would lock the other one out.
+  const isScheduled = Boolean(shown.get('rotation_period') || shown.get('rotation_schedule'));
+  if (isScheduled)
+    report.note(
+      path,
+      'automated rotation is disabled here; enable it when the source server has stopped rotating',
+    );
+  const settings = plus(bodyOf(place, endpoint, path, without(shown, ['last_bind_password_rotation'])), {
+    disable_automated_rotation: isScheduled || undefined,
+  });
   if (raw !== undefined) {
     // A mount that was never configured shows defaults, and stores nothing.
     const stored = (await raw.list('')).includes('config') ? await raw.json('config') : new Map();
