@@ -54,6 +54,8 @@ test('an import changes no password, and brings the bind passwords with -source-
       ttl: _ttl,
       last_vault_rotation: _role,
       last_bind_password_rotation: _root,
+      // Vault's engine shows it only when it was given.
+      use_pre111_group_cn_behavior: _unused,
       ...data
     }: Record<string, unknown>) => data;
     assert.deepEqual(
