@@ -56,11 +56,11 @@ async function isGone(
   code: number | undefined,
 ): Promise<boolean> {
   const modifications = change.kind === 'modify' ? change.modifications : [];
-  const [only] = modifications.length === 1 ? modifications : [];
+  const [sole] = modifications.length === 1 ? modifications : [];
   // A record is applied whole or not at all, so a missing value says nothing about its other parts.
-  if (code === RESULT.noSuchAttribute) return only !== undefined && only.values.length <= 1;
-  if (code !== RESULT.unwillingToPerform || only?.operation !== 'delete') return code === RESULT.noSuchObject;
-  const comparisons = only.values.map((value) => `(${only.name}=${toHex(value).replace(/../g, '\\$&')})`);
+  if (code === RESULT.noSuchAttribute) return sole !== undefined && sole.values.length <= 1;
+  if (code !== RESULT.unwillingToPerform || sole?.operation !== 'delete') return code === RESULT.noSuchObject;
+  const comparisons = sole.values.map((value) => `(${sole.name}=${toHex(value).replace(/../g, '\\$&')})`);
   const query = { base: change.dn, filter: `(|${comparisons.join('')})` };
   return comparisons.length > 0 && (await find(session, root.connection.settings, query)).length === 0;
 }
