@@ -44,8 +44,9 @@ describe('access', () => {
     ] as const) {
       await visitor.go(path);
       const cards = visitor.page.locator('.radio-card');
-      // KV has a card for each of its versions.
-      const count = types.length + (types === secret ? 1 : 0);
+      // KV has a card for each of its versions, and openldap is an alias of ldap.
+      const count =
+        new Set(types.map((type) => (type === 'openldap' ? 'ldap' : type))).size + (types === secret ? 1 : 0);
       await cards.nth(count - 1).waitFor();
       assert.equal(await cards.count(), count);
       for (const text of await cards.locator('.help').allTextContents()) assert.notEqual(text, '', path);

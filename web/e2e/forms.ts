@@ -29,7 +29,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   // The tour has no AWS mount: aws-auth.test.ts fills it in.
   'auth/role-tags.tsx': { screens: [] },
   'auth/secret-ids.tsx': { screens: ['secret-id-form'] },
-  'accounts/new-entry.tsx': { screens: ['database-create', 'aws-create'], valid: { Name: 'other' } },
+  'accounts/new-entry.tsx': { screens: ['database-create', 'aws-create', 'ldap-create'], valid: { Name: 'other' } },
   'aws/configuration.tsx': { screens: ['aws-configuration'] },
   'aws/credentials.tsx': { screens: ['aws-role'], unguarded: 'a request for credentials' },
   'aws/role-form.tsx': { screens: ['aws-role'] },
@@ -69,6 +69,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'policies/editor.tsx': { screens: ['policy'] },
   'policies/policy-form.tsx': { screens: ['policy'] },
   'policies/policy.tsx': { screens: ['policy'] },
+  'quotas/create.tsx': { screens: ['quota-create'], valid: { Name: 'other', Rate: '10' } },
+  'quotas/quota-form.tsx': { screens: ['quota'] },
   'replication/add-secondary.tsx': { screens: ['secondary-add'] },
   'replication/enable-form.tsx': { screens: ['enable-primary', 'enable-secondary'] },
   'replication/leave-primary.tsx': {

@@ -261,7 +261,7 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     dialog: true,
     act: async (visitor) => {
-      await visitor.press(/root/);
+      await visitor.press(/^root · /);
       await visitor.see('Your session');
     },
   },
