@@ -29,7 +29,11 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   // The tour has no AWS mount: aws-auth.test.ts fills it in.
   'auth/role-tags.tsx': { screens: [] },
   'auth/secret-ids.tsx': { screens: ['secret-id-form'] },
-  'accounts/new-entry.tsx': { screens: ['database-create', 'aws-create', 'ldap-create'], valid: { Name: 'other' } },
+  'accounts/new-entry.tsx': {
+    screens: ['database-create', 'aws-create', 'ldap-create'],
+    valid: { Name: 'other' },
+  },
+  'accounts/open-entry.tsx': { screens: ['aws-unlisted'], valid: { Name: 'other' }, sendsNothing: true },
   'aws/configuration.tsx': { screens: ['aws-configuration'] },
   'aws/credentials.tsx': { screens: ['aws-role'], unguarded: 'a request for credentials' },
   'aws/role-form.tsx': { screens: ['aws-role'] },
@@ -51,6 +55,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'oidc/form.tsx': { screens: ['oidc-client', 'oidc-provider'] },
   'identity/aliases.tsx': { screens: ['entity'] },
   'identity/create.tsx': { screens: ['group-create'], valid: { Name: 'other' } },
+  'identity/group-members.tsx': { screens: ['namespace-group-create'], valid: { Name: 'other' } },
   'identity/member.tsx': { screens: ['entity', 'group'] },
   'leases/lease.tsx': { screens: ['lease-renew-dialog'], unguarded: 'a dialog' },
   'leases/leases.tsx': { screens: ['leases'], sendsNothing: true },

@@ -29,6 +29,21 @@ async function switchTo(visitor: Visitor, typed: string): Promise<void> {
   await visitor.dialog.waitFor({ state: 'detached' });
 }
 
+async function logInByPassword(visitor: Visitor, name: string): Promise<void> {
+  await visitor.fill('Username', name);
+  await visitor.fill('Password', `of-${name}`);
+  await visitor.press('Log in');
+}
+
+/** Logged in with a token of the namespace shop. */
+async function visitorWith(policy: string, path: string): Promise<Visitor> {
+  await server.call('POST', 'shop/sys/policies/acl/visitor', { policy });
+  const { auth } = await server.call('POST', 'shop/auth/token/create', { policies: ['visitor'] });
+  const visitor = await Visitor.open(browser, server.address, path);
+  await logIn(visitor, Object(auth).client_token);
+  return visitor;
+}
+
 test('a cluster without namespaces does not pass off its root as one', async () => {
   await admin.see('This cluster has no such namespace.');
   await logIn(admin, server.rootToken);
@@ -200,6 +215,115 @@ test('an OIDC login returns to its namespace, by a redirect and by a posted form
     await visitor.press('Log in with OIDC provider');
     await visitor.see('Logged in to');
   }
+  await visitor.close();
+});
+
+test('a denied login names the namespace as a possible cause', async () => {
+  const visitor = await Visitor.open(browser, server.address, '/login?namespace=shop/pay&with=userpass');
+  await logInByPassword(visitor, 'ann');
+  await visitor.see('namespace shop/pay may have no auth method at auth/userpass/');
+  await visitor.close();
+});
+
+test('a group gets members of ancestors by name or by ID, and keeps those that the token cannot read', async () => {
+  const create = async (path: string, name: string): Promise<string> =>
+    Object((await server.call('POST', path, { name }))['data']).id;
+  const [staff, clerks, tills] = [
+    await create('identity/group', 'staff'),
+    await create('shop/identity/group', 'clerks'),
+    await create('shop/identity/group', 'tills'),
+  ];
+  const eve = await create('identity/entity', 'eve');
+  await admin.walk('/identity/groups/create?namespace=shop/pay');
+  await admin.fill('Name', 'leads');
+  await admin.page.getByLabel('Add an entity').selectOption({ label: 'eve in namespace root' });
+  await admin.page.getByLabel('Add a group').selectOption({ label: 'staff in namespace root' });
+  await admin.page.getByLabel('Add a group').selectOption({ label: 'clerks in namespace shop' });
+  await admin.press('Create group');
+  await admin.heading('leads');
+  const place = `${admin.path}?namespace=shop/pay`;
+  await admin.follow('eve in namespace root');
+  await admin.heading('eve');
+
+  const lead = await visitorWith(
+    `path "pay/identity/*" { capabilities = ["read", "list", "update"] }
+     path "identity/group/id/+" { capabilities = ["read"] }`,
+    place,
+  );
+  await lead.see('clerks in namespace shop');
+  await lead.see(staff);
+  await lead.fill(/^Other group IDs/, tills);
+  await lead.press('Save');
+  await lead.see('tills in namespace shop');
+  const saved = Object((await server.call('GET', 'shop/pay/identity/group/name/leads'))['data']);
+  assert.deepEqual(saved.member_group_ids.toSorted(), [staff, clerks, tills].toSorted());
+  assert.deepEqual(saved.member_entity_ids, [eve]);
+  await lead.close();
+});
+
+test('a token that cannot list roles reaches their credentials by name', async () => {
+  const engines = [
+    ['aws', 'creds', 'Generate credentials'],
+    ['ldap', 'static-cred', 'Get credentials'],
+    ['database', 'creds', 'Generate credentials'],
+  ] as const;
+  for (const [type] of engines) await server.call('POST', `shop/sys/mounts/${type}`, { type });
+  const policy = engines.map(([type, folder]) => `path "${type}/${folder}/*" { capabilities = ["read"] }`);
+  const user = await visitorWith(policy.join('\n'), '/?namespace=shop');
+  for (const [type, folder, button] of engines) {
+    await user.follow('Secrets');
+    await user.follow(`${type}/`);
+    await user.fill('Name', 'app');
+    // The capabilities decide whether AWS credentials are requested by a read or a write.
+    const known = user.page.waitForResponse(
+      (answer) => answer.request().postData()?.includes(`${type}/${folder}/app`) === true,
+    );
+    await user.press('Open');
+    await (await known).finished();
+    const answered = user.page.waitForResponse(`**/v1/${type}/${folder}/app`);
+    await user.press(button);
+    // The engine answers that it has no such role.
+    assert.equal((await answered).status(), 400, type);
+  }
+  await user.close();
+});
+
+test("a provider's login page sends a user of another namespace to its own", async () => {
+  const redirect_uri = `${server.address}/v1/sys/health`;
+  await server.call('POST', 'shop/identity/oidc/client/wiki', {
+    redirect_uris: redirect_uri,
+    assignments: 'allow_all',
+  });
+  const { client_id } = Object((await server.call('GET', 'shop/identity/oidc/client/wiki'))['data']);
+  const query = new URLSearchParams({
+    namespace: 'shop',
+    client_id,
+    redirect_uri,
+    response_type: 'code',
+    scope: 'openid',
+    state: 's',
+  });
+  await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
+  await server.call('POST', 'auth/userpass/users/bob', { password: 'of-bob', token_policies: 'wide' });
+  const visitor = await Visitor.open(browser, server.address, '/login?with=userpass');
+  await visitor.page.getByLabel('Stay logged in').check();
+  await logInByPassword(visitor, 'bob');
+  await visitor.heading('Overview');
+  // A policy makes no difference.
+  for (const capability of ['deny', 'update']) {
+    await server.call('POST', 'sys/policies/acl/wide', {
+      policy: `path "shop/*" { capabilities = ["${capability}"] }`,
+    });
+    await visitor.go(`/vault/identity/oidc/provider/default/authorize?${query}`);
+    await visitor.see('Only users of namespace shop can log in through this provider.');
+  }
+  assert.deepEqual(await violations(visitor), []);
+  await visitor.press('Log in to shop');
+  const field = visitor.page.getByLabel('Namespace', { exact: true });
+  assert.deepEqual([await field.inputValue(), await field.isEditable()], ['shop', false]);
+  await visitor.page.getByLabel('Method').selectOption('userpass');
+  await logInByPassword(visitor, 'ann');
+  await visitor.page.waitForURL(`${redirect_uri}?code=*`);
   await visitor.close();
 });
 

@@ -40,6 +40,22 @@ function opened(button: string): Pick<Screen, 'act' | 'dialog'> {
   };
 }
 
+/** The tour's token may do everything. So a list is refused in the browser, whenever the page at `path` asks for it. */
+function unlisted(path: string, list: string, shown: string): Pick<Screen, 'path' | 'act'> {
+  return {
+    path,
+    act: async (visitor) => {
+      await visitor.page.route(`**/v1/${list}?*`, (route) =>
+        visitor.page.url().endsWith(path)
+          ? route.fulfill({ status: 403, json: { errors: ['permission denied'] } })
+          : route.continue(),
+      );
+      await visitor.walk(path);
+      await visitor.see(shown);
+    },
+  };
+}
+
 const DATABASE = '/secrets/kv/secret';
 
 /** The keys of the third cluster, on the screen once. */
@@ -460,6 +476,12 @@ const FRANKFURT: readonly Screen[] = [
   },
   { name: 'aws-roles', route: '/secrets/aws/:mount/:tab', at: 'frankfurt', path: '/secrets/aws/aws/roles' },
   {
+    name: 'aws-unlisted',
+    route: '/secrets/aws/:mount/:tab',
+    at: 'frankfurt',
+    ...unlisted('/secrets/aws/aws/static-roles', 'aws/static-roles', 'Open a role by its name'),
+  },
+  {
     name: 'aws-create',
     route: '/secrets/aws/:mount/:tab/create',
     at: 'frankfurt',
@@ -734,6 +756,12 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: '/namespaces/show/contractors',
     ...opened('Unlock namespace'),
+  },
+  {
+    name: 'namespace-group-create',
+    route: '/identity/:tab/create',
+    at: 'frankfurt',
+    ...unlisted('/identity/groups/create?namespace=engineering', 'identity/group/id', 'Other group IDs'),
   },
   { name: 'namespace-overview', route: '/', at: 'frankfurt', path: '/?namespace=engineering' },
   {

@@ -38,6 +38,12 @@ export function childOf(parent: string, path: string): string {
   return parseNamespace(`${parent}/${path}`);
 }
 
+/** From the parent to the root. */
+export function ancestorsOf(namespace: string): readonly string[] {
+  const names = namespace === '' ? [] : namespace.split('/');
+  return names.map((_, at) => names.slice(0, at).join('/')).reverse();
+}
+
 /** Whether `inner` is `outer` or one of its descendants. */
 export function isWithin(inner: string, outer: string): boolean {
   return outer === '' || `${inner}/`.startsWith(`${outer}/`);

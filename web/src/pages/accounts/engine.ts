@@ -13,6 +13,8 @@ export type Kind<Tab extends string = string> = {
   readonly item: Endpoint;
   readonly purpose: string;
   readonly afterDeletion: string;
+  /** For a kind that gives no credentials: the tab of one that does. */
+  readonly credentialsTab?: Tab;
 };
 
 export type Engine<K extends Kind = Kind> = {

@@ -1,4 +1,5 @@
 /** The entries of the open tab of an engine, or of one folder where its names have slashes. */
+import { ServerError } from '../../api/server-error.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -8,6 +9,7 @@ import { segmentInUrl } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { type Engine, kindOf, showPlace } from './engine.ts';
 import { EngineHeader } from './engine-header.tsx';
+import { OpenEntry } from './open-entry.tsx';
 
 const NAMES_PER_PAGE = 500;
 
@@ -51,6 +53,9 @@ export function EntryList({ engine }: { readonly engine: Engine }) {
           }
         />
       </Card>
+      {list.error instanceof ServerError && list.error.status === 403 && (
+        <OpenEntry key={`open ${tab} ${folder}`} {...{ engine, mount, kind, folder }} />
+      )}
     </>
   );
 }

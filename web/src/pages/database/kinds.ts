@@ -18,6 +18,7 @@ export const CONNECTIONS: Kind = {
   many: 'Connections',
   list: databaseConnections,
   item: databaseConnection,
+  credentialsTab: 'roles',
   purpose:
     'A connection holds the address of a database and the credentials of the engine. Each role uses one.',
   afterDeletion:

@@ -1,36 +1,72 @@
 /** Who is in a group, as a part of its form. */
+import { useState } from 'react';
+import type { Json } from '../../api/call.ts';
+import { TextField } from '../../components/field.tsx';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
-import { KINDS } from './kinds.ts';
+import { KINDS, textsOf } from './kinds.ts';
 import { PickMembers, pickedIn } from './pick-members.tsx';
-import { useMembers } from './use-members.ts';
+import { useCandidates } from './use-candidates.ts';
+
+const PARTS = [
+  {
+    field: 'member_entity_ids',
+    kind: KINDS.entities,
+    label: 'Entities',
+    add: 'Add an entity',
+    byId: 'Other entity IDs',
+  },
+  {
+    field: 'member_group_ids',
+    kind: KINDS.groups,
+    label: 'Groups in this group',
+    add: 'Add a group',
+    byId: 'Other group IDs',
+  },
+] as const;
 
 /** The fields that this part of the form fills; they are lists of ids. */
-export const MEMBER_FIELDS = ['member_entity_ids', 'member_group_ids'] as const;
+export const MEMBER_FIELDS = PARTS.map(({ field }) => field);
 
-export function GroupMembers({
-  form,
-  self = '',
-}: {
+type Props = {
   readonly form: EndpointFormState;
-  /** The id of the group itself, which cannot be in it. */
-  readonly self?: string;
-}) {
-  const entities = useMembers(KINDS.entities);
-  const groups = useMembers(KINDS.groups);
+  /** The group as the server has it; absent for a new one. */
+  readonly stored?: Json;
+};
+
+export function GroupMembers(props: Props) {
+  return PARTS.map((part) => <Part key={part.field} {...props} {...part} />);
+}
+
+function Part({ form, stored = {}, field, kind, label, add, byId }: Props & (typeof PARTS)[number]) {
+  const { members, isPartial } = useCandidates(kind, textsOf(stored[field]));
+  const { ids, onChange } = pickedIn(form, field);
+  // Typed IDs are in the form at once, so that saving needs no further step.
+  const [typed, setTyped] = useState<{ readonly text: string; readonly ids: readonly string[] }>({
+    text: '',
+    ids: [],
+  });
+  const picked = ids.filter((id) => !typed.ids.includes(id));
+  const type = (text: string): void => {
+    const added = text.split(/[\s,]+/).filter((id) => id !== '' && !picked.includes(id));
+    setTyped({ text, ids: added });
+    onChange([...picked, ...added]);
+  };
   return (
-    <>
-      <PickMembers
-        label="Entities"
-        add="Add an entity"
-        from={entities.members}
-        {...pickedIn(form, 'member_entity_ids')}
-      />
-      <PickMembers
-        label="Groups in this group"
-        add="Add a group"
-        from={groups.members.filter(({ id }) => id !== self)}
-        {...pickedIn(form, 'member_group_ids')}
-      />
-    </>
+    <PickMembers
+      {...{ label, add }}
+      from={members.filter(({ id }) => id !== stored['id'] && !typed.ids.includes(id))}
+      ids={picked}
+      onChange={(next) => onChange([...next, ...typed.ids])}
+    >
+      {isPartial && (
+        <TextField
+          label={byId}
+          optional
+          value={typed.text}
+          onChange={type}
+          help={`Adds ${kind.many.toLowerCase()} that your token cannot list, such as those of a parent namespace. Separate IDs with commas.`}
+        />
+      )}
+    </PickMembers>
   );
 }

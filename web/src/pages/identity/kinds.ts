@@ -14,6 +14,7 @@ import {
 } from '@holdfast/api/endpoints/identity';
 import type { Json } from '../../api/call.ts';
 import type { IdentityKind } from '../../places.ts';
+import { namespaceLabel } from '../../session/namespace.ts';
 
 export type Kind = {
   readonly name: IdentityKind;
@@ -77,6 +78,8 @@ export type Member = {
   readonly aliases: readonly Alias[];
   /** How many entities are in it: of groups only. */
   readonly entities?: number;
+  /** Only when it is not the one that shows. */
+  readonly namespace?: string;
 };
 
 /** @param data of a list by id; sorted by name. */
@@ -96,8 +99,9 @@ export function membersIn(data: Json | undefined): readonly Member[] {
 }
 
 /** Names that the server made say nothing: the users behind them do. */
-export function memberText({ name, aliases }: Member): string {
-  return aliases.length === 0 ? name : `${name} (${aliases.map((alias) => alias.name).join(', ')})`;
+export function memberText({ name, aliases, namespace }: Member): string {
+  const text = aliases.length === 0 ? name : `${name} (${aliases.map((alias) => alias.name).join(', ')})`;
+  return namespace === undefined ? text : `${text} in namespace ${namespaceLabel(namespace)}`;
 }
 
 /** Auth methods on which both have a user: only one of the two can stay. */

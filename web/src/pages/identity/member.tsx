@@ -22,11 +22,13 @@ import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { identityPlace, memberPlace } from '../../places.ts';
+import { inNamespace } from '../../session/namespace.ts';
 import { usePlace } from '../../use-place.ts';
 import { Aliases } from './aliases.tsx';
 import { GroupMembers, MEMBER_FIELDS } from './group-members.tsx';
 import { KINDS, type Kind, type Member, memberText, textsOf } from './kinds.ts';
 import { MergeAction } from './merge.tsx';
+import { useCandidates } from './use-candidates.ts';
 import { useMembers } from './use-members.ts';
 
 export default function MemberPage() {
@@ -76,7 +78,7 @@ type MemberProps = { readonly kind: Kind; readonly id: string; readonly data: Js
 
 function Facts({ kind, data }: Omit<MemberProps, 'id'>) {
   const groups = useMembers(KINDS.groups);
-  const entities = useMembers(KINDS.entities);
+  const entities = useCandidates(KINDS.entities, textsOf(data['member_entity_ids']));
   const inGroups = (ids: unknown): Row['value'] => (
     <Links kind={KINDS.groups} from={groups.members} ids={textsOf(ids)} />
   );
@@ -125,8 +127,9 @@ function Links({
     <span className="row-actions">
       {ids.map((id) => {
         const known = from.find((member) => member.id === id);
+        const place = memberPlace(kind.name, id);
         return (
-          <Link key={id} href={memberPlace(kind.name, id)}>
+          <Link key={id} href={known?.namespace === undefined ? place : inNamespace(place, known.namespace)}>
             {known === undefined ? id : memberText(known)}
           </Link>
         );
@@ -162,7 +165,7 @@ function Change({ kind, id, data, onDone }: MemberProps & { readonly onDone: () 
         labels={{ disabled: 'Disabled' }}
         required={['name']}
         help={{ name: `Name of the ${kind.one}.` }}
-        after={hasMembers && <GroupMembers form={form} self={id} />}
+        after={hasMembers && <GroupMembers form={form} stored={data} />}
         submit="Save"
         why={whyNot(request, 'update')}
         onDone={onDone}

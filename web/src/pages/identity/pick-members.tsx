@@ -1,4 +1,5 @@
 /** Chooses entities or groups by their names, where the API wants ids. */
+import type { ReactNode } from 'react';
 import { Button } from '../../components/button.tsx';
 import { SelectField } from '../../components/field.tsx';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
@@ -20,6 +21,7 @@ export function PickMembers({
   from,
   ids,
   onChange,
+  children,
 }: {
   readonly label: string;
   /** On the list to choose from. */
@@ -27,6 +29,8 @@ export function PickMembers({
   readonly from: readonly Member[];
   readonly ids: readonly string[];
   readonly onChange: (ids: readonly string[]) => void;
+  /** Below the list to choose from. */
+  readonly children?: ReactNode;
 }) {
   const left = from.filter(({ id }) => !ids.includes(id));
   return (
@@ -65,6 +69,7 @@ export function PickMembers({
           ]}
         />
       )}
+      {children}
     </fieldset>
   );
 }

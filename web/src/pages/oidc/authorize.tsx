@@ -13,7 +13,8 @@ import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { currentToken, forgetSession } from '../../session/session.ts';
+import { namespaceLabel, parseNamespace } from '../../session/namespace.ts';
+import { currentToken, forgetSession, sessionStore } from '../../session/session.ts';
 import { useSession } from '../../session/use-store.ts';
 import { usePlace } from '../../use-place.ts';
 import Login from '../start/login.tsx';
@@ -51,7 +52,8 @@ export default function Authorize() {
 }
 
 function Confirmed({ request }: { readonly request: AuthorizationRequest }) {
-  const token = useSession().session?.token;
+  const { session } = useSession();
+  const token = session?.token;
   const [error, setError] = useState<unknown>();
   const [round, setRound] = useState(0);
   const [hasLeft, setLeft] = useState(false);
@@ -76,11 +78,27 @@ function Confirmed({ request }: { readonly request: AuthorizationRequest }) {
   }, [request, token, hasOldSession, round]);
 
   const application = applicationOf(request);
+  const namespace = parseNamespace(request.namespace ?? '');
   if (token === undefined && (request.prompt === undefined || request.prompt === 'login'))
     return (
-      <Login>
+      <Login namespace={namespace}>
         <Notice title={`Log in to continue to ${application}.`} />
       </Login>
+    );
+  if (isOfOtherNamespace(request, error))
+    return (
+      <Frame>
+        <ErrorNotice
+          error={error}
+          title={`You cannot be logged in to ${application}`}
+          denied={`Only users of namespace ${namespaceLabel(namespace)} can log in through this provider. You are logged in to namespace ${namespaceLabel(session?.namespace ?? '')}.`}
+        />
+        <div className="form-actions">
+          <Button kind="primary" onClick={() => forgetSession('again')}>
+            Log in to {namespaceLabel(namespace)}
+          </Button>
+        </div>
+      </Frame>
     );
   return (
     <Frame>
@@ -121,11 +139,20 @@ async function resultOf(request: AuthorizationRequest, signal: AbortSignal): Pro
     if (oauthCode === 'max_age_violation' && !isSilent) forgetSession('again');
     if (oauthCode === 'max_age_violation' || currentToken() === undefined)
       return isSilent ? LOGIN_REQUIRED : undefined;
+    if (!isSilent && isOfOtherNamespace(request, failure)) throw failure;
     if (oauthCode !== undefined && !UNCONFIRMED.includes(oauthCode))
       return { error: oauthCode, error_description: message };
     if (oauthCode !== undefined || !isSilent) throw failure;
     return { error: status === 403 ? 'access_denied' : status === 400 ? 'invalid_request' : 'server_error' };
   }
+}
+
+/** A provider serves only entities of its own namespace, whatever the policies grant. */
+function isOfOtherNamespace({ namespace = '' }: AuthorizationRequest, failure: unknown): boolean {
+  const { session } = sessionStore.get();
+  const isDenied =
+    failure instanceof ServerError && (failure.status === 403 || failure.oauthCode === 'access_denied');
+  return isDenied && session !== undefined && session.namespace !== parseNamespace(namespace);
 }
 
 function applicationOf({ fields }: AuthorizationRequest): string {

@@ -1,5 +1,5 @@
 /** The namespace of the login page. It decides which auth methods are listed, and where the login is sent. */
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { namespaceTrouble } from '../../api/namespace-trouble.ts';
 import type { Reading } from '../../api/use-read.ts';
@@ -12,8 +12,17 @@ const TROUBLE = {
   locked: 'This namespace is locked. Log in to its parent to unlock it.',
 } as const;
 
-/** @param listing the auth methods of the namespace. */
-export function LoginNamespace({ listing }: { readonly listing: Pick<Reading, 'answer' | 'error'> }) {
+type Props = {
+  /** The auth methods of the namespace. */
+  readonly listing: Pick<Reading, 'answer' | 'error'>;
+  /** No other one can be typed. */
+  readonly fixed: string | undefined;
+};
+
+export function LoginNamespace({ listing, fixed }: Props) {
+  useEffect(() => {
+    if (fixed !== undefined) namespaceStore.set(fixed);
+  }, [fixed]);
   const namespace = useNamespace();
   const [search, setSearch] = useSearchParams();
   const [typed, setTyped] = useState(namespace);
@@ -30,7 +39,9 @@ export function LoginNamespace({ listing }: { readonly listing: Pick<Reading, 'a
   return (
     <TextField
       label="Namespace"
-      optional
+      optional={fixed === undefined}
+      readOnly={fixed !== undefined}
+      {...(fixed !== undefined && { help: 'Only users of this namespace can log in to the application.' })}
       value={parseNamespace(typed) === namespace ? typed : namespace}
       onChange={change}
       onBlur={note}

@@ -12,6 +12,7 @@ import { authName, mountType } from '../../mount-types.ts';
 import { dropDrafts, keptStore } from '../../session/drafts.ts';
 import { keepLogin, type LastLogin, lastLogin } from '../../session/last-login.ts';
 import { type LoginOutcome, loginAt, loginWithToken } from '../../session/login.ts';
+import { namespaceLabel, namespaceStore } from '../../session/namespace.ts';
 import { logInAtIssuer, oidcRedirectUri } from '../../session/oidc.ts';
 import type { Ended } from '../../session/session.ts';
 import { shareSession } from '../../session/sharing.ts';
@@ -34,11 +35,18 @@ const WHY: Readonly<Record<Ended, string | undefined>> = {
 };
 
 /** The server says no more, so that nobody learns which names there are. */
-const LOCKED_OUT =
-  'The login was denied. After repeated failures the user is temporarily locked out, even with the correct password.';
+function deniedLoginText(namespace: string, mount: string): string {
+  return `The login was denied. Check the namespace and the mount path: namespace ${namespaceLabel(namespace)} may have no auth method at ${mount}. After repeated failures a user is also temporarily locked out, even with the correct password.`;
+}
 
-/** `children` say what the login is for. */
-export default function Login({ children }: { readonly children?: ReactNode }) {
+type Props = {
+  /** What the login is for. */
+  readonly children?: ReactNode;
+  /** The only namespace whose users are of use there. */
+  readonly namespace?: string;
+};
+
+export default function Login({ children, namespace }: Props) {
   const cluster = useCluster();
   const { ended } = useSession();
   const kept = useStore(keptStore);
@@ -66,7 +74,7 @@ export default function Login({ children }: { readonly children?: ReactNode }) {
       )}
       <Card title="Your login">
         <LoginForm method={method} last={last}>
-          <LoginNamespace listing={listing} />
+          <LoginNamespace listing={listing} fixed={namespace} />
           <SelectField
             label="Method"
             value={method.key}
@@ -125,6 +133,7 @@ function LoginForm({
   const [share, setShare] = useState(false);
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
+  const [denied, setDenied] = useState<string>();
   const [issuer, setIssuer] = useState<string>();
   const [requirement, setRequirement] = useState<MfaRequirement>();
   const waiting = useRef<AbortController>(undefined);
@@ -150,6 +159,7 @@ function LoginForm({
     if (busy) return;
     setBusy(true);
     setError(undefined);
+    setDenied(type === 'token' ? undefined : deniedLoginText(namespaceStore.get(), mount));
     try {
       const outcome = await logIn();
       if (typeof outcome === 'string') return await begin(outcome);
@@ -228,7 +238,7 @@ function LoginForm({
       <ErrorNotice
         error={error ?? missingCode}
         title="The login failed"
-        {...(type !== 'token' && deniedText(error, false) !== undefined && { denied: LOCKED_OUT })}
+        {...(denied !== undefined && deniedText(error, false) !== undefined && { denied })}
       />
       <div className="form-actions">
         <Button type="submit" kind="primary" busy={busy} why={missing}>
