@@ -68,6 +68,7 @@ export const ABSENT_AUTH_METHODS: readonly Absent[] = [
     name,
     instead: FOR_MACHINES,
   })),
+  { name: 'aws-ec2', instead: 'use aws, its current name, with -path=aws-ec2 to keep the path' },
   ...['kerberos', 'okta', 'radius', 'saml'].map((name) => ({
     name,
     instead: FOR_PEOPLE,
