@@ -3,13 +3,18 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { DirectorySession, Entry } from '../../base/directories.ts';
 import { DirectoryFailure, hasResult, RESULT } from '../../base/directories.ts';
 import type { Env } from '../../base/env.ts';
+import type { Slot } from '../../base/memory.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
 import { isSameDn, isUsableName, parseDn } from '../../directory/names.ts';
 import { find, textsOf } from '../../directory/session.ts';
+import type { World } from '../../logical/reach.ts';
 import { groupFilter } from './filters.ts';
 
 /** Five times the groups that a Windows access token holds. */
 const GROUPS_MAX = 5000;
+const CHECK_INTERVAL_MS = 3_600_000;
+
+const LAST_CHECK: Slot<{ groupdn: string; time: number }> = { create: () => ({ groupdn: '', time: 0 }) };
 
 export async function groupsOf(
   env: Env,
@@ -21,7 +26,7 @@ export async function groupsOf(
   const attribute = settings.groupattr || DEFAULT_SETTINGS.groupattr;
   let entries: readonly Entry[] = [];
   if (settings.use_token_groups) entries = await tokenGroups(session, settings, dn);
-  else if (settings.groupdn !== '') {
+  else if (searchesGroupDn(settings)) {
     const filter = groupFilter(env, settings, name, dn);
     const pageSize = Math.max(0, settings.max_page_size);
     entries = await find(session, settings, {
@@ -41,6 +46,41 @@ export async function groupsOf(
     return own.length > 0 || isSameDn(entry.dn, dn) ? own : [entry.dn];
   });
   return [...new Set(bounded(values).map((value) => groupName(value, settings)))].filter(isUsableName);
+}
+
+/** For a user without groups: logs a groupdn that does not exist, at most once an hour. It never fails the login. */
+export async function checkGroupDn(
+  { env, instance }: World,
+  session: DirectorySession,
+  settings: Settings,
+): Promise<void> {
+  const { groupdn } = settings;
+  const last = instance.memory(LAST_CHECK);
+  const time = env.clock.now();
+  if (!searchesGroupDn(settings) || (last.groupdn === groupdn && time < last.time + CHECK_INTERVAL_MS))
+    return;
+  Object.assign(last, { groupdn, time });
+  const entries = await find(session, settings, { base: groupdn }).catch((error: unknown) => {
+    if (!(error instanceof DirectoryFailure)) throw error;
+  });
+  if (entries?.length !== 0) return;
+  env.log
+    .named('auth.ldap')
+    .write('warn', 'groupdn does not exist, or the directory hides it: logins get no LDAP groups', {
+      groupdn,
+    });
+}
+
+/** The text is Vault's. */
+export function groupWarnings(settings: Settings, groups: readonly string[]): readonly string[] {
+  if (groups.length > 0 || !searchesGroupDn(settings)) return [];
+  return [
+    `no LDAP groups found in groupDN ${JSON.stringify(settings.groupdn)}; only policies from locally-defined groups available`,
+  ];
+}
+
+function searchesGroupDn({ groupdn, use_token_groups }: Settings): boolean {
+  return groupdn !== '' && !use_token_groups;
 }
 
 async function tokenGroups(

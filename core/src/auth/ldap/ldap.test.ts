@@ -215,3 +215,26 @@ test('users and groups are listed whole, and token_bound_cidrs holds before any 
   assert.match(await tried('ann', 'Ann-pw'), /^403/);
   assert.equal(directory.binds, 0);
 });
+
+test('a login without groups warns, and a groupdn that does not exist is logged once an hour', async () => {
+  const { write, env, pass } = await world();
+  const warningsOf = async (name: string) =>
+    (await write(`login/${name}`, { password: `${name}-pw` }))['warnings'];
+  const none = (dn: string) => [
+    `no LDAP groups found in groupDN "${dn}"; only policies from locally-defined groups available`,
+  ];
+  const logged = () =>
+    env.log.lines
+      .filter(({ level, message }) => level === 'warn' && message.includes('groupdn does not exist'))
+      .map(({ fields }) => fields['groupdn']);
+  assert.deepEqual([await warningsOf('Ann'), await warningsOf('bob'), logged()], [null, none(GROUPS), []]);
+  const typo = `ou=typo,${GROUPS}`;
+  await write('config', { groupdn: typo });
+  assert.deepEqual([await warningsOf('Ann'), await warningsOf('bob')], [none(typo), none(typo)]);
+  assert.deepEqual(logged(), [typo]);
+  await pass(3600);
+  await warningsOf('Ann');
+  assert.deepEqual(logged(), [typo, typo]);
+  await write('config', { groupdn: '' });
+  assert.equal(await warningsOf('Ann'), null);
+});

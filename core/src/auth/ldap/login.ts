@@ -14,6 +14,7 @@ import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import type { Config } from './config.ts';
+import { groupWarnings } from './groups.ts';
 import { rightsOf, storedName } from './mappings.ts';
 import { authenticate, type Credentials, type Denied, type Person } from './person.ts';
 
@@ -99,6 +100,7 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
   const { policies, groups } = await rightsOf(view, config, person);
   return {
     data: {},
+    warnings: groupWarnings(config.settings, person.groups),
     grant: {
       ...config.token,
       policies,

@@ -13,7 +13,7 @@ import { hasRootAccount } from '../../directory/rotation.ts';
 import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
 import type { World } from '../../logical/reach.ts';
 import { attributesIn, userAttribute, userFilter } from './filters.ts';
-import { groupsOf } from './groups.ts';
+import { checkGroupDn, groupsOf } from './groups.ts';
 
 /** `urls` are those of the mount to which the password may be sent. */
 export type Credentials = {
@@ -49,12 +49,9 @@ export async function authenticate(world: World, root: Root, given: Credentials)
     if (settings.anonymous_group_search) await session.bindAnonymously();
     else if (hasRootAccount(root)) await bindAsRoot(world, session, root);
     const [attributeValue] = textsOf(found, userAttribute(settings));
-    return {
-      kind: 'accepted',
-      name,
-      attributeValue,
-      groups: await groupsOf(world.env, session, settings, name, found.dn),
-    };
+    const groups = await groupsOf(world.env, session, settings, name, found.dn);
+    if (groups.length === 0) await checkGroupDn(world, session, settings);
+    return { kind: 'accepted', name, attributeValue, groups };
   };
   return inSession(world, settings, check, given.urls.join());
 }
