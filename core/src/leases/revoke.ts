@@ -69,6 +69,14 @@ export function revokeErrorOf(failure: unknown): string {
   return failure instanceof Error ? failure.message : 'unknown error';
 }
 
+/** What lookups show as `revoke_error`, on one line. Engines keep secrets out of their errors. */
+export function loggedCause(failure: unknown): string {
+  return revokeErrorOf(failure)
+    .replace(/^1 error occurred:\s+\* /, '')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
 function hasten(
   tx: Tx,
   deps: TokenDeps,

@@ -10,7 +10,7 @@ import { LEASE_REVOKE_ATTEMPTS_MAX } from '../base/limits.ts';
 import { leaseKey } from '../tokens/keys.ts';
 import type { DueLease } from './expiry.ts';
 import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
-import { revokeErrorOf } from './revoke.ts';
+import { loggedCause, revokeErrorOf } from './revoke.ts';
 
 /** First wait after a failed revocation, doubled each time (Vault: 10 s, six attempts). */
 const RETRY_FIRST_MS = 10_000;
@@ -167,6 +167,8 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
   }
   tx.afterCommit(() => {
     const said = lease.forced ? REMOVED_BY_FORCE : gaveUp ? 'lease is irrevocable' : 'failed to revoke lease';
-    env.log.named('expiration').write('error', said, { lease_id: lease.id, attempts });
+    env.log
+      .named('expiration')
+      .write('error', said, { lease_id: lease.id, attempts, error: loggedCause(failure) });
   });
 }

@@ -175,3 +175,22 @@ test('a denial of a role holds at creds/ and sts/, and a denial of a whole path 
   assert.deepEqual(await statuses('sts/read*'), [403, 403]);
   assert.deepEqual(await statuses('creds/*'), [403, 200]);
 });
+
+test('a revocation that fails in a deleted namespace is logged with its cause, and its lease can be looked up', async () => {
+  const { sites, aws, a, pass } = await awsWorld();
+  const { accessKeyId: access_key, secretAccessKey: secret_key } = aws.addUser('team');
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/mounts/aws', { type: 'aws' });
+  await a.write('team/aws/config/root', { access_key, secret_key, max_retries: 0 });
+  await a.write('team/aws/roles/reader', { credential_type: 'iam_user' });
+  await a.read('team/aws/creds/reader');
+  aws.intercept = () => 'unreached';
+  await sites.settle(a.send('delete', 'sys/namespaces/team'));
+  await pass(6);
+  const { lines } = sites.env.log;
+  const { lease_id, error } = lines.find(({ message }) => message === 'failed to revoke lease')?.fields ?? {};
+  assert.equal(error, 'the call was unreached');
+  assert.equal((await a.send('list', 'sys/leases/lookup/team/')).text('data.keys'), 'aws/');
+  assert.match((await a.write('sys/leases/lookup', { lease_id })).text('data.revoke_error'), /unreached/);
+  assert.equal(JSON.stringify(lines).includes(secret_key), false);
+});

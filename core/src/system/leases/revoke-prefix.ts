@@ -5,7 +5,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { storedLeasePath } from '../../leases/list.ts';
-import { noteRevokeError } from '../../leases/revoke.ts';
+import { loggedCause, noteRevokeError } from '../../leases/revoke.ts';
 import { revokePrefix } from '../../leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../leases/secret-revoker.ts';
 import { reaching, type World } from '../../logical/reach.ts';
@@ -31,7 +31,9 @@ function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Promise<tr
       });
       throw revocationRefusal(failure);
     }
-    world.env.log.named('expiration').write('error', REMOVED_BY_FORCE, { lease_id: secret.id });
+    world.env.log
+      .named('expiration')
+      .write('error', REMOVED_BY_FORCE, { lease_id: secret.id, error: loggedCause(failure) });
     return 'remove the lease';
   });
 }
