@@ -12,7 +12,15 @@ import type { Json } from '../logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
 import { MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
 import { AFTERMATH_MS, getSeed } from './seed.ts';
-import { getSeries, isAccountedFor, putSeries, type SeriesId, setUserState, type UserId } from './serials.ts';
+import {
+  getSeries,
+  isAccountedFor,
+  noteFound,
+  putSeries,
+  type SeriesId,
+  setUserState,
+  type UserId,
+} from './serials.ts';
 
 /** When a connection was last searched, and how many users all searches found. */
 export type Findings = { readonly time: number; readonly count: number };
@@ -174,24 +182,29 @@ async function adoptUnknown<Found extends Listed>(
     if (identified !== undefined) lost.push(identified);
   }
   if (lost.length === 0) return;
-  await world.writeAll(async (tx) => {
+  const adopted = await world.writeAll(async (tx) => {
     const view = await world.instance.view(tx);
     const origin = { mountPath: mountRequestPath(mount), mountType: mount.type, storage };
-    for (const [at, { user, expireTime }] of lost.entries()) {
+    // A lease may have been put back meanwhile.
+    const leased = await Promise.all(lost.map(({ user }) => isAccountedFor(view, user)));
+    const unleased = lost.filter((_, at) => !leased[at]);
+    for (const [at, { user, expireTime }] of unleased.entries()) {
       setUserState(view, user, 'leased');
-      registerOrphanLease(
+      const lease = registerOrphanLease(
         tx,
         env,
         { ...origin, path: `${mount.path}creds/${user.role}`, internal: user },
         // Many get the same end. A millisecond between them has the oldest dropped first.
         expireTime + search.adopted + at,
       );
+      noteFound(view, user, lease.id);
     }
-    await addFindings(view, connection, env.clock.now(), lost.length);
+    await addFindings(view, connection, env.clock.now(), unleased.length);
+    return unleased;
   });
-  search.adopted += lost.length;
-  env.metrics.increment(`holdfast.${engine}.recovered_users`, lost.length);
-  for (const { user } of lost) {
+  search.adopted += adopted.length;
+  env.metrics.increment(`holdfast.${engine}.recovered_users`, adopted.length);
+  for (const { user } of adopted) {
     env.log.named(engine).write('warn', 'found a user whose lease was lost, and created a new lease', {
       username: user.name,
       role: user.role,

@@ -22,8 +22,8 @@ export type Series = {
 };
 
 /**
- * `leased` once a lease has the true end of the user. A user of a past epoch may have two leases, one from the search and one
- * that was put back, so its renewals are noted for both.
+ * `leased` once a lease has the true end of the user. A put-back by an earlier version has left some database users with
+ * two leases, so their renewals are noted for both.
  */
 type UserState = 'intended' | 'leased' | { readonly renewedUntil: number };
 
@@ -78,6 +78,16 @@ export function noteLeftBehind(view: Tx, id: UserId): void {
   putJson(view, `left-${userKey(id)}`, true);
 }
 
+/** The entry outlasts the user, so that its own lease cannot be put back after its deletion. */
+export function noteFound(view: Tx, id: UserId, leaseId: string): void {
+  putJson(view, foundKey(id), leaseId);
+}
+
+/** Undefined unless a search has given the user a lease. */
+export function getFoundLeaseId(view: ReadTx, id: UserId): Promise<string | undefined> {
+  return getJson(view, foundKey(id));
+}
+
 export async function isAccountedFor(view: ReadTx, id: UserId): Promise<boolean> {
   return (
     ((await getUserState(view, id)) ?? 'intended') !== 'intended' ||
@@ -87,6 +97,10 @@ export async function isAccountedFor(view: ReadTx, id: UserId): Promise<boolean>
 
 function seriesKey({ connection, epoch }: SeriesId): string {
   return `series/${connection}/${epoch}`;
+}
+
+function foundKey(id: UserId): string {
+  return `${seriesKey(id)}/found/${id.serial}`;
 }
 
 function userKey({ connection, epoch, serial }: UserId): string {

@@ -95,6 +95,10 @@ export type Backend = Plugin & {
     readonly revoke: (internal: Json, world: World) => Promise<void>;
     /** Tells the external system that a secret will live until `expireTime`, ms since 1970. Throws when it may not. */
     readonly renew?: (internal: Json, expireTime: number, world: World) => Promise<void>;
+    /** The serial number of the dynamic user of a lease, which the search after a failover may have given another one. */
+    readonly serialOf?: (
+      internal: Json,
+    ) => { readonly connection: string; readonly epoch: string; readonly serial: number } | undefined;
     /** The times of a renewal, as the role has them now. Absent: as long as the last time. */
     readonly times?: (
       internal: Json,

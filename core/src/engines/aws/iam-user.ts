@@ -2,6 +2,7 @@
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
 import { createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
 import { failure } from '../../accounts/failure.ts';
+import { refuseDeleted } from '../../accounts/found-users.ts';
 import { serialHasher } from '../../accounts/names/mark.ts';
 import { currentEpoch, getSeed } from '../../accounts/seed.ts';
 import { getUserState, setUserState, takeSerial, type UserId } from '../../accounts/serials.ts';
@@ -139,17 +140,11 @@ export const userLeases: NonNullable<Backend['secrets']> = {
     await deleteUser(iamOf(world, await world.read(getAccount)), user.name).catch(refusedAs(failure));
     await world.write(async (view) => setUserState(view, user, undefined));
   },
-  /** AWS knows no end of a user. One of a past epoch may have a second lease, which has to learn of the renewal. */
-  async renew(user, renewedUntil, world) {
-    if (!isUser(user) || user.epoch === currentEpoch(world)) return;
-    await world.write(async (view) => {
-      if ((await getUserState(view, user)) !== undefined) setUserState(view, user, { renewedUntil });
-    });
+  serialOf: (user) => (isUser(user) ? user : undefined),
+  async times(user, view) {
+    if (isUser(user)) await refuseDeleted(view, user);
+    return getLeaseTimes(view);
   },
-  times: (_user, view) => getLeaseTimes(view),
-  async promisedUntil(user, _expireTime, world) {
-    if (!isUser(user) || user.epoch === currentEpoch(world)) return undefined;
-    const state = await world.read((view) => getUserState(view, user));
-    return typeof state === 'object' ? state.renewedUntil : user.intendedEnd;
-  },
+  promisedUntil: async (user, _expireTime, world) =>
+    isUser(user) && user.epoch !== currentEpoch(world) ? user.intendedEnd : undefined,
 };

@@ -1,5 +1,6 @@
 /** A dynamic user as its lease knows it: renewed, dropped, and kept for as long as a former primary promised. */
 
+import { refuseDeleted } from '../../accounts/found-users.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
 import { getUserState, noteLeftBehind, setUserState, type UserId } from '../../accounts/serials.ts';
 import type { ReadTx } from '../../barrier/store.ts';
@@ -91,8 +92,10 @@ async function revoke(user: User, world: World): Promise<void> {
     role: await getRole(view, user.role),
     state: await getUserState(view, user),
   }));
-  // A connection outlasts its users. A name that others may have is dropped only while the engine knows it as its own.
-  if (connection === undefined || (state === undefined && !user.isUnique)) return;
+  // A connection outlasts its users, except those whose leases were put back without it.
+  if (connection === undefined) return state === undefined ? undefined : forgetUser(world, user);
+  // A name that others may have is dropped only while the engine knows it as its own.
+  if (state === undefined && !user.isUnique) return;
   const dialect = dialectOf(connection);
   const { revocation } = role?.connection === user.connection ? role : user;
   const isLeft = await asRoot(world, connection, async (session) => {
@@ -103,6 +106,7 @@ async function revoke(user: User, world: World): Promise<void> {
 }
 
 async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
+  await refuseDeleted(view, user);
   const role = await getRole(view, user.role);
   if (role === undefined)
     throw badRequest(`error during renew: could not find role with name "${user.role}"`);
@@ -149,6 +153,7 @@ async function promisedUntil(user: User, expireTime: number, world: World): Prom
 export const userLeases: NonNullable<Backend['secrets']> = {
   revoke: (user, world) => revoke(user as User, world),
   renew: (user, expireTime, world) => renew(user as User, expireTime, world),
+  serialOf: (user) => user as User,
   times: (user, view) => roleToRenew(view, user as User),
   promisedUntil: (user, expireTime, world) => promisedUntil(user as User, expireTime, world),
 };

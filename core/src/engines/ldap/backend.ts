@@ -53,6 +53,10 @@ export const ldapBackend: Backend = {
       const secret = held(internal);
       return secret.kind === 'user' ? deleteUser(world, secret) : endLoan(world, secret);
     },
+    serialOf(internal) {
+      const secret = held(internal);
+      return secret.kind === 'user' ? secret : undefined;
+    },
     times(internal, view) {
       const secret = held(internal);
       return secret.kind === 'user' ? roleToRenew(view, secret) : timesOfLoan(view, secret);

@@ -1,4 +1,5 @@
 /** A dynamic user as its lease knows it, and its deletion. */
+import { refuseDeleted } from '../../../accounts/found-users.ts';
 import { getUserState, noteLeftBehind, setUserState, type UserId } from '../../../accounts/serials.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import { toHex } from '../../../base/bytes.ts';
@@ -82,6 +83,7 @@ export async function deleteUser(world: World, user: User): Promise<void> {
 }
 
 export async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
+  await refuseDeleted(view, user);
   const role = await getRole(view, user.role);
   if (role === undefined) throw badRequest('unable to renew: role does not exist');
   return role;

@@ -1,4 +1,5 @@
 /** Lost tokens, leases and lockouts. */
+import { takeoverBy } from '../../../../accounts/found-users.ts';
 import { LOCKS, type Lock } from '../../../../auth/lockout/locks.ts';
 import { getJson, parseJsonEntry } from '../../../../barrier/json-entry.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -17,6 +18,7 @@ import {
   staysLost,
   unlessDeleted,
 } from '../../../../logical/lost-writes.ts';
+import { engineNamed } from '../../../../mounts/catalog.ts';
 import { mountPrefix } from '../../../../mounts/mount.ts';
 import { findMountInCluster } from '../../../../mounts/table.ts';
 import { LEASE_PREFIX, leaseKey, TOKEN_PREFIX } from '../../../../tokens/keys.ts';
@@ -24,6 +26,8 @@ import type { TokenEntry } from '../../../../tokens/token.ts';
 
 const TOKENS =
   'Tokens, token renewals and cubbyholes cannot be put back: this cluster does not record the revocation of an unknown token, so a revoked token could become valid again. Clients must log in again. "holdfast operator dr revived" lists lost revocations and spent uses.';
+
+const REVOKED = 'this cluster has revoked the secret of this lease';
 
 export function tokenRules(core: Core): readonly LostRule[] {
   return [
@@ -53,7 +57,7 @@ export function tokenRules(core: Core): readonly LostRule[] {
     bookkeeping(/^local\/(?:token\/|lease\/id\/.*\/h[0-9a-f]{64}(?:\.\w{5})?$)/, '/auth/token/lookup'),
     {
       ...namedRows('lease', LEASE_PREFIX, 'leases/'),
-      plan: planLease,
+      plan: (at, rows) => planLease(core, at, rows),
       otherwise:
         'These leases were revoked or ran out, or their mount is missing here. "holdfast operator dr revived" lists those that are still valid.',
     },
@@ -87,7 +91,11 @@ function lockRule({ lockout }: Core): PutBack {
   };
 }
 
-async function planLease({ tx, untouched, env }: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+async function planLease(
+  core: Core,
+  { tx, untouched, env }: Mending,
+  rows: LostRows,
+): Promise<PutBackPlan | undefined> {
   const [stored] = rows.values();
   const lost = stored && parseJsonEntry<LeaseRow>(stored);
   // A lost revocation is a revived credential.
@@ -95,15 +103,25 @@ async function planLease({ tx, untouched, env }: Mending, rows: LostRows): Promi
   const found = await findMountInCluster(tx, lost.path);
   if (found === undefined || mountPrefix(found.mount) !== lost.storage) return undefined;
   const here = await getJson<SecretLease>(tx, leaseKey(lost.id));
-  const ended = here === undefined ? !untouched : here.attempts !== undefined;
-  const same = ended
-    ? lost.expireTime <= env.clock.now()
-    : here !== undefined && !here.unconfirmed && here.expireTime >= lost.expireTime;
+  const now = env.clock.now();
+  const user = engineNamed(core.backends, lost.mountType)?.secrets?.serialOf?.(lost.internal);
+  const takeover =
+    user && (await takeoverBy(lost, user, { tx, view: await core.mounts.at(lost).view(tx), now }));
+  const ended =
+    takeover?.kind === 'deleted' ||
+    (here === undefined ? !untouched : here.attempts !== undefined || here.revoked === true);
+  const isCovered =
+    here === undefined
+      ? takeover?.kind === 'redundant'
+      : !here.unconfirmed && here.expireTime >= lost.expireTime;
+  const same = ended ? lost.expireTime <= now : isCovered;
   return {
     action: 'write',
-    state: same ? 'same' : untouched ? 'ready' : 'conflict',
+    state: same ? 'same' : untouched && !ended ? 'ready' : 'conflict',
+    ...(ended && { danger: REVOKED }),
     apply() {
-      if (ended) throw badRequest('this cluster has revoked the secret of this lease');
+      if (ended) throw badRequest(REVOKED);
+      if (takeover?.kind === 'possible') takeover.apply();
       putSecretLease(tx, lost, here);
     },
   };
