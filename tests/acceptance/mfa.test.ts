@@ -48,6 +48,9 @@ test('a login begun on the primary ends on the promoted secondary, and no passco
   const [used, next] = [passcodeOf(url, now), passcodeOf(url, now + 30_000)];
   const login = ['login', '-no-store', '-method=userpass', 'username=ann', 'password=p'];
   assert.match((await a.cli(login.toSpliced(1, 0, `-mfa=phone:${used}`), NO_TOKEN)).stdout, /token +hvs\./);
+  assert.match((await a.cli(login.toSpliced(1, 0, `-mfa=phone:${used}`), NO_TOKEN)).stderr, /used already/);
+  const tokenOnly = await a.cli(login.toSpliced(1, 1, '-token-only'), NO_TOKEN);
+  assert.deepEqual([tokenOnly.status, tokenOnly.stdout], [2, '']);
   const pending = /mfa_request_id +(\S+)/.exec((await a.cli(login, NO_TOKEN)).stdout)?.[1] ?? '';
   await inSync(a, b);
   await a.node.stop('SIGKILL');

@@ -82,10 +82,15 @@ Usage: {program} login [options] [AUTH K=V...]
     const mount = sanitizePath(config.get('mount') || given.path || type);
     const first = await authenticate(method, { call, client, config, mount });
     const answer = awaitsMfa(first) ? await completeMfa(call, client, first) : first;
+    if (awaitsMfa(answer) && given['token-only'])
+      throw new Failure(2, 'There is no token yet: give the passcode with -mfa=METHOD:PASSCODE.');
     if (awaitsMfa(answer)) return printSecret(call.terminal, answer);
     return conclude(call, client.with({ wrapTtl: '' }), answer, noStore);
   },
 });
+
+const MFA_HINT =
+  'The passcode may be wrong or used already, or you may have no secret for its method. The format is -mfa=METHOD:PASSCODE. A login without -mfa names the cause.';
 
 type LoginCall = Call<typeof loginFlags>;
 
@@ -95,7 +100,9 @@ async function authenticate(method: LoginMethod, request: LoginRequest): Promise
     return await method.login(request);
   } catch (error) {
     if (!(error instanceof RequestError) && !(error instanceof Failure)) throw error;
-    throw new Failure(2, `Error authenticating: ${error.message}`);
+    const withMfa = request.client.settings.headers.some(([name]) => name === 'X-Vault-MFA');
+    const hint = withMfa && error.message.includes('permission denied') ? `\n${wrap(MFA_HINT)}` : '';
+    throw new Failure(2, `Error authenticating: ${error.message}${hint}`);
   }
 }
 
