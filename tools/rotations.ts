@@ -21,7 +21,7 @@ export const ROTATIONS: readonly Rotation[] = [
     days: 3,
   },
   // LDAP against Samba, and its import from Vault. openldap.test.ts runs the auth method and the engine in every run.
-  { files: testsIn('tests/acceptance/ldap', 'samba import'), days: 4 },
+  { files: testsIn('tests/acceptance/ldap', 'samba import'), days: 2 },
   // Tours of replication and failover in the browser. screens.test.ts opens their pages in every run.
   { files: testsIn('web/e2e', 'disaster failover guide mount-filter'), days: 4 },
   // docs/guide.md by CLI and by cURL. tests/acceptance/guide.test.ts takes its five steps in every run.
