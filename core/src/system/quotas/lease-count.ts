@@ -6,7 +6,7 @@ import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { getQuota, quotaKey } from '../../mounts/quotas.ts';
-import { scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
+import { omittedScope, scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
 
 type Call = SystemContext<typeof sysQuotasLeaseCount>;
 
@@ -28,9 +28,15 @@ async function read({ core, tx, fields }: Call): Promise<Response> {
   };
 }
 
-async function update({ core, tx, fields }: Call): Promise<Response> {
+async function update(call: Call): Promise<Response> {
+  const { core, tx, fields } = call;
   const { name, max_leases: maxLeases = 0 } = fields;
   if (maxLeases <= 0) throw badRequest("'max_leases' is invalid");
+  const omitted = await omittedScope(call, TYPE);
+  if (omitted !== undefined)
+    throw badRequest(
+      `a write replaces the whole quota: repeat ${omitted}, or give an empty value to widen it`,
+    );
   await storeQuota(core, tx, TYPE, { name, ...(await scopeOf(core, tx, TYPE, fields)), maxLeases });
   return NO_CONTENT;
 }

@@ -7,7 +7,7 @@ import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { quoted } from '../../mounts/mount-path.ts';
 import { type Grouping, getQuota, quotaKey, type RateLimit } from '../../mounts/quotas.ts';
-import { scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
+import { omittedScope, scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
 
 type Call = SystemContext<typeof sysQuotasRateLimit>;
 
@@ -34,7 +34,8 @@ async function read({ tx, fields }: Call): Promise<Response> {
   };
 }
 
-async function update({ core, tx, fields }: Call): Promise<Response> {
+async function update(call: Call): Promise<Response> {
+  const { core, tx, fields } = call;
   const { name, interval, block_interval: blockMs } = fields;
   const rate = numberOf(fields.rate);
   if (!(rate > 0)) throw badRequest("'rate' is invalid");
@@ -42,6 +43,8 @@ async function update({ core, tx, fields }: Call): Promise<Response> {
   if (blockMs < 0) throw badRequest("'block' is invalid");
   const grouping = groupingOf(fields, rate);
   const scope = await scopeOf(core, tx, TYPE, fields);
+  // Only a warning, because releases accepted such a write.
+  const omitted = await omittedScope(call, TYPE);
   await storeQuota(core, tx, TYPE, {
     name,
     ...scope,
@@ -50,7 +53,11 @@ async function update({ core, tx, fields }: Call): Promise<Response> {
     blockMs,
     ...grouping,
   });
-  return NO_CONTENT;
+  if (omitted === undefined) return NO_CONTENT;
+  return {
+    ...NO_CONTENT,
+    warnings: [`A write replaces the whole quota, so it is no longer limited to ${omitted}.`],
+  };
 }
 
 /** NaN for what is no finite number. */

@@ -165,3 +165,18 @@ for (const where of ['the main thread', 'request workers']) {
     }
   });
 }
+
+test('a write that omits the path of a quota never widens it unnoticed', async () => {
+  const { root, limit } = await teams();
+  const leases = 'sys/quotas/lease-count/team';
+  await root.write(leases, { path: 'team', max_leases: 5 });
+  assert.match((await root.send('update', leases, { max_leases: 6 })).text('errors'), /repeat path="team\/"/);
+  assert.equal((await root.read(leases)).at('data.path'), 'team/');
+  await root.write(leases, { path: '', max_leases: 600 });
+  assert.equal((await root.write(leases, { max_leases: 700 })).status, 204);
+  await limit(root, 'team', 'team', 5);
+  assert.match(
+    (await root.write(`${LIMIT}/team`, { rate: 600 })).text('warnings'),
+    /no longer limited to path="team\/"/,
+  );
+});

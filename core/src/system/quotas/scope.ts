@@ -74,6 +74,18 @@ export function shownScope(tx: ReadTx, type: QuotaType, quota: Quota): Json {
   return { inheritable: isInheritable(quota), name, path: relativeTo(tx.namespace, path), role, type };
 }
 
+/** The fields that narrow the stored quota, and that a write leaves out. It would then cover more than its author expects. */
+export async function omittedScope(
+  { tx, given, fields }: { tx: ReadTx; given: ReadonlySet<string>; fields: { readonly name: string } },
+  type: QuotaType,
+): Promise<string | undefined> {
+  const stored = await getQuota(tx, type, fields.name);
+  if (stored === undefined) return undefined;
+  const scope = { path: relativeTo(tx.namespace, stored.path), role: stored.role ?? '' };
+  const omitted = Object.entries(scope).filter(([name, value]) => value !== '' && !given.has(name));
+  return omitted.map(([name, value]) => `${name}=${quoted(value)}`).join(' ') || undefined;
+}
+
 /** Another quota of the same owner with the same path and role. */
 export async function rivalOf(tx: ReadTx, type: QuotaType, quota: Quota): Promise<Quota | undefined> {
   return (await listQuotas(tx, type)).find(
