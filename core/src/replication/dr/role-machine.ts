@@ -30,6 +30,7 @@ import { COPY_NOTE } from './restores.ts';
 import { mustAllow, type Role } from './role.ts';
 import type { RoleRow } from './rows.ts';
 import { Bootstrap } from './secondary/bootstrap.ts';
+import { loadStoredKeyring } from './secondary/keyring-reloader.ts';
 import { SecondaryRole } from './secondary/secondary-role.ts';
 import { carriedView, type LastView, loadView, type SecondaryView } from './secondary/view.ts';
 
@@ -76,6 +77,7 @@ export class RoleMachine implements DrState {
       if (!plan.stopsAfterCommit) await step('stop', () => this.#stopRole());
       // A secondary acknowledges WAL entries until it has stopped.
       await deps.barrier.ledger.inbox?.drain();
+      if (this.row().mode === 'secondary' && !plan.stopsAfterCommit) await loadStoredKeyring(deps.barrier);
       if (plan.prepare) await step('prepare', plan.prepare);
       result = await step('commit', () => this.#commit(plan));
     } catch (error) {

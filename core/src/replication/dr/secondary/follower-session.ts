@@ -65,6 +65,7 @@ export class FollowerSession implements FrameHandler {
     } finally {
       await this.#connection.close();
       await this.#scope.end();
+      await this.#context.keyring.reloadStored();
     }
   }
 

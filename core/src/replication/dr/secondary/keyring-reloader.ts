@@ -2,10 +2,24 @@
 import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../barrier/barrier.ts';
 import { wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
+import { Refusal } from '../../../base/refusal.ts';
 import { Divergence } from '../../../ledger/ledger.ts';
 import { loadPair, type StoredKeyPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
+
+/**
+ * Loads the stored keyring without the primary. After a sync, the keys in memory may be those of a branch that was given up,
+ * with the same terms. Changes nothing while a sync is incomplete, or if only the primary has the keyring's root key.
+ */
+export async function loadStoredKeyring(barrier: BarrierControl): Promise<void> {
+  if (barrier.ledger.repairing()) return;
+  try {
+    await barrier.reloadKeyring();
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+  }
+}
 
 export class KeyringReloader {
   readonly #env: Env;
@@ -51,6 +65,11 @@ export class KeyringReloader {
       await this.#barrier.unseal(rootKey);
       wipe(rootKey);
     }
+  }
+
+  /** When a connection has ended: this secondary may have to authorize a promotion before there is another. */
+  async reloadStored(): Promise<void> {
+    if (this.#stale) await loadStoredKeyring(this.#barrier);
   }
 
   close(): void {
