@@ -78,8 +78,9 @@ test('an end that is due of a lease that is gone, or of a token that is gone, is
 
 test('tidying runs once at a time', async () => {
   const world = tokenWorld();
-  assert.equal(await world.store.transact((tx) => startTidy(tx)), true);
-  assert.equal(await world.store.transact((tx) => startTidy(tx)), false);
+  const starts = async () => (await world.store.transact((tx) => startTidy(tx))).status === 202;
+  assert.equal(await starts(), true);
+  assert.equal(await starts(), false);
   while ((await expireDue(world.store, world.deps)) > 0);
-  assert.equal(await world.store.transact((tx) => startTidy(tx)), true);
+  assert.equal(await starts(), true);
 });

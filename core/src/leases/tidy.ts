@@ -16,10 +16,12 @@ import {
   tokenKey,
 } from '../tokens/keys.ts';
 
-/** Warnings with which a call to tidy is answered. */
+/** The warning of every tidy endpoint that has started its work. */
 export const TIDY_STARTED =
   "Tidy operation successfully started. Any information from the operation will be printed to Vault's server logs.";
-export const TIDY_RUNNING = 'Tidy operation already in progress.';
+const RUNNING = 'Tidy operation already in progress.';
+const ROOT_ONLY =
+  'No tidy operation was started: it covers the whole cluster, so it runs only in the root namespace.';
 
 const TIDY_KEY = 'local/lease/tidy';
 const ROWS_PER_STEP_MAX = 500;
@@ -53,11 +55,14 @@ const PHASES: readonly Phase[] = [
   { prefix: NAMESPACE_ACCESSOR_PREFIX, target: (tx, _rest, key) => tokenRow(tx, key) },
 ];
 
-/** Asks for a walk over all index rows; false when one is under way. */
-export async function startTidy(tx: Tx): Promise<boolean> {
-  if (await tidyPending(tx)) return false;
+/** Asks for a walk over all index rows, and gives the response to that request. */
+export async function startTidy(
+  tx: Tx,
+): Promise<{ readonly status?: 202; readonly warnings: readonly string[] }> {
+  if (tx.namespace !== undefined) return { warnings: [ROOT_ONLY] };
+  if (await tidyPending(tx)) return { warnings: [RUNNING] };
   putJson(tx, TIDY_KEY, { phase: 0, after: undefined, removed: 0 } satisfies Tidy);
-  return true;
+  return { status: 202, warnings: [TIDY_STARTED] };
 }
 
 export async function tidyPending(tx: ReadTx): Promise<boolean> {

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteEntity, getEntity, saveEntity } from '../../identity/entity.ts';
 import { entityForAlias } from '../../identity/testing/login.ts';
-import { startTidy } from '../../leases/tidy.ts';
 import { createToken, ROOT_TOKEN } from '../../tokens/create.ts';
 import { consumeUse } from '../../tokens/use.ts';
 import { HOUR_MS, tokenEndpoints } from './testing/world.ts';
@@ -261,5 +260,4 @@ test('tidy starts once and says so', async () => {
   assert.equal(first.status, 202);
   assert.match(first.warnings[0] ?? '', /Tidy operation successfully started/);
   assert.deepEqual((await world.call('tidy')).warnings, ['Tidy operation already in progress.']);
-  assert.equal(await world.store.transact((tx) => startTidy(tx)), false);
 });
