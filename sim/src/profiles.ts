@@ -90,6 +90,18 @@ const GUIDED: Partial<Scenario> = {
   thinkMs: 300,
 };
 
+const TENANTS: Partial<Scenario> = {
+  ...QUIET,
+  faults: { crash: 9000 },
+  commands: { switchover: 2, failover: 2, rejoin: 4 },
+  operatorMs: 3000,
+  thinkMs: 25,
+  readDelayChance: 0.1,
+  clients: 1,
+  tenants: 3,
+  safetyMs: 14_000,
+};
+
 const REGIONS: Partial<Scenario> = {
   regions: [2, 2],
   commands: {},
@@ -720,17 +732,12 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   tenants: {
     about:
       'versions, trees of tokens, counted uses, passwords, policies and mounts, with failovers in between',
-    scenario: {
-      ...QUIET,
-      faults: { crash: 9000 },
-      commands: { switchover: 2, failover: 2, rejoin: 4 },
-      operatorMs: 3000,
-      thinkMs: 25,
-      readDelayChance: 0.1,
-      clients: 1,
-      tenants: 3,
-      safetyMs: 14_000,
-    },
+    scenario: TENANTS,
+  },
+  namespace: {
+    about: 'the same inside a namespace',
+    scenario: { ...TENANTS, namespace: 'team/' },
+    worlds: FEW_WORLDS,
   },
   'paged-mounts': {
     about: 'mounts come and go in a table that is too large for a list, with failovers in between',

@@ -37,12 +37,11 @@ export const R2: Invariant = {
         for (const machine of world.machines) checkTokenRows(world, machine);
       },
       committed: (commit) => checkWhole(world, commit),
-      answered(machine, request) {
+      answered(_machine, request) {
         const operation = world.operations.of(request);
         if (operation?.kind === 'put-shared' && operation.outcome === 'acknowledged') checkVersion(operation);
         if (operation?.outcome !== 'acknowledged' || operation.fact === undefined) return;
-        const facts = world.history.byKey.get(world.operations.keyOf(operation)) ?? [];
-        const ours = facts.filter((fact) => fact.time >= operation.invoked && fact.origin === machine.name);
+        const ours = world.operations.factsOf(operation);
         if (ours.length !== 1) {
           world.violate('R2', `#${operation.number} ${operation.kind} is in ${ours.length} records`);
         }

@@ -4,7 +4,7 @@ import type { Invariant } from './checker.ts';
 /** What answers to everybody, in any state; nothing of it is a secret or changes anything but shares handed in. */
 const OPEN: readonly RegExp[] = [
   /^sys\/(health|seal-status|unseal|init|leader|ha-status)$/,
-  /^auth\/userpass\/login\//,
+  /^(\w+\/)?auth\/userpass\/login\//,
   /^sys\/replication(\/dr|\/performance)?\/status$/,
   /^sys\/(generate-root|rekey|wrapping)\//,
   /^sys\/replication\/dr\/secondary\/(generate-operation-token)\//,

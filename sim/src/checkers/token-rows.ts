@@ -21,7 +21,7 @@ function wrongIn(world: World, machine: Machine): string | undefined {
   if (names('token/revoked/').length > 0) return undefined;
   const ids = new Set(names('token/id/'));
   const leases = new Set(names('lease/id/'));
-  const accessors = names('token/accessor/').length;
+  const accessors = names('token/accessor/').length + names('token/ns-accessor/').length;
   if (accessors !== ids.size) return `${ids.size} tokens and ${accessors} accessors`;
   for (const child of names('token/parent/')) {
     if (!ids.has(child.split('/')[1] ?? '')) return `the child ${child} is no token`;
@@ -33,7 +33,7 @@ function wrongIn(world: World, machine: Machine): string | undefined {
   for (const lease of expiries) if (!leases.has(lease)) return `the lease ${lease} ends and is not there`;
   if (new Set(expiries).size !== expiries.length) return 'a lease ends twice';
   for (const lease of leases) {
-    const token = lease.slice(lease.lastIndexOf('/') + 1);
+    const token = lease.slice(lease.lastIndexOf('/') + 1).replace(/\.\w+$/, '');
     if (OF_TOKEN.test(token) && !ids.has(token.slice(1))) return `the lease ${lease} is of no token`;
   }
   return leases.size === expiries.length

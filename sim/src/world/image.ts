@@ -3,6 +3,7 @@
  * the same for all seeds, and costs nothing.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
+import type { Json } from '@holdfast/core/logical/request';
 import type { SortedMap } from '@holdfast/core/storage/sorted-map';
 import { shown } from './api.ts';
 import { SimDisk } from './disk.ts';
@@ -27,6 +28,7 @@ export type ImageOptions = {
   readonly realCrypto: boolean;
   readonly audit: boolean;
   readonly tenants: boolean;
+  readonly namespace?: string;
   readonly pagedMounts?: boolean;
 };
 
@@ -45,16 +47,20 @@ export const TENANT_POLICY = 'tenant';
 /** Versions that a secret keeps in the worlds with tenants. */
 export const VERSIONS_MAX = 4;
 
-async function prepareTenants(machine: Machine, token: string): Promise<void> {
-  const rules = 'path "auth/token/*" { capabilities = ["create", "update"] }';
-  for (const [path, body] of [
-    [`sys/policies/acl/${TENANT_POLICY}`, { policy: rules }],
-    ['sys/auth/userpass', { type: 'userpass' }],
-    [`${KV_MOUNTS.two}/config`, { max_versions: VERSIONS_MAX }],
-  ] as const) {
+async function prepareTenants(machine: Machine, token: string, namespace: string): Promise<void> {
+  const write = async (path: string, body: Json) => {
     const reply = await machine.call('update', path, { token, body });
     if (reply.kind !== 'answered' || reply.status >= 300) throw new Error(`${path}: ${shown(reply)}`);
+  };
+  if (namespace !== '') {
+    await write(`sys/namespaces/${namespace.slice(0, -1)}`, {});
+    await write(`${namespace}sys/mounts/${KV_MOUNTS.one}`, { type: 'kv' });
+    await write(`${namespace}sys/mounts/${KV_MOUNTS.two}`, { type: 'kv-v2' });
   }
+  const rules = 'path "auth/token/*" { capabilities = ["create", "update"] }';
+  await write(`${namespace}sys/policies/acl/${TENANT_POLICY}`, { policy: rules });
+  await write(`${namespace}sys/auth/userpass`, { type: 'userpass' });
+  await write(`${namespace}${KV_MOUNTS.two}/config`, { max_versions: VERSIONS_MAX });
 }
 
 /** Two long descriptions turn the mount table into pages; shorter ones give the mounts of tenants several leaves. */
@@ -67,7 +73,10 @@ async function outgrowList(machine: Machine, token: string): Promise<void> {
   }
 }
 
-async function make(name: string, { realCrypto, audit, tenants, pagedMounts }: ImageOptions): Promise<Image> {
+async function make(
+  name: string,
+  { realCrypto, audit, tenants, namespace = '', pagedMounts }: ImageOptions,
+): Promise<Image> {
   const random = new Random(0, `image/${name}`);
   const scheduler = new Scheduler(random);
   const nothing = () => undefined;
@@ -130,7 +139,7 @@ async function make(name: string, { realCrypto, audit, tenants, pagedMounts }: I
         throw new Error(`no audit: ${shown(enabled)}`);
     }
     if (pagedMounts) await outgrowList(machine, token);
-    if (tenants) await prepareTenants(machine, token);
+    if (tenants) await prepareTenants(machine, token, namespace);
     await scheduler.sleep(10);
     machine.crash(false);
     made = { rows: disk.rows, fence: disk.fence, unsealKey, rootToken: token };

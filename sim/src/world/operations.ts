@@ -116,19 +116,20 @@ export class Operations {
     if (succeeded(reply)) operation.outcome = 'acknowledged';
     else operation.outcome = reply.status >= 500 ? 'unknown' : 'refused';
     if (operation.outcome === 'acknowledged' && writes(operation.kind)) {
-      operation.fact = this.#factOf(operation);
+      operation.fact = this.factsOf(operation).at(-1);
     }
   }
 
-  /** The newest record that touched what `operation` wrote, when it is newer than the call. */
-  #factOf(operation: Operation): Fact | undefined {
-    const facts = this.#world.history.byKey.get(this.keyOf(operation));
-    for (let at = (facts?.length ?? 0) - 1; at >= 0; at--) {
-      const fact = facts?.[at];
-      if (fact === undefined || fact.time < operation.invoked) return undefined;
-      if (fact.origin === operation.machine.name) return fact;
-    }
-    return undefined;
+  /** The records since the call that touched what `operation` wrote. A token may expire before its answer leaves. */
+  factsOf(operation: Operation): readonly Fact[] {
+    const key = this.keyOf(operation);
+    const removes = ({ record }: Fact) => record.ops.some((op) => op.key === key && op.value === undefined);
+    return (this.#world.history.byKey.get(key) ?? []).filter(
+      (fact) =>
+        fact.time >= operation.invoked &&
+        fact.origin === operation.machine.name &&
+        !(operation.kind === 'token' && removes(fact)),
+    );
   }
 
   /** The key by which the records of an operation are found. */

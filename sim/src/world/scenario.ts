@@ -72,6 +72,8 @@ export type Scenario = {
   readonly realCrypto: boolean;
   /** Clients with versions, trees of tokens, passwords and policies of their own; none in the oldest kept worlds. */
   readonly tenants?: number;
+  /** Where tenants work, with a trailing slash; the root namespace when absent. */
+  readonly namespace?: string;
   /** Whether the table of secrets engines is too large for a list. */
   readonly pagedMounts?: boolean;
   /** Nodes of each cluster, over a database that they share; one on a disk of its own when absent. */

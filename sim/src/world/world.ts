@@ -176,6 +176,7 @@ export class World {
         realCrypto: scenario.realCrypto,
         audit: scenario.audit,
         tenants: (scenario.tenants ?? 0) > 0,
+        namespace: scenario.namespace ?? '',
         pagedMounts: scenario.pagedMounts ?? false,
       });
       const random = this.random(`machine/${name}`);

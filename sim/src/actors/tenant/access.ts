@@ -94,7 +94,7 @@ export class Policies {
         path: `sys/policies/acl/${name}`,
         body: { policy: `path "${KV_MOUNTS.one}/${name}/*" { capabilities = ${capabilities} }` },
         token: tenant.rootToken,
-        writes: new RegExp(`^shared/core/policy/acl/${name}$`),
+        writes: new RegExp(`^shared/(?:core|logical/[^/]+)/policy/acl/${name}$`),
       });
       if (done.ok && done.fact !== undefined) this.#changes.push({ fact: done.fact, what: allow });
       return;

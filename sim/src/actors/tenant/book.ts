@@ -74,7 +74,7 @@ export async function perform(world: World, machine: Machine, act: Act): Promise
     if (verdict !== undefined) world.violate(verdict[0], `${act.what} on ${machine.name}: ${verdict[1]}`);
   };
   const { operation, path, token, body, query, wrapTtlMs } = act;
-  const reply = await machine.call(operation, path, {
+  const reply = await machine.call(operation, (world.scenario.namespace ?? '') + path, {
     token,
     ...(body !== undefined && { body }),
     ...(query !== undefined && { query }),
@@ -116,7 +116,7 @@ export function keyIn(fact: Fact, pattern: RegExp): string | undefined {
 /** The row that only the token in an answer has, or the wrapping token. */
 export function accessorRow(body: Json): RegExp {
   const made = (body['auth'] ?? body['wrap_info'] ?? {}) as { accessor?: string };
-  return new RegExp(`^local/token/accessor/${made.accessor ?? '-'}$`);
+  return new RegExp(`^local/token/(?:accessor|ns-accessor/\\w+)/${made.accessor ?? '-'}$`);
 }
 
 /** Something that was done, and its record. */
