@@ -1,6 +1,6 @@
 /** Copying, and values that are shown only for a moment. */
 
-import { useEffect, useState } from 'react';
+import { type ReactNode, useEffect, useState } from 'react';
 import { useGuard } from '../leaving/use-guard.ts';
 import { copiedStore, isCopied, noteCopied } from '../session/secrets.ts';
 import { createStore, type Store } from '../session/store.ts';
@@ -130,8 +130,11 @@ export function CommandBox({
   copyLabel = 'Copy CLI command',
   copied = 'CLI command copied!',
   secret = true,
+  views,
 }: {
   readonly secret?: boolean;
+  /** Switches to other forms of the command. */
+  readonly views?: ReactNode;
   readonly label: string;
   readonly command: string;
   readonly shown?: string;
@@ -146,6 +149,7 @@ export function CommandBox({
       <div className="command-head">
         <span className="secret-label">{label}</span>
         {isOurs && <Segments value={program} options={['holdfast', 'vault']} onChange={programStore.set} />}
+        {views}
       </div>
       <pre>
         <code>{worded(shown)}</code>

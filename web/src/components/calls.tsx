@@ -1,0 +1,37 @@
+/** What an application or a script runs, by CLI or by HTTP. */
+import { useState } from 'react';
+import { useNamespace } from '../session/use-store.ts';
+import type { CallText, Target } from './call-text.ts';
+import { CommandBox } from './copy.tsx';
+import { Segments } from './segments.tsx';
+
+const WAYS = ['CLI', 'cURL'] as const;
+
+/** This server, in the namespace that shows. */
+export function useTarget(): Target {
+  return { origin: location.origin, namespace: useNamespace() };
+}
+
+export function Calls({
+  title,
+  calls,
+  shown,
+}: {
+  readonly title: string;
+  readonly calls: CallText;
+  /** The same with its secrets masked. Only copying gives the real ones. */
+  readonly shown?: CallText;
+}) {
+  const [way, setWay] = useState<(typeof WAYS)[number]>('CLI');
+  const key = way === 'CLI' ? 'cli' : 'api';
+  return (
+    <CommandBox
+      label={title}
+      command={calls[key]}
+      shown={(shown ?? calls)[key]}
+      secret={shown !== undefined}
+      views={<Segments value={way} options={WAYS} onChange={setWay} />}
+      {...(way === 'cURL' && { copyLabel: 'Copy API call', copied: 'API call copied!' })}
+    />
+  );
+}
