@@ -176,7 +176,7 @@ describe('access', () => {
     const entries = other.page.getByRole('navigation', { name: 'Areas' }).getByRole('link');
     await entries.filter({ hasText: 'Audit devices' }).waitFor({ state: 'detached' });
     const shown = await entries.allTextContents();
-    assert.deepEqual(shown, ['Overview', 'Replication', 'Secrets', 'Auth methods', 'Tokens', 'Leases']);
+    assert.deepEqual(shown, ['Overview', 'Secrets', 'Replication', 'Auth methods', 'Tokens', 'Leases']);
     await other.follow('Auth methods');
     assert.equal(await other.page.getByRole('link', { name: 'Enable a method' }).count(), 0);
     await other.follow('userpass/');

@@ -1,9 +1,31 @@
 /** The entries of the navigation, in order. A page for daily work gets its line here and its URL in `routes.tsx`. */
+import {
+  ArchiveRestore,
+  ArrowLeftRight,
+  Boxes,
+  FileKey,
+  FileText,
+  Gauge,
+  Globe,
+  KeyRound,
+  LayoutDashboard,
+  Lock,
+  LogIn,
+  type LucideIcon,
+  ScrollText,
+  Server,
+  Smartphone,
+  Timer,
+  Users,
+} from 'lucide-react';
 import type { Area } from './api/reach.ts';
 
 export type NavigationEntry = {
   readonly to: string;
   readonly label: string;
+  readonly icon: LucideIcon;
+  /** Other words by which the search finds it. */
+  readonly words?: string;
   /** Also marked as the present place on pages below these. */
   readonly also?: readonly string[];
   /** Only for tokens that reach one of these; for all when absent. */
@@ -14,29 +36,63 @@ export type NavigationEntry = {
   readonly storage?: string;
 };
 
-export type NavigationGroup = { readonly label: string; readonly entries: readonly NavigationEntry[] };
+/** The first group has no label. */
+export type NavigationGroup = { readonly label?: string; readonly entries: readonly NavigationEntry[] };
+
+export const REPLICATION: NavigationEntry = {
+  to: '/replication',
+  label: 'Replication',
+  icon: ArrowLeftRight,
+  words: 'disaster recovery dr performance',
+  also: ['/dr'],
+  rootOnly: true,
+};
 
 export const NAVIGATION: readonly NavigationGroup[] = [
   {
+    entries: [
+      { to: '/', label: 'Overview', icon: LayoutDashboard, words: 'home dashboard' },
+      { to: '/secrets', label: 'Secrets', icon: FileKey, words: 'engines mounts' },
+    ],
+  },
+  {
     label: 'Cluster',
     entries: [
-      { to: '/', label: 'Overview' },
-      { to: '/replication', label: 'Replication', rootOnly: true },
-      { to: '/dr', label: 'Readiness', rootOnly: true, needs: [{ path: 'sys/replication/' }] },
+      REPLICATION,
+      {
+        to: '/backups',
+        label: 'Backups',
+        icon: ArchiveRestore,
+        words: 'restore point-in-time recovery',
+        rootOnly: true,
+        needs: [{ path: 'sys/replication/dr/backup/' }],
+      },
       {
         to: '/storage/raft',
         label: 'Raft storage',
+        icon: Server,
+        words: 'peers nodes quorum snapshot step down',
         rootOnly: true,
         needs: [{ path: 'sys/storage/raft/' }],
         storage: 'raft',
       },
-      { to: '/backups', label: 'Backups', rootOnly: true, needs: [{ path: 'sys/replication/dr/backup/' }] },
-      { to: '/seal', label: 'Seal', rootOnly: true, needs: [{ path: 'sys/rekey' }, { path: 'sys/seal' }] },
+      {
+        to: '/seal',
+        label: 'Seal',
+        icon: Lock,
+        words: 'rekey rotate encryption key migration unseal',
+        rootOnly: true,
+        needs: [{ path: 'sys/rekey' }, { path: 'sys/seal' }],
+      },
+      {
+        to: '/audit',
+        label: 'Audit devices',
+        icon: ScrollText,
+        words: 'log',
+        rootOnly: true,
+        needs: [{ path: 'sys/audit' }],
+      },
     ],
-  },
-  {
-    label: 'Data',
-    entries: [{ to: '/secrets', label: 'Secrets' }],
   },
   {
     label: 'Access',
@@ -44,11 +100,23 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       {
         to: '/auth',
         label: 'Auth methods',
+        icon: LogIn,
+        words: 'login users roles',
         needs: [{ path: 'sys/auth' }, { path: 'auth/', without: 'auth/token/' }],
       },
       {
+        to: '/policies',
+        label: 'Policies',
+        icon: FileText,
+        words: 'acl policy',
+        needs: [{ path: 'sys/polic' }],
+      },
+      { to: '/tokens', label: 'Tokens', icon: KeyRound, words: 'accessors' },
+      {
         to: '/identity',
         label: 'Identity',
+        icon: Users,
+        words: 'entities groups aliases',
         // Everybody may read the entity that they are.
         needs: [
           { path: 'identity/entity/id', without: 'identity/entity/id/' },
@@ -58,19 +126,15 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       {
         to: '/mfa',
         label: 'Login MFA',
+        icon: Smartphone,
+        words: 'totp second factor',
         needs: [{ path: 'identity/mfa/', without: 'identity/mfa/method/totp/generate' }],
       },
-      { to: '/oidc', label: 'OIDC provider', needs: [{ path: 'identity/oidc/client' }] },
-      { to: '/policies', label: 'Policies', needs: [{ path: 'sys/polic' }] },
-      { to: '/namespaces', label: 'Namespaces', needs: [{ path: 'sys/namespaces' }] },
-      { to: '/tokens', label: 'Tokens' },
-      { to: '/leases', label: 'Leases', needs: [{ path: 'sys/leases/' }] },
-      { to: '/quotas', label: 'Quotas', needs: [{ path: 'sys/quotas/' }] },
+      { to: '/oidc', label: 'OIDC provider', icon: Globe, needs: [{ path: 'identity/oidc/client' }] },
+      { to: '/namespaces', label: 'Namespaces', icon: Boxes, needs: [{ path: 'sys/namespaces' }] },
+      { to: '/leases', label: 'Leases', icon: Timer, needs: [{ path: 'sys/leases/' }] },
+      { to: '/quotas', label: 'Quotas', icon: Gauge, words: 'rate limit', needs: [{ path: 'sys/quotas/' }] },
     ],
-  },
-  {
-    label: 'Audit',
-    entries: [{ to: '/audit', label: 'Audit devices', rootOnly: true, needs: [{ path: 'sys/audit' }] }],
   },
 ];
 

@@ -1,59 +1,69 @@
-/** Where one can go: the pages on which the session's token may do something. */
+/** The sidebar: the pages on which the session's token may do something, or those of a cluster that takes no logins. */
 import { sysInternalUiResultantAcl } from '@holdfast/api/endpoints/sys-internal';
 import { useEffect } from 'react';
-import { Link } from 'wouter';
+import { Link, useLocation } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
-import { reaches } from '../api/reach.ts';
 import { useOwnRights } from '../api/use-own-rights.ts';
+import { HOME } from '../cluster/screen.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
-import { isHere, NAVIGATION, type NavigationEntry } from '../navigation.ts';
-import { useNamespace } from '../session/use-store.ts';
+import { isHere, NAVIGATION, type NavigationGroup, REPLICATION } from '../navigation.ts';
+import { useOffered } from './use-offered.ts';
 
-export function Navigation({
-  isOpen,
-  path,
-  onLeave,
-}: {
+type Props = {
   /** On a phone. */
   readonly isOpen: boolean;
-  readonly path: string;
   readonly onLeave: () => void;
-}) {
+};
+
+export function Navigation({ isOpen, onLeave }: Props) {
+  const { screen } = useCluster();
+  return (
+    <nav id="navigation" aria-label="Areas" className={isOpen ? 'side open' : 'side'}>
+      <div className="side-groups">
+        {screen === 'app' ? (
+          <OfToken onLeave={onLeave} />
+        ) : (
+          <>
+            <Group label="Cluster" entries={[{ ...REPLICATION, to: HOME[screen] }]} onLeave={onLeave} />
+            <p className="side-note">
+              This cluster takes no logins. Secrets and access are managed on the primary.
+            </p>
+          </>
+        )}
+      </div>
+    </nav>
+  );
+}
+
+function OfToken({ onLeave }: Pick<Props, 'onLeave'>) {
   // Once: a token may be good for few requests, and the server refuses what it must when policies change.
   const { answer } = useOwnRights(sysInternalUiResultantAcl);
   useEffect(() => {
     aclStore.set(answer?.data);
     return () => aclStore.set(undefined);
   }, [answer]);
-  const { seal } = useCluster();
-  const isInRoot = useNamespace() === '';
-  const isFor = ({ needs, storage, rootOnly }: NavigationEntry): boolean =>
-    (rootOnly === undefined || isInRoot) &&
-    (storage === undefined || storage === seal?.storage) &&
-    (needs === undefined || answer === undefined || needs.some((area) => reaches(answer.data, area)));
-  const groups = NAVIGATION.map((group) => ({ ...group, entries: group.entries.filter(isFor) }));
+  const isOffered = useOffered();
+  return NAVIGATION.map((group) => (
+    <Group key={group.label ?? ''} {...group} entries={group.entries.filter(isOffered)} onLeave={onLeave} />
+  ));
+}
+
+function Group({ label, entries, onLeave }: NavigationGroup & Pick<Props, 'onLeave'>) {
+  const [path] = useLocation();
+  if (entries.length === 0) return null;
   return (
-    <nav id="navigation" aria-label="Areas" className={isOpen ? 'side open' : 'side'}>
-      {groups
-        .filter(({ entries }) => entries.length > 0)
-        .map((group) => (
-          <div key={group.label} className="side-group">
-            <h2>{group.label === 'Cluster' && !isInRoot ? 'Namespace' : group.label}</h2>
-            <ul>
-              {group.entries.map((entry) => (
-                <li key={entry.to}>
-                  <Link
-                    href={entry.to}
-                    aria-current={isHere(entry, path) ? 'page' : undefined}
-                    onClick={onLeave}
-                  >
-                    {entry.label}
-                  </Link>
-                </li>
-              ))}
-            </ul>
-          </div>
+    <div>
+      {label !== undefined && <h2>{label}</h2>}
+      <ul>
+        {entries.map((entry) => (
+          <li key={entry.to}>
+            <Link href={entry.to} aria-current={isHere(entry, path) ? 'page' : undefined} onClick={onLeave}>
+              <entry.icon />
+              {entry.label}
+            </Link>
+          </li>
         ))}
-    </nav>
+      </ul>
+    </div>
   );
 }

@@ -43,7 +43,6 @@ const LostWritesBanner = lazy<ComponentType>(() =>
 
 export function Shell({ children }: { readonly children: ReactNode }) {
   const cluster = useCluster();
-  const [path] = useLocation();
   const [open, setOpen] = useState(false);
   const main = useRef<HTMLElement>(null);
   useArrival(main);
@@ -101,7 +100,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
           )}
         </span>
       </header>
-      {withNavigation && <Navigation isOpen={open} path={path} onLeave={() => setOpen(false)} />}
+      {withNavigation && <Navigation isOpen={open} onLeave={() => setOpen(false)} />}
       <p className="visually-hidden" aria-live="polite">
         {title}
       </p>
