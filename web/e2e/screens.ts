@@ -523,6 +523,7 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: '/secrets/ldap/ldap/roles/show/shop~2Freader',
   },
+  { name: 'tasks', route: '/tasks', at: 'frankfurt' },
   {
     name: 'database-roles',
     route: '/secrets/database/:mount/:tab',

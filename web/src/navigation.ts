@@ -9,6 +9,7 @@ import {
   Globe,
   KeyRound,
   LayoutDashboard,
+  ListChecks,
   Lock,
   LogIn,
   type LucideIcon,
@@ -52,6 +53,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
   {
     entries: [
       { to: '/', label: 'Overview', icon: LayoutDashboard, words: 'home dashboard' },
+      { to: '/tasks', label: 'Tasks', icon: ListChecks, words: 'guided setup get started' },
       { to: '/secrets', label: 'Secrets', icon: FileKey, words: 'engines mounts' },
     ],
   },

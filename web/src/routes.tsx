@@ -83,6 +83,7 @@ export const ROUTES: readonly RouteEntry[] = [
 
   // Logged in.
   { path: '/', screen: 'app', page: fetched(() => import('./pages/overview/overview.tsx')) },
+  { path: '/tasks', screen: 'app', page: fetched(() => import('./pages/tasks/tasks.tsx')) },
   { path: '/seal', screen: 'app', page: fetched(() => import('./pages/seal/seal.tsx')) },
   { path: '/replication', screen: 'app', page: fetched(() => import('./pages/replication/replication.tsx')) },
   {
