@@ -1,4 +1,6 @@
 /** Lines in a square of 100 by 100, with a scale and the times below. The figures stand beside it as text. */
+import './plot.css';
+
 export type Span = { readonly x: number; readonly width: number };
 
 export function Plot({

@@ -1,0 +1,160 @@
+/** The pages of the Replication area, in the order of its navigation. Search offers the same pages. Pure. */
+import type { Area } from './api/reach.ts';
+import type { Screen } from './cluster/screen.ts';
+
+export type ReplicationPage = {
+  readonly to: string;
+  /** Its full name, in search results and in the browser's tab. */
+  readonly label: string;
+  readonly screens: readonly Screen[];
+  readonly type: 'dr' | 'performance';
+  /** Its entry in the navigation. Pages that are reached from another page have `below` instead. */
+  readonly entry?: Entry;
+  /** The entry that is marked while it is open. */
+  readonly below?: Entry;
+  /** Only in these replication modes; in all when absent. */
+  readonly modes?: readonly string[];
+  /** Only for tokens that reach one of these; for all when absent. */
+  readonly needs?: readonly Area[];
+  /** Only on a server with this storage type. */
+  readonly storage?: string;
+};
+
+/** Every role and both types have the same groups, in the same order, without the entries that do not apply. */
+export const ENTRY_GROUPS = [
+  { label: 'Monitor', entries: ['Details', 'Readiness', 'History'] },
+  {
+    label: 'Operate',
+    entries: [
+      'Guided operations',
+      'Secondaries',
+      'Operation Token',
+      'Promote',
+      'Update Primary',
+      'Manage',
+      'Raft storage',
+    ],
+  },
+  { label: 'Recover', entries: ['Lost writes', 'Reports'] },
+  { label: 'Test', entries: ['Drills', 'Doctor'] },
+] as const;
+
+export type Entry = (typeof ENTRY_GROUPS)[number]['entries'][number];
+
+type Page = Omit<ReplicationPage, 'screens' | 'type'>;
+
+const MANAGE: readonly Area[] = [{ path: 'sys/replication/', change: true }];
+
+function areas(type: ReplicationPage['type'], ...paths: readonly string[]): readonly Area[] {
+  return paths.map((path) => ({ path: `sys/replication/${type}/${path}` }));
+}
+
+const DR_PRIMARY: readonly Page[] = [
+  { to: '/replication/dr', label: 'DR status', entry: 'Details' },
+  {
+    to: '/replication/dr/secondaries',
+    label: 'DR secondaries',
+    entry: 'Secondaries',
+    modes: ['primary'],
+    needs: areas('dr', 'primary/'),
+  },
+  {
+    to: '/replication/dr/secondaries/add',
+    label: 'Add a DR secondary',
+    below: 'Secondaries',
+    modes: ['primary'],
+    needs: areas('dr', 'primary/secondary-token'),
+  },
+  { to: '/replication/dr/manage', label: 'Manage DR replication', entry: 'Manage', needs: MANAGE },
+  {
+    to: '/replication/dr/recovery',
+    label: 'Lost writes',
+    entry: 'Lost writes',
+    needs: areas('dr', 'put-back', 'revived', 'grace', 'stranded'),
+  },
+];
+
+const DR_SECONDARY: readonly Page[] = [
+  { to: '/dr-secondary', label: 'DR status', entry: 'Details' },
+  { to: '/dr-secondary/operation-token', label: 'Operation Token', entry: 'Operation Token' },
+  { to: '/dr-secondary/promote', label: 'Promote', entry: 'Promote' },
+  { to: '/dr-secondary/update-primary', label: 'Update Primary', entry: 'Update Primary' },
+  { to: '/dr-secondary/manage', label: 'Manage DR replication', entry: 'Manage' },
+  { to: '/dr-secondary/raft', label: 'Raft storage', entry: 'Raft storage', storage: 'raft' },
+  { to: '/dr-secondary/stranded', label: 'Lost writes', entry: 'Lost writes' },
+];
+
+const DR_FENCED: readonly Page[] = [
+  { to: '/fenced', label: 'DR status', entry: 'Details' },
+  { to: '/fenced/operation-token', label: 'Operation Token', entry: 'Operation Token' },
+  { to: '/fenced/manage', label: 'Manage DR replication', entry: 'Manage' },
+  { to: '/fenced/lost-writes', label: 'Lost writes', entry: 'Lost writes' },
+];
+
+const DR_WORKFLOWS: readonly Page[] = [
+  { to: '/dr/failover', label: 'Failover', below: 'Guided operations' },
+  { to: '/dr/switchover', label: 'Switchover', below: 'Guided operations' },
+  { to: '/dr/follow', label: 'Rejoin the primary', below: 'Guided operations' },
+  { to: '/dr/failback', label: 'Failback', below: 'Guided operations' },
+];
+
+const DR_EVERY_ROLE: readonly Page[] = [
+  { to: '/dr', label: 'DR readiness', entry: 'Readiness' },
+  { to: '/dr/history', label: 'DR history', entry: 'History' },
+  { to: '/dr/operations', label: 'Guided operations', entry: 'Guided operations' },
+  ...DR_WORKFLOWS,
+  { to: '/dr/reports', label: 'Failover reports', entry: 'Reports' },
+  { to: '/dr/drills', label: 'Drills', entry: 'Drills', needs: areas('dr', 'drill/') },
+  { to: '/dr/doctor', label: 'DR doctor', entry: 'Doctor', needs: areas('dr', 'doctor') },
+];
+
+const PERFORMANCE: readonly Page[] = [
+  { to: '/replication/performance', label: 'Performance status', entry: 'Details' },
+  { to: '/replication/performance/history', label: 'Performance history', entry: 'History' },
+  {
+    to: '/replication/performance/secondaries',
+    label: 'Performance secondaries',
+    entry: 'Secondaries',
+    modes: ['primary'],
+    needs: areas('performance', 'primary/'),
+  },
+  {
+    to: '/replication/performance/secondaries/add',
+    label: 'Add a performance secondary',
+    below: 'Secondaries',
+    modes: ['primary'],
+    needs: areas('performance', 'primary/secondary-token'),
+  },
+  {
+    to: '/replication/performance/manage',
+    label: 'Manage performance replication',
+    entry: 'Manage',
+    needs: MANAGE,
+  },
+  {
+    to: '/replication/performance/recovery',
+    label: 'Performance lost writes',
+    entry: 'Lost writes',
+    modes: ['primary', 'secondary'],
+    needs: areas('performance', 'put-back', 'revived', 'stranded'),
+  },
+  {
+    to: '/replication/performance/doctor',
+    label: 'Performance doctor',
+    entry: 'Doctor',
+    modes: ['secondary'],
+    needs: areas('performance', 'doctor'),
+  },
+];
+
+function on(screens: readonly Screen[], type: ReplicationPage['type'], pages: readonly Page[]) {
+  return pages.map((page): ReplicationPage => ({ ...page, screens, type }));
+}
+
+export const REPLICATION_PAGES: readonly ReplicationPage[] = [
+  ...on(['app'], 'dr', DR_PRIMARY),
+  ...on(['dr-secondary'], 'dr', DR_SECONDARY),
+  ...on(['fenced'], 'dr', DR_FENCED),
+  ...on(['app', 'dr-secondary', 'fenced'], 'dr', DR_EVERY_ROLE),
+  ...on(['app'], 'performance', PERFORMANCE),
+];
