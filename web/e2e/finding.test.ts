@@ -18,6 +18,41 @@ test('daily work across folders, terminals and tabs', async (t) => {
   const visitor = await Visitor.open(browser, site.node.address, '/secrets');
   await logIn(visitor, site.rootToken);
 
+  await t.test('the search opens pages, mounts, policies and secrets by keyboard alone', async () => {
+    await site.must('PUT', 'sys/policies/acl/auditors', { policy: '# nothing' });
+    const { keyboard } = visitor.page;
+    const find = async (shortcut: string, typed: string, first: RegExp): Promise<void> => {
+      await keyboard.press(shortcut);
+      await visitor.dialog.locator('input:focus').waitFor();
+      await keyboard.type(typed);
+      await visitor.dialog.locator('[role=option][data-highlighted]', { hasText: first }).waitFor();
+      await keyboard.press('Enter');
+      await visitor.dialog.waitFor({ state: 'detached' });
+    };
+    await find('/', 'rekey', /^Seal/);
+    await visitor.heading('Seal');
+    await find('Control+k', 'auditors', /^auditors/);
+    await visitor.heading('auditors');
+    await find('Control+k', 'stripe TEAM', /Stripe key/);
+    await visitor.heading('Stripe key');
+    await find('/', 'secret/', /^secret\/KV/);
+    await visitor.see('-team/');
+    await find('/', 'secrets', /^Secrets/);
+    await visitor.heading('Secrets');
+  });
+
+  await t.test("the user's menu copies the token and keeps the theme", async () => {
+    await visitor.press(/^root/);
+    assert.equal(await visitor.copy('Copy my token'), site.rootToken);
+    assert.ok(!(await visitor.page.content()).includes(site.rootToken));
+    await visitor.press('Dark');
+    assert.equal(await visitor.page.locator('html').getAttribute('data-theme'), 'dark');
+    await visitor.press('System');
+    await visitor.page.keyboard.press('Escape');
+    await visitor.dialog.waitFor({ state: 'detached' });
+    await visitor.button(/^root/).and(visitor.page.locator(':focus')).waitFor();
+  });
+
   await t.test('the page and the command line find a secret by words of its path', async () => {
     assert.equal(await runLine('holdfast kv search stripe TEAM', site), `secret/${PATH}\n`);
     await visitor.follow('Find a secret');

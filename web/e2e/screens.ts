@@ -281,6 +281,17 @@ const FRANKFURT: readonly Screen[] = [
       await visitor.see('Your session');
     },
   },
+  {
+    name: 'search-dialog',
+    route: '/',
+    at: 'frankfurt',
+    dialog: true,
+    act: async (visitor) => {
+      await visitor.press(/^Search or go to/);
+      await visitor.dialog.getByRole('combobox').fill('pay');
+      await visitor.dialog.getByRole('option', { name: /payments\/stripe/ }).waitFor();
+    },
+  },
   { name: 'replication', route: '/replication', at: 'frankfurt' },
   {
     name: 'primary-details',

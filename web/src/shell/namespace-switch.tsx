@@ -1,5 +1,5 @@
-/** Names the namespace that shows, and leads to the others that the token reaches. Absent where there is only the root. */
-import { Popover } from '@base-ui/react/popover';
+/** Names the namespace that shows, and leads to the others that the token reaches. */
+import { ChevronDown } from 'lucide-react';
 import { type KeyboardEvent, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useNamespaces } from '../api/use-namespaces.ts';
@@ -9,6 +9,7 @@ import { ErrorNotice } from '../components/page.tsx';
 import { isHere, NAVIGATION } from '../navigation.ts';
 import { homeStore, inNamespace, namespaceLabel, namespacesChanged } from '../session/namespace.ts';
 import { useNamespace, useStore } from '../session/use-store.ts';
+import { Menu } from './menu.tsx';
 import { matchingNamespaces } from './namespace-matches.ts';
 
 /** Typing narrows the rest down. */
@@ -18,28 +19,32 @@ export default function NamespaceSwitch() {
   const current = useNamespace();
   const home = useStore(homeStore);
   const { names, error, again } = useNamespaces();
-  const [open, setOpen] = useState(false);
   useEffect(() => namespacesChanged.subscribe(again), [again]);
-  if (current === '' && names.length === 0) return null;
-  const toggle = (next: boolean): void => {
-    if (next) again();
-    setOpen(next);
-  };
+  const name = (
+    <>
+      <span className="muted wide-only">Namespace</span> <strong>{namespaceLabel(current)}</strong>
+    </>
+  );
+  if (current === '' && names.length === 0) return <span className="namespace-switch alone">{name}</span>;
   return (
-    <Popover.Root open={open} onOpenChange={toggle}>
-      <Popover.Trigger className="button secondary namespace-switch">
-        <span className="muted">Namespace</span> <strong>{namespaceLabel(current)}</strong>
-      </Popover.Trigger>
-      <Popover.Portal>
-        <Popover.Positioner sideOffset={8} align="start" className="popover-place">
-          <Popover.Popup className="popover">
-            <Popover.Title className="dialog-title">Switch namespace</Popover.Title>
-            <ErrorNotice error={error} title="The namespaces cannot be listed" />
-            <Choices names={[home, ...names]} current={current} onChosen={() => setOpen(false)} />
-          </Popover.Popup>
-        </Popover.Positioner>
-      </Popover.Portal>
-    </Popover.Root>
+    <Menu
+      className="namespace-switch"
+      title="Switch namespace"
+      onOpen={again}
+      button={
+        <>
+          {name}
+          <ChevronDown />
+        </>
+      }
+    >
+      {(close) => (
+        <>
+          <ErrorNotice error={error} title="The namespaces cannot be listed" />
+          <Choices names={[home, ...names]} current={current} onChosen={close} />
+        </>
+      )}
+    </Menu>
   );
 }
 

@@ -1,9 +1,10 @@
-/** Who is logged in and for how long; renew; log out. */
+/** The user's menu: who is logged in and for how long, the token, the theme, and logging out. */
 
-import { Popover } from '@base-ui/react/popover';
+import { CircleUser } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { Link } from 'wouter';
 import { Button } from '../components/button.tsx';
+import { CopyButton } from '../components/copy.tsx';
 import { CheckboxField } from '../components/field.tsx';
 import { ErrorNotice, Rows } from '../components/page.tsx';
 import { durationText } from '../components/time.ts';
@@ -12,6 +13,8 @@ import { logOut, renewSession, revokeSession } from '../session/login.ts';
 import { forgetSession } from '../session/session.ts';
 import { sharedStore, shareSession, stopSharing } from '../session/sharing.ts';
 import { useSession, useStore } from '../session/use-store.ts';
+import { Menu } from './menu.tsx';
+import { ThemeSwitch } from './theme-switch.tsx';
 
 export default function SessionMenu() {
   const { session } = useSession();
@@ -39,48 +42,66 @@ export default function SessionMenu() {
     }
   };
   return (
-    <Popover.Root>
-      <Popover.Trigger className={left !== undefined && left < 300 ? 'button quiet soon' : 'button quiet'}>
-        {session.displayName} · {leftText}
-      </Popover.Trigger>
-      <Popover.Portal>
-        <Popover.Positioner sideOffset={8} align="end" className="popover-place">
-          <Popover.Popup className="popover">
-            <Popover.Title className="dialog-title">Your session</Popover.Title>
-            <Rows
-              rows={[
-                { term: 'Name', value: session.displayName },
-                { term: 'Policies', value: session.policies.join(', ') },
-                { term: 'Time left', value: leftText },
-              ]}
-            />
+    <Menu
+      className="user-menu"
+      title="Your session"
+      button={
+        <>
+          <CircleUser />
+          <span className="wide-only">
+            {session.displayName}{' '}
+            <span className={left !== undefined && left < 300 ? 'soon' : 'muted'}>· {leftText}</span>
+          </span>
+        </>
+      }
+    >
+      {(close) => (
+        <>
+          <Rows
+            rows={[
+              { term: 'Name', value: session.displayName },
+              { term: 'Policies', value: session.policies.join(', ') },
+              { term: 'Time left', value: leftText },
+            ]}
+          />
+          <div className="form-actions">
+            <CopyButton text={session.token} label="Copy my token" copied="Token copied!" secret />
+            <Button
+              busy={busy}
+              why={session.renewable ? undefined : 'This token cannot be renewed.'}
+              whyHidden
+              onClick={() => void attempt(renewSession)}
+            >
+              Renew
+            </Button>
             {session.identity.startsWith('entity ') && (
-              <Popover.Close nativeButton={false} role="link" render={<Link href="/mfa-setup" />}>
+              <Link href="/mfa-setup" onClick={close}>
                 Set up MFA
-              </Popover.Close>
+              </Link>
             )}
-            <CheckboxField
-              label="Share this login with the other tabs of this browser"
-              checked={isShared}
-              onChange={(share) => (share ? shareSession() : stopSharing())}
-            />
-            <ErrorNotice error={error} />
-            <div className="form-actions">
-              <Button
-                busy={busy}
-                why={session.renewable ? undefined : 'This token cannot be renewed.'}
-                onClick={() => void attempt(renewSession)}
-              >
-                Renew
-              </Button>
-              <Button onClick={() => logOut()}>Log out</Button>
-              <Button kind="danger" onClick={() => void attempt(revokeSession)}>
-                Revoke token and log out
-              </Button>
-            </div>
-          </Popover.Popup>
-        </Popover.Positioner>
-      </Popover.Portal>
-    </Popover.Root>
+          </div>
+          <ThemeSwitch />
+          <CheckboxField
+            label="Share this login with the other tabs of this browser"
+            checked={isShared}
+            onChange={(share) => (share ? shareSession() : stopSharing())}
+          />
+          <ErrorNotice error={error} />
+          <div className="form-actions">
+            <Button
+              onClick={() => {
+                close();
+                logOut();
+              }}
+            >
+              Log out
+            </Button>
+            <Button kind="danger" onClick={() => void attempt(revokeSession)}>
+              Revoke token and log out
+            </Button>
+          </div>
+        </>
+      )}
+    </Menu>
   );
 }

@@ -1,5 +1,6 @@
 /** The frame around every page: who this cluster is, where one can go, who is logged in, what is awaited. */
 
+import { Menu as MenuIcon, SunMoon } from 'lucide-react';
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useLookout } from '../cluster/lookout.ts';
@@ -16,15 +17,17 @@ import { patiently } from '../patiently.ts';
 import { returnedStore } from '../session/drafts.ts';
 import { logOut } from '../session/login.ts';
 import { useNamespace, useStore } from '../session/use-store.ts';
+import { Menu } from './menu.tsx';
 import { Navigation } from './navigation.tsx';
 import { PerformanceBanner } from './performance-banner.tsx';
 import { RoleTag } from './role-tag.tsx';
+import { SearchButton } from './search-button.tsx';
 import { ServingNow } from './serving-now.tsx';
 import { Silent } from './silent.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
 import { useArrival } from './use-arrival.ts';
 
-/** Not needed before login, and the largest part of the frame; without it one can log out. */
+/** Not needed before login; without it one can log out. */
 const SessionMenu = lazy<ComponentType>(() =>
   patiently(() => import('./session-menu.tsx')).catch(() => ({ default: LogOut })),
 );
@@ -50,7 +53,8 @@ export function Shell({ children }: { readonly children: ReactNode }) {
   const guarded = useStore(guardedStore);
   // The links of the frame name the namespace.
   useNamespace();
-  const withNavigation = cluster.screen === 'app';
+  const isLoggedIn = cluster.screen === 'app';
+  const withNavigation = isLoggedIn || cluster.screen === 'dr-secondary' || cluster.screen === 'fenced';
   return (
     <div
       className={['shell', withNavigation && 'with-navigation', unknownSince(cluster) !== undefined && 'old']
@@ -62,16 +66,16 @@ export function Shell({ children }: { readonly children: ReactNode }) {
       </a>
       <header className="top">
         {withNavigation && (
-          <span className="menu-button">
-            <Button
-              kind="quiet"
-              aria-expanded={open}
-              aria-controls="navigation"
-              onClick={() => setOpen(!open)}
-            >
-              Menu
-            </Button>
-          </span>
+          <button
+            type="button"
+            className="top-button menu-button"
+            aria-label="Menu"
+            aria-expanded={open}
+            aria-controls="navigation"
+            onClick={() => setOpen(!open)}
+          >
+            <MenuIcon />
+          </button>
         )}
         <Link href="/" className="brand" aria-label="Holdfast home">
           <Logo />
@@ -81,17 +85,30 @@ export function Shell({ children }: { readonly children: ReactNode }) {
           <span className="cluster-name">{cluster.seal?.clusterName}</span>
           <RoleTag />
         </span>
-        {withNavigation && (
+        {isLoggedIn && (
           <Suspense>
             <NamespaceSwitch />
           </Suspense>
         )}
         <span className="top-end">
-          <ThemeSwitch />
-          {cluster.screen === 'app' && (
+          {withNavigation && <SearchButton />}
+          {isLoggedIn ? (
             <Suspense>
               <SessionMenu />
             </Suspense>
+          ) : (
+            <Menu
+              className="user-menu"
+              title="Appearance"
+              button={
+                <>
+                  <SunMoon />
+                  <span className="visually-hidden">Appearance</span>
+                </>
+              }
+            >
+              {() => <ThemeSwitch />}
+            </Menu>
           )}
           {guarded && (
             <Suspense>

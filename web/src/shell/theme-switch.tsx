@@ -1,30 +1,19 @@
+import { Segments } from '../components/segments.tsx';
 import { chooseTheme, type Theme, themeStore } from '../session/theme.ts';
 import { useStore } from '../session/use-store.ts';
 
-const THEMES: readonly { readonly theme: Theme; readonly label: string }[] = [
-  { theme: 'system', label: 'Theme: auto' },
-  { theme: 'light', label: 'Theme: light' },
-  { theme: 'dark', label: 'Theme: dark' },
-];
+const LABELS = { system: 'System', light: 'Light', dark: 'Dark' } as const satisfies Record<Theme, string>;
+const THEMES = { System: 'system', Light: 'light', Dark: 'dark' } as const;
 
 export function ThemeSwitch() {
-  const theme = useStore(themeStore);
   return (
-    <label className="theme">
-      <span className="visually-hidden">Theme</span>
-      <select
-        value={theme}
-        onChange={(event) => {
-          const chosen = THEMES.find((entry) => entry.theme === event.target.value);
-          if (chosen !== undefined) chooseTheme(chosen.theme);
-        }}
-      >
-        {THEMES.map((entry) => (
-          <option key={entry.theme} value={entry.theme}>
-            {entry.label}
-          </option>
-        ))}
-      </select>
-    </label>
+    <fieldset className="theme">
+      <legend>Theme</legend>
+      <Segments
+        value={LABELS[useStore(themeStore)]}
+        options={Object.values(LABELS)}
+        onChange={(label) => chooseTheme(THEMES[label])}
+      />
+    </fieldset>
   );
 }

@@ -11,7 +11,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Card, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 import { fetched } from '../../fetched.tsx';
-import { useNamespace, useSession, useStore } from '../../session/use-store.ts';
+import { useNamespace, useStore } from '../../session/use-store.ts';
 import { Gaps } from '../replication/gaps.tsx';
 import { furthestBehindText, protectionText } from './protection.ts';
 
@@ -31,6 +31,7 @@ const SealNotice = fetched(() =>
 const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
+const CommonTasks = fetched(() => import('./common-tasks.tsx'));
 const NamespaceOverview = fetched(() => import('./of-namespace.tsx'));
 
 /** A cluster of a performance replication set is not standalone. */
@@ -38,13 +39,17 @@ const NO_DR: Words = { text: 'No DR replication', tone: 'neutral' };
 
 /** Where one lands after login. */
 export default function Overview() {
-  return useNamespace() === '' ? <ClusterOverview /> : <NamespaceOverview />;
+  return (
+    <>
+      {useNamespace() === '' ? <ClusterOverview /> : <NamespaceOverview />}
+      <CommonTasks />
+    </>
+  );
 }
 
 /** What this cluster is and whether it is protected. */
 function ClusterOverview() {
   const { seal, dr, performance } = useCluster();
-  const { session } = useSession();
   const acl = useStore(aclStore);
   const may = (path: string): boolean => acl !== undefined && reaches(acl, { path });
   const history = useRead(sysVersionHistory, {}, { operation: 'list' });
@@ -56,7 +61,7 @@ function ClusterOverview() {
   const role = isInSet && dr?.mode === 'disabled' ? NO_DR : roleWords(seal, dr);
   return (
     <>
-      <PageHeader title={since === undefined ? 'Overview' : (outage ?? '')}>{seal.clusterName}</PageHeader>
+      <PageHeader title={since === undefined ? 'Overview' : (outage ?? '')} />
       {seal.auto !== undefined && <SealNotice />}
       {dr !== undefined && <Gaps dr={dr} />}
       {dr?.mode === 'primary' && <SafetyCard />}
@@ -79,20 +84,12 @@ function ClusterOverview() {
           </div>
         </Card>
         {may('sys/replication/dr/backup/status') && <BackupSummary />}
-      </div>
-      {may('sys/replication/') &&
-        (isInSet ? <ReplicationTopologyCard /> : dr?.mode === 'primary' && <TopologyCard />)}
-      <div className="grid even">
         <Card title="Cluster">
           <Rows
             rows={[
               { term: 'Name', value: seal.clusterName },
               ...(version === '' ? [] : [{ term: 'Holdfast version', value: version }]),
-              {
-                term: 'Vault API level',
-                value: seal.version,
-                help: 'The Vault version whose API this server implements.',
-              },
+              { term: 'Vault API level', value: seal.version },
               { term: 'Storage', value: seal.storage },
               ...(seal.auto === undefined
                 ? [{ term: 'Key shares', value: `${seal.threshold} of ${seal.shares} needed to unseal it` }]
@@ -103,15 +100,9 @@ function ClusterOverview() {
             ]}
           />
         </Card>
-        <Card title="You">
-          <Rows
-            rows={[
-              { term: 'Name', value: session?.displayName },
-              { term: 'Policies', value: session?.policies.join(', ') },
-            ]}
-          />
-        </Card>
       </div>
+      {may('sys/replication/') &&
+        (isInSet ? <ReplicationTopologyCard /> : dr?.mode === 'primary' && <TopologyCard />)}
     </>
   );
 }

@@ -1,13 +1,13 @@
 /** Secrets by name, across folders and engines. */
 import { type FormEvent, useEffect, useState } from 'react';
 import { Link, useSearchParams } from 'wouter';
+import { type Match, type Searching, useSearch } from '../../api/use-search.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, Empty, ErrorNotice, PageHeader, Table } from '../../components/page.tsx';
 import { countedText } from '../../components/time.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
 import { leafOf, parentOf } from './path.ts';
-import { type Match, type Searching, useSearch } from './use-search.ts';
 
 export default function Search() {
   const [search, setSearch] = useSearchParams();

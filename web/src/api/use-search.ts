@@ -1,8 +1,8 @@
 /** Asks for the parts of a search one after the other, and shows each as it comes. */
 import { sysSearch } from '@holdfast/api/endpoints/sys-search';
 import { useEffect, useState } from 'react';
-import { call } from '../../api/call.ts';
-import { list, object, text } from '../../cluster/members.ts';
+import { list, object, text } from '../cluster/members.ts';
+import { call } from './call.ts';
 
 export type Match = { readonly mount: string; readonly path: string };
 
@@ -15,7 +15,7 @@ export type Searching = {
 
 const MATCHES_MAX = 500;
 
-export function useSearch(query: string, path: string): Searching {
+export function useSearch(query: string, path: string, limit = MATCHES_MAX): Searching {
   const [found, setFound] = useState<Searching>({ matches: [], state: 'idle' });
   useEffect(() => {
     setFound({ matches: [], state: query === '' ? 'idle' : 'searching' });
@@ -26,7 +26,7 @@ export function useSearch(query: string, path: string): Searching {
       const { data } = await call(
         sysSearch,
         'read',
-        { query, path, after, limit: MATCHES_MAX - before.length },
+        { query, path, after, limit: limit - before.length },
         { signal },
       );
       const more = list(data['matches'])
@@ -34,12 +34,12 @@ export function useSearch(query: string, path: string): Searching {
         .map((row) => ({ mount: text(row?.['mount']), path: text(row?.['path']) }));
       const matches = [...before, ...more];
       const next = text(data['next']);
-      const state = next === '' ? 'done' : matches.length < MATCHES_MAX ? 'searching' : 'full';
+      const state = next === '' ? 'done' : matches.length < limit ? 'searching' : 'full';
       setFound({ matches, state });
       if (state === 'searching') await ask(matches, next);
     };
     ask([], '').catch((error: unknown) => signal.aborted || setFound({ matches: [], state: 'idle', error }));
     return () => abort.abort();
-  }, [query, path]);
+  }, [query, path, limit]);
   return found;
 }

@@ -1,0 +1,25 @@
+/** Which of the things that the browser knows fit what was typed, best first. Pure. */
+
+export type Named = {
+  readonly label: string;
+  /** Other words by which it is found. */
+  readonly words?: string | undefined;
+};
+
+/** Every typed word must occur, in any case. Equally good matches keep their order. */
+export function ranked<T extends Named>(all: readonly T[], typed: string): readonly T[] {
+  const query = typed.trim().toLowerCase();
+  const parts = query.split(/\s+/);
+  const rank = ({ label, words = '' }: T): number => {
+    const name = label.toLowerCase();
+    if (name.replace(/\/$/, '') === query.replace(/\/$/, '')) return 0;
+    if (name.startsWith(query)) return 1;
+    if (parts.every((part) => name.includes(part))) return 2;
+    return parts.every((part) => `${name} ${words.toLowerCase()}`.includes(part)) ? 3 : -1;
+  };
+  return all
+    .map((item) => ({ item, rank: rank(item) }))
+    .filter((entry) => entry.rank >= 0)
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
+}

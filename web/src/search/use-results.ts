@@ -1,0 +1,116 @@
+/** What the search offers for a text: pages, mounts and policies at once, and secrets as the server finds them. */
+import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { sysPoliciesAcl } from '@holdfast/api/endpoints/sys-policies';
+import { Database, FileKey, FileText, LogIn, type LucideIcon, Search } from 'lucide-react';
+import { useEffect, useState } from 'react';
+import { aclStore } from '../api/acl-store.ts';
+import { reaches } from '../api/reach.ts';
+import { useRead } from '../api/use-read.ts';
+import { type Searching, useSearch } from '../api/use-search.ts';
+import { list } from '../cluster/members.ts';
+import { useCluster } from '../cluster/use-cluster.ts';
+import { mountType } from '../mount-types.ts';
+import { NAVIGATION, REPLICATION } from '../navigation.ts';
+import { isBuiltIn, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
+import { TASKS } from '../pages/tasks/catalog.ts';
+import { authMountPlace, mountPlace, policyPlace, secretPlace } from '../places.ts';
+import { REPLICATION_PAGES } from '../replication-pages.ts';
+import { useStore } from '../session/use-store.ts';
+import { useOffered } from '../shell/use-offered.ts';
+import { type Named, ranked } from './ranking.ts';
+
+export type Result = Named & {
+  readonly to: string;
+  readonly icon: LucideIcon;
+  /** What kind of thing it is. */
+  readonly kind: string;
+};
+
+const SHOWN_MAX = 12;
+const SECRETS_MAX = 20;
+const TYPING_MS = 150;
+
+export function useResults(typed: string): {
+  readonly results: readonly Result[];
+  readonly secrets: Searching;
+} {
+  const isLoggedIn = useCluster().screen === 'app';
+  const query = typed.trim();
+  const [asked, setAsked] = useState('');
+  useEffect(() => {
+    const timer = setTimeout(() => setAsked(query), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [query]);
+  const answered = useSearch(isLoggedIn ? asked : '', '', SECRETS_MAX);
+  const secrets: Searching = asked === query || !isLoggedIn ? answered : { matches: [], state: 'searching' };
+  const known = ranked([...usePages(), ...useMounts(isLoggedIn), ...usePolicies(isLoggedIn)], query);
+  // Secrets come last, so that their arrival does not move what Enter would open.
+  const found = secrets.matches.map(({ mount, path }) => ({
+    to: secretPlace(mount, path),
+    label: mount + path,
+    icon: FileKey,
+    kind: 'Secret',
+  }));
+  const all = {
+    to: `/secrets/search?${new URLSearchParams({ q: query })}`,
+    label: `All secrets that match "${query}"`,
+    icon: Search,
+    kind: 'Page',
+  };
+  const hasMore = query !== '' && (secrets.state === 'searching' || secrets.state === 'full');
+  return { results: [...known.slice(0, SHOWN_MAX), ...found, ...(hasMore ? [all] : [])], secrets };
+}
+
+function usePages(): readonly Result[] {
+  const { screen } = useCluster();
+  const isOffered = useOffered();
+  const ofReplication = REPLICATION_PAGES.filter(({ screens }) => screens.includes(screen)).map(
+    ({ to, label }) => ({ to, label, icon: REPLICATION.icon, kind: 'Replication', words: 'replication' }),
+  );
+  if (screen !== 'app') return ofReplication;
+  return [
+    ...NAVIGATION.flatMap(({ entries }) => entries.filter(isOffered)).map((entry) => ({
+      ...entry,
+      kind: 'Page',
+    })),
+    ...TASKS.filter(isOffered).map(({ to, title, text, icon }) => ({
+      to,
+      label: title,
+      words: text,
+      icon,
+      kind: 'Task',
+    })),
+    ...(isOffered(REPLICATION) ? ofReplication : []),
+  ];
+}
+
+function useMounts(when: boolean): readonly Result[] {
+  const { answer } = useRead(sysInternalUiMounts, {}, { when });
+  const of = (table: string) => parseMounts(answer?.data[table]).filter(({ type }) => !isBuiltIn(type));
+  return [
+    ...of('secret').map((mount) => ({
+      to: (mountType(mount.type).contents ?? mountPlace)(mount.path),
+      label: mount.path,
+      words: `${mount.type} ${mount.description}`,
+      icon: Database,
+      kind: typeWords(mount),
+    })),
+    ...of('auth').map((mount) => ({
+      to: authMountPlace(mount.path),
+      label: mount.path,
+      words: `auth/${mount.path} ${mount.type} ${mount.description}`,
+      icon: LogIn,
+      kind: 'Auth method',
+    })),
+  ];
+}
+
+function usePolicies(isLoggedIn: boolean): readonly Result[] {
+  const acl = useStore(aclStore);
+  const when = isLoggedIn && (acl === undefined || reaches(acl, { path: 'sys/policies/acl' }));
+  const { answer } = useRead(sysPoliciesAcl, {}, { operation: 'list', when });
+  return list(answer?.data['keys'])
+    .map(String)
+    .filter((name) => name !== 'root')
+    .map((name) => ({ to: policyPlace(name), label: name, words: 'policy', icon: FileText, kind: 'Policy' }));
+}
