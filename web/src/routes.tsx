@@ -4,6 +4,7 @@
  */
 import { HOME, type Owner, type Screen } from './cluster/screen.ts';
 import { type Fetched, fetched } from './fetched.tsx';
+import { whenIdle } from './when-idle.ts';
 
 /**
  * Fetches pages in quiet moments, so that none has to be waited for when it is opened: all of them for who is logged
@@ -24,7 +25,7 @@ export function fetchPages(screen: Screen): void {
       ?.fetch()
       .then(whenQuiet, () => undefined);
   };
-  const whenQuiet = (): void => void requestIdleCallback(next);
+  const whenQuiet = (): void => whenIdle(next);
   next();
 }
 

@@ -3,6 +3,7 @@ import { Search } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { Fault } from '../components/fault.tsx';
 import { fetched } from '../fetched.tsx';
+import { whenIdle } from '../when-idle.ts';
 
 const SearchDialog = fetched<{ readonly onClose: () => void }>(() => import('../search/search-dialog.tsx'));
 
@@ -26,11 +27,8 @@ export function SearchButton() {
     };
     window.addEventListener('keydown', pressed);
     // Fetched ahead, so that what is typed right after the shortcut arrives in the field.
-    const idle = requestIdleCallback(() => void SearchDialog.fetch().catch(() => undefined));
-    return () => {
-      window.removeEventListener('keydown', pressed);
-      cancelIdleCallback(idle);
-    };
+    whenIdle(() => void SearchDialog.fetch().catch(() => undefined));
+    return () => window.removeEventListener('keydown', pressed);
   }, []);
   return (
     <>
