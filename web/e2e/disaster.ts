@@ -210,7 +210,7 @@ async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: 
   await operator.press('Check the connection');
   await operator.see('ALPN');
   await look('doctor', operator);
-  await operator.follow('Summary');
+  await operator.follow('Readiness');
   await operator.see('The last drill passed');
   await look('verdict', operator);
   await operator.follow('Switch over to dublin');

@@ -1041,7 +1041,7 @@ const DUBLIN: readonly Screen[] = [
     at: 'dublin',
     ...STAY,
     act: async (visitor) => {
-      await visitor.follow('Stranded writes');
+      await visitor.follow('Lost writes');
       await visitor.page.getByLabel('DR Operation Token', { exact: true }).waitFor();
     },
   },
@@ -1084,6 +1084,7 @@ const READY_PRIMARY: readonly Screen[] = [
 ];
 
 const READY_STANDBY: readonly Screen[] = [
+  { name: 'guided-operations', route: '/dr/operations', at: 'dublin' },
   { name: 'readiness', route: '/dr', at: 'dublin' },
   {
     name: 'lag-and-events',
@@ -1137,6 +1138,7 @@ const FENCED: readonly Screen[] = [
   },
   { name: 'fenced', route: '/fenced', at: 'fenced' },
   { name: 'fenced-operation-token', route: '/fenced/:tab', at: 'fenced', path: '/fenced/operation-token' },
+  { name: 'fenced-lost-writes', route: '/fenced/:tab', at: 'fenced', path: '/fenced/lost-writes' },
   { name: 'fenced-demote-dialog', route: '/fenced', at: 'fenced', ...opened('Demote cluster') },
   {
     name: 'fenced-disable-dialog',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDr } from './facts.ts';
-import { addLag, LAG_WINDOW_MS, type LagHistory, lagLines, lagTop, OWN_LAG } from './lag.ts';
+import { addLag, axisTop, LAG_WINDOW_MS, type LagHistory, lagLines, OWN_LAG } from './lag.ts';
 
 const primary = (lag: number) =>
   parseDr({ mode: 'primary', secondaries: [{ node_id: 'b', lag_records: lag, silent_seconds: 0 }] });
@@ -73,6 +73,8 @@ test('the newest sample is at the right, the largest at the top, and an unknown 
 });
 
 test('the axis ends at a round number that holds everything', () => {
-  const top = (records: number) => lagTop([{ at: 0, records, seconds: 0 }], 'records');
-  assert.deepEqual([0, 9, 11, 21, 199, 200, 201, 5_001].map(top), [10, 10, 20, 50, 200, 200, 500, 10_000]);
+  assert.deepEqual(
+    [0, 9, 11, 21, 199, 200, 201, 5_001].map(axisTop),
+    [10, 10, 20, 50, 200, 200, 500, 10_000],
+  );
 });

@@ -81,10 +81,6 @@ export function lagLines(
 const TOP_MIN = 10;
 
 /** A round number at or above the largest amount, for the axis. */
-export function lagTop(samples: readonly LagSample[], value: 'records' | 'seconds'): number {
-  return axisTop(Math.max(0, ...samples.map((sample) => sample[value] ?? 0)));
-}
-
 export function axisTop(largest: number): number {
   const most = Math.max(TOP_MIN, largest);
   const power = 10 ** Math.floor(Math.log10(most));

@@ -6,22 +6,22 @@ import { dataOf } from '../../api/use-answer.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Card } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { ReplicationFrame } from '../replication/frame.tsx';
 import { Authorised } from './authorised.tsx';
 import { type Diagnosis, DiagnosisView } from './diagnosis.tsx';
-import { ReadinessLayout } from './layout.tsx';
 
 const RARE = ['primary_cluster_addr', 'ca_cert', 'ca_path', 'client_cert_pem', 'client_key_pem'];
 const FIELDS = ['token', 'primary_api_addr', 'ca_file', ...RARE];
 
 export default function Doctor() {
   return (
-    <ReadinessLayout>
+    <ReplicationFrame>
       <p className="lead">
         The doctor diagnoses the connection from this cluster to a primary. It does not use up the activation
         token and changes nothing.
       </p>
       <Authorised>{(options) => <Examination options={options} />}</Authorised>
-    </ReadinessLayout>
+    </ReplicationFrame>
   );
 }
 

@@ -21,18 +21,17 @@ import { clusterLabel } from '../../cluster/names.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { ButtonLink } from '../../components/button.tsx';
-import { Card, ErrorNotice, Loading, Notice, PageHeader, Tag } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSecret } from '../../session/use-store.ts';
 import { usePlace } from '../../use-place.ts';
 import { NotFound } from '../not-found.tsx';
+import { ReplicationFrame } from '../replication/frame.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
 import { CheckList, StepList } from './findings.tsx';
-import { useHomeCrumbs } from './layout.tsx';
 import { LostRekeyCard } from './lost-rekey.tsx';
 import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
@@ -90,16 +89,14 @@ function Act({ verb }: { readonly verb: Workflow }) {
   };
   const isOpen = plan?.possible === 'yes' || plan?.possible === 'force';
   return (
-    <>
-      <PageHeader title={words.title} crumbs={[...useHomeCrumbs(), { to: '/dr', label: 'Readiness' }]}>
-        {isOpen && words.lead}
-      </PageHeader>
+    <ReplicationFrame title={words.title} quiet>
+      {isOpen && <p className="lead">{words.lead}</p>}
       {(verb === 'follow' || verb === 'failback') && <LostRekeyCard />}
       {loading && <Loading what="Loading the plan" />}
       {!running && <ErrorNotice error={error} title="The plan cannot be read" />}
       {plan !== undefined &&
         (isOpen ? <Steps {...{ plan, words, there, running, run }} /> : <Closed plan={plan} />)}
-    </>
+    </ReplicationFrame>
   );
 }
 
@@ -115,7 +112,6 @@ function Closed({ plan }: { readonly plan: Plan }) {
       </Notice>
       <div className="form-actions">
         <WorkflowLinks without={plan.verb} />
-        <ButtonLink to="/dr/reports">Reports</ButtonLink>
       </div>
       <TopologyCard />
     </>

@@ -1,23 +1,38 @@
 /** What the server has kept: the lag of the last hours, and events in order. */
-import type { Events, Lag } from '@holdfast/api/history';
+import type { Lag } from '@holdfast/api/history';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
-import { axisTop } from '../../cluster/lag.ts';
 import { CopyButton } from '../../components/copy.tsx';
 import { Card, Empty, ErrorNotice, Loading } from '../../components/page.tsx';
-import { Plot } from '../../components/plot.tsx';
+import { type Mark, Plot } from '../../components/plot.tsx';
 import { Segments } from '../../components/segments.tsx';
-import { countedText, durationText, utcText } from '../../components/time.ts';
+import { durationText, utcText } from '../../components/time.ts';
 import { type ReplicationType, TYPES } from '../replication/types.ts';
-import { type LagUnit, spanOf, stairsOf } from './lag-steps.ts';
+import { eventMarks } from './event-marks.ts';
+import { LAG_UNITS, type LagMeasure, lagAmountText, lagAxis } from './lag-axis.ts';
+import { spanOf, stairsOf } from './lag-steps.ts';
+import { useEvents } from './use-events.ts';
 
 const WINDOWS = ['15m', '1h', '6h', '24h', '48h'] as const;
 
-export function LagCard({ type }: { readonly type: ReplicationType }) {
+/** All that a cluster keeps. */
+const EVENTS_MAX = 500;
+
+export function HistoryCards({ type }: { readonly type: ReplicationType }) {
+  const events = useEvents(type, EVENTS_MAX);
+  return (
+    <>
+      <LagCard type={type} marks={eventMarks(events.data)} />
+      <EventsCard {...events} />
+    </>
+  );
+}
+
+function LagCard({ type, marks }: { readonly type: ReplicationType; readonly marks: readonly Mark[] }) {
   const [search, setSearch] = useSearchParams();
   const window = WINDOWS.find((name) => name === search.get('window')) ?? '1h';
-  const [unit, setUnit] = useState<'Seconds' | 'WAL entries'>('Seconds');
+  const [measure, setMeasure] = useState<LagMeasure>('Seconds');
   const { data, error, loading } = useAnswer<Lag>(
     TYPES[type].lag,
     { window },
@@ -28,7 +43,7 @@ export function LagCard({ type }: { readonly type: ReplicationType }) {
       title="Lag"
       actions={
         <span className="with-action">
-          {type === 'dr' && <Segments value={unit} options={['Seconds', 'WAL entries']} onChange={setUnit} />}
+          {type === 'dr' && <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />}
           <Segments
             value={window}
             options={WINDOWS}
@@ -41,12 +56,7 @@ export function LagCard({ type }: { readonly type: ReplicationType }) {
       {loading && <Loading what="Loading the lag" />}
       {data?.standbys.length === 0 && <Empty title="No replication lag was recorded in that window" />}
       {data?.standbys.map((standby) => (
-        <LagFigure
-          key={standby.name}
-          lag={data}
-          standby={standby}
-          unit={unit === 'Seconds' ? 'lag_seconds' : 'lag_records'}
-        />
+        <LagFigure key={standby.name} lag={data} standby={standby} measure={measure} marks={marks} />
       ))}
     </Card>
   );
@@ -55,45 +65,41 @@ export function LagCard({ type }: { readonly type: ReplicationType }) {
 function LagFigure({
   lag,
   standby: { name, points },
-  unit,
+  measure,
+  marks,
 }: {
   readonly lag: Lag;
   readonly standby: Lag['standbys'][number];
-  readonly unit: LagUnit;
+  readonly measure: LagMeasure;
+  readonly marks: readonly Mark[];
 }) {
+  const unit = measure === 'Seconds' ? 'lag_seconds' : 'lag_records';
   const known = points.flatMap((step) => step[unit] ?? []);
   const most = Math.max(0, ...known);
-  const worst = unit === 'lag_seconds' ? durationText(most) : countedText(most, 'WAL entry', 'WAL entries');
+  const axis = lagAxis(measure, most);
   const outages = points.filter(({ connected }) => !connected).map((step) => spanOf(lag, step));
-  const [from, to] = [Date.parse(lag.from), Date.parse(lag.to)];
-  const times = [0, 1, 2].map((third) =>
-    new Date(from + ((to - from) * third) / 3).toISOString().slice(11, 16),
-  );
   return (
     <figure className="lag">
       <figcaption>
         <strong>{name}</strong>
         <span className="muted">
-          {known.length === 0 ? 'Unknown.' : `Maximum lag: ${worst}.`} Each step shows the maximum over{' '}
-          {durationText(lag.step_seconds)}.{outages.length > 0 && ' The link was down in shaded steps.'}
+          {known.length === 0 ? 'Unknown.' : `Maximum lag: ${lagAmountText(measure, most)}.`} Each step shows
+          the maximum over {durationText(lag.step_seconds)}.
+          {outages.length > 0 && ' The link was down in shaded steps.'}
         </span>
       </figcaption>
       <Plot
-        top={axisTop(most)}
-        lines={stairsOf(lag, points, unit, axisTop(most))}
+        axis={axis}
+        range={{ from: Date.parse(lag.from), to: Date.parse(lag.to) }}
+        lines={stairsOf(lag, points, unit, axis.amountTop)}
+        marks={marks}
         outages={outages}
-        times={[...times, `${lag.to.slice(11, 16)} UTC`]}
       />
     </figure>
   );
 }
 
-export function EventsCard({ type }: { readonly type: ReplicationType }) {
-  const { data, error, loading } = useAnswer<Events>(
-    TYPES[type].events,
-    { limit: 500 },
-    { token: null, everyMs: 3_000 },
-  );
+function EventsCard({ data, error, loading }: ReturnType<typeof useEvents>) {
   const events = data?.events ?? [];
   const text = events.map((event) => `${utcText(event.time)}  ${event.text}`).join('\n');
   return (

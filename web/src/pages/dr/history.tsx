@@ -1,11 +1,10 @@
-import { EventsCard, LagCard } from './history-cards.tsx';
-import { ReadinessLayout } from './layout.tsx';
+import { ReplicationFrame } from '../replication/frame.tsx';
+import { HistoryCards } from './history-cards.tsx';
 
 export default function History() {
   return (
-    <ReadinessLayout>
-      <LagCard type="dr" />
-      <EventsCard type="dr" />
-    </ReadinessLayout>
+    <ReplicationFrame>
+      <HistoryCards type="dr" />
+    </ReplicationFrame>
   );
 }

@@ -1,7 +1,7 @@
 /** The server's steps of lag in a square of 100 by 100. Pure. */
 import type { Lag, LagStep } from '@holdfast/api/history';
 
-export type LagUnit = 'lag_seconds' | 'lag_records';
+type LagUnit = 'lag_seconds' | 'lag_records';
 type Window = Omit<Lag, 'standbys'>;
 
 export function spanOf(window: Window, { time }: LagStep): { readonly x: number; readonly width: number } {

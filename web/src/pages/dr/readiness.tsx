@@ -1,8 +1,8 @@
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Card, ErrorNotice } from '../../components/page.tsx';
+import { ReplicationFrame } from '../replication/frame.tsx';
 import { CheckList } from './findings.tsx';
-import { ReadinessLayout } from './layout.tsx';
 import { SafetyCard } from './safety.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useVerdict, VerdictBanner } from './verdict.tsx';
@@ -11,7 +11,7 @@ export default function Readiness() {
   const { data: verdict, error } = useVerdict();
   const isKnown = useUnknownSince() === undefined;
   return (
-    <ReadinessLayout>
+    <ReplicationFrame>
       {isKnown && <ErrorNotice error={error} title="The readiness cannot be read" />}
       {(error === undefined || !isKnown) && <VerdictBanner verdict={verdict} />}
       <TopologyCard />
@@ -30,6 +30,6 @@ export default function Readiness() {
           <CheckList checks={verdict.checks} />
         </Card>
       )}
-    </ReadinessLayout>
+    </ReplicationFrame>
   );
 }

@@ -9,8 +9,8 @@ import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { Card, Empty, ErrorNotice, Loading, Rows, Table, Tag, type Tone } from '../../components/page.tsx';
 import { msText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
+import { ReplicationFrame } from '../replication/frame.tsx';
 import { StepList } from './findings.tsx';
-import { ReadinessLayout } from './layout.tsx';
 import { useReports } from './use-reports.ts';
 
 const TONES: Readonly<Record<Report['state'], Tone>> = {
@@ -28,7 +28,7 @@ export default function Reports() {
   const asked = search.get('id');
   const shown = reports.find(({ id }) => asked === null || String(id) === asked);
   return (
-    <ReadinessLayout>
+    <ReplicationFrame>
       <ErrorNotice error={error} title="The reports cannot be read" />
       {loading && <Loading what="Loading the reports" />}
       {data !== undefined && shown === undefined && (
@@ -54,7 +54,7 @@ export default function Reports() {
           ))}
         </Table>
       )}
-    </ReadinessLayout>
+    </ReplicationFrame>
   );
 }
 
@@ -68,6 +68,7 @@ function toneOf({ state, current, missing, next }: Report): Tone {
 function OneReport({ report }: { readonly report: Report }) {
   const { screen } = useCluster();
   const { id, verb, state, other, missing, gap_ms, skipped } = report;
+  const isUnfinished = state === 'interrupted' || state === 'waiting';
   return (
     <>
       <section className={`verdict ${toneOf(report)}`} aria-label="Outcome">
@@ -75,13 +76,13 @@ function OneReport({ report }: { readonly report: Report }) {
           <strong>{report.summary}</strong> {report.error}
         </p>
         <div className="form-actions">
-          {(state === 'interrupted' || state === 'waiting') && (
+          {isUnfinished && (
             <ButtonLink to={`/dr/${verb}`} kind="primary">
               Continue the {verb}
             </ButtonLink>
           )}
           {screen === 'login' && (
-            <ButtonLink to="/login" kind="primary">
+            <ButtonLink to="/login" kind={isUnfinished ? 'secondary' : 'primary'}>
               Log in
             </ButtonLink>
           )}

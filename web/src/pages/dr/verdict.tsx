@@ -2,7 +2,6 @@
 import './dr.css';
 import { sysReplicationDrVerdict } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { CheckName, Readiness, Workflow } from '@holdfast/api/failover';
-import type { ReactNode } from 'react';
 import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { shortLabel } from '../../cluster/names.ts';
@@ -21,13 +20,7 @@ export function useVerdict() {
   return useAnswer<Readiness>(sysReplicationDrVerdict, {}, { token: null, everyMs: 2_000 });
 }
 
-export function VerdictBanner({
-  verdict: polled,
-  children,
-}: {
-  readonly verdict: Readiness | undefined;
-  readonly children?: ReactNode;
-}) {
+export function VerdictBanner({ verdict: polled }: { readonly verdict: Readiness | undefined }) {
   const isOutage = useOutageTitle() !== undefined;
   // Readiness is polled separately from the status. A green answer during an outage predates it, so wait for the next one.
   const verdict = isOutage && polled !== undefined && toneOf(polled) === 'success' ? undefined : polled;
@@ -56,7 +49,6 @@ export function VerdictBanner({
       </p>
       <div className="form-actions">
         <WorkflowLinks />
-        {children}
       </div>
     </section>
   );

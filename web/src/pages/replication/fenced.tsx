@@ -3,21 +3,23 @@
  * two sites never both write. Its pages need no login.
  */
 
+import type { ComponentType } from 'react';
 import { Link, useParams } from 'wouter';
 import type { DrStatus } from '../../cluster/facts.ts';
-import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Notice, PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
-import { clockText } from '../../components/time.ts';
+import { Card } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
 import { fetched } from '../../fetched.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
 import { useSession, useStore } from '../../session/use-store.ts';
 import { WorkflowLinks } from '../dr/verdict.tsx';
+import { NotFound } from '../not-found.tsx';
+import { ReplicationFrame } from './frame.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { StatusRows } from './status-rows.tsx';
+import { successorWords } from './successor.tsx';
 
 const OperationToken = fetched(() =>
   import('../secondary/operation-token.tsx').then((module) => ({ default: module.OperationToken })),
@@ -25,83 +27,66 @@ const OperationToken = fetched(() =>
 
 const TOKEN_PLACE = '/fenced/operation-token';
 
-const TABS: readonly Tab[] = [
-  { to: '/fenced', label: 'Details' },
-  { to: TOKEN_PLACE, label: 'Operation Token' },
-];
+const PAGES: ReadonlyMap<string | undefined, ComponentType<Props>> = new Map([
+  [undefined, Details],
+  ['operation-token', () => <OperationToken />],
+  ['manage', Manage],
+  ['lost-writes', LostWrites],
+]);
+
+type Props = { readonly dr: DrStatus };
 
 export default function Fenced() {
   const { dr } = useCluster();
-  const { tab } = useParams<{ readonly tab?: string }>();
-  const part = useOpenTab(TABS);
+  const Page = PAGES.get(useParams<{ readonly tab?: string }>().tab);
   useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
   if (dr === undefined) return null;
-  const isCopy = dr.fenced?.isCopy === true;
+  if (Page === undefined) return <NotFound />;
   return (
-    <>
-      <PageHeader
-        title={
-          isCopy ? 'This cluster is a copy of a running primary' : 'This cluster was replaced as primary'
-        }
-        part={part}
-      />
-      <Successor dr={dr} />
-      <Tabs label="Fenced primary" tabs={TABS} />
-      {tab === undefined && <Details dr={dr} />}
-      {tab === 'operation-token' && <OperationToken />}
-      {tab !== undefined && tab !== 'operation-token' && (
-        <Card title="There is no such page">Choose one of the tabs above.</Card>
-      )}
-    </>
+    <ReplicationFrame>
+      <Page dr={dr} />
+    </ReplicationFrame>
   );
 }
 
-/** Which cluster this one gave way to, in words for the middle of a sentence. */
-function wordsOf({ fenced, serving }: DrStatus): { readonly primary: string; readonly there: string } {
-  const primary = fenced?.isCopy === true ? 'the original' : 'the new primary';
-  return { primary, there: shortLabel(serving, primary) };
+function Manage() {
+  const askToken = useSession().session === undefined;
+  return (
+    <Card title="Role of this cluster">
+      <div className="actions-list">
+        <DemoteAction askToken={askToken} />
+        <DisablePrimaryAction askToken={askToken} />
+      </div>
+    </Card>
+  );
 }
 
-function Successor({ dr }: { readonly dr: DrStatus }) {
+function LostWrites({ dr }: Props) {
   const here = useThisCluster().label;
-  const { serving } = dr;
-  const there = atStart(servingLabel(serving, wordsOf(dr).primary));
-  const since = serving?.lastHeard === undefined ? '' : ` since ${clockText(serving.lastHeard)}`;
+  const { there } = successorWords(dr);
+  const address = dr.serving?.apiAddress ?? '';
   return (
-    <Notice
-      tone="danger"
-      title={
-        serving?.isSilent
-          ? `${there} was promoted, and has not responded${since}. ${here} serves no clients.`
-          : `${there} is serving clients now. ${here} serves none.`
-      }
-    >
-      {serving !== undefined && serving.apiAddress !== '' && (
-        <p>
-          Clients must use <UiLink address={serving.apiAddress} />
-          {serving.since !== undefined && `, the primary since ${clockText(serving.since)}`}.
-        </p>
-      )}
-      {(serving === undefined || serving.apiAddress === '') && (
-        <p>
-          Its address is unknown here
-          {serving?.since !== undefined && `. It was promoted at ${clockText(serving.since)}`}.
-        </p>
-      )}
-      {dr.fenced !== undefined && (
-        <p>
-          {here} learned of it at {clockText(dr.fenced.time)}. Reason: {dr.fenced.reason}
-          {dr.fenced.epoch !== undefined && ` (epoch ${dr.fenced.epoch})`}.
-        </p>
-      )}
-    </Notice>
+    <Card title="Lost writes are listed after the rejoin">
+      <p>
+        {here} may have accepted writes that never reached {there}. The rejoin compares both clusters and
+        keeps those as stranded writes. You can then review them and put them back on {there}.
+      </p>
+      <div className="form-actions">
+        <WorkflowLinks without="failback" />
+        {address !== '' && (
+          <UiLink address={address} page="replication/dr/recovery">
+            Lost writes on {there}
+          </UiLink>
+        )}
+      </div>
+    </Card>
   );
 }
 
-function Details({ dr }: { readonly dr: DrStatus }) {
+function Details({ dr }: Props) {
   const { session } = useSession();
   const here = useThisCluster().label;
-  const { there } = wordsOf(dr);
+  const { there } = successorWords(dr);
   const askToken = session === undefined;
   return (
     <>

@@ -1,52 +1,47 @@
-/** How far a secondary was behind during the last minutes, as a line. The numbers stand beside it as text. */
-
+/** The lag of each secondary during the last minutes, with this cluster's events. The latest value stands beside it as text. */
 import { useId, useState } from 'react';
 import { Link } from 'wouter';
-import { type LagSample, lagLines, lagTop } from '../../cluster/lag.ts';
-import { Plot } from '../../components/plot.tsx';
-import { countedText, durationText } from '../../components/time.ts';
+import { LAG_WINDOW_MS, type LagSample, lagLines } from '../../cluster/lag.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { type Mark, Plot } from '../../components/plot.tsx';
+import { Segments } from '../../components/segments.tsx';
+import { serverNow } from '../../session/server-clock.ts';
+import { eventMarks } from '../dr/event-marks.ts';
+import { LAG_UNITS, type LagMeasure, lagAmountText, lagAxis } from '../dr/lag-axis.ts';
+import { useEvents } from '../dr/use-events.ts';
 
-export function LagChart({
-  title,
-  samples,
-  now,
-}: {
-  readonly title: string;
-  readonly samples: readonly LagSample[];
-  /** Ms since the page was opened. */
-  readonly now: number;
-}) {
+type Chart = { readonly title: string; readonly samples: readonly LagSample[] };
+
+/** More than a legend can usefully list for five minutes. */
+const EVENTS_MAX = 50;
+
+export function LagCharts({ charts }: { readonly charts: readonly Chart[] }) {
+  const marks = eventMarks(useEvents('dr', EVENTS_MAX).data);
+  return charts.map((chart) => <LagChart key={chart.title} {...chart} marks={marks} />);
+}
+
+function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly Mark[] }) {
   const id = useId();
-  const [value, setValue] = useState<'records' | 'seconds'>('records');
-  const top = lagTop(samples, value);
+  const { at } = useCluster();
+  const [measure, setMeasure] = useState<LagMeasure>('WAL entries');
+  const value = measure === 'Seconds' ? 'seconds' : 'records';
+  const axis = lagAxis(measure, Math.max(0, ...samples.map((sample) => sample[value] ?? 0)));
   const newest = samples.at(-1)?.[value];
-  const text =
-    newest === undefined
-      ? 'unknown'
-      : value === 'records'
-        ? countedText(newest, 'WAL entry', 'WAL entries')
-        : durationText(newest);
+  // Samples count from the opening of the page; events and ticks go by the server's clock.
+  const to = serverNow() - Math.round(performance.now() - at);
   return (
     <figure className="lag" aria-labelledby={id}>
-      <figcaption id={id}>
-        <strong>{title}</strong>
-        <span className="muted">now {text}</span>
+      <figcaption>
+        <strong id={id}>{title}</strong>
+        <span className="muted">now {newest === undefined ? 'unknown' : lagAmountText(measure, newest)}</span>
         <Link href="/dr/history">Earlier hours</Link>
-        <label className="chart-unit">
-          <span className="visually-hidden">{title}: unit</span>
-          <select
-            value={value}
-            onChange={(event) => setValue(event.target.value === 'seconds' ? 'seconds' : 'records')}
-          >
-            <option value="records">WAL entries</option>
-            <option value="seconds">Seconds</option>
-          </select>
-        </label>
+        <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />
       </figcaption>
       <Plot
-        top={top}
-        lines={lagLines(samples, value, now, top)}
-        times={[...[5, 4, 3, 2, 1].map((minutes) => `-${minutes} min`), 'now']}
+        axis={axis}
+        range={{ from: to - LAG_WINDOW_MS, to }}
+        lines={lagLines(samples, value, at, axis.amountTop)}
+        marks={marks}
       />
     </figure>
   );

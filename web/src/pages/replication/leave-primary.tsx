@@ -36,7 +36,7 @@ export function DemoteAction({ mayNot, askToken = false }: Props) {
     >
       <RoleButton
         label="Demote cluster"
-        kind={dr.role === 'fenced' ? 'primary' : 'danger'}
+        kind={dr.role === 'fenced' ? 'secondary' : 'danger'}
         why={whyNot ?? mayNot?.('sys/replication/dr/primary/demote')}
         title={(name) => `Demote ${name} to a secondary?`}
         confirm="Demote cluster"

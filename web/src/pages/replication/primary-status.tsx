@@ -13,13 +13,13 @@ import { useNow } from '../../components/use-now.ts';
 import { SafetyCard } from '../dr/safety.tsx';
 import { Figures } from './figures.tsx';
 import { Gaps } from './gaps.tsx';
-import { LagChart } from './lag-chart.tsx';
+import { LagCharts } from './lag-chart.tsx';
 import { secondaryRows } from './secondary-rows.ts';
 import { Running, StatusRows } from './status-rows.tsx';
 import { Unprotected } from './unprotected.tsx';
 
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
-  const { lag, at } = useCluster();
+  const { lag } = useCluster();
   const state = stateWords(dr.state);
   const connected = dr.secondaries.filter((row) => row.connected).length;
   return (
@@ -62,9 +62,11 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
         }
       >
         <SecondariesTable dr={dr} />
-        {dr.secondaries.map(({ id }) => (
-          <LagChart key={id} title={`Lag of ${id}`} samples={lag.get(id) ?? []} now={at} />
-        ))}
+        {dr.secondaries.length > 0 && (
+          <LagCharts
+            charts={dr.secondaries.map(({ id }) => ({ title: `Lag of ${id}`, samples: lag.get(id) ?? [] }))}
+          />
+        )}
       </Card>
       <Card title="Replication set">
         <StatusRows

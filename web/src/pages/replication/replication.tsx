@@ -1,25 +1,29 @@
+/** The way into the Replication area: the status of the type that is enabled, or else the choice of one. */
 import { sysReplicationDrStranded } from '@holdfast/api/endpoints/sys-replication';
 import { Link } from 'wouter';
 import { useRead } from '../../api/use-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { roleWords, stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Notice, PageHeader, Tag } from '../../components/page.tsx';
-import { countedText, numberText } from '../../components/time.ts';
-import { PerformanceCard } from '../performance/summary.tsx';
-import { ReplicationTopologyCard } from '../performance/topology.tsx';
+import { countedText } from '../../components/time.ts';
+import PerformanceDetails from '../performance/details.tsx';
+import Details from './details.tsx';
 import { EnableForm, useChosenType } from './enable-form.tsx';
 import { parseSets } from './stranded.ts';
 import { isEnabled } from './types.ts';
 
-/** Both kinds of replication, and where to go on. */
 export default function Replication() {
-  const { dr, performance, seal, redacted } = useCluster();
+  const { dr, performance } = useCluster();
+  if (isEnabled(dr)) return <Details />;
+  return isEnabled(performance) ? <PerformanceDetails /> : <Choice />;
+}
+
+function Choice() {
+  const { dr, redacted } = useCluster();
   const chosen = useChosenType();
   // Sets that were kept stay when the cluster leaves its replication set, but its status no longer counts them.
   const { answer } = useRead(sysReplicationDrStranded, {}, { when: dr?.mode === 'disabled' });
   const stranded = answer === undefined ? 0 : parseSets(answer.data).length;
-  const enabled = dr !== undefined && dr.mode !== 'disabled' && dr.mode !== 'unsupported';
   return (
     <>
       <PageHeader title="Replication">
@@ -32,53 +36,37 @@ export default function Replication() {
       )}
       {redacted && <Notice tone="warning" title="The replication status is disabled on this listener." />}
       <div className="grid even">
-        <Card
-          title="Disaster Recovery"
-          actions={
-            enabled && seal !== undefined ? (
-              <Tag tone={roleWords(seal, dr).tone}>{roleWords(seal, dr).text}</Tag>
-            ) : (
-              <Tag>Not enabled</Tag>
-            )
-          }
-        >
+        <Card title="Disaster Recovery" actions={!redacted && <Tag>Not enabled</Tag>}>
           <p>
             Protects against the loss of a whole cluster. A secondary serves no clients until it is promoted.
             Existing tokens stay valid after a failover.
           </p>
-          {enabled && (
-            <p className="muted">
-              {stateWords(dr.state).text}
-              {dr.mode === 'primary' &&
-                ` · ${countedText(dr.knownSecondaries.length, 'known secondary', 'known secondaries')}`}
-              {dr.lastWal !== undefined && ` · last WAL entry ${numberText(dr.lastWal)}`}
-            </p>
-          )}
-          {!enabled && stranded > 0 && (
+          {stranded > 0 && (
             <p>
               This cluster still has stranded writes from an earlier replication set:{' '}
-              <Link href="/replication/dr/recovery">
-                {stranded === 1 ? '1 stranded set' : `${stranded} stranded sets`}
-              </Link>
-              .
+              <Link href="/replication/dr/recovery">{countedText(stranded, 'stranded set')}</Link>.
             </p>
           )}
           <div className="form-actions">
-            {enabled ? (
-              <ButtonLink to="/replication/dr" kind="primary">
-                Details
-              </ButtonLink>
-            ) : (
-              <ButtonLink to="/replication/enable" kind="primary">
-                Enable
-              </ButtonLink>
-            )}
+            <ButtonLink to="/replication/enable" kind={chosen === undefined ? 'primary' : 'secondary'}>
+              Enable
+            </ButtonLink>
+            <ButtonLink to="/dr/history" kind="quiet">
+              History
+            </ButtonLink>
           </div>
         </Card>
-        <PerformanceCard />
+        <Card title="Performance" actions={!redacted && <Tag>Not enabled</Tag>}>
+          <p>
+            Serves clients in several regions. A secondary has its own tokens and leases. A mount filter keeps
+            secrets from leaving their region.
+          </p>
+          <div className="form-actions">
+            <ButtonLink to="/replication/enable?type=performance">Set up</ButtonLink>
+          </div>
+        </Card>
       </div>
-      {dr?.mode === 'disabled' && !isEnabled(performance) && <EnableForm type={chosen} />}
-      {isEnabled(performance) && <ReplicationTopologyCard />}
+      {dr?.mode === 'disabled' && <EnableForm type={chosen} />}
     </>
   );
 }

@@ -14,7 +14,7 @@ import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { Checks } from '../secondary/checks.tsx';
 import { Figures } from './figures.tsx';
-import { LagChart } from './lag-chart.tsx';
+import { LagCharts } from './lag-chart.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
 
 const OPERATION_TOKEN = <Link href="/dr-secondary/operation-token">operation token</Link>;
@@ -27,7 +27,7 @@ const SILENT: StateWords = {
 };
 
 export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
-  const { lag, at } = useCluster();
+  const { lag } = useCluster();
   const now = useNow();
   const mine = lag.get(OWN_LAG);
   // A dead host leaves its link open for a while.
@@ -110,7 +110,9 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
                 ]),
           ]}
         />
-        {mine !== undefined && !without && <LagChart title="Behind the primary" samples={mine} now={at} />}
+        {mine !== undefined && !without && (
+          <LagCharts charts={[{ title: 'Behind the primary', samples: mine }]} />
+        )}
       </Card>
       {!without && <PrimaryCards dr={dr} />}
       <Card title="Replication set">

@@ -1,0 +1,30 @@
+/** The server's events as marks of a chart. Pure. */
+import type { Events } from '@holdfast/api/history';
+import type { Mark } from '../../components/plot.tsx';
+
+/** Every other kind reads well as it is: `drill`, `backup-failed`, `failover-done`. */
+const LABELS: ReadonlyMap<string, string> = new Map([
+  ['started', 'Node active'],
+  ['promoted', 'Promotion'],
+  ['demoted', 'Demotion'],
+  ['replaced', 'Primary replaced'],
+  ['copying', 'Initial sync'],
+  ['synchronizing', 'Merkle sync'],
+  ['synchronized', 'Sync finished'],
+  ['following', 'Following'],
+  ['primary-heard', 'Link up'],
+  ['primary-silent', 'Link down'],
+  ['secondary-connected', 'Link up'],
+  ['secondary-silent', 'Link down'],
+  ['stranded', 'Writes stranded'],
+  ['verdict-changed', 'Readiness changed'],
+]);
+
+export function eventMarks(events: Events | undefined): readonly Mark[] {
+  return (events?.events ?? []).map(({ time, kind, level, text }) => ({
+    time: Date.parse(time),
+    level,
+    label: LABELS.get(kind) ?? kind.charAt(0).toUpperCase() + kind.slice(1).replaceAll('-', ' '),
+    text,
+  }));
+}

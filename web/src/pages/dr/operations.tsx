@@ -1,0 +1,92 @@
+/** The four guided operations: what each is for, and on which cluster it runs. */
+import { WORKFLOWS, type Workflow } from '@holdfast/api/failover';
+import { contactOf } from '../../cluster/contact.ts';
+import type { DrStatus } from '../../cluster/facts.ts';
+import { otherClusters, shortLabel } from '../../cluster/names.ts';
+import { useThisCluster } from '../../cluster/use-cluster.ts';
+import { ActionRow } from '../../components/action-row.tsx';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card } from '../../components/page.tsx';
+import { UiLink } from '../../components/ui-link.tsx';
+import { useNow } from '../../components/use-now.ts';
+import { DrLayout } from '../replication/layout.tsx';
+import { applicableWorkflows, workflowTexts } from './workflows.ts';
+
+type Purpose = {
+  readonly title: string;
+  readonly text: string;
+  readonly runsOn: 'secondary' | 'former primary';
+};
+
+const PURPOSES: Readonly<Record<Workflow, Purpose>> = {
+  failover: {
+    title: 'Failover',
+    text: 'The primary is lost. Promotes a secondary; writes that had not reached it are missing.',
+    runsOn: 'secondary',
+  },
+  switchover: {
+    title: 'Switchover',
+    text: 'Both clusters are up. They swap roles without losing a write.',
+    runsOn: 'secondary',
+  },
+  follow: {
+    title: 'Rejoin',
+    text: 'A former primary is back. It becomes a secondary of the current primary.',
+    runsOn: 'former primary',
+  },
+  failback: {
+    title: 'Failback',
+    text: 'A former primary is back. It catches up and becomes the primary again.',
+    runsOn: 'former primary',
+  },
+};
+
+export default function Operations() {
+  return (
+    <DrLayout>
+      {(dr) => (
+        <Card title="Guided operations">
+          <p className="help">Each shows its plan and the possible data loss before it changes anything.</p>
+          <div className="actions-list">
+            {WORKFLOWS.map((workflow) => (
+              <ActionRow key={workflow} title={PURPOSES[workflow].title} text={PURPOSES[workflow].text}>
+                <Start workflow={workflow} dr={dr} />
+              </ActionRow>
+            ))}
+          </div>
+        </Card>
+      )}
+    </DrLayout>
+  );
+}
+
+function Start({ workflow, dr }: { readonly workflow: Workflow; readonly dr: DrStatus }) {
+  const here = useThisCluster().label;
+  const rank = applicableWorkflows(dr, contactOf(dr, useNow())).indexOf(workflow);
+  const { runsOn } = PURPOSES[workflow];
+  if (rank >= 0) {
+    return (
+      <ButtonLink to={`/dr/${workflow}`} kind={rank === 0 ? 'primary' : 'secondary'}>
+        {workflowTexts(workflow, here, shortLabel(dr.serving, 'the primary')).title}
+      </ButtonLink>
+    );
+  }
+  if (dr.mode === 'secondary') {
+    return (
+      <ButtonLink to={`/dr/${workflow}`} kind="quiet">
+        Show the {PURPOSES[workflow].title.toLowerCase()} plan
+      </ButtonLink>
+    );
+  }
+  const secondaries = dr.role === 'primary' && runsOn === 'secondary' ? otherClusters(dr) : [];
+  if (secondaries.length === 0) return <p className="help">Runs on a {runsOn}</p>;
+  return (
+    <div className="stack tight">
+      {secondaries.map(({ label, apiAddress }) => (
+        <UiLink key={label} address={apiAddress} page={`dr/${workflow}`}>
+          {workflowTexts(workflow, label, here).title}
+        </UiLink>
+      ))}
+    </div>
+  );
+}

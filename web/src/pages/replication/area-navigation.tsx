@@ -1,0 +1,76 @@
+/** The navigation of the Replication area, and the switch between its two types. */
+import { useEffect, useId, useRef } from 'react';
+import { Link } from 'wouter';
+import { aclStore } from '../../api/acl-store.ts';
+import { reaches } from '../../api/reach.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { ENTRY_GROUPS, type ReplicationPage } from '../../replication-pages.ts';
+import { useStore } from '../../session/use-store.ts';
+import { pagesOf } from './area-pages.ts';
+import { REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
+
+type Props = { readonly type: ReplicationType; readonly page: ReplicationPage | undefined };
+
+function usePages(): (type: ReplicationType) => readonly ReplicationPage[] {
+  const cluster = useCluster();
+  return (type) =>
+    pagesOf(type, { screen: cluster.screen, mode: cluster[type]?.mode, storage: cluster.seal?.storage });
+}
+
+export function AreaNavigation({ type, page }: Props) {
+  const id = useId();
+  const acl = useStore(aclStore);
+  const open = page?.entry ?? page?.below;
+  const pages = usePages()(type).filter(
+    ({ entry, needs }) =>
+      acl === undefined || entry === open || (needs?.some((area) => reaches(acl, area)) ?? true),
+  );
+  const nav = useRef<HTMLElement>(null);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: on narrow screens the entries scroll, and `open` moves the mark
+  useEffect(() => {
+    const mark = nav.current?.querySelector<HTMLElement>('[aria-current]');
+    if (mark) nav.current?.scrollTo(mark.offsetLeft - (nav.current.clientWidth - mark.offsetWidth) / 2, 0);
+  }, [open]);
+  return (
+    <nav aria-label="Replication pages" className="area-navigation" ref={nav}>
+      {ENTRY_GROUPS.map(({ label, entries }) => {
+        const shown = entries.flatMap((name) => pages.filter(({ entry }) => entry === name));
+        if (shown.length === 0) return null;
+        return (
+          <div key={label}>
+            <span id={id + label}>{label}</span>
+            <ul aria-labelledby={id + label}>
+              {shown.map(({ to, entry }) => (
+                <li key={to}>
+                  <Link href={to} aria-current={entry === open ? 'page' : undefined}>
+                    {entry}
+                  </Link>
+                </li>
+              ))}
+            </ul>
+          </div>
+        );
+      })}
+    </nav>
+  );
+}
+
+/** Leads to the same page of the other type where it has one. A cluster that serves no clients has only DR. */
+export function TypeSwitch({ type, page }: Props) {
+  const pages = usePages();
+  if (pages('performance').length === 0) return null;
+  const open = page?.entry ?? page?.below;
+  return (
+    <nav aria-label="Replication types" className="type-switch">
+      {REPLICATION_TYPES.map((other) => (
+        <Link
+          key={other}
+          href={(open && pages(other).find(({ entry }) => entry === open)?.to) ?? `/replication/${other}`}
+          aria-current={other === type || undefined}
+        >
+          {TYPES[other].title}
+        </Link>
+      ))}
+    </nav>
+  );
+}

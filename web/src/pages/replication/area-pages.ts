@@ -1,0 +1,36 @@
+/** Which pages of the Replication area a cluster has now, and which of them an address shows. Pure. */
+import type { Screen } from '../../cluster/screen.ts';
+import { REPLICATION_PAGES, type ReplicationPage } from '../../replication-pages.ts';
+
+type Type = ReplicationPage['type'];
+
+export type Standing = {
+  readonly screen: Screen;
+  readonly mode: string | undefined;
+  readonly storage: string | undefined;
+};
+
+/** Addresses that show the page of another. */
+function canonical(path: string, type: Type): string {
+  if (path === '/replication') return `/replication/${type}`;
+  return path === '/replication/dr/stranded' ? '/replication/dr/recovery' : path;
+}
+
+/** The page at `path`, or else the entry that it lies below. */
+export function pageAt(path: string, type: Type): ReplicationPage | undefined {
+  const place = canonical(path, type);
+  return REPLICATION_PAGES.filter(({ to }) => place === to || place.startsWith(`${to}/`))
+    .toSorted((a, b) => b.to.length - a.to.length)
+    .at(0);
+}
+
+/** Before a login a primary has the same pages; those that need a token lead to the login. */
+export function pagesOf(type: Type, { screen, mode, storage }: Standing): readonly ReplicationPage[] {
+  return REPLICATION_PAGES.filter(
+    (page) =>
+      page.type === type &&
+      page.screens.includes(screen === 'login' ? 'app' : screen) &&
+      (page.modes?.includes(mode ?? '') ?? true) &&
+      (page.storage === undefined || page.storage === storage),
+  );
+}
