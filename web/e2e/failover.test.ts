@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { operationToken, put } from '../../tests/acceptance/site.ts';
+import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { logIn, operationToken as makeToken } from './pair.ts';
 import { roleTime, type Shown } from './role-time.ts';
@@ -48,6 +49,36 @@ describe('a failover with open browsers', () => {
     assert.ok(late <= LATE_MAX, `${what}: the page was told ${late} times before it showed`);
   }
 
+  /** Opens each entry of the area's navigation by keyboard. Gives the entries; no two pages share a title. */
+  async function walkTheArea({ page }: Visitor): Promise<readonly string[]> {
+    const area = page.getByRole('navigation', { name: 'Replication pages' });
+    const entries = await area.getByRole('link').allInnerTexts();
+    const titles = new Set<string>();
+    // Backwards, so that it ends at Details.
+    for (const name of entries.toReversed()) {
+      const before = await page.title();
+      await area.getByRole('link', { name, exact: true }).press('Enter');
+      await area.locator('[aria-current=page]', { hasText: name }).waitFor();
+      await until(`${name} has a title of its own`, async () => (await page.title()) !== before);
+      titles.add(await page.title());
+      assert.deepEqual(await area.getByRole('link').allInnerTexts(), entries, name);
+      assert.ok((await page.locator('main .button.primary:visible').count()) <= 1, name);
+    }
+    assert.equal(titles.size, entries.length);
+    return entries;
+  }
+
+  test('a primary and a secondary have the same navigation, but for the commands of their role', async () => {
+    const [primary, secondary] = await Promise.all([walkTheArea(a), walkTheArea(b)]);
+    assert.deepEqual(
+      primary.filter((name) => name !== 'Secondaries'),
+      secondary.filter(
+        (name) => !['Operation Token', 'Promote', 'Update Primary', 'Raft storage'].includes(name),
+      ),
+    );
+    await a.see('Equal');
+  });
+
   test('the primary dies: its page says so and keeps trying, the page of the secondary says what it lost', async () => {
     await pair.a.node.stop('SIGKILL');
     await a.see('frankfurt is not responding.');
@@ -67,6 +98,11 @@ describe('a failover with open browsers', () => {
     await b.see('Interrupted');
     await b.see('If the primary is permanently lost');
     await b.see('now unknown');
+    await b.see('Lag (WAL entries)');
+    const legend = b.page.getByRole('list', { name: 'Events in the chart' });
+    await legend.getByRole('button', { name: /^\d \d\d:\d\d:\d\d UTC .*Link down/ }).press('Enter');
+    await legend.getByText(/The primary .*frankfurt.* is unreachable\./).waitFor();
+    assert.equal(await b.page.locator('.chart svg .marker.chosen.level-error').count(), 1);
     assert.deepEqual(await violations(a), []);
     assert.deepEqual(await violations(b), []);
   });
@@ -114,6 +150,7 @@ describe('a failover with open browsers', () => {
     await a.heading('This cluster was replaced as primary');
     await a.see(/Reason: .* \(epoch 2\)/);
     assert.deepEqual(await violations(a), []);
+    assert.ok((await walkTheArea(a)).includes('Lost writes'));
     const answer = await pair.a.call('GET', 'secret/data/before');
     assert.equal(answer.status, 503, 'it serves nobody');
   });

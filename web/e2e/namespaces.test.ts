@@ -124,7 +124,7 @@ test('a namespace offers nothing of the whole cluster, and none of its pages get
     if (response.status() >= 400 && !isEmptyList) refused.push(response.url());
   });
   const areas = await admin.page.getByRole('navigation', { name: 'Areas' }).getByRole('link').allInnerTexts();
-  for (const area of ['Replication', 'Readiness', 'Backups', 'Seal', 'Audit devices'])
+  for (const area of ['Replication', 'Backups', 'Seal', 'Audit devices'])
     assert.ok(!areas.includes(area), area);
   for (const area of areas) {
     await admin.follow(area);

@@ -11,10 +11,11 @@ import { list } from '../cluster/members.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { mountType } from '../mount-types.ts';
 import { NAVIGATION, REPLICATION } from '../navigation.ts';
+import { mayOpen } from '../pages/replication/area-pages.ts';
+import { usePagesOf } from '../pages/replication/use-pages-of.ts';
 import { isBuiltIn, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
 import { TASKS } from '../pages/tasks/catalog.ts';
 import { authMountPlace, mountPlace, policyPlace, secretPlace } from '../places.ts';
-import { REPLICATION_PAGES } from '../replication-pages.ts';
 import { useStore } from '../session/use-store.ts';
 import { useOffered } from '../shell/use-offered.ts';
 import { type Named, ranked } from './ranking.ts';
@@ -64,9 +65,17 @@ export function useResults(typed: string): {
 function usePages(): readonly Result[] {
   const { screen } = useCluster();
   const isOffered = useOffered();
-  const ofReplication = REPLICATION_PAGES.filter(({ screens }) => screens.includes(screen)).map(
-    ({ to, label }) => ({ to, label, icon: REPLICATION.icon, kind: 'Replication', words: 'replication' }),
-  );
+  const acl = useStore(aclStore);
+  const ofReplication = (['dr', 'performance'] as const)
+    .flatMap(usePagesOf())
+    .filter((page) => mayOpen(page, acl))
+    .map(({ to, label }) => ({
+      to,
+      label,
+      icon: REPLICATION.icon,
+      kind: 'Replication',
+      words: 'replication',
+    }));
   if (screen !== 'app') return ofReplication;
   return [
     ...NAVIGATION.flatMap(({ entries }) => entries.filter(isOffered)).map((entry) => ({

@@ -2,29 +2,19 @@
 import { useEffect, useId, useRef } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
-import { reaches } from '../../api/reach.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
 import { ENTRY_GROUPS, type ReplicationPage } from '../../replication-pages.ts';
 import { useStore } from '../../session/use-store.ts';
-import { pagesOf } from './area-pages.ts';
+import { mayOpen } from './area-pages.ts';
 import { REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
+import { usePagesOf } from './use-pages-of.ts';
 
 type Props = { readonly type: ReplicationType; readonly page: ReplicationPage | undefined };
-
-function usePages(): (type: ReplicationType) => readonly ReplicationPage[] {
-  const cluster = useCluster();
-  return (type) =>
-    pagesOf(type, { screen: cluster.screen, mode: cluster[type]?.mode, storage: cluster.seal?.storage });
-}
 
 export function AreaNavigation({ type, page }: Props) {
   const id = useId();
   const acl = useStore(aclStore);
   const open = page?.entry ?? page?.below;
-  const pages = usePages()(type).filter(
-    ({ entry, needs }) =>
-      acl === undefined || entry === open || (needs?.some((area) => reaches(acl, area)) ?? true),
-  );
+  const pages = usePagesOf()(type).filter((other) => other.entry === open || mayOpen(other, acl));
   const nav = useRef<HTMLElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: on narrow screens the entries scroll, and `open` moves the mark
   useEffect(() => {
@@ -57,7 +47,7 @@ export function AreaNavigation({ type, page }: Props) {
 
 /** Leads to the same page of the other type where it has one. A cluster that serves no clients has only DR. */
 export function TypeSwitch({ type, page }: Props) {
-  const pages = usePages();
+  const pages = usePagesOf();
   if (pages('performance').length === 0) return null;
   const open = page?.entry ?? page?.below;
   return (

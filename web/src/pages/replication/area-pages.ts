@@ -1,10 +1,11 @@
 /** Which pages of the Replication area a cluster has now, and which of them an address shows. Pure. */
+import { reaches } from '../../api/reach.ts';
 import type { Screen } from '../../cluster/screen.ts';
 import { REPLICATION_PAGES, type ReplicationPage } from '../../replication-pages.ts';
 
 type Type = ReplicationPage['type'];
 
-export type Standing = {
+type Standing = {
   readonly screen: Screen;
   readonly mode: string | undefined;
   readonly storage: string | undefined;
@@ -22,6 +23,11 @@ export function pageAt(path: string, type: Type): ReplicationPage | undefined {
   return REPLICATION_PAGES.filter(({ to }) => place === to || place.startsWith(`${to}/`))
     .toSorted((a, b) => b.to.length - a.to.length)
     .at(0);
+}
+
+/** `acl` is undefined where nobody is logged in. */
+export function mayOpen({ needs }: ReplicationPage, acl: Parameters<typeof reaches>[0] | undefined): boolean {
+  return acl === undefined || (needs?.some((area) => reaches(acl, area)) ?? true);
 }
 
 /** Before a login a primary has the same pages; those that need a token lead to the login. */

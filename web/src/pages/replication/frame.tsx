@@ -38,15 +38,17 @@ export function ReplicationFrame({
         tags={<RoleTags type={type} />}
         actions={<TypeSwitch type={type} page={page} />}
       />
-      {type === 'dr' && !quiet && (
-        <>
-          <PrimaryOutage />
-          <Successor />
-        </>
-      )}
       <div className="area">
         <AreaNavigation type={type} page={page} />
-        <div className="area-page">{children}</div>
+        <div className="area-page">
+          {type === 'dr' && !quiet && (
+            <>
+              <PrimaryOutage />
+              <Successor />
+            </>
+          )}
+          {children}
+        </div>
       </div>
     </>
   );

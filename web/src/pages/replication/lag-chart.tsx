@@ -34,7 +34,6 @@ function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly 
       <figcaption>
         <strong id={id}>{title}</strong>
         <span className="muted">now {newest === undefined ? 'unknown' : lagAmountText(measure, newest)}</span>
-        <Link href="/dr/history">Earlier hours</Link>
         <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />
       </figcaption>
       <Plot
@@ -43,6 +42,9 @@ function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly 
         lines={lagLines(samples, value, at, axis.amountTop)}
         marks={marks}
       />
+      <p className="help">
+        The line starts when you open the UI. <Link href="/dr/history">Earlier hours</Link>
+      </p>
     </figure>
   );
 }
