@@ -70,6 +70,8 @@ export type BackupStatus = {
   readonly last_verified: string;
   readonly restoring: { readonly done_bytes: number; readonly total_bytes: number } | null;
   readonly backups: readonly BackupRow[];
+  /** A directory on this server for a client to propose as a destination. */
+  readonly suggested_directory: string;
 };
 
 export type BackupFiles = {

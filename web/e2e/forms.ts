@@ -46,7 +46,11 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'dr/admission.tsx': { screens: ['failback'], sendsNothing: true },
   'dr/authorise.tsx': { screens: ['failback'], sendsNothing: true },
   'dr/doctor.tsx': { screens: ['doctor-form'] },
-  'dr/drills.tsx': { screens: ['drill-form'], valid: { 'Your checks': 'other' }, unguarded: 'a trial' },
+  'dr/drills.tsx': {
+    screens: ['drill-form'],
+    valid: { 'Your checks': 'other', 'Token for the checks': 'other' },
+    unguarded: 'a trial',
+  },
   'dr/key-form.tsx': { screens: ['key-link'], unguarded: 'a key that somebody holds' },
   'namespaces/create.tsx': { screens: ['namespace-create'], valid: { Name: 'other' } },
   'namespaces/namespace.tsx': { screens: ['namespace'] },
@@ -76,6 +80,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'policies/policy.tsx': { screens: ['policy'] },
   'quotas/create.tsx': { screens: ['quota-create'], valid: { Name: 'other', Rate: '10' } },
   'quotas/quota-form.tsx': { screens: ['quota'] },
+  'replication/activation.tsx': { screens: ['secondary-token'], sendsNothing: true },
   'replication/add-secondary.tsx': { screens: ['secondary-add'] },
   'replication/enable-form.tsx': { screens: ['enable-primary', 'enable-secondary'] },
   'replication/leave-primary.tsx': {

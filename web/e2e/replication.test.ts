@@ -69,11 +69,11 @@ describe('replication', () => {
 
   test('the copied command, run in a terminal, makes the other cluster a secondary; its open page follows', async () => {
     await addSecondary('dublin');
+    await a.fill(/^CA file/, pair.a.node.tls.caFile);
     const command = await a.copy('Copy CLI command');
-    assert.match(command, /^holdfast write sys\/replication\/dr\/secondary\/enable token="/);
+    assert.match(command, /^holdfast write sys\/replication\/dr\/secondary\/enable - <</);
     assert.equal(await a.page.getByText(command).count(), 0, 'the token is masked on the page');
-    // As the page says, for an authority that the other cluster does not know.
-    await runLine(`${command} ca_file="${pair.a.node.tls.caFile}"`, pair.b);
+    await runLine(command, pair.b);
     await b.heading('Disaster Recovery Secondary is enabled');
     await b.see('Streaming');
     await b.see('Equal');

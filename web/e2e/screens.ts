@@ -168,6 +168,8 @@ const LISBON: readonly Screen[] = [
     },
   },
   { name: 'replication-alone', route: '/replication', at: 'lisbon' },
+  { name: 'task-dr-secondary', route: '/tasks/dr-secondary', at: 'lisbon' },
+  { name: 'task-region', route: '/tasks/region', at: 'lisbon' },
   { name: 'enable-primary', route: '/replication/enable', at: 'lisbon' },
   {
     name: 'enable-secondary',
@@ -1078,6 +1080,18 @@ const READY_PRIMARY: readonly Screen[] = [
     },
   },
   { name: 'backup-create', route: '/backups/create', at: 'frankfurt' },
+  {
+    name: 'task-backups',
+    route: '/tasks/backups',
+    at: 'frankfurt',
+    act: (visitor) => visitor.see('New backup'),
+  },
+  {
+    name: 'task-drill',
+    route: '/tasks/drill',
+    at: 'frankfurt',
+    act: (visitor) => visitor.see('A drill promotes'),
+  },
   { name: 'backup-restore', route: '/backups/restore', at: 'frankfurt' },
   { name: 'backups', route: '/backups', at: 'frankfurt' },
   { name: 'seal', route: '/seal', at: 'frankfurt' },

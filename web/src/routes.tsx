@@ -49,6 +49,7 @@ const oidcList = fetched(() => import('./pages/oidc/list.tsx'));
 const pkiOrder = fetched(() => import('./pages/pki/order.tsx'));
 const quotas = fetched(() => import('./pages/quotas/quotas.tsx'));
 const leases = fetched(() => import('./pages/leases/leases.tsx'));
+const addSecondaryTask = fetched(() => import('./pages/replication/add-task.tsx'));
 
 export const ROUTES: readonly RouteEntry[] = [
   // Before anybody is logged in.
@@ -160,6 +161,10 @@ export const ROUTES: readonly RouteEntry[] = [
     page: fetched(() => import('./pages/performance/recovery.tsx')),
   },
   { path: '/storage/raft', screen: 'app', page: fetched(() => import('./pages/raft/raft.tsx')) },
+  { path: '/tasks/dr-secondary', screen: 'app', page: addSecondaryTask },
+  { path: '/tasks/region', screen: 'app', page: addSecondaryTask },
+  { path: '/tasks/backups', screen: 'app', page: fetched(() => import('./pages/backups/task.tsx')) },
+  { path: '/tasks/drill', screen: 'unsealed', page: fetched(() => import('./pages/dr/drill-task.tsx')) },
   { path: '/backups', screen: 'app', page: fetched(() => import('./pages/backups/backups.tsx')) },
   { path: '/backups/create', screen: 'app', page: fetched(() => import('./pages/backups/create.tsx')) },
   { path: '/backups/restore', screen: 'app', page: fetched(() => import('./pages/backups/restore.tsx')) },

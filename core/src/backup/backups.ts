@@ -151,6 +151,7 @@ export class Backups {
       last_verified: newestOf(backups.map((row) => row.last_verified)),
       restoring: this.#restoring,
       backups,
+      suggested_directory: this.#deps.edge?.suggestedDirectory ?? '',
     };
   }
 

@@ -41,6 +41,7 @@ export type CopyQuestion = {
 export type CopyAnswer = Pick<CopyQuestion, 'headers' | 'body'> & { readonly status: number };
 
 export interface BackupEdge {
+  readonly suggestedDirectory: string;
   destination(settings: Settings, signal: Signal): Promise<Destination>;
   pack(archive: Archive): Promise<Content & { discard(): Promise<void> }>;
   unpack(bytes: AsyncIterable<Bytes>): ArchiveFile;

@@ -14,6 +14,7 @@ import { STORE_FOLDERS } from '../storage/embedded.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { folderDestination } from './folder.ts';
 import { SCRATCH_FOLDER, scratchStorages } from './scratch-storage.ts';
+import { suggestedDirectory } from './suggested-directory.ts';
 
 export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
   const forbidden =
@@ -21,6 +22,7 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
       ? [...STORE_FOLDERS, MEMBER_FOLDER, SCRATCH_FOLDER].map((name) => join(storage.path, name))
       : [];
   return {
+    suggestedDirectory: suggestedDirectory(storage),
     async destination(settings, signal) {
       if (settings.storage_type === 'local')
         return folderDestination(settings.path_prefix, forbidden, signal);

@@ -1,6 +1,7 @@
 import type { Endpoint } from '@holdfast/api';
 import type { BackupProof, BackupRow, BackupTask, DestinationState } from '@holdfast/api/backup';
 import { sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
+import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { Ago } from '../../components/ago.tsx';
@@ -21,6 +22,8 @@ import { useNow } from '../../components/use-now.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { backupPlace } from '../../places.ts';
 import { Figures } from '../replication/figures.tsx';
+import { BackupCommands } from './commands.tsx';
+import { FirstBackup } from './first-backup.tsx';
 import { BACKUP_PATH, useBackups } from './use-backups.ts';
 import { backupWords, windowsText } from './words.ts';
 
@@ -38,7 +41,11 @@ const FAILURES: Readonly<Record<DestinationState, string>> = {
 };
 
 export default function Backups() {
-  const { data, error, loading, again } = useBackups();
+  const status = useBackups();
+  const { data, error, loading, again } = status;
+  const [search] = useSearchParams();
+  const created = data?.backups.find((row) => row.name === search.get('new'));
+  const example = created ?? data?.backups[0];
   return (
     <>
       <PageHeader
@@ -68,9 +75,11 @@ export default function Backups() {
           Backups are written to a directory on the server or an S3-compatible bucket.
         </Empty>
       )}
+      {created && <FirstBackup row={created} status={status} />}
       {data?.backups.map((row) => (
         <Backup key={row.name} row={row} again={again} />
       ))}
+      {example && <BackupCommands name={example.name} />}
     </>
   );
 }

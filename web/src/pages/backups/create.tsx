@@ -1,14 +1,17 @@
+import type { BackupStatus } from '@holdfast/api/backup';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { isThere } from '../../api/is-there.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
-import { Card, PageHeader } from '../../components/page.tsx';
+import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
+import { proposedName } from '../replication/proposed-name.ts';
 import { backupFields } from './fields.ts';
-import { BACKUP_CRUMBS } from './use-backups.ts';
+import { BACKUP_CRUMBS, BACKUP_PATH, useBackups } from './use-backups.ts';
 
 const USUAL = {
   storage_type: 'local',
@@ -19,37 +22,67 @@ const USUAL = {
 };
 
 export default function CreateBackup() {
+  const { data, loading } = useBackups();
+  return (
+    <>
+      <PageHeader title="Schedule a backup" crumbs={BACKUP_CRUMBS}>
+        The server tests the destination, takes the first backup and verifies it with a restore test. The
+        files can be decrypted only with this cluster's keys.
+      </PageHeader>
+      {loading ? <Loading what="Loading the backups" /> : <NewBackup status={data} />}
+    </>
+  );
+}
+
+/** @param status undefined when the token cannot read it. */
+function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const go = useGo();
-  const typed = useTyped('name', '');
+  const taken = status?.backups.map((row) => row.name) ?? [];
+  const proposed = proposedName('nightly', taken);
+  const suggested = status?.suggested_directory ?? '';
+  // Two schedules cannot share their files.
+  const directory = suggested === '' || taken.length === 0 ? suggested : `${suggested}/${proposed}`;
+  const typed = useTyped('name', proposed);
   const name = typed.value.trim();
   const form = useEndpointForm({
     endpoint: sysBackupConfig,
     operation: 'update',
-    initial: USUAL,
+    initial: { ...USUAL, path_prefix: directory },
     values: { name },
   });
+  const path = `${BACKUP_PATH}config/${name}`;
+  const whyNot = useWhyNotMay(name === '' ? [] : [path]);
+  const isProposed = directory !== '' && form.typed['path_prefix'] === directory;
+  // A directory of the server is no prefix for a bucket.
+  const type: typeof form.type = (field, value) => {
+    form.type(field, value);
+    if (field !== 'storage_type') return;
+    if (value === 'aws-s3' && isProposed) form.type('path_prefix', '');
+    if (value === 'local' && form.typed['path_prefix'] === '') form.type('path_prefix', directory);
+  };
   const refuseTaken = async (): Promise<void> => {
     if (await isThere(sysBackupConfig, { name })) throw new Error('A backup with this name already exists.');
   };
   return (
-    <>
-      <PageHeader title="Schedule a backup" crumbs={BACKUP_CRUMBS}>
-        The server tests the destination before it saves the settings. The files can be decrypted only with
-        the unseal keys.
-      </PageHeader>
-      <Card title="New backup">
-        <CheckedForm
-          form={form}
-          {...backupFields(form)}
-          submit="Save"
-          why={name === '' ? 'Enter a name.' : undefined}
-          before={refuseTaken}
-          onDone={() => go('/backups')}
-          cancel={<ButtonLink to="/backups">Cancel</ButtonLink>}
-        >
-          <TextField label="Name" value={typed.value} onChange={typed.set} />
-        </CheckedForm>
-      </Card>
-    </>
+    <Card title="New backup">
+      <CheckedForm
+        form={{ ...form, type }}
+        {...backupFields(form)}
+        submit="Save"
+        why={name === '' ? 'Enter a name.' : whyNot(path, 'sudo')}
+        before={refuseTaken}
+        onDone={() => go(`/backups?new=${encodeURIComponent(name)}`)}
+        after={
+          isProposed && (
+            <Notice title="The proposed directory is on this server.">
+              To survive the loss of the server, mount a network file system there, or use an S3 bucket.
+            </Notice>
+          )
+        }
+        cancel={<ButtonLink to="/backups">Cancel</ButtonLink>}
+      >
+        <TextField label="Name" value={typed.value} onChange={typed.set} />
+      </CheckedForm>
+    </Card>
   );
 }

@@ -1,4 +1,5 @@
-/** Drills: a standby promotes a copy of itself in isolation, and keeps a signed record. */
+/** Drills: a DR secondary promotes a copy of itself in isolation, and keeps a signed record. */
+
 import type { DrillStatus, DrillStep, SignedDrill } from '@holdfast/api/drill';
 import {
   sysDrillFinish,
@@ -14,6 +15,7 @@ import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
 import { otherClusters } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
+import { Calls, useTarget } from '../../components/calls.tsx';
 import { downloadText } from '../../components/copy.tsx';
 import { TextArea, TokenField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
@@ -27,12 +29,17 @@ import {
   Tag,
   Warnings,
 } from '../../components/page.tsx';
+import { shellWord } from '../../components/shell-word.ts';
 import { msText, numberText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
+import { useSecret } from '../../session/use-store.ts';
 import { Figures } from '../replication/figures.tsx';
 import { Authorised } from './authorised.tsx';
-import { Findings, outcomeWords } from './findings.tsx';
+import { checksOf, needsToken } from './drill-checks.ts';
+import { PrepareDrill } from './drill-prepare.tsx';
+import { CheckList, Findings, outcomeWords } from './findings.tsx';
 import { ReadinessLayout } from './layout.tsx';
+import { useVerdict } from './verdict.tsx';
 
 type Access = { readonly options: CallOptions };
 
@@ -46,22 +53,24 @@ const STEPS: Readonly<Record<DrillStep, string>> = {
 
 export default function Drills() {
   const { dr } = useCluster();
+  const hasToken = useSecret('operation-token') !== undefined;
+  const [primary] = otherClusters(dr);
   return (
     <ReadinessLayout>
       <p className="lead">
         A drill promotes an isolated copy of a DR secondary, runs your checks against it, and discards it.
         Replication continues meanwhile.
       </p>
-      {dr?.mode !== 'secondary' && (
-        <Notice title="Drills run on a DR secondary.">
-          {dr?.role === 'primary' &&
-            otherClusters(dr).map(({ label, apiAddress }) => (
-              <p key={label}>
-                <UiLink address={apiAddress} page="dr/drills">
-                  Drills of {label}
-                </UiLink>
-              </p>
-            ))}
+      {dr?.mode !== 'secondary' && <PrepareDrill />}
+      {dr?.mode === 'secondary' && !hasToken && primary && (
+        <Notice title="A drill needs a token.">
+          <p>
+            Ask the key holders below, or{' '}
+            <UiLink address={primary.apiAddress} page="dr/drills">
+              create a drill token on {primary.label}
+            </UiLink>
+            .
+          </p>
         </Notice>
       )}
       {dr?.role !== 'fenced' && <Authorised>{(options) => <OfThisCluster options={options} />}</Authorised>}
@@ -106,6 +115,7 @@ function OfThisCluster({ options }: Access) {
           ))}
         </Table>
       )}
+      {dr?.mode === 'secondary' && <DrillCommand />}
     </>
   );
 }
@@ -117,9 +127,12 @@ function Start({
 }: Access & Pick<DrillStatus, 'running'> & { readonly onStarted: () => void }) {
   const [checks, setChecks] = useState('');
   const [token, setToken] = useState('');
+  const failing =
+    useVerdict().data?.checks.filter(({ name, state }) => state === 'stop' && name !== 'drill') ?? [];
   if (running !== null) {
+    // The key drops the focus: a second Enter on the button that started the drill would cancel it.
     return (
-      <Card title="A drill is running">
+      <Card key="running" title="A drill is running">
         <Form
           submit="Cancel the drill"
           danger
@@ -135,18 +148,33 @@ function Start({
       </Card>
     );
   }
+  const list = checksOf(checks);
+  const isNeeded = list !== undefined && needsToken(list);
+  const why =
+    list === undefined
+      ? 'The checks look like JSON but are not valid JSON.'
+      : isNeeded && token === ''
+        ? 'Enter a token that may read these paths, or remove the checks.'
+        : isNeeded && token === options.token
+          ? "The checks need a token other than the one that starts the drill, such as an application's."
+          : undefined;
   const start = async (): Promise<void> => {
-    await call(
-      sysDrillStart,
-      'update',
-      { checks: checksOf(checks), ...(token !== '' && { token }) },
-      options,
-    );
+    await call(sysDrillStart, 'update', { checks: list, ...(token !== '' && { token }) }, options);
     onStarted();
   };
   return (
     <Card title="New drill">
-      <Form submit="Start the drill" act={start}>
+      <Form submit="Start the drill" why={why} act={start}>
+        <p>
+          Every drill verifies that the promoted copy can write and read, and measures the RTO. Add checks to
+          test your own secrets too.
+        </p>
+        {failing.length > 0 && (
+          <>
+            <Notice tone="warning" title="A drill would fail now, because these readiness checks fail." />
+            <CheckList checks={failing} />
+          </>
+        )}
         <div className="fields">
           <TextArea
             label="Your checks"
@@ -155,14 +183,14 @@ function Start({
             placeholder="secret/data/payments/database"
             value={checks}
             onChange={setChecks}
-            help="One API path per line, which must be readable on the copy. A JSON list of checks also works."
+            help="One API path per line, which must be readable on the copy. KV 2 paths include data/. A JSON list of checks also works."
           />
           <TokenField
             label="Token for the checks"
-            optional
+            optional={!isNeeded}
             value={token}
             onChange={setToken}
-            help="A token from the primary, such as an application's token."
+            help="Required with checks: a token of the primary that may read their paths, such as an application's."
           />
         </div>
       </Form>
@@ -170,18 +198,25 @@ function Start({
   );
 }
 
-function checksOf(typed: string): unknown {
-  const text = typed.trim();
-  if (!/^[[{]/.test(text))
-    return text
-      .split('\n')
-      .map((line) => ({ path: line.trim() }))
-      .filter(({ path }) => path !== '');
-  try {
-    return [JSON.parse(text)].flat();
-  } catch {
-    throw new Error('The checks look like JSON but are not valid JSON.');
-  }
+function DrillCommand() {
+  const { origin } = useTarget();
+  const url = shellWord(`${origin}/v1/sys/${sysDrillStart.path}`);
+  return (
+    <Card title="Schedule drills">
+      <Calls
+        title="Run a drill from a script"
+        calls={{
+          cli: `VAULT_ADDR=${shellWord(origin)} holdfast operator dr drill -record=drill.json`,
+          api: `curl -H "X-Vault-Token: $HOLDFAST_DR_TOKEN" -X POST ${url}`,
+        }}
+      />
+      <p className="help">
+        Set <code>HOLDFAST_DR_TOKEN</code> to a drill token or an operation token. Add <code>-read=PATH</code>{' '}
+        for each check, with its token in <code>VAULT_TOKEN</code>. The command exits with 2 if the drill
+        fails.
+      </p>
+    </Card>
+  );
 }
 
 function Outcome({ passed }: { readonly passed: boolean }) {

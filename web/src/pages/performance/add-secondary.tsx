@@ -1,38 +1,56 @@
 /** "Generate a secondary token", with the mount filter of the new performance secondary. */
+
 import { sysReplicationPerformancePrimarySecondaryToken } from '@holdfast/api/endpoints/sys-replication-performance';
 import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { useSearchParams } from 'wouter';
+import { call } from '../../api/call.ts';
 import { refresh } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Form } from '../../components/form.tsx';
-import { Card, Rows } from '../../components/page.tsx';
+import { Loading } from '../../components/page.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
-import { NewToken } from '../replication/new-token.tsx';
+import { AddSteps } from '../replication/add-steps.tsx';
+import { type Added, NewToken } from '../replication/new-token.tsx';
+import { proposedName } from '../replication/proposed-name.ts';
+import { TOKEN_FIELDS } from '../replication/token-form.ts';
 import { TYPES } from '../replication/types.ts';
-import { type FilterChoice, NO_FILTER, PATHS_FILTER, whyIncomplete } from './filter.ts';
+import { type FilterChoice, NO_FILTER, PATHS_FILTER, proposedFilter, whyIncomplete } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { FilterSummary } from './filter-summary.tsx';
 import { PrimaryLayout } from './layout.tsx';
 import { useWhyNotWrite } from './role-change.ts';
+import { useFilterable } from './use-filterable.ts';
 
 const [SECONDARY_TOKEN] = sysReplicationPerformancePrimarySecondaryToken;
 
-type Added = { readonly id: string; readonly answer: Answer };
+type FormProps = { readonly taken: readonly string[]; readonly onAdded: (added: Added) => void };
 
 export default function AddSecondary() {
   const [added, setAdded] = useState<Added>();
+  const [search] = useSearchParams();
+  const Fields = search.has('filter') ? FilteredTokenForm : TokenForm;
   return (
     <PrimaryLayout>
-      {() =>
+      {(status) =>
         added === undefined ? (
-          <TokenForm onAdded={setAdded} />
+          <AddSteps
+            current={2}
+            content={{ 2: <Fields taken={status.known_secondaries} onAdded={setAdded} /> }}
+          />
         ) : (
-          <NewToken type="performance" answer={added.answer}>
-            <Rows rows={[{ term: 'Mount filter', value: <FilterSummary id={added.id} /> }]} />
-            <p>
+          <NewToken
+            type="performance"
+            added={added}
+            rows={[{ term: 'Mount filter', value: <FilterSummary id={added.id} /> }]}
+          >
+            <p className="help">
+              Tokens of this cluster are not valid on the secondary. Users log in there with a replicated auth
+              method.
+            </p>
+            <p className="help">
               A cluster that is already in this set keeps its data: paste the token there under Manage, Update
               primary.
             </p>
@@ -43,29 +61,52 @@ export default function AddSecondary() {
   );
 }
 
-function TokenForm({ onAdded }: { readonly onAdded: (added: Added) => void }) {
-  const form = useEndpointForm({ endpoint: SECONDARY_TOKEN, operation: 'update', required: ['id'] });
-  const choice = useTyped('filter', NO_FILTER);
+function FilteredTokenForm(props: FormProps) {
+  const { types, loading } = useFilterable();
+  if (loading) return <Loading what="Loading the mounts" />;
+  return (
+    <>
+      <p>
+        {types.size === 0
+          ? 'There is no mount to filter yet. You can add a filter later, under Secondaries.'
+          : 'Choose the mounts that may leave this region. You can change the filter later.'}
+      </p>
+      <TokenForm {...props} proposed={proposedFilter([...types.keys()])} />
+    </>
+  );
+}
+
+function TokenForm({
+  taken,
+  onAdded,
+  proposed = NO_FILTER,
+}: FormProps & { readonly proposed?: FilterChoice }) {
+  const form = useEndpointForm({
+    endpoint: SECONDARY_TOKEN,
+    operation: 'update',
+    required: ['id'],
+    initial: { id: proposedName('region', taken) },
+  });
+  const choice = useTyped('filter', proposed);
   const generate = async (): Promise<void> => {
-    const id = String(form.typed['id']);
+    const id = String(form.typed['id']).trim();
+    const { isOn, mode, paths } = choice.value;
     // The token comes first: it is refused for an ID in use, whose filter must not change.
     const answer = await form.send();
-    if (choice.value.isOn) await filterOrRevoke(id, choice.value);
+    if (isOn) await filterOrRevoke(id, choice.value);
     await refresh();
-    onAdded({ id, answer });
+    onAdded({ id, answer, ...(isOn && { filter: { mode, paths } }) });
   };
   return (
-    <Card title="Generate a secondary token">
-      <Form
-        submit="Generate token"
-        why={useWhyNotWrite(SECONDARY_TOKEN) ?? whyIncomplete(choice.value)}
-        act={generate}
-        cancel={<ButtonLink to="/replication/performance/secondaries">Cancel</ButtonLink>}
-      >
-        <FormFields form={form} required={['id']} more={['secondary_public_key']} />
-        <FilterFields choice={choice} />
-      </Form>
-    </Card>
+    <Form
+      submit="Generate token"
+      why={useWhyNotWrite(SECONDARY_TOKEN) ?? whyIncomplete(choice.value)}
+      act={generate}
+      cancel={<ButtonLink to="/replication/performance/secondaries">Cancel</ButtonLink>}
+    >
+      <FormFields form={form} {...TOKEN_FIELDS} />
+      <FilterFields choice={choice} />
+    </Form>
   );
 }
 

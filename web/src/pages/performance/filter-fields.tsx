@@ -1,15 +1,12 @@
 /** The choice of a mount filter, with the labels of Vault's UI. */
-import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { useState } from 'react';
-import { useNamespaces } from '../../api/use-namespaces.ts';
-import { useRead } from '../../api/use-read.ts';
 import { CheckboxField, RadioCards } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { member, type TypedState } from '../../leaving/use-typed.ts';
-import { isBuiltIn, parseMounts, typeWords } from '../secrets/mounts.ts';
 import { type FilterChoice, replicatedText } from './filter.ts';
+import { useFilterable } from './use-filterable.ts';
 
 const MODES = [
   {
@@ -52,21 +49,10 @@ export function FilterFields({ choice }: Props) {
 }
 
 function Mounts({ choice }: Props) {
-  const { answer, error, loading } = useRead(sysInternalUiMounts);
-  const { names, error: namespacesError, loading: isListing } = useNamespaces();
-  const namespaces = names.map((name) => `${name}/`);
+  const { types, namespaces, error, namespacesError, loading } = useFilterable();
   const { mode, paths } = choice.value;
   // A filter may name mounts that were disabled, or that this token cannot see. They stay in it until they are cleared.
   const [listed] = useState(paths);
-  const types = new Map(
-    [
-      ...parseMounts(answer?.data['secret']),
-      ...parseMounts(answer?.data['auth']).map((mount) => ({ ...mount, path: `auth/${mount.path}` })),
-    ]
-      .filter(({ local, type }) => !local && !isBuiltIn(type))
-      .map((mount) => [mount.path, typeWords(mount)]),
-  );
-  for (const path of namespaces) types.set(path, 'Namespace');
   const rowOf = (path: string): PickRow => {
     const replicated = replicatedText(mode, paths, path, (other) => types.get(other) === 'Namespace');
     return {
@@ -88,7 +74,7 @@ function Mounts({ choice }: Props) {
   };
   // What is in the filter comes first, because a long table shows only its beginning.
   const all = [...new Set([...(namespaces.length > 0 ? listed : []), ...types.keys(), ...listed])];
-  if (loading || isListing) return <Loading what="Loading the mounts" />;
+  if (loading) return <Loading what="Loading the mounts" />;
   return (
     <>
       <ErrorNotice error={error} title="The mounts cannot be listed" />

@@ -12,6 +12,16 @@ export const NO_FILTER: FilterChoice = { isOn: false, mode: 'deny', paths: [] };
 
 const NAMED_MAX = 5;
 
+/** More rows are not all in view, and nothing is selected unseen. */
+const PROPOSED_MAX = 20;
+
+/** Allows what exists now, so that a mount created later stays out of the region until somebody adds it. */
+export function proposedFilter(paths: readonly string[]): FilterChoice {
+  if (paths.length === 0) return NO_FILTER;
+  if (paths.length > PROPOSED_MAX) return { ...NO_FILTER, isOn: true };
+  return { isOn: true, mode: 'allow', paths: paths.toSorted() };
+}
+
 /** The server shows the absence of a filter as `deny` without paths. */
 export function choiceOf({ mode, paths }: ShownFilter): FilterChoice {
   return { isOn: mode === 'allow' || paths.length > 0, mode, paths: paths.toSorted() };

@@ -20,7 +20,7 @@ import { PublicKey } from './public-key.tsx';
 import { WhichCluster } from './role-button.tsx';
 import { isEnabled, REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
 
-type RoleProps = { readonly type: ReplicationType; readonly why: string | undefined };
+type RoleProps = { readonly type: ReplicationType };
 
 export function useChosenType(): ReplicationType | undefined {
   const [search] = useSearchParams();
@@ -58,7 +58,11 @@ export function EnableForm({ type }: { readonly type: ReplicationType | undefine
                 { value: 'secondary', label: 'secondary' },
               ]}
             />
-            <AsMode key={type} type={type} mode={mode} />
+            {mode === 'primary' ? (
+              <EnablePrimary key={type} type={type} next={`/replication/${type}`} />
+            ) : (
+              <AsSecondary key={type} type={type} />
+            )}
           </>
         )}
       </div>
@@ -66,36 +70,35 @@ export function EnableForm({ type }: { readonly type: ReplicationType | undefine
   );
 }
 
-function AsMode({ type, mode }: { readonly type: ReplicationType; readonly mode: 'primary' | 'secondary' }) {
+function useWhyNotEnable(type: ReplicationType, mode: 'primary' | 'secondary'): string | undefined {
   const path = `sys/replication/${type}/${mode}/enable`;
   const may = useCapabilities([path]);
-  const why = may(path)
-    ? undefined
-    : `The token you are using is not authorized to enable ${mode} replication.`;
-  return mode === 'primary' ? <AsPrimary type={type} why={why} /> : <AsSecondary type={type} why={why} />;
+  return may(path) ? undefined : `The token you are using is not authorized to enable ${mode} replication.`;
 }
 
-function AsPrimary({ type, why }: RoleProps) {
+/** @param next the page that follows; without it, this one stays. */
+export function EnablePrimary({ type, next }: RoleProps & { readonly next?: string }) {
   const go = useGo();
   const done = (): void => {
     awaitChange(
       'The cluster is initializing replication. This may take some time.',
       (cluster) => cluster[type]?.mode === 'primary',
     );
-    go(`/replication/${type}`);
+    if (next !== undefined) go(next);
   };
   return (
     <EndpointForm
       endpoint={TYPES[type].enablePrimary}
       operation="update"
       submit="Enable replication"
-      why={why}
+      why={useWhyNotEnable(type, 'primary')}
       onDone={done}
     />
   );
 }
 
-function AsSecondary({ type, why }: RoleProps) {
+function AsSecondary({ type }: RoleProps) {
+  const why = useWhyNotEnable(type, 'secondary');
   const publicKeyPath = `sys/${TYPES[type].generatePublicKey.path}`;
   const may = useCapabilities([publicKeyPath]);
   const here = useThisCluster();

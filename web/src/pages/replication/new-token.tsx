@@ -1,95 +1,102 @@
-/** An activation token, shown once, with what to do with it on the other cluster. */
+/** The steps after an activation token was generated, until its secondary is in sync. */
+import type { ShownFilter } from '@holdfast/api/paths-filter';
 import type { ReactNode } from 'react';
 import type { Answer } from '../../api/call.ts';
-import { readActivationToken } from '../../cluster/activation-token.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import type { StateWords } from '../../cluster/words.ts';
 import { Button } from '../../components/button.tsx';
-import { CommandBox, SecretValue, useShownOnce } from '../../components/copy.tsx';
-import { Card, Notice, Rows, Tag, Warnings } from '../../components/page.tsx';
-import { durationText } from '../../components/time.ts';
-import { useNow } from '../../components/use-now.ts';
+import { type ApiRequest, callText } from '../../components/call-text.ts';
+import { Calls, useTarget } from '../../components/calls.tsx';
+import { type Row, Rows, Tag } from '../../components/page.tsx';
+import { UiLink } from '../../components/ui-link.tsx';
 import { useGo } from '../../leaving/use-go.ts';
+import { Activation } from './activation.tsx';
+import { AddSteps } from './add-steps.tsx';
+import { type Joining, joiningOf } from './joining.ts';
 import type { ReplicationType } from './types.ts';
 
-/** @param children what else there is to say about the new secondary. */
+export type Added = { readonly id: string; readonly answer: Answer; readonly filter?: ShownFilter };
+
+const STATES: Readonly<Record<Joining['state'], StateWords>> = {
+  waiting: { text: 'Waiting', tone: 'neutral', help: 'The secondary has not connected yet.' },
+  syncing: { text: 'Syncing', tone: 'info', help: 'The secondary is fetching and verifying the data.' },
+  'in-sync': {
+    text: 'In sync',
+    tone: 'success',
+    help: 'The secondary is connected and receives new writes.',
+  },
+  disconnected: { text: 'Disconnected', tone: 'danger', help: 'Run the doctor on the secondary.' },
+  unknown: { text: 'Unknown', tone: 'neutral', help: 'This cluster does not report its status now.' },
+};
+
+/**
+ * @param rows what else was chosen for the secondary.
+ * @param children what else there is to say about its activation.
+ */
 export function NewToken({
   type,
-  answer,
+  added,
+  rows = [],
   children,
 }: {
   readonly type: ReplicationType;
-  readonly answer: Answer;
+  readonly added: Added;
+  readonly rows?: readonly Row[];
   readonly children?: ReactNode;
 }) {
   const go = useGo();
-  // Encrypted for a public key it is complete in itself, so the answer is not wrapped.
-  const encrypted = answer.wrapInfo === undefined;
-  const token = String(answer.wrapInfo?.['token'] ?? answer.data['token'] ?? '');
-  const ttl = answer.wrapInfo?.['ttl'];
-  const now = useNow();
-  const isOver = (readActivationToken(token)?.expires ?? now + 1) <= now;
-  useShownOnce(token, isOver ? undefined : 'the activation token');
-  const command = (shown: string): string =>
-    `holdfast write sys/replication/${type}/secondary/enable token="${shown}"`;
+  const { state, hasConnected, apiAddress } = joiningOf(useCluster(), type, added.id);
+  const { text, tone, help } = STATES[state];
+  const isDone = state === 'in-sync';
   return (
-    <Card title="Copy your token">
-      <div className="stack">
-        <Warnings lines={answer.warnings} />
-        <Notice tone="warning" title="It is shown only now.">
-          {encrypted
-            ? 'Only the cluster that generated the public key can use it, once.'
-            : 'It lets one cluster join as a secondary, once. Treat it like a root token.'}
-        </Notice>
-        <SecretValue
-          label="Activation token"
-          value={token}
-          copyLabel="Copy"
-          copied="Activation token copied!"
-        />
-        {!encrypted && (
-          <Rows
-            rows={[
-              { term: 'TTL', value: typeof ttl === 'number' ? durationText(ttl) : '' },
-              { term: 'Expires', value: <Expiry token={token} /> },
-            ]}
-          />
-        )}
-        {children}
-        <p>
-          On the cluster that becomes the secondary, choose Replication,{' '}
-          {type === 'dr' ? 'Enable' : 'Performance'}, Cluster mode <em>secondary</em>, and paste the token. Or
-          in a terminal there:
-        </p>
-        <CommandBox
-          label="Command for the other cluster"
-          command={command(token)}
-          shown={command('••••••••')}
-        />
-        {!encrypted && (
-          <p className="help">
-            If this cluster's certificate is signed by a CA that the other cluster does not trust, add{' '}
-            <code>ca_file=…</code> with a file on that server. If it reaches this cluster at another address,
-            add <code>primary_api_addr=https://…</code>
-          </p>
-        )}
-        <div className="form-actions">
-          <Button kind="primary" onClick={() => go(`/replication/${type}/secondaries`)}>
-            Back
-          </Button>
-        </div>
+    <>
+      <AddSteps
+        current={isDone ? 5 : hasConnected ? 4 : 3}
+        content={{
+          2: <Rows rows={[{ term: 'ID', value: <span className="wide-name">{added.id}</span> }, ...rows]} />,
+          3: !hasConnected && (
+            <>
+              <Activation type={type} answer={added.answer} />
+              {children}
+            </>
+          ),
+          4: (
+            <>
+              <p role="status">
+                <Tag tone={tone}>{text}</Tag> {help}
+              </p>
+              {isDone && apiAddress !== '' && (
+                <p>
+                  Next: <UiLink address={apiAddress}>open the secondary</UiLink>
+                  {type === 'dr' ? ' and review its readiness.' : ' and log in with an auth method.'} It now
+                  uses the keys of this cluster to unseal.
+                </p>
+              )}
+              {hasConnected && <Automation type={type} added={added} />}
+            </>
+          ),
+        }}
+      />
+      <div className="form-actions">
+        <Button
+          kind={isDone ? 'primary' : 'secondary'}
+          onClick={() => go(`/replication/${type}/secondaries`)}
+        >
+          Back
+        </Button>
       </div>
-    </Card>
+    </>
   );
 }
 
-/** Counts down; said once when it is over. */
-function Expiry({ token }: { readonly token: string }) {
-  const now = useNow();
-  const expires = readActivationToken(token)?.expires;
-  if (expires === undefined) return '–';
-  const left = (expires - now) / 1000;
-  return left <= 0 ? (
-    <Tag tone="danger">It has expired. Generate another one.</Tag>
-  ) : (
-    `in ${durationText(Math.ceil(left))}`
-  );
+function Automation({ type, added }: { readonly type: ReplicationType; readonly added: Added }) {
+  const { origin } = useTarget();
+  const { id, filter } = added;
+  const base = `sys/replication/${type}`;
+  const requests: ApiRequest[] = [{ verb: 'write', path: `${base}/primary/secondary-token`, body: { id } }];
+  if (filter) requests.push({ verb: 'write', path: `${base}/primary/paths-filter/${id}`, body: filter });
+  requests.push({ verb: 'read', path: `${base}/status`, needsNoToken: true });
+  const texts = requests.map((request) => callText({ origin }, request));
+  const all = (way: 'cli' | 'api'): string => texts.map((text) => text[way]).join('\n');
+  return <Calls title="The primary's steps in a script" calls={{ cli: all('cli'), api: all('api') }} />;
 }

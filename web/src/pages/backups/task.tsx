@@ -1,0 +1,5 @@
+import { Redirect } from 'wouter';
+
+export default function BackupsTask() {
+  return <Redirect to="/backups/create" replace />;
+}

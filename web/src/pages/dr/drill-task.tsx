@@ -1,0 +1,5 @@
+import { Redirect } from 'wouter';
+
+export default function DrillTask() {
+  return <Redirect to="/dr/drills" replace />;
+}
