@@ -115,6 +115,7 @@ describe('the tasks of an operator', () => {
   test('a region gets the mounts that stay selected', async () => {
     await a.walk('/tasks/region');
     await use(a.button('Enable replication'), 'Enter');
+    await a.see('Choose the mounts that may leave this region.');
     await use(a.page.getByRole('checkbox', { name: 'eu/' }), 'Space');
     await activate(region);
     const { data } = await pair.a.must('GET', 'sys/replication/performance/primary/paths-filter/region');
