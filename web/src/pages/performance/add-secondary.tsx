@@ -31,7 +31,7 @@ type FormProps = { readonly taken: readonly string[]; readonly onAdded: (added: 
 export default function AddSecondary() {
   const [added, setAdded] = useState<Added>();
   const [search] = useSearchParams();
-  const Fields = search.has('filter') ? FilteredTokenForm : TokenForm;
+  const Fields = search.get('propose') === 'filter' ? FilteredTokenForm : TokenForm;
   return (
     <PrimaryLayout>
       {(status) =>

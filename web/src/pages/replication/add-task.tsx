@@ -16,7 +16,7 @@ const TASKS = {
   performance: {
     title: 'Add a region',
     lead: 'A performance secondary serves reads and logins in another region. A filter decides which mounts it receives.',
-    next: '/replication/performance/secondaries/add?filter=on',
+    next: '/replication/performance/secondaries/add?propose=filter',
   },
 } as const;
 
