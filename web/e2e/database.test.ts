@@ -36,7 +36,7 @@ test('a connection, a role and a static role are made in forms, and their creden
   await visitor.follow('Create connection');
   const root = await database.addUser('engine');
   await visitor.fill('Name', 'shop');
-  await fill({ connection_url: database.config['connection_url'], ...root, allowed_roles: '*' });
+  await fill({ connection_url: database.config['connection_url'], ...root });
   await visitor.press('Create connection');
   await visitor.see('The engine can log in.');
   await visitor.press('Rotate root password');
@@ -47,7 +47,6 @@ test('a connection, a role and a static role are made in forms, and their creden
 
   await visitor.go('/secrets/database/database/roles/create');
   await visitor.fill('Name', 'reader');
-  await visitor.press('Insert statements for a read-only user');
   await visitor.press('Create role');
   await visitor.press('Generate credentials');
   assert.ok(await database.letsIn(await copied()));

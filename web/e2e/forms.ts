@@ -139,6 +139,25 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'start/second-factor.tsx': { screens: [] },
   'start/unseal.tsx': { screens: ['unseal'], unguarded: 'a key that somebody holds' },
   'start/login-fields.tsx': { screens: ['login-approle', 'login-kubernetes'], unguarded: 'a login' },
+  'tasks/application.tsx': {
+    screens: ['task-application'],
+    valid: { 'Application name': 'other', Folder: 'other', 'First secret': 'other', 'AppRole path': 'other' },
+  },
+  'tasks/certificate.tsx': {
+    screens: ['task-certificate'],
+    valid: { Domain: 'example.com', 'Host name': 'example.com', 'Mount path': 'other', 'Role name': 'other' },
+  },
+  'tasks/database.tsx': {
+    screens: ['task-database'],
+    valid: {
+      Host: 'other',
+      Username: 'other',
+      Password: 'other',
+      'Mount path': 'other',
+      'Connection name': 'other',
+      'Role name': 'other',
+    },
+  },
   'tokens/create-role.tsx': { screens: ['token-role-create'], valid: { Name: 'other' } },
   'tokens/create.tsx': { screens: ['token-create'] },
   'tokens/lookup.tsx': {

@@ -537,6 +537,9 @@ const FRANKFURT: readonly Screen[] = [
     path: '/secrets/ldap/ldap/roles/show/shop~2Freader',
   },
   { name: 'tasks', route: '/tasks', at: 'frankfurt' },
+  { name: 'task-application', route: '/tasks/application', at: 'frankfurt' },
+  { name: 'task-certificate', route: '/tasks/certificate', at: 'frankfurt' },
+  { name: 'task-database', route: '/tasks/database', at: 'frankfurt' },
   {
     name: 'database-roles',
     route: '/secrets/database/:mount/:tab',

@@ -169,6 +169,11 @@ export function filterPlace(id: string): string {
   return `/replication/performance/secondaries/filter/${segmentInUrl(id)}`;
 }
 
+/** A guided task that starts with this mount. */
+export function taskPlace(task: 'certificate' | 'database', mount: string): string {
+  return `/tasks/${task}?mount=${encodeURIComponent(mount.replace(/\/$/, ''))}`;
+}
+
 export function policyPlace(name: string): string {
   return `/policies/edit/${inUrl(name)}`;
 }

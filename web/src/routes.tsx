@@ -87,6 +87,9 @@ export const ROUTES: readonly RouteEntry[] = [
   // Logged in.
   { path: '/', screen: 'app', page: fetched(() => import('./pages/overview/overview.tsx')) },
   { path: '/tasks', screen: 'app', page: fetched(() => import('./pages/tasks/tasks.tsx')) },
+  { path: '/tasks/application', screen: 'app', page: fetched(() => import('./pages/tasks/application.tsx')) },
+  { path: '/tasks/certificate', screen: 'app', page: fetched(() => import('./pages/tasks/certificate.tsx')) },
+  { path: '/tasks/database', screen: 'app', page: fetched(() => import('./pages/tasks/database.tsx')) },
   { path: '/seal', screen: 'app', page: fetched(() => import('./pages/seal/seal.tsx')) },
   { path: '/replication', screen: 'app', page: fetched(() => import('./pages/replication/replication.tsx')) },
   {

@@ -1,4 +1,5 @@
 /** The entries of the open tab of an engine, or of one folder where its names have slashes. */
+import type { ReactNode } from 'react';
 import { ServerError } from '../../api/server-error.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -13,7 +14,13 @@ import { OpenEntry } from './open-entry.tsx';
 
 const NAMES_PER_PAGE = 500;
 
-export function EntryList({ engine }: { readonly engine: Engine }) {
+export function EntryList({
+  engine,
+  hint,
+}: {
+  readonly engine: Engine /** In an empty list, after its purpose. */;
+  readonly hint?: ReactNode;
+}) {
   const { mount, tab, name: inside } = usePlace();
   const folder = inside && `${inside}/`;
   const kind = kindOf(engine, tab);
@@ -48,7 +55,7 @@ export function EntryList({ engine }: { readonly engine: Engine }) {
           }
           empty={
             <Empty title={`There are no ${kind.many.toLowerCase()} yet`} action={create}>
-              {kind.purpose}
+              {kind.purpose} {hint}
             </Empty>
           }
         />

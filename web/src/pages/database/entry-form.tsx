@@ -1,5 +1,6 @@
 /** The form of a connection, a role or a static role. */
 import { databaseConnection, databaseConnections } from '@holdfast/api/endpoints/database';
+import { useEffect, useRef } from 'react';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
@@ -7,21 +8,28 @@ import { CheckedForm } from '../../forms/checked-form.tsx';
 import { type EndpointFormState, useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import type { EntryFormProps } from '../accounts/engine.ts';
 import { CONNECTIONS, type Kind } from './kinds.ts';
-import { CREDENTIAL_FIELDS, familyOf, flattened, groupsOf, LABELS, requestOf } from './layout.ts';
+import {
+  CREDENTIAL_FIELDS,
+  familyOf,
+  flattened,
+  groupsOf,
+  LABELS,
+  readOnlyStatements,
+  requestOf,
+} from './layout.ts';
+import { useAllowance } from './use-allowance.tsx';
 
 /** The server says which of them a database can do without. */
-const USUAL = [
-  'plugin_name',
-  'connection_url',
-  'host',
-  'port',
-  'username',
-  'allowed_roles',
-  'db_name',
-  'creation_statements',
-];
+const USUAL = ['plugin_name', 'connection_url', 'host', 'port', 'username', 'db_name', 'creation_statements'];
 
-export function EntryForm({ mount, name, kind, data, ...rest }: EntryFormProps<Kind>) {
+export function EntryForm({
+  mount,
+  name,
+  kind,
+  data,
+  isNew = false,
+  ...rest
+}: EntryFormProps<Kind> & { readonly isNew?: boolean }) {
   const { names: connections } = useNames(databaseConnections, {}, { mount });
   const fields = { ...kind.item.fields, ...(kind !== CONNECTIONS && CREDENTIAL_FIELDS) };
   const { plugin_name, db_name } = fields;
@@ -37,35 +45,47 @@ export function EntryForm({ mount, name, kind, data, ...rest }: EntryFormProps<K
     options: { mount },
     shape: (values) => requestOf(kind, form.typed, values),
   });
+  const chosen = String(form.typed['db_name'] ?? '');
+  const connection = useRead(databaseConnection, { name: chosen }, { mount, when: chosen !== '' }).answer
+    ?.data;
+  const example = connection && readOnlyStatements(connection);
+  const proposed = useRef(data['creation_statements']);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: unedited statements follow the connection, not the typing
+  useEffect(() => {
+    if (!isNew || kind.tab !== 'roles' || example === undefined) return;
+    if (form.typed['creation_statements'] === proposed.current) form.type('creation_statements', example);
+    proposed.current = example;
+  }, [example]);
+  const allowance = useAllowance(form, { mount, name }, isNew ? connection : undefined);
   const groups = groupsOf(kind, form.typed);
   const isNewConnection = kind === CONNECTIONS && data['plugin_name'] === undefined;
   return (
     <CheckedForm
       {...rest}
-      form={form}
+      form={{ ...form, send: allowance.send }}
       groups={groups}
       elsewhere={Object.keys(fields)}
       required={isNewConnection ? [...USUAL, 'password'] : USUAL}
       labels={LABELS}
       help={{
+        allowed_roles:
+          'Roles that may use this connection; * matches any text. A role that you create here adds itself.',
         connection_url: `For example ${familyOf(form.typed['plugin_name']).url}`,
         ...(kind === CONNECTIONS &&
           !isNewConnection && { password: 'Leave empty to keep the current value.' }),
       }}
-      after={form.typed['creation_statements'] === '' && <Example mount={mount} form={form} />}
+      after={
+        <>
+          {example !== undefined && form.typed['creation_statements'] === '' && (
+            <div>
+              <Button onClick={() => form.type('creation_statements', example)}>
+                Insert statements for a read-only user
+              </Button>
+            </div>
+          )}
+          {allowance.field}
+        </>
+      }
     />
-  );
-}
-
-function Example({ mount, form }: { readonly mount: string; readonly form: EndpointFormState }) {
-  const name = form.typed['db_name'];
-  const { answer } = useRead(databaseConnection, { name }, { mount, when: name !== '' });
-  if (answer === undefined) return null;
-  return (
-    <div>
-      <Button onClick={() => form.type('creation_statements', familyOf(answer.data['plugin_name']).creation)}>
-        Insert statements for a read-only user
-      </Button>
-    </div>
   );
 }

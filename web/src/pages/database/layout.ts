@@ -10,24 +10,35 @@ type Family = {
   readonly tls: readonly string[];
   readonly more: readonly string[];
   readonly url: string;
-  /** Of a user that may only read. */
-  readonly creation: string;
+  /** @param database '' when the connection names none. */
+  readonly creation: (database: string, mayWrite?: boolean) => string;
 };
+
+const WRITING = 'SELECT, INSERT, UPDATE, DELETE';
 
 const POSTGRESQL: Family = {
   address: ['connection_url'],
   tls: ['tls_ca', 'tls_certificate', 'private_key'],
   more: ['password_authentication'],
   url: 'postgresql://{{username}}:{{password}}@db.example.com:5432/shop',
-  creation: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';\nGRANT SELECT ON ALL TABLES IN SCHEMA public TO "{{name}}";`,
+  creation: (_, mayWrite) =>
+    [
+      `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';`,
+      `GRANT ${mayWrite ? WRITING : 'SELECT'} ON ALL TABLES IN SCHEMA public TO "{{name}}";`,
+      ...(mayWrite ? ['GRANT USAGE ON ALL SEQUENCES IN SCHEMA public TO "{{name}}";'] : []),
+    ].join('\n'),
 };
 
 const MYSQL: Family = {
   address: ['connection_url'],
   tls: ['tls_ca', 'tls_certificate_key', 'tls_server_name', 'tls_skip_verify'],
   more: [],
-  url: '{{username}}:{{password}}@tcp(db.example.com:3306)/',
-  creation: `CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}';\nGRANT SELECT ON shop.* TO '{{name}}'@'%';`,
+  url: '{{username}}:{{password}}@tcp(db.example.com:3306)/shop',
+  creation: (database, mayWrite) =>
+    [
+      `CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}';`,
+      `GRANT ${mayWrite ? WRITING : 'SELECT'} ON ${database === '' ? '*' : `\`${database.replaceAll('`', '``')}\``}.* TO '{{name}}'@'%';`,
+    ].join('\n'),
 };
 
 const REDIS: Family = {
@@ -35,12 +46,18 @@ const REDIS: Family = {
   tls: ['tls', 'insecure_tls', 'ca_cert'],
   more: [],
   url: '',
-  creation: '["~*", "+@read"]',
+  creation: (_, mayWrite) => (mayWrite ? '["~*", "+@read", "+@write", "-@dangerous"]' : '["~*", "+@read"]'),
 };
 
 export function familyOf(plugin: unknown): Family {
   if (/^(?:redis|valkey)/.test(String(plugin))) return REDIS;
   return String(plugin).startsWith('mysql') ? MYSQL : POSTGRESQL;
+}
+
+/** The statements for a read-only user of a connection, given as a read answers. */
+export function readOnlyStatements(connection: Json): string {
+  const database = /\)\/([^?]*)/.exec(String(flattened(connection)['connection_url']))?.[1];
+  return familyOf(connection['plugin_name']).creation(database ?? '');
 }
 
 const CERTIFICATE_FIELDS: Readonly<Record<string, Field>> = {

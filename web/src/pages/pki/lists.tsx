@@ -4,11 +4,11 @@ import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
-import { Button } from '../../components/button.tsx';
+import { Button, ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
-import { pkiPlace } from '../../places.ts';
+import { pkiPlace, taskPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { pki } from './endpoints.ts';
 import { OrderLinks, Standing, useListed } from './parts.tsx';
@@ -16,13 +16,19 @@ import { OrderLinks, Standing, useListed } from './parts.tsx';
 const ROWS_PER_PAGE = 100;
 
 export function Issuers() {
+  const { mount } = usePlace();
   const { rows, isEmpty, notice } = useListed('issuers');
   return (
     <Card title="Issuers" actions={<OrderLinks to={['root', 'intermediate', 'import']} />}>
       {notice}
       {isEmpty && (
-        <Empty title="There are no issuers yet">
-          The maximum TTL under Settings limits the lifetime of a root: raise it first.
+        <Empty
+          title="There are no issuers yet"
+          action={
+            <ButtonLink to={taskPlace('certificate', mount)}>Set up a CA and issue a certificate</ButtonLink>
+          }
+        >
+          The guided task creates a root, a role and the first certificate in this mount.
         </Empty>
       )}
       {rows.length > 0 && (

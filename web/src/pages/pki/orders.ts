@@ -4,6 +4,14 @@ import { SUBJECT_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import type { FieldGroup } from '../../forms/groups.ts';
 import { formFields } from '../../forms/model.ts';
 
+/** In place of the API's defaults, with which a root expires before its first certificate. */
+export const PROPOSED = {
+  domain: 'example.com',
+  rootTtl: '87600h',
+  intermediateTtl: '43800h',
+  leafTtl: '720h',
+} as const;
+
 export type Order = {
   readonly title: string;
   readonly path: string;
@@ -14,6 +22,10 @@ export type Order = {
   readonly required?: readonly string[];
   readonly without?: readonly string[];
   readonly values?: Readonly<Record<string, string>>;
+  /** What the fields hold at first. */
+  readonly initial?: Readonly<Record<string, unknown>>;
+  /** Its result is a CA, whose lifetime the mount's maximum TTL would cut. */
+  readonly isLongLived?: true;
   /** The parameter that the name in the address fills. */
   readonly of?: 'role' | 'issuer_ref';
   /** Its answer holds nothing to keep, so the tab follows. */
@@ -41,6 +53,8 @@ export const ORDERS = {
     title: 'Generate root',
     path: 'root/generate/{exported}',
     first: ['common_name', 'issuer_name', 'ttl', 'key_type'],
+    initial: { common_name: 'Root CA', ttl: PROPOSED.rootTtl },
+    isLongLived: true,
     without: ['private_key_format'],
   },
   intermediate: {
@@ -67,6 +81,8 @@ export const ORDERS = {
     path: 'issuer/{issuer_ref}/sign-intermediate',
     of: 'issuer_ref',
     first: ['csr', 'ttl', 'use_csr_values'],
+    initial: { ttl: PROPOSED.intermediateTtl },
+    isLongLived: true,
     next: 'Import the chain into the mount that made the request.',
   },
   key: {
@@ -81,6 +97,13 @@ export const ORDERS = {
     tab: 'roles',
     path: 'roles/{name}',
     first: ['name', ...ROLE_FIRST],
+    initial: {
+      allowed_domains: [PROPOSED.domain],
+      allow_subdomains: true,
+      allow_bare_domains: true,
+      ttl: PROPOSED.leafTtl,
+      max_ttl: '2160h',
+    },
     required: ['name'],
     returns: true,
   },
@@ -122,6 +145,14 @@ export const ORDERS = {
     returns: true,
   },
 } as const satisfies Readonly<Record<string, Order>>;
+
+/** A common name that a role allows; undefined when its domains do not suggest one. */
+export function allowedName(role: Readonly<Record<string, unknown>>): string | undefined {
+  const [domain] = [role['allowed_domains']].flat();
+  if (typeof domain !== 'string' || !/^[\w.-]+$/.test(domain)) return undefined;
+  if (role['allow_subdomains'] === true) return `www.${domain}`;
+  return role['allow_bare_domains'] === true ? domain : undefined;
+}
 
 /** Fields that mean nothing in these forms. */
 const UNSHOWN = /^(?:managed_key_|key_ref$)|legacy|queue|cross_cluster|cmpv2/;

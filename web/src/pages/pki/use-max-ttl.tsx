@@ -1,0 +1,57 @@
+/** The maximum TTL of a mount cuts the lifetime of a CA, so a form that asks for more offers to raise it. */
+import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
+import { useState } from 'react';
+import { call } from '../../api/call.ts';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { useRead } from '../../api/use-read.ts';
+import { CheckboxField } from '../../components/field.tsx';
+import { Notice } from '../../components/page.tsx';
+import { durationText } from '../../components/time.ts';
+import { checkTyped } from '../../forms/model.ts';
+import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
+
+const UNIT_SECONDS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
+
+export function useMaxTtl(form: EndpointFormState, mount: string, when: boolean) {
+  const [isWanted, setWanted] = useState(true);
+  const path = mount.replace(/\/$/, '');
+  const request = `sys/mounts/${path}/tune`;
+  const why = useWhyNotMay(when ? [request] : [])(request, 'update');
+  const { answer, loading } = useRead(sysMountTune, { path }, { when });
+  const wanted = secondsOf(String(form.typed['ttl']));
+  const max = Number(answer?.data['max_lease_ttl']);
+  const limit = `The maximum TTL of the mount is ${durationText(max)}, and would cut the lifetime of this CA.`;
+  if (!(wanted > max))
+    return { send: form.send, why: loading ? 'The mount is still being read.' : undefined };
+  if (why !== undefined)
+    return {
+      send: form.send,
+      field: (
+        <Notice tone="warning" title={limit}>
+          {why}
+        </Notice>
+      ),
+    };
+  const send = async () => {
+    if (isWanted && Object.keys(checkTyped(form.fields, form.typed)).length === 0)
+      await call(sysMountTune, 'update', { path, max_lease_ttl: `${wanted}s` });
+    return form.send();
+  };
+  const field = (
+    <CheckboxField
+      label={`Raise the maximum TTL of the mount to ${durationText(wanted)}`}
+      help={`${limit} It also limits roles that have no maximum of their own.`}
+      checked={isWanted}
+      onChange={setWanted}
+    />
+  );
+  return { send, field };
+}
+
+/** Units below a second do not count. */
+function secondsOf(duration: string): number {
+  const parts = [...duration.matchAll(/([\d.]+)([a-z]*)/g)];
+  return Math.ceil(
+    parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_SECONDS[unit] ?? 0), 0),
+  );
+}

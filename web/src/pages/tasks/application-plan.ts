@@ -1,0 +1,164 @@
+/** From the name of an application to a tested AppRole login. */
+import {
+  approleLogin,
+  approleRole,
+  approleRoleId,
+  approleSecretId,
+  approleSecretIdDestroy,
+} from '@holdfast/api/endpoints/approle';
+import { tokenRevokeSelf } from '@holdfast/api/endpoints/auth-token';
+import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
+import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
+import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
+import { call } from '../../api/call.ts';
+import { authMountPlace, entryPlace, folderPlace, policyPlace, secretPlace } from '../../places.ts';
+import { dataPath, type Folder, folderPolicy } from './application-policy.ts';
+import { checkFolder, checkMount, checkName, durationWords, usualPath } from './input.ts';
+import { type Action, inMount, type Mounts, mountAt, mounting, type Plan, presenceOf } from './plan.ts';
+import type { Start } from './task-page.tsx';
+import type { TaskSetup } from './use-task.ts';
+
+export type ApplicationValues = Readonly<
+  Record<'name' | 'mount' | 'folder' | 'access' | 'secret' | 'auth' | 'ttl' | 'secretIdTtl', string>
+>;
+
+export type Login = { readonly role_id: string; readonly secret_id: string };
+
+const TOKEN_MAX_TTL = '24h';
+const BUILT_IN_POLICIES = ['root', 'default', 'response-wrapping', 'control-group'];
+const EXAMPLE = { example: 'Replace this with a real secret.' };
+
+export function applicationTask({ mounts, wanted }: Start): TaskSetup<ApplicationValues, Login> {
+  return {
+    propose: ({ name = 'my-app', ...typed }) => ({
+      // The server lowercases the names of policies and roles.
+      name: name.toLowerCase(),
+      mount: wanted ?? usualPath(mounts.secret, 'kv', 'secret'),
+      folder: name.toLowerCase(),
+      access: 'readonly',
+      secret: 'config',
+      auth: usualPath(mounts.auth, 'approle'),
+      ttl: '1h',
+      secretIdTtl: '0',
+      ...typed,
+    }),
+    check: ({ name, mount, folder, secret, auth }) => ({
+      name: BUILT_IN_POLICIES.includes(name) ? 'This is the name of a built-in policy.' : checkName(name),
+      mount: checkMount(mounts.secret, mount, 'kv'),
+      folder: checkFolder(folder),
+      secret: checkName(secret),
+      auth: checkMount(mounts.auth, auth, 'approle'),
+    }),
+    plan: (values) => planOf(values, folderOf(mounts, values)),
+  };
+}
+
+/** A new mount is of version 2. */
+export function folderOf(mounts: Mounts, { mount, folder }: ApplicationValues): Folder {
+  return { mount, folder, version: mountAt(mounts.secret, mount)?.version ?? 2 };
+}
+
+function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
+  const { name, mount, folder, access, auth, ttl, secretIdTtl } = values;
+  const method = { mount: `auth/${auth}/` };
+  const role = { role_name: name };
+  const mayWrite = access === 'readwrite';
+  return [
+    mounting(
+      'secret',
+      mount,
+      { type: 'kv', options: { version: '2' } },
+      { title: `KV engine, version ${place.version}`, to: folderPlace(mount) },
+    ),
+    firstSecret(place, values.secret),
+    {
+      path: `sys/policies/acl/${name}`,
+      title: 'Policy',
+      detail: `${mayWrite ? 'Reads and writes' : 'Reads'} the secrets below ${mount}/${folder}/.`,
+      to: policyPlace(name),
+      existing: {
+        find: () => presenceOf(call(sysPoliciesAclName, 'read', { name })),
+        replacing: 'every token that has this policy gets the new rules at once.',
+      },
+      run: () => call(sysPoliciesAclName, 'update', { name, policy: folderPolicy(place, mayWrite) }),
+    },
+    mounting('auth', auth, { type: 'approle' }, { title: 'AppRole auth method', to: authMountPlace(auth) }),
+    {
+      path: `${method.mount}role/${name}`,
+      title: 'Role',
+      detail: `Its tokens have the policies ${name} and default, and last ${durationWords(ttl)} between renewals.`,
+      to: entryPlace(auth, 'role', name),
+      existing: {
+        find: inMount('auth', auth, () => presenceOf(call(approleRole, 'read', role, method))),
+        replacing: 'the role gets this policy and these TTLs. Its secret IDs stay valid.',
+      },
+      run: () =>
+        call(
+          approleRole,
+          'update',
+          {
+            ...role,
+            token_policies: [name],
+            token_ttl: ttl,
+            token_max_ttl: TOKEN_MAX_TTL,
+            secret_id_ttl: secretIdTtl,
+          },
+          method,
+        ),
+    },
+    {
+      path: `${method.mount}role/${name}/secret-id`,
+      title: 'Secret ID and test login',
+      detail: 'Logs in, reads the secret, and revokes the test token.',
+      run: async () => {
+        const { role_id } = (await call(approleRoleId, 'read', role, method)).data;
+        const { secret_id } = (await call(approleSecretId, 'update', role, method)).data;
+        const login = { role_id: String(role_id), secret_id: String(secret_id) };
+        await tryLogin(login, values, place).catch(async (error: unknown) => {
+          // Nobody will see this secret ID. The failure of the test is the one to report.
+          await Promise.allSettled([call(approleSecretIdDestroy, 'update', { ...role, secret_id }, method)]);
+          throw error;
+        });
+        return login;
+      },
+    },
+  ];
+}
+
+function firstSecret(place: Folder, name: string): Action {
+  const mount = `${place.mount}/`;
+  const path = `${place.folder}/${name}`;
+  // Neither request returns the values of a secret.
+  const find = () =>
+    place.version === 2
+      ? presenceOf(call(kvV2Metadata, 'read', { path }, { mount }))
+      : presenceOf(call(kvV1Secret, 'list', { path: `${place.folder}/` }, { mount }), ({ keys }) =>
+          [keys].flat().includes(name),
+        );
+  return {
+    path: dataPath(place, name),
+    title: 'First secret',
+    detail: 'Holds an example value for the test.',
+    to: secretPlace(mount, path),
+    existing: { find: inMount('secret', place.mount, find) },
+    run: () =>
+      place.version === 2
+        ? call(kvV2Data, 'update', { path, data: EXAMPLE, options: { cas: 0 } }, { mount })
+        : call(kvV1Secret, 'update', { path }, { mount, document: EXAMPLE }),
+  };
+}
+
+/** A deleted secret passes: the server answers 404 only to a token that may read it. */
+async function tryLogin(login: Login, { auth, secret }: ApplicationValues, place: Folder): Promise<void> {
+  const answer = await call(approleLogin, 'update', login, { mount: `auth/${auth}/`, token: null });
+  const token = String(answer.auth?.['client_token'] ?? '');
+  if (token === '')
+    throw new Error('The login returned no token. Check whether login MFA applies to this method.');
+  const endpoint = place.version === 2 ? kvV2Data : kvV1Secret;
+  const path = `${place.folder}/${secret}`;
+  const presence = await presenceOf(
+    call(endpoint, 'read', { path }, { mount: `${place.mount}/`, token }),
+  ).finally(() => call(tokenRevokeSelf, 'update', {}, { token }));
+  if (presence === 'unknown')
+    throw new Error(`The login works, but its token cannot read ${dataPath(place, secret)}.`);
+}

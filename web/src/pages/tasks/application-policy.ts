@@ -1,0 +1,24 @@
+/** The policy for one folder of a KV mount. Pure. */
+import { policyRule } from './input.ts';
+
+export type Folder = { readonly mount: string; readonly version: 1 | 2; readonly folder: string };
+
+/** The API path at which a secret is read and written. */
+export function dataPath({ mount, version, folder }: Folder, name: string): string {
+  return `${mount}/${version === 2 ? 'data/' : ''}${folder}/${name}`;
+}
+
+/** In version 2, a writer can delete and undelete versions, but cannot destroy them. */
+export function folderPolicy(place: Folder, mayWrite: boolean): string {
+  const { mount, version, folder } = place;
+  const data = dataPath(place, '*');
+  if (version === 1)
+    return policyRule(data, ['read', 'list', ...(mayWrite ? ['create', 'update', 'delete'] : [])]);
+  return [
+    policyRule(data, ['read', ...(mayWrite ? ['create', 'update', 'patch', 'delete'] : [])]),
+    policyRule(`${mount}/metadata/${folder}/*`, ['read', 'list']),
+    ...(mayWrite ? ['delete', 'undelete'] : []).map((verb) =>
+      policyRule(`${mount}/${verb}/${folder}/*`, ['update']),
+    ),
+  ].join('\n');
+}
