@@ -61,7 +61,7 @@ describe('access', () => {
     await visitor.heading('approle/');
     await visitor.follow('Create role');
     await visitor.fill('Name', 'Billing');
-    await visitor.fill(/^Policies/, 'default\nbilling');
+    await visitor.fill(/^Policies/, 'default, billing');
     await visitor.fill(/^Secret ID TTL/, 'soon');
     await visitor.press('Create role');
     await visitor.see('Enter a duration, such as 30m, 8h or 90s.');
@@ -119,7 +119,7 @@ describe('access', () => {
   test('a user that was locked out is let in again', async () => {
     await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
     await server.call('POST', 'auth/userpass/users/ann', { password: 'right' });
-    await visitor.go('/auth/mount/userpass/settings');
+    await visitor.go('/auth/mount/userpass/settings?edit=lockout');
     await visitor.fill(/^Lockout threshold/, '2');
     await visitor.page.getByRole('region', { name: 'Lockout' }).getByRole('button', { name: 'Save' }).click();
     await visitor.see('Saved');
@@ -136,6 +136,7 @@ describe('access', () => {
     await visitor.follow('Identity');
     const row = visitor.page.getByRole('row').filter({ hasText: 'ann (userpass/)' });
     await row.getByRole('link').click();
+    await visitor.press('Edit');
     await visitor.page.getByLabel('Name', { exact: true }).fill('ann miller');
     await visitor.press('Save');
     await visitor.heading('ann miller');
@@ -160,6 +161,7 @@ describe('access', () => {
     const group = await read('identity/group/name/platform');
     const entity = await read(`identity/entity/id/${String(Object(group['member_entity_ids'])[0])}`);
     assert.deepEqual([entity['name'], group['policies']], ['ann miller', ['default']]);
+    await visitor.press('Edit');
     await visitor.press('Remove ann miller (ann2)');
     await visitor.press('Save');
     await visitor.see('Saved. It applies from the next request.');
@@ -176,12 +178,21 @@ describe('access', () => {
     const entries = other.page.getByRole('navigation', { name: 'Areas' }).getByRole('link');
     await entries.filter({ hasText: 'Audit devices' }).waitFor({ state: 'detached' });
     const shown = await entries.allTextContents();
-    assert.deepEqual(shown, ['Overview', 'Secrets', 'Replication', 'Auth methods', 'Tokens', 'Leases']);
+    assert.deepEqual(shown, [
+      'Overview',
+      'Tasks',
+      'Secrets',
+      'Replication',
+      'Auth methods',
+      'Tokens',
+      'Leases',
+    ]);
     await other.follow('Auth methods');
     assert.equal(await other.page.getByRole('link', { name: 'Enable a method' }).count(), 0);
     await other.follow('userpass/');
     await other.follow('ann');
     await other.see('Your token lacks the capability "update" on auth/userpass/users/ann.');
+    assert.equal(await other.button('Edit').count(), 0);
     assert.deepEqual(other.complaints, []);
     await other.close();
     assert.deepEqual(visitor.complaints, []);

@@ -57,7 +57,7 @@ test('an operator configures the method, denies a role tag and clears a nonce, a
   await visitor.fill('Token', server.rootToken);
   await visitor.press('Log in');
   await visitor.heading('Overview');
-  await visitor.walk('/auth/mount/aws/config');
+  await visitor.walk('/auth/mount/aws/config?edit=client');
   await visitor.fill(/^STS endpoint/, `http://127.0.0.1:${(sts.address() as AddressInfo).port}`);
   await visitor.fill(/^IAM server ID header value/, 'prod');
   await visitor.button('Save').first().click();

@@ -34,7 +34,7 @@ test('an AWS engine is configured, rotates its root key, and gives credentials o
   await visitor.press('Enable engine');
   await visitor.see('There are no roles yet');
 
-  await visitor.go('/secrets/aws/aws/configuration');
+  await visitor.go('/secrets/aws/aws/configuration?edit=root-credentials');
   await visitor.fill(/^Access key ID/, root.accessKeyId);
   await visitor.fill(/^Secret access key/, root.secretAccessKey);
   await page.getByText('Endpoints', { exact: true }).click();
@@ -56,6 +56,7 @@ test('an AWS engine is configured, rotates its root key, and gives credentials o
   assert.match(await shownCaller(), /:user\/apps\/vault-\w+-deploy-/);
   await visitor.press('Done');
 
+  await visitor.press('Edit');
   await page.getByLabel('Credential type').selectOption('assumed_role');
   await visitor.fill(/^Role ARNs/, 'arn:aws:iam::123456789012:role/deploy');
   await visitor.press('Save');

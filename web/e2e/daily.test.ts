@@ -323,6 +323,7 @@ describe('daily work', () => {
     await until('it is saved', async () => (await read('team/old/thing'))['limit'] === '4');
 
     await visitor.go('/secrets/mount/team~2Fold');
+    await visitor.press('Edit');
     await visitor.fill(/^Description/, 'an old store');
     await visitor.press('Save');
     await visitor.see('Saved');
@@ -391,6 +392,7 @@ describe('daily work', () => {
     await accessible();
     await visitor.press('Create user');
     await visitor.heading('bob');
+    await visitor.press('Edit');
     await visitor.fill(/^Token TTL/, '2h');
     await visitor.press('Save');
     await visitor.see('Saved. The next login uses it.');

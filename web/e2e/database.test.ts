@@ -41,6 +41,7 @@ test('a connection, a role and a static role are made in forms, and their creden
   await visitor.see('The engine can log in.');
   await visitor.press('Rotate root password');
   await visitor.confirm('Rotate');
+  await visitor.press('Edit');
   await visitor.press('Save');
   await visitor.see('Saved.');
   assert.equal(await database.letsIn(root), false);
@@ -53,6 +54,7 @@ test('a connection, a role and a static role are made in forms, and their creden
   assert.deepEqual(await violations(visitor), []);
   await visitor.press('Done');
 
+  await visitor.press('Edit');
   await page.getByText('Password or certificate').click();
   await page.getByLabel('Credential type').selectOption('client_certificate');
   await fill({

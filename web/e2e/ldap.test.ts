@@ -47,6 +47,7 @@ test('the engine and the auth method are set up in forms, and their credentials 
   await admin.press('Create static role');
   await admin.press('Get credentials');
   assert.ok(await directory.letsIn(await copied()));
+  await admin.press('Edit');
   await admin.press('Save');
   await admin.see('Saved.');
   await admin.go('/secrets/ldap/ldap/static-roles');
@@ -77,7 +78,7 @@ test('the engine and the auth method are set up in forms, and their credentials 
   assert.equal(await directory.letsIn(loan), false);
 
   await server.call('POST', 'sys/auth/ldap', { type: 'ldap' });
-  await admin.go('/auth/mount/ldap/config');
+  await admin.go('/auth/mount/ldap/config?edit=configuration');
   await fill({ ...directory.logins, url: directory.tlsUrl });
   await admin.press('Save');
   await admin.see('Saved. The next login uses it.');

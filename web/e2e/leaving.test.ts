@@ -132,6 +132,7 @@ describe('leaving a page', () => {
     };
     await visitor.go('/auth/mount/userpass/users/edit/bob');
     await logIn(visitor, server.rootToken);
+    await visitor.press('Edit');
     await policies.fill('first');
     await saveAnd(() => policies.fill('writer'));
     assert.equal(await policies.inputValue(), 'writer');

@@ -9,7 +9,6 @@ import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser, Route } from 'playwright-core';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { startSite } from '../../tests/acceptance/site.ts';
-import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
@@ -124,8 +123,11 @@ describe('logins', () => {
     ] as const) {
       await admin.fill(/^Organization(?! ID)/, name);
       await admin.press('Save');
-      const shown = () => admin.page.getByLabel(/^Organization ID/).inputValue();
-      await until('the ID is shown', async () => (await shown()) === id);
+      await admin.page
+        .locator('dl > div', { hasText: 'Organization ID' })
+        .getByText(id, { exact: true })
+        .waitFor();
+      await admin.press('Edit');
     }
     await admin.follow('Team mappings');
     await admin.follow('Create team mapping');

@@ -95,6 +95,7 @@ describe('login MFA', () => {
     await verify('1');
     await user.see('You have no secret for this method.');
     await admin.follow('phone');
+    await admin.press('Edit');
     await admin.page.getByLabel('Self-enrollment').check();
     await admin.press('Save');
     await admin.see('Saved.');

@@ -252,6 +252,7 @@ test('a group gets members of ancestors by name or by ID, and keeps those that t
   );
   await lead.see('clerks in namespace shop');
   await lead.see(staff);
+  await lead.press('Edit');
   await lead.fill(/^Other group IDs/, tills);
   await lead.press('Save');
   await lead.see('tills in namespace shop');

@@ -101,6 +101,7 @@ describe('the OIDC provider', () => {
 
     await open('Providers');
     await operator.follow('default');
+    await operator.press('Edit');
     await choose('Add a scope', 'groups');
     const saved = operator.page.waitForRequest(
       (sent) => sent.method() === 'POST' && sent.url().endsWith(PROVIDER),

@@ -74,6 +74,7 @@ test('saving a role keeps the settings that were left alone', async () => {
   await server.call('POST', 'ssh/roles/strict', role);
   const before = (await server.call('GET', 'ssh/roles/strict'))['data'];
   await visitor.go('/secrets/ssh/ssh/role/strict/settings');
+  await visitor.press('Edit');
   await visitor.fill(/^Default extensions( |$)(?!template)/, '');
   await visitor.press('Save');
   await visitor.see('Saved');

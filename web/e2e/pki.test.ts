@@ -44,6 +44,7 @@ test('an operator makes a root, an intermediate and a role, then issues, revokes
   await visitor.follow('Roles');
   await order('Create role', { name: 'web', allowed_domains: 'example.com', ttl: '1h' });
   await visitor.follow('web');
+  await visitor.press('Edit');
   await visitor.page.getByLabel('Allow subdomains').check();
   await visitor.press('Save');
   await visitor.see('Saved');

@@ -19,6 +19,7 @@ test('quotas are created, changed and deleted', async (t) => {
   await visitor.fill(/^Rate/, '900.5');
   await visitor.press('Create quota');
   await visitor.heading('reads');
+  await visitor.press('Edit');
   await visitor.fill(/^Path/, 'secret');
   await visitor.press('Save');
   await visitor.see('Saved.');
@@ -26,7 +27,7 @@ test('quotas are created, changed and deleted', async (t) => {
   assert.deepEqual([rate, path], [900.5, 'secret/']);
 
   await server.call('POST', 'auth/token/create', { policies: ['default'] });
-  await visitor.follow('Back to the quotas');
+  await visitor.follow('Quotas');
   await visitor.follow('Lease counts');
   await visitor.see('There is no lease count quota');
   await visitor.follow('Create quota');

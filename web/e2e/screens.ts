@@ -351,6 +351,12 @@ const FRANKFURT: readonly Screen[] = [
   { name: 'secrets-enable', route: '/secrets/enable', at: 'frankfurt' },
   { name: 'secrets-mount', route: '/secrets/mount/:mount', at: 'frankfurt', path: '/secrets/mount/secret' },
   {
+    name: 'secrets-mount-edit',
+    route: '/secrets/mount/:mount',
+    at: 'frankfurt',
+    path: '/secrets/mount/secret?edit=engine',
+  },
+  {
     name: 'secrets-mount-v1',
     route: '/secrets/mount/:mount',
     at: 'frankfurt',
@@ -468,6 +474,12 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: '/secrets/ssh/ssh/role/admins/settings',
   },
+  {
+    name: 'ssh-role-edit',
+    route: '/secrets/ssh/:mount/role/:name/settings',
+    at: 'frankfurt',
+    path: '/secrets/ssh/ssh/role/admins/settings?edit=settings',
+  },
   { name: 'totp-keys', route: '/secrets/totp/:mount', at: 'frankfurt', path: '/secrets/totp/totp' },
   {
     name: 'totp-create',
@@ -486,6 +498,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/secrets/aws/:mount/configuration',
     at: 'frankfurt',
     path: '/secrets/aws/aws/configuration',
+  },
+  {
+    name: 'aws-configuration-edit',
+    route: '/secrets/aws/:mount/configuration',
+    at: 'frankfurt',
+    path: '/secrets/aws/aws/configuration?edit=root-credentials',
   },
   { name: 'aws-roles', route: '/secrets/aws/:mount/:tab', at: 'frankfurt', path: '/secrets/aws/aws/roles' },
   {
@@ -507,10 +525,22 @@ const FRANKFURT: readonly Screen[] = [
     path: '/secrets/aws/aws/roles/show/deploy',
   },
   {
+    name: 'aws-role-edit',
+    route: '/secrets/aws/:mount/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/secrets/aws/aws/roles/show/deploy?edit=settings',
+  },
+  {
     name: 'ldap-configuration',
     route: '/secrets/ldap/:mount/configuration',
     at: 'frankfurt',
     path: '/secrets/ldap/ldap/configuration',
+  },
+  {
+    name: 'ldap-configuration-edit',
+    route: '/secrets/ldap/:mount/configuration',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/configuration?edit=directory',
   },
   {
     name: 'ldap-roles',
@@ -536,6 +566,12 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: '/secrets/ldap/ldap/roles/show/shop~2Freader',
   },
+  {
+    name: 'ldap-role-edit',
+    route: '/secrets/ldap/:mount/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/secrets/ldap/ldap/roles/show/shop~2Freader?edit=settings',
+  },
   { name: 'tasks', route: '/tasks', at: 'frankfurt' },
   { name: 'task-application', route: '/tasks/application', at: 'frankfurt' },
   { name: 'task-certificate', route: '/tasks/certificate', at: 'frankfurt' },
@@ -557,6 +593,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/secrets/database/:mount/:tab/show/:name',
     at: 'frankfurt',
     path: '/secrets/database/database/roles/show/reader',
+  },
+  {
+    name: 'database-role-edit',
+    route: '/secrets/database/:mount/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/secrets/database/database/roles/show/reader?edit=settings',
   },
   {
     name: 'pki-issuers',
@@ -581,6 +623,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/secrets/pki/:mount/issuer/:name',
     at: 'frankfurt',
     path: '/secrets/pki/pki/issuer/default',
+  },
+  {
+    name: 'pki-issuer-edit',
+    route: '/secrets/pki/:mount/issuer/:name',
+    at: 'frankfurt',
+    path: '/secrets/pki/pki/issuer/default?edit=settings',
   },
   {
     name: 'pki-role',
@@ -684,6 +732,19 @@ const FRANKFURT: readonly Screen[] = [
     route: '/auth/mount/:mount/:tab',
     at: 'frankfurt',
     path: '/auth/mount/userpass/settings',
+    act: (visitor) => visitor.see('After repeated failed logins'),
+  },
+  {
+    name: 'auth-settings-edit',
+    route: '/auth/mount/:mount/:tab',
+    at: 'frankfurt',
+    path: '/auth/mount/userpass/settings?edit=method',
+  },
+  {
+    name: 'auth-lockout-edit',
+    route: '/auth/mount/:mount/:tab',
+    at: 'frankfurt',
+    path: '/auth/mount/userpass/settings?edit=lockout',
     act: (visitor) => visitor.see('Lockout threshold'),
   },
   {
@@ -691,6 +752,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/auth/mount/:mount/:tab',
     at: 'frankfurt',
     path: '/auth/mount/oidc/config',
+  },
+  {
+    name: 'auth-config-edit',
+    route: '/auth/mount/:mount/:tab',
+    at: 'frankfurt',
+    path: '/auth/mount/oidc/config?edit=configuration',
   },
   { name: 'users', route: '/auth/mount/:mount', at: 'frankfurt', path: '/auth/mount/userpass' },
   {
@@ -706,6 +773,12 @@ const FRANKFURT: readonly Screen[] = [
     path: '/auth/mount/userpass/users/edit/carla',
   },
   {
+    name: 'user-edit',
+    route: '/auth/mount/:mount/:tab/edit/:name',
+    at: 'frankfurt',
+    path: '/auth/mount/userpass/users/edit/carla?edit=settings',
+  },
+  {
     name: 'role-create',
     route: '/auth/mount/:mount/:tab/create',
     at: 'frankfurt',
@@ -716,6 +789,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/auth/mount/:mount/:tab/edit/:name',
     at: 'frankfurt',
     path: '/auth/mount/approle/role/edit/billing',
+  },
+  {
+    name: 'role-edit',
+    route: '/auth/mount/:mount/:tab/edit/:name',
+    at: 'frankfurt',
+    path: '/auth/mount/approle/role/edit/billing?edit=settings',
   },
   {
     name: 'secret-id-form',
@@ -747,6 +826,12 @@ const FRANKFURT: readonly Screen[] = [
     act: (visitor) => visitor.page.getByText('Add an alias').click(),
   },
   {
+    name: 'entity-edit',
+    route: '/identity/:tab/show/:name',
+    at: 'frankfurt',
+    path: (scene) => `/identity/entities/show/${scene.entity}?edit=entity`,
+  },
+  {
     name: 'entity-merge-dialog',
     route: '/identity/:tab/show/:name',
     at: 'frankfurt',
@@ -758,6 +843,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/identity/:tab/show/:name',
     at: 'frankfurt',
     path: (scene) => `/identity/groups/show/${scene.group}`,
+  },
+  {
+    name: 'group-edit',
+    route: '/identity/:tab/show/:name',
+    at: 'frankfurt',
+    path: (scene) => `/identity/groups/show/${scene.group}?edit=group`,
   },
   { name: 'namespaces', route: '/namespaces', at: 'frankfurt' },
   { name: 'namespace-create', route: '/namespaces/create', at: 'frankfurt' },
@@ -873,10 +964,22 @@ const FRANKFURT: readonly Screen[] = [
     path: '/oidc/clients/show/grafana',
   },
   {
+    name: 'oidc-client-edit',
+    route: '/oidc/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/oidc/clients/show/grafana?edit=settings',
+  },
+  {
     name: 'oidc-provider',
     route: '/oidc/:tab/show/:name',
     at: 'frankfurt',
     path: '/oidc/providers/show/default',
+  },
+  {
+    name: 'oidc-provider-edit',
+    route: '/oidc/:tab/show/:name',
+    at: 'frankfurt',
+    path: '/oidc/providers/show/default?edit=settings',
   },
   {
     name: 'oidc-authorize-refused',
@@ -893,6 +996,12 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: '/tokens/roles/edit/deploy',
   },
+  {
+    name: 'token-role-edit',
+    route: '/tokens/roles/edit/:name',
+    at: 'frankfurt',
+    path: '/tokens/roles/edit/deploy?edit=settings',
+  },
   { name: 'quotas', route: '/quotas', at: 'frankfurt' },
   { name: 'quotas-lease-count', route: '/quotas/:tab', at: 'frankfurt', path: '/quotas/lease-count' },
   { name: 'quota-create', route: '/quotas/:tab/create', at: 'frankfurt', path: '/quotas/rate-limit/create' },
@@ -901,6 +1010,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/quotas/:tab/edit/:name',
     at: 'frankfurt',
     path: '/quotas/rate-limit/edit/cubbyhole',
+  },
+  {
+    name: 'quota-edit',
+    route: '/quotas/:tab/edit/:name',
+    at: 'frankfurt',
+    path: '/quotas/rate-limit/edit/cubbyhole?edit=settings',
   },
   { name: 'leases', route: '/leases', at: 'frankfurt' },
   {

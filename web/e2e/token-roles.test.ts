@@ -52,6 +52,7 @@ describe('token roles', () => {
   });
 
   test('it is changed and deleted', async () => {
+    await visitor.press('Edit');
     await visitor.page.getByLabel('Renewable tokens').uncheck();
     await visitor.press('Save');
     await visitor.see('It applies to tokens created from now on.');
@@ -76,7 +77,7 @@ describe('token roles', () => {
     await visitor.page.evaluate("document.querySelector('.skip').click()");
     await visitor.page.evaluate('scrollTo(0, document.body.scrollHeight)');
     assert.ok(Number(await visitor.page.evaluate('scrollY')) > 0);
-    await visitor.follow('Back to the roles');
+    await visitor.page.getByRole('link', { name: 'Roles', exact: true }).press('Enter');
     await visitor.see('A role lets users create tokens');
     const place = '[document.activeElement.id, scrollY, document.title].join()';
     await until('the page is arrived at', async () => {

@@ -29,7 +29,7 @@ const OLD_PERIOD = {
 const ROLE_OPTIONS = {
   bind_secret_id: {
     type: 'bool',
-    description: 'Whether a login requires a secret ID. The default is true.',
+    description: 'On by default. Without it the role ID alone logs in, so the role needs bound CIDRs.',
   },
   secret_id_bound_cidrs: {
     type: 'list',
@@ -45,7 +45,10 @@ const ROLE_OPTIONS = {
     type: 'int',
     description: 'Number of logins that a secret ID allows. 0 sets no limit.',
   },
-  secret_id_ttl: { type: 'duration', description: 'TTL of a secret ID. 0 sets no limit.' },
+  secret_id_ttl: {
+    type: 'duration',
+    description: 'A secret ID stops working this long after it is generated. 0 sets no limit.',
+  },
 } as const satisfies Readonly<Record<string, Field>>;
 
 const ROLE_ID = {
@@ -83,7 +86,10 @@ const SECRET_ID_OPTIONS = {
     description: 'CIDR blocks that may use its tokens, within those of the role.',
   },
   num_uses: { type: 'int', description: 'Number of logins that it allows; the role may set a limit.' },
-  ttl: { type: 'duration', description: 'Its TTL; the role may set a limit.' },
+  ttl: {
+    type: 'duration',
+    description: "The secret ID expires after this time. The role's TTL is the default and the limit.",
+  },
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const approleRoles = declare({

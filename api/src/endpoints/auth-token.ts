@@ -39,7 +39,11 @@ const CREATE_FIELDS = {
   },
   no_parent: { type: 'bool', default: false, description: 'Creates an orphan. Requires sudo.' },
   no_default_policy: { type: 'bool', default: false, description: 'Does not attach the "default" policy.' },
-  renewable: { type: 'bool', default: true, description: 'Whether it can be renewed.' },
+  renewable: {
+    type: 'bool',
+    default: true,
+    description: 'Otherwise the token expires at the end of its first TTL.',
+  },
   ttl: { type: 'duration', description: "Initial TTL. The mount's default when absent or 0." },
   lease: { type: 'duration', description: 'Old name of ttl.', sameAs: 'ttl', deprecated: true },
   type: { type: 'string', description: '"service" or "batch".' },
@@ -236,7 +240,7 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
     allowed_policies_glob: {
       type: 'list',
       compared: 'policy',
-      description: 'Additional policies, as glob patterns.',
+      description: 'Also allows the policies that match a pattern, such as "team-*".',
     },
     disallowed_policies: {
       type: 'list',
@@ -246,14 +250,22 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
     disallowed_policies_glob: {
       type: 'list',
       compared: 'policy',
-      description: 'Additional policies, as glob patterns.',
+      description: 'Also refuses the policies that match a pattern, such as "admin-*".',
     },
     allowed_entity_aliases: {
       type: 'list',
       description: 'Entity aliases that a token may be created for; "*" is a wildcard.',
     },
-    orphan: { type: 'bool', default: false, description: 'Whether its tokens are orphans.' },
-    renewable: { type: 'bool', default: true, description: 'Whether its tokens can be renewed.' },
+    orphan: {
+      type: 'bool',
+      default: false,
+      description: 'Its tokens stay valid when the token that created them is revoked.',
+    },
+    renewable: {
+      type: 'bool',
+      default: true,
+      description: 'Otherwise a token expires at the end of its first TTL.',
+    },
     path_suffix: {
       type: 'string',
       default: '',
@@ -262,10 +274,17 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
     token_type: {
       type: 'string',
       choices: ['default-service', 'default-batch', 'service', 'batch'],
-      description: 'service, batch, default-service or default-batch.',
+      description:
+        '"service" and "batch" force the type; with "default-service" or "default-batch" a request may choose.',
     },
-    token_period: { type: 'duration', description: 'Makes its tokens periodic with this period.' },
-    token_explicit_max_ttl: { type: 'duration', description: 'Explicit maximum TTL of its tokens.' },
+    token_period: {
+      type: 'duration',
+      description: 'Its tokens never expire as long as they are renewed within this time.',
+    },
+    token_explicit_max_ttl: {
+      type: 'duration',
+      description: 'Its tokens expire at this age, even periodic ones. Empty or 0 sets no limit.',
+    },
     token_num_uses: { type: 'int', description: 'Use limit of its tokens; 0 is unlimited.' },
     token_no_default_policy: { type: 'bool', description: 'Does not attach the "default" policy.' },
     token_bound_cidrs: { type: 'list', description: 'CIDR blocks its tokens can be used from.' },

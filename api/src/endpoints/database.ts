@@ -119,14 +119,18 @@ changes only the given fields. The users of a deleted connection are still dropp
     ...CONNECTION_DETAILS,
     allowed_roles: {
       type: 'list',
-      description: 'Roles that may use the connection; "*" is a wildcard.',
+      description: 'Only these roles get credentials; none when empty. "*" is a wildcard.',
     },
     verify_connection: {
       type: 'bool',
       default: true,
-      description: 'Verify the connection before it is stored.',
+      description: 'Logs in first, and stores nothing if that fails.',
     },
-    password_policy: { type: 'string', name: true, description: 'Name of the policy for new passwords.' },
+    password_policy: {
+      type: 'string',
+      name: true,
+      description: 'Generates new passwords. Without one they are random.',
+    },
     root_rotation_statements: statements('Statements that change the password of the root user.'),
     ...SCHEDULE,
     disable_automated_rotation: { type: 'bool', description: 'Suspends the period or schedule.' },
@@ -210,8 +214,15 @@ JSON list of ACL rules. A write changes only the given fields.`,
     creation_statements: statements(
       'Statements that create a user, with {{name}}, {{password}} and {{expiration}}.',
     ),
-    default_ttl: { type: 'duration', description: 'Default TTL of a user.' },
-    max_ttl: { type: 'duration', description: 'Maximum TTL of a user.' },
+    default_ttl: {
+      type: 'duration',
+      description:
+        "A user is dropped after this time unless its lease is renewed. Empty or 0 uses the mount's default.",
+    },
+    max_ttl: {
+      type: 'duration',
+      description: "Renewals end at this age. Empty or 0 uses the mount's maximum.",
+    },
     revocation_statements: statements('Statements that drop a user, instead of the built-in ones.'),
     renew_statements: statements('PostgreSQL: statements that set a new {{expiration}}.'),
     rollback_statements: statements('Statements that clean up after a failed creation.'),

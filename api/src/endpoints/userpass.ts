@@ -11,7 +11,11 @@ const USERNAME = {
 } as const satisfies Field;
 
 const PASSWORD = {
-  password: { type: 'string', description: 'The password, 72 bytes at most.', sensitive: true },
+  password: {
+    type: 'string',
+    description: 'At most 72 bytes. Only its bcrypt hash is stored, so it cannot be shown again.',
+    sensitive: true,
+  },
   password_hash: {
     type: 'string',
     description: 'A bcrypt hash of the password, instead of the password itself.',

@@ -1,4 +1,5 @@
 /** Inputs with a label, help and an error that belong to them. Native elements: they are accessible as they are. */
+
 import {
   type InputHTMLAttributes,
   type ReactNode,
@@ -9,6 +10,7 @@ import {
   useState,
 } from 'react';
 import { useEdgeNote } from './edge-note.tsx';
+import { helpBeyond } from './help-text.ts';
 import { tokenText } from './pasted.ts';
 
 export type FieldProps = {
@@ -23,13 +25,14 @@ type Ids = { readonly id: string; readonly 'aria-describedby': string | undefine
 
 function Field({
   label,
-  help,
+  help: offered,
   error,
   optional = false,
   note,
   children,
 }: FieldProps & { readonly note?: ReactNode; readonly children: (ids: Ids) => ReactNode }) {
   const id = useId();
+  const help = shownHelp(label, offered);
   const described = [help !== undefined && `${id}-help`, error !== undefined && `${id}-error`]
     .filter((name) => name !== false)
     .join(' ');
@@ -66,10 +69,11 @@ export function TextField({
   optional,
   value,
   onChange,
+  note,
   ...rest
-}: TextProps & Native<InputHTMLAttributes<HTMLInputElement>>) {
+}: TextProps & Native<InputHTMLAttributes<HTMLInputElement>> & { readonly note?: ReactNode }) {
   return (
-    <Field {...given({ label, help, error, optional })}>
+    <Field {...given({ label, help, error, optional })} note={note}>
       {(ids) => (
         <input
           type="text"
@@ -188,7 +192,7 @@ export function SelectField({
 
 export function CheckboxField({
   label,
-  help,
+  help: offered,
   checked,
   onChange,
 }: {
@@ -198,6 +202,7 @@ export function CheckboxField({
   readonly onChange: (checked: boolean) => void;
 }) {
   const id = useId();
+  const help = shownHelp(label, offered);
   return (
     <div className="field checkbox">
       <input
@@ -252,6 +257,10 @@ export function RadioCards({
       ))}
     </fieldset>
   );
+}
+
+function shownHelp(label: string, help: ReactNode): ReactNode {
+  return typeof help === 'string' ? helpBeyond(label, help) : help;
 }
 
 /** `exactOptionalPropertyTypes` wants absent members absent. */

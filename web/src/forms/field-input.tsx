@@ -8,7 +8,9 @@ import {
   TextArea,
   TextField,
 } from '../components/field.tsx';
-import { fieldLabel } from './labels.ts';
+import { labelOf } from './labels.ts';
+import { NamePicker } from './name-picker.tsx';
+import type { Reference } from './references.ts';
 
 export type FieldInputProps = {
   readonly name: string;
@@ -19,6 +21,8 @@ export type FieldInputProps = {
   readonly label?: string | undefined;
   readonly help?: string | undefined;
   readonly required?: boolean;
+  /** What the field names, if those can be listed. */
+  readonly reference?: Reference | undefined;
 };
 
 /** Texts that are pasted whole and may be long. */
@@ -26,8 +30,8 @@ const LONG =
   /(?:^|_)(?:token|cert|certificates?|crl|csr|pem|tls_ca|(?<!password_)policy|policy_document|rules|ldif|public_key|pgp_key)$/;
 
 export function FieldInput(props: FieldInputProps) {
-  const { name, field, value, onChange, error } = props;
-  const label = props.label ?? fieldLabel(field.compared === 'policies' ? 'policies' : name);
+  const { name, field, value, onChange, error, reference } = props;
+  const label = props.label ?? labelOf(name, field);
   const help = props.help ?? field.description;
   const isChosen = field.choices !== undefined && field.default !== undefined && field.default !== '';
   const optional = field.required !== true && props.required !== true && !isChosen;
@@ -36,6 +40,14 @@ export function FieldInput(props: FieldInputProps) {
   }
   const shared = { label, help, error, optional, name, value: String(value), onChange };
   const given = error === undefined ? { ...shared, error: undefined } : shared;
+  if (reference !== undefined && field.type === 'list') {
+    // The form keeps a list as lines.
+    const text = given.value.replaceAll('\n', ', ');
+    const type = (names: string) => onChange(names.replaceAll(', ', '\n'));
+    return <NamePicker {...given} reference={reference} many value={text} onChange={type} />;
+  }
+  if (reference !== undefined && field.choices === undefined)
+    return <NamePicker {...given} reference={reference} many={field.compared === 'policies'} />;
   switch (field.type) {
     case 'map':
     case 'any':
@@ -59,7 +71,7 @@ export function FieldInput(props: FieldInputProps) {
     case 'int':
       return <TextField {...given} inputMode="numeric" />;
     case 'duration':
-      return <TextField {...given} help={`${help} For example 90s, 30m or 8h.`} />;
+      return <TextField {...given} placeholder="e.g. 90s, 30m or 8h" />;
     case 'string': {
       if (field.choices !== undefined) {
         const options = optionsOf(field.choices, String(value), isChosen);

@@ -1,7 +1,9 @@
 /** The fields of a declared endpoint. */
+
 import { type ReactNode, useEffect, useRef } from 'react';
 import { FieldInput } from './field-input.tsx';
 import type { FieldGroup } from './groups.ts';
+import { referenceOf } from './references.ts';
 import type { EndpointFormState } from './use-endpoint-form.ts';
 
 /** By the names of fields. */
@@ -47,6 +49,7 @@ export function FormFields({
         label={labels[name]}
         help={help[name]}
         required={required.includes(name)}
+        reference={referenceOf(form.origin, name, found.field, form.typed)}
       />
     );
   };

@@ -1,3 +1,5 @@
+import type { Field } from '@holdfast/api';
+
 /**
  * What a field is called on the screen. The names people know from Vault's interface where there are such, else the
  * field's own name in words.
@@ -117,6 +119,10 @@ const PLURAL = new Map([
   ['sans', 'SANs'],
   ['cidrs', 'CIDRs'],
 ]);
+
+export function labelOf(name: string, field: Field): string {
+  return fieldLabel(field.compared === 'policies' ? 'policies' : name);
+}
 
 export function fieldLabel(name: string): string {
   const known = LABELS[name];

@@ -2,9 +2,11 @@
  * A form as data, derived from an endpoint's declaration: which fields it has, what a person typed, what is
  * wrong with it and what is sent. Pure.
  */
+
 import type { Endpoint, Field } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import { tokenText } from '../components/pasted.ts';
+import { namesIn } from './choices.ts';
 
 export type FormField = { readonly name: string; readonly field: Field };
 
@@ -172,7 +174,7 @@ function sentValue(text: string, field: Field): unknown {
     case 'list':
       if (field.whole) return Array.isArray(parsed(text)) ? parsed(text) : text;
       // A key or certificate has lines of its own.
-      return text.match(PEM) ?? lines(text).flatMap((line) => line.split(',').map((entry) => entry.trim()));
+      return text.match(PEM) ?? namesIn(text);
     case 'kvpairs':
       return Object.fromEntries(
         lines(text).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),

@@ -1,4 +1,5 @@
 /** The state of a form over a declared endpoint: what is typed, what is wrong, what the server said. */
+
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { useState } from 'react';
 import { type Answer, type CallOptions, call } from '../api/call.ts';
@@ -13,6 +14,7 @@ import {
   takenText,
   typedValues,
 } from './model.ts';
+import type { Origin } from './references.ts';
 import { serverFieldErrors } from './server-fields.ts';
 
 export type FormSetup = {
@@ -32,6 +34,7 @@ export type FormSetup = {
 };
 
 export type EndpointFormState = {
+  readonly origin: Origin;
   readonly fields: readonly FormField[];
   readonly typed: Typed;
   readonly errors: FieldErrors;
@@ -49,6 +52,7 @@ export function useEndpointForm(setup: FormSetup): EndpointFormState {
   const [errors, setErrors] = useState<FieldErrors>({});
   const [attempts, setAttempts] = useState(0);
   return {
+    origin: { endpoint: setup.endpoint, mount: setup.options?.mount },
     fields,
     typed: typed.value,
     errors,

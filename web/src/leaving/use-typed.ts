@@ -1,5 +1,5 @@
 /** What a person types into a form: a state that is not lost by a step aside, nor by the end of the session. */
-import { useEffect, useState } from 'react';
+import { createContext, useContext, useEffect, useState } from 'react';
 import { forgetDraft, keptDraft, noteDraft, returned } from '../session/drafts.ts';
 import { UNSAVED } from './guards.ts';
 import { currentPath } from './history.ts';
@@ -13,6 +13,9 @@ export type TypedState<T> = {
   /** What is there now is saved. */
   readonly saved: () => void;
 };
+
+/** A part of a page that needs to know whether something inside it is unsaved provides a set; each change is in it. */
+export const ChangesScope = createContext<Set<symbol> | undefined>(undefined);
 
 /**
  * Every field that a person fills to change something lives in one of these, so that all are guarded alike. Fields that
@@ -37,6 +40,11 @@ export function useTyped<T>(
   });
   const changed = !same(value, base);
   useGuard(changed ? UNSAVED : undefined);
+  const scope = useContext(ChangesScope);
+  useEffect(() => {
+    if (changed) scope?.add(owner);
+    return () => void scope?.delete(owner);
+  }, [scope, owner, changed]);
   useEffect(() => returned(place, name), [place, name]);
   useEffect(() => {
     noteDraft(owner, { place, name, value, changed });

@@ -1,19 +1,23 @@
 /** One entry of an engine: what it is used for, its settings, and its deletion. */
+
 import { type ReactNode, useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { call, type Json } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, Notice, PageHeader, Warnings } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { folderOf } from '../../declared.ts';
+import { SummaryCard } from '../../forms/summary-card.tsx';
+import type { SummaryProps } from '../../forms/summary-rows.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 import { usePlace } from '../../use-place.ts';
 import { type Engine, type Entry, type EntryForm, type Kind, kindOf } from './engine.ts';
 
 type Props<K extends Kind> = {
   readonly engine: Engine<K>;
   readonly Form: EntryForm<K>;
+  /** Where the summary differs from the declaration. */
+  readonly summary?: (kind: K, data: Json) => Partial<SummaryProps>;
   /** The card above the settings. `saves` counts their changes. */
   readonly usage: (entry: Entry, kind: K, saves: number) => ReactNode;
 };
@@ -35,16 +39,18 @@ function Shown<K extends Kind>({
   engine,
   Form,
   usage,
+  summary,
   kind,
   ...entry
 }: Props<K> & Entry & { readonly kind: K }) {
   const { mount, name } = entry;
   const go = useGo();
   const { answer, error, loading, again } = useRead(kind.item, { name }, { mount });
-  const data = useSettled(answer)?.data;
-  const [saves, setSaves] = useState<readonly Answer[]>([]);
+  const data = answer?.data;
+  const [saves, setSaves] = useState(0);
   const request = `${mount}${folderOf(kind.list.path)}/${name}`;
   const whyNot = useWhyNotMay([request]);
+  const { data: shown, ...words } = (data && summary?.(kind, data)) ?? {};
   const back = engine.place(mount, kind.tab);
   return (
     <>
@@ -57,25 +63,23 @@ function Shown<K extends Kind>({
       >
         {kind.purpose}
       </PageHeader>
-      {usage(entry, kind, saves.length)}
+      {usage(entry, kind, saves)}
       <ErrorNotice error={error} title="The settings cannot be shown" />
       {loading && <Loading what={`Loading the ${kind.one}`} />}
       {data !== undefined && (
         <>
-          <Card title="Settings">
-            <Form
-              key={`${saves.length} ${JSON.stringify(data)}`}
-              {...{ mount, name, kind, data }}
-              submit="Save"
-              why={whyNot(request, 'update')}
-              onDone={(saved) => {
-                setSaves([saved, ...saves]);
-                again();
-              }}
-            />
-            {saves.length > 0 && <Notice tone="success" live title="Saved." />}
-            <Warnings lines={saves[0]?.warnings ?? []} />
-          </Card>
+          <SummaryCard
+            endpoint={kind.item}
+            {...words}
+            {...{ mount, data, shown }}
+            why={whyNot(request, 'update')}
+            onSaved={() => {
+              setSaves((count) => count + 1);
+              again();
+            }}
+          >
+            {(editing, stored) => <Form {...editing} {...{ mount, name, kind }} data={stored} />}
+          </SummaryCard>
           <Card title={`Actions for this ${kind.one}`}>
             <div className="actions-list">
               <DeleteAction

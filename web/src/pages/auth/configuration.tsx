@@ -1,15 +1,13 @@
 /** The configuration of an auth method: whose logins are good. */
 
 import type { Endpoint } from '@holdfast/api';
-import { useState } from 'react';
-import type { Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { settingsTitle } from '../../declared.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { useSettled } from '../../leaving/use-settled.ts';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { oidcRedirectUri } from '../../session/oidc.ts';
 import { FIRST_VALUES, layoutOf, neededFor, withoutStaleId } from './entry-form.ts';
 import type { Method } from './use-method.ts';
@@ -26,8 +24,7 @@ export function Configuration({
   const { answer, error, again } = useRead(endpoint, {}, options);
   // Before the first write there is nothing to read.
   const isNew = error instanceof ServerError && error.status === 404;
-  const settled = useSettled<Json | undefined>(answer?.data ?? (isNew ? FIRST_VALUES : undefined));
-  const [saved, setSaved] = useState(false);
+  const data = answer?.data ?? (isNew ? FIRST_VALUES : undefined);
   const request = `auth/${mount}${endpoint.path}`;
   const whyNot = useWhyNotMay([request]);
   const { fields, groups, help } = layoutOf(
@@ -36,8 +33,17 @@ export function Configuration({
       ? 'It is not shown: enter it again when you save.'
       : 'Leave empty to keep the current value.',
   );
-  return (
-    <Card title={settingsTitle(endpoint)}>
+  const title = settingsTitle(endpoint);
+  if (data === undefined) {
+    return (
+      <Card title={title}>
+        <ErrorNotice error={error} title="The configuration cannot be read" />
+        {error === undefined && <Loading what="Loading the configuration" />}
+      </Card>
+    );
+  }
+  const intro = (
+    <>
       <p className="help">{endpoint.description.split('\n\n')[0]}</p>
       {endpoint.fields['oidc_client_id'] !== undefined && (
         <Notice title="Redirect URI for logins in this interface">
@@ -47,29 +53,27 @@ export function Configuration({
           <p>Add it at the OIDC provider, and in the role under “Allowed redirect URIs”.</p>
         </Notice>
       )}
-      {!isNew && <ErrorNotice error={error} title="The configuration cannot be read" />}
-      {settled === undefined && error === undefined && <Loading what="Loading the configuration" />}
-      {saved && <Notice tone="success" live title="Saved. The next login uses it." />}
-      {settled !== undefined && (
+    </>
+  );
+  return (
+    <SummaryCard
+      {...{ title, endpoint, data, fields, intro }}
+      mount={options.mount}
+      isNew={isNew && endpoint === method.declared.config}
+      why={whyNot(request, 'update')}
+      savedText="Saved. The next login uses it."
+      onSaved={again}
+    >
+      {(editing, stored) => (
         <EndpointForm
-          key={JSON.stringify(settled)}
-          endpoint={endpoint}
+          {...editing}
+          {...{ endpoint, fields, groups, help, options }}
           operation="update"
-          fields={fields}
-          initial={settled}
-          shape={(values) => withoutStaleId(values, settled)}
+          initial={stored}
+          shape={(values) => withoutStaleId(values, stored)}
           required={neededFor(endpoint)}
-          groups={groups}
-          help={help}
-          options={options}
-          submit="Save"
-          why={whyNot(request, 'update')}
-          onDone={() => {
-            setSaved(true);
-            again();
-          }}
         />
       )}
-    </Card>
+    </SummaryCard>
   );
 }

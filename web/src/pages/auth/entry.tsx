@@ -1,4 +1,4 @@
-/** One user, role or the like of an auth method: change and delete. */
+/** One user, role or the like of an auth method: read, change and delete. */
 
 import { sysLeasesRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { useState } from 'react';
@@ -6,17 +6,15 @@ import { call, type Json } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
-import { ButtonLink } from '../../components/button.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
-import { CheckedForm } from '../../forms/checked-form.tsx';
+import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
-import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 import { authMountPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { layoutOf } from './entry-form.ts';
@@ -55,8 +53,6 @@ function Entry({ method, list, name }: EntryProps) {
   const { one } = nounOf(list.path);
   const options = { mount: `auth/${method.mount.path}` };
   const { answer, error, loading, again } = useRead(list.item, { [list.key]: name }, options);
-  const settled = useSettled(answer);
-  const [saved, setSaved] = useState(false);
   const secretIds = method.declared.at(`${list.path}/{${list.key}}/secret-id`);
   const roleTag = answer?.data['role_tag'] ? method.declared.at(`${list.item.path}/tag`) : undefined;
   const isEditable = layoutOf(list.item).fields.length > 0;
@@ -64,21 +60,10 @@ function Entry({ method, list, name }: EntryProps) {
     <>
       <ErrorNotice error={error} title={`This ${one} cannot be shown`} />
       {loading && <Loading what={`Loading the ${one}`} />}
-      {saved && <Notice tone="success" live title="Saved. The next login uses it." />}
       {answer !== undefined && secretIds !== undefined && <SecretIds mount={method.mount.path} role={name} />}
       {answer !== undefined && !isEditable && <Facts data={answer.data} />}
-      {settled !== undefined && isEditable && (
-        <Change
-          key={JSON.stringify(settled.data)}
-          method={method}
-          list={list}
-          name={name}
-          data={settled.data}
-          onDone={() => {
-            setSaved(true);
-            again();
-          }}
-        />
+      {answer !== undefined && isEditable && (
+        <Settings method={method} list={list} name={name} data={answer.data} onSaved={again} />
       )}
       {roleTag !== undefined && <RoleTags endpoint={roleTag} mount={method.mount.path} role={name} />}
       {answer !== undefined && <Leave method={method} list={list} name={name} />}
@@ -109,39 +94,38 @@ function requestOf({ method, list, name }: EntryProps): string {
   return `auth/${method.mount.path}${folderOf(list.item.path)}/${name}`;
 }
 
-function Change({
+function Settings({
   data,
-  onDone,
+  onSaved,
   ...entry
-}: EntryProps & { readonly data: Json; readonly onDone: () => void }) {
+}: EntryProps & { readonly data: Json; readonly onSaved: () => void }) {
   const { method, list, name } = entry;
   const request = requestOf(entry);
   const whyNot = useWhyNotMay([request]);
-  const { fields, groups, help } = layoutOf(list.item, 'Leave empty to keep the current value.');
-  const form = useEndpointForm({
-    endpoint: list.item,
-    operation: 'update',
-    fields,
-    initial: data,
-    values: { [list.key]: name },
-    options: { mount: `auth/${method.mount.path}` },
-  });
+  const mount = `auth/${method.mount.path}`;
+  const layout = layoutOf(list.item, 'Leave empty to keep the current value.');
   return (
-    <Card title="Settings">
-      <CheckedForm
-        form={form}
-        groups={groups}
-        help={help}
-        submit="Save"
-        why={whyNot(request, 'update')}
-        onDone={onDone}
-        cancel={
-          <ButtonLink to={authMountPlace(method.mount.path, list.path)}>
-            Back to the {nounOf(list.path).many.toLowerCase()}
-          </ButtonLink>
-        }
-      />
-    </Card>
+    <SummaryCard
+      endpoint={list.item}
+      mount={mount}
+      data={data}
+      fields={layout.fields}
+      why={whyNot(request, 'update')}
+      savedText="Saved. The next login uses it."
+      onSaved={onSaved}
+    >
+      {(editing, initial) => (
+        <EndpointForm
+          {...editing}
+          {...layout}
+          endpoint={list.item}
+          operation="update"
+          initial={initial}
+          values={{ [list.key]: name }}
+          options={{ mount }}
+        />
+      )}
+    </SummaryCard>
   );
 }
 

@@ -1,14 +1,31 @@
 /** When users of a method are locked out, and for how long. */
+import type { Endpoint } from '@holdfast/api';
 import { sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
-import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
-import { Card, Notice } from '../../components/page.tsx';
-import { useSettled } from '../../leaving/use-settled.ts';
+import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { authName, mountType } from '../../mount-types.ts';
+
+/** A read gives the lockout under other names than a write takes. */
+const STORED: Endpoint = {
+  ...sysAuthTune,
+  fields: {
+    user_lockout_threshold: { type: 'int', description: '' },
+    user_lockout_duration: { type: 'duration', description: '' },
+    user_lockout_counter_reset_duration: { type: 'duration', description: '' },
+    user_lockout_disable: { type: 'bool', description: '' },
+  },
+};
+
+const LABELS = {
+  user_lockout_threshold: 'Lockout threshold',
+  user_lockout_duration: 'Lockout duration',
+  user_lockout_counter_reset_duration: 'Counter reset',
+  user_lockout_disable: 'Lockout disabled',
+};
 
 export function Lockout({
   type,
@@ -25,41 +42,34 @@ export function Lockout({
     { path },
     { when: mountType(authName(type)).lockout === true },
   );
-  const settled = useSettled(answer);
-  const [saved, setSaved] = useState(false);
-  if (settled === undefined) return null;
+  if (answer === undefined) return null;
+  const intro = (
+    <p className="help">
+      After repeated failed logins a user is locked out, even with valid credentials. Unset values come from
+      the server configuration.
+    </p>
+  );
   return (
-    <Card title="Lockout">
-      <p className="help">
-        After repeated failed logins a user is locked out, even with valid credentials. Empty fields use the
-        server configuration.
-      </p>
-      {saved && <Notice tone="success" live title="Saved" />}
-      <LockoutForm
-        key={JSON.stringify(settled.data)}
-        path={path}
-        settings={settled.data}
-        why={why}
-        onDone={() => {
-          setSaved(true);
-          again();
-        }}
-      />
-    </Card>
+    <SummaryCard
+      title="Lockout"
+      endpoint={STORED}
+      data={answer.data}
+      labels={LABELS}
+      intro={intro}
+      why={why}
+      onSaved={again}
+    >
+      {(editing, settings) => <LockoutForm {...editing} path={path} settings={settings} />}
+    </SummaryCard>
   );
 }
 
 function LockoutForm({
   path,
   settings,
-  why,
   onDone,
-}: {
-  readonly path: string;
-  readonly settings: Json;
-  readonly why: string | undefined;
-  readonly onDone: () => void;
-}) {
+  ...form
+}: Editing & { readonly path: string; readonly settings: Json }) {
   const typed = useTyped('lockout', {
     threshold: shown(settings['user_lockout_threshold'], ''),
     duration: shown(settings['user_lockout_duration'], 's'),
@@ -69,8 +79,7 @@ function LockoutForm({
   const { threshold, duration, reset, disabled } = typed.value;
   return (
     <Form
-      submit="Save"
-      why={why}
+      {...form}
       act={async () => {
         const config = {
           lockout_threshold: threshold.trim() || '0',
@@ -78,9 +87,9 @@ function LockoutForm({
           lockout_counter_reset_duration: reset.trim() || '0',
           lockout_disable: disabled,
         };
-        await call(sysAuthTune, 'update', { path, user_lockout_config: config });
+        const answer = await call(sysAuthTune, 'update', { path, user_lockout_config: config });
         typed.saved();
-        onDone();
+        onDone(answer);
       }}
     >
       <div className="fields">
@@ -91,7 +100,7 @@ function LockoutForm({
           {...member(typed, 'threshold')}
           help="Consecutive failed logins before a user is locked out."
         />
-        <TextField label="Lockout duration" optional {...member(typed, 'duration')} help="For example 15m." />
+        <TextField label="Lockout duration" optional {...member(typed, 'duration')} placeholder="e.g. 15m" />
         <TextField
           label="Counter reset"
           optional

@@ -1,19 +1,21 @@
 /** Settings that every auth method has, and its end. */
+
 import { sysAuthMount, sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, Rows } from '../../components/page.tsx';
+import { Card } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
+import { mountFacts } from '../secrets/mount-facts.tsx';
 import { TUNED, tuned, tuneHelp } from '../secrets/settings.ts';
 import { SettingsCard } from '../secrets/settings-card.tsx';
 import { Lockout } from './lockout.tsx';
 import type { Method } from './use-method.ts';
 
 export function MethodSettings({ method }: { readonly method: Method }) {
-  const { path: mount, type, accessor, local } = method.mount;
+  const { path: mount, type } = method.mount;
   const go = useGo();
   const path = mount.replace(/\/$/, '');
   const whyNot = useWhyNotMay([`sys/auth/${path}`, `sys/auth/${path}/tune`]);
@@ -21,6 +23,7 @@ export function MethodSettings({ method }: { readonly method: Method }) {
     <>
       <SettingsCard
         title="Method"
+        facts={mountFacts(method.mount)}
         endpoint={sysAuthTune}
         values={{ path }}
         why={whyNot(`sys/auth/${path}/tune`, 'update', 'sudo')}
@@ -36,12 +39,6 @@ export function MethodSettings({ method }: { readonly method: Method }) {
       />
       <Lockout type={type} path={path} why={whyNot(`sys/auth/${path}/tune`, 'update', 'sudo')} />
       <Card title="Method actions">
-        <Rows
-          rows={[
-            { term: 'Accessor', value: <code>{accessor}</code> },
-            { term: 'Local', value: local ? 'Yes' : 'No' },
-          ]}
-        />
         <div className="actions-list">
           <ActionRow
             title="Disable"

@@ -85,6 +85,7 @@ export default function Configuration() {
       <SettingsCard
         key={mount}
         title="Leases of IAM users"
+        isOptional
         {...card(awsLeaseConfig)}
         unset={UNSET}
         form={(initial) => ({ initial, labels: LABELS, required: ['lease', 'lease_max'] })}

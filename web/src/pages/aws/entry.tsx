@@ -1,7 +1,7 @@
 /** One role or static role. */
 import { EntryPage } from '../accounts/entry-page.tsx';
 import { NewCredentials, StaticKey } from './credentials.tsx';
-import { AWS } from './kinds.ts';
+import { AWS, LABELS } from './kinds.ts';
 import { RoleForm } from './role-form.tsx';
 
 export default function Entry() {
@@ -9,6 +9,7 @@ export default function Entry() {
     <EntryPage
       engine={AWS}
       Form={RoleForm}
+      summary={() => ({ labels: LABELS })}
       usage={(entry, { tab }, saves) =>
         tab === 'roles' ? <NewCredentials {...entry} saves={saves} /> : <StaticKey key={saves} {...entry} />
       }

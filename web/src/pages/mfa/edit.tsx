@@ -1,18 +1,23 @@
 /** The frame of the pages that create or change an MFA method or an enforcement. */
 import type { Endpoint } from '@holdfast/api';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { endpointRequest } from '../../api/endpoint-request.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 
 export const CRUMBS = [{ to: '/mfa', label: 'Login MFA' }] as const;
 
-export type Editing = { readonly data: Json; readonly why: string | undefined; readonly onDone: () => void };
+/** For the card of its settings. */
+export type Stored = {
+  readonly data: Json;
+  readonly why: string | undefined;
+  readonly onSaved: () => void;
+  readonly savedText: string;
+};
 
 export function Edit({
   what,
@@ -20,7 +25,7 @@ export function Edit({
   values,
   nameOf,
   deletion,
-  children: formOf,
+  children: cardsOf,
 }: {
   readonly what: string;
   readonly endpoint: Endpoint;
@@ -29,28 +34,27 @@ export function Edit({
   readonly nameOf: (data: Json) => string;
   /** What follows from a deletion. */
   readonly deletion: string;
-  readonly children: (editing: Editing) => ReactNode;
+  readonly children: (stored: Stored) => ReactNode;
 }) {
   const go = useGo();
   const { answer, error, loading, again } = useRead(endpoint, values);
-  const data = useSettled(answer)?.data;
-  const [saved, setSaved] = useState(false);
+  const data = answer?.data;
   const { path } = endpointRequest(endpoint, 'read', values);
   const whyNot = useWhyNotMay([path]);
   const name = data === undefined ? Object.values(values).join() : nameOf(data);
-  const onDone = (): void => {
-    setSaved(true);
-    again();
-  };
   return (
     <>
       <PageHeader title={name} crumbs={CRUMBS} />
       <ErrorNotice error={error} title={`This ${what} cannot be shown`} />
       {loading && <Loading what={`Loading the ${what}`} />}
-      {saved && <Notice tone="success" live title="Saved. It applies from the next login." />}
       {data !== undefined && (
         <>
-          {formOf({ data, why: whyNot(path, 'update'), onDone })}
+          {cardsOf({
+            data,
+            why: whyNot(path, 'update'),
+            onSaved: again,
+            savedText: 'Saved. It applies from the next login.',
+          })}
           <Card title="Actions">
             <div className="actions-list">
               <DeleteAction

@@ -1,6 +1,8 @@
 /** A login enforcement: a new one, or one that is there. */
+
 import { mfaEnforcement, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
 import { isThere } from '../../api/is-there.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -8,15 +10,18 @@ import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
+import { mfaPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
-import { KINDS, type Member } from '../identity/kinds.ts';
+import { KINDS, type Member, textsOf } from '../identity/kinds.ts';
+import { MemberLinks } from '../identity/member-links.tsx';
 import { PickMembers } from '../identity/pick-members.tsx';
 import { useMembers } from '../identity/use-members.ts';
 import { parseMounts } from '../secrets/mounts.ts';
-import { CRUMBS, Edit } from './edit.tsx';
+import { CRUMBS, Edit, type Stored } from './edit.tsx';
 import { methodName, useListed } from './use-listed.ts';
 
 export default function EnforcementPage() {
@@ -31,19 +36,38 @@ export default function EnforcementPage() {
       nameOf={() => name}
       deletion="Logins that no other enforcement covers need no second factor any more."
     >
-      {({ data, why, onDone }) => (
-        <Card title="Settings">
-          <EnforcementForm
-            key={JSON.stringify(data)}
-            name={name}
-            data={data}
-            submit="Save"
-            why={why}
-            onDone={onDone}
-          />
-        </Card>
-      )}
+      {(stored) => <Settings {...stored} name={name} />}
     </Edit>
+  );
+}
+
+function Settings({ name, ...stored }: Stored & { readonly name: string }) {
+  const { data } = stored;
+  const methods = useListed(mfaTotpMethods).items;
+  const mounts = parseMounts(useRead(sysInternalUiMounts).answer?.data['auth']);
+  const links = textsOf(data['mfa_method_ids']).map((id) => {
+    const method = methods.find((one) => one['id'] === id);
+    return (
+      <Link key={id} href={mfaPlace('methods', id)}>
+        {method === undefined ? id : methodName(method)}
+      </Link>
+    );
+  });
+  const paths = textsOf(data['auth_method_accessors']).map(
+    (id) => mounts.find(({ accessor }) => accessor === id)?.path ?? id,
+  );
+  const listed = (names: readonly string[]) => names.join(', ') || <span className="muted">None</span>;
+  const facts = [
+    { term: 'MFA methods', value: <span className="row-actions">{links}</span> },
+    { term: 'Auth mounts', value: listed(paths) },
+    { term: 'Auth method types', value: listed(textsOf(data['auth_method_types'])) },
+    { term: 'Groups', value: <MemberLinks kind={KINDS.groups} ids={data['identity_group_ids']} /> },
+    { term: 'Entities', value: <MemberLinks kind={KINDS.entities} ids={data['identity_entity_ids']} /> },
+  ];
+  return (
+    <SummaryCard {...stored} endpoint={mfaEnforcement} fields={[]} facts={facts}>
+      {(editing, settled) => <EnforcementForm {...editing} name={name} data={settled} />}
+    </SummaryCard>
   );
 }
 

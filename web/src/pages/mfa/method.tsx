@@ -1,8 +1,10 @@
 /** A TOTP method: a new one, or one with its settings and the secrets of its users. */
+
 import { mfaTotpMethod, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, PageHeader, Rows } from '../../components/page.tsx';
+import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { mfaPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
@@ -32,21 +34,25 @@ export default function MethodPage() {
       nameOf={methodName}
       deletion="The secrets of its users stop working. Remove it from its enforcements first."
     >
-      {({ data, why, onDone }) => (
+      {(stored) => (
         <>
-          <Card title="Settings">
-            <Rows rows={[{ term: 'ID', value: <code>{id}</code> }]} />
-            <EndpointForm
-              {...FORM}
-              key={JSON.stringify(data)}
-              endpoint={mfaTotpMethod}
-              initial={{ ...data, method_name: data['name'] }}
-              values={{ method_id: id }}
-              submit="Save"
-              why={why}
-              onDone={onDone}
-            />
-          </Card>
+          <SummaryCard
+            {...stored}
+            endpoint={mfaTotpMethod}
+            fields={FORM.fields}
+            labels={FORM.labels}
+            facts={[{ term: 'ID', value: <code>{id}</code> }]}
+          >
+            {(editing, data) => (
+              <EndpointForm
+                {...FORM}
+                {...editing}
+                endpoint={mfaTotpMethod}
+                initial={{ ...data, method_name: data['name'] }}
+                values={{ method_id: id }}
+              />
+            )}
+          </SummaryCard>
           <Secrets methodId={id} />
         </>
       )}

@@ -22,10 +22,10 @@ type Props = CheckedFormProps & {
 
 type Part = { readonly form: EndpointFormState };
 
-const LABELS = { issuer: 'Issuer address', scopes_supported: 'Scopes', key: 'Signing key' };
+export const LABELS = { issuer: 'Issuer address', scopes_supported: 'Scopes', key: 'Signing key' };
 
 /** There is only one flow, so these offer no choice. */
-const FLOWS: readonly string[] = ['authorization_code', 'client_credentials'];
+export const FLOWS: readonly string[] = ['authorization_code', 'client_credentials'];
 
 /** Without these, a new one would admit nobody. An assignment is left to an explicit choice. */
 const SUGGESTED: Json = { allowed_client_ids: ['*'] };

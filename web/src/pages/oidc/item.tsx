@@ -1,11 +1,10 @@
 /** One client, provider, scope, assignment or key: what an application needs of it, its settings, and its deletion. */
+
 import { identityOidcProviders } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { isObject } from '@holdfast/api/values';
-import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
-import { ButtonLink } from '../../components/button.tsx';
 import { SecretValue } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import {
@@ -18,12 +17,17 @@ import {
   Rows,
   Warnings,
 } from '../../components/page.tsx';
+import { formFields } from '../../forms/model.ts';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 import { usePlace } from '../../use-place.ts';
+import { KINDS as MEMBERS } from '../identity/kinds.ts';
+import { MemberLinks } from '../identity/member-links.tsx';
 import { NotFound } from '../not-found.tsx';
-import { ItemForm } from './form.tsx';
+import { FLOWS, ItemForm, LABELS } from './form.tsx';
 import { crumbsOf, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
+
+const SHOWN_APART = ['issuer', 'entity_ids', 'group_ids'];
 
 export default function Item() {
   const { tab, name } = usePlace();
@@ -34,10 +38,12 @@ export default function Item() {
 function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
   const go = useGo();
   const { answer, error, loading, again } = useRead(kind.item, { name });
-  const data = useSettled(answer)?.data;
-  const [saved, setSaved] = useState<readonly string[]>();
+  const data = answer?.data;
   const path = pathOf(kind, name);
   const whyNot = useWhyNotMay([path]);
+  const fields = formFields(kind.item)
+    .map((field) => field.name)
+    .filter((field) => ![...FLOWS, ...SHOWN_APART, ...(kind.fixed ?? [])].includes(field));
   const isBuiltIn = name === kind.builtIn;
   const isFixed = isBuiltIn && kind.one === 'assignment';
   return (
@@ -45,8 +51,7 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
       <PageHeader title={name} crumbs={crumbsOf(kind)} />
       <ErrorNotice error={error} title={`This ${kind.one} cannot be shown`} />
       {loading && <Loading what={`Loading the ${kind.one}`} />}
-      {saved !== undefined && <Notice tone="success" live title="Saved." />}
-      <Warnings lines={[...(saved ?? []), ...(answer?.warnings ?? [])]} />
+      <Warnings lines={answer?.warnings ?? []} />
       {isFixed && <Notice title="This built-in assignment admits every entity. It cannot be changed." />}
       {data !== undefined && kind.one === 'client' && <Credentials data={data} />}
       {data !== undefined && kind.one === 'provider' && (
@@ -60,21 +65,17 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
         </Card>
       )}
       {data !== undefined && !isFixed && (
-        <Card title="Settings">
-          <ItemForm
-            key={JSON.stringify(data)}
-            kind={kind}
-            name={name}
-            data={data}
-            submit="Save"
-            why={whyNot(path, 'update')}
-            onDone={({ warnings }) => {
-              setSaved(warnings);
-              again();
-            }}
-            cancel={<ButtonLink to={listPlace(kind)}>Back to the {kind.one}s</ButtonLink>}
-          />
-        </Card>
+        <SummaryCard
+          endpoint={kind.item}
+          data={data}
+          fields={fields}
+          labels={LABELS}
+          why={whyNot(path, 'update')}
+          onSaved={again}
+          facts={kind.one === 'assignment' ? memberRows(data) : []}
+        >
+          {(editing, stored) => <ItemForm {...editing} kind={kind} name={name} data={stored} />}
+        </SummaryCard>
       )}
       {data !== undefined && !isBuiltIn && (
         <Card title="Actions">
@@ -127,4 +128,11 @@ function Credentials({ data }: { readonly data: Json }) {
 
 function codeRow(term: string, value: unknown): Row {
   return { term, value: <code>{String(value)}</code> };
+}
+
+function memberRows(data: Json): readonly Row[] {
+  return [
+    { term: 'Entities', value: <MemberLinks kind={MEMBERS.entities} ids={data['entity_ids']} /> },
+    { term: 'Groups', value: <MemberLinks kind={MEMBERS.groups} ids={data['group_ids']} /> },
+  ];
 }

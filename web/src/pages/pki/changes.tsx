@@ -1,11 +1,10 @@
 /** The settings of a role or an issuer. They go as a patch: an update would reset each field that is empty. */
+
 import type { Endpoint } from '@holdfast/api';
-import { useState } from 'react';
-import type { Answer, Json } from '../../api/call.ts';
+import type { Json } from '../../api/call.ts';
 import type { Reading } from '../../api/use-read.ts';
-import { Card, Notice, Warnings } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { useSettled } from '../../leaving/use-settled.ts';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { usePlace } from '../../use-place.ts';
 import { layoutOf } from './orders.ts';
 
@@ -17,30 +16,28 @@ type Props = {
   readonly why: string | undefined;
 };
 
-export function Changes({ reading, first, ...form }: Props) {
+export function Changes({ reading, first, why, endpoint, values }: Props) {
   const { mount } = usePlace();
-  const [saved, setSaved] = useState<Answer>();
-  const data = useSettled(reading.answer)?.data;
+  const data = reading.answer?.data;
   if (data === undefined) return null;
   // A list field would split the JSON of a policy at its commas.
   const without = String(data['policy_identifiers']).includes('{') ? ['policy_identifiers'] : [];
+  const layout = layoutOf(endpoint, { first, without });
   return (
-    <Card title="Settings">
-      {saved !== undefined && <Notice tone="success" live title="Saved" />}
-      <Warnings lines={saved?.warnings ?? []} />
-      <EndpointForm
-        key={JSON.stringify(data)}
-        {...form}
-        {...layoutOf(form.endpoint, { first, without })}
-        operation="patch"
-        initial={data}
-        options={{ mount }}
-        submit="Save"
-        onDone={(answer) => {
-          setSaved(answer);
-          reading.again();
-        }}
-      />
-    </Card>
+    <SummaryCard
+      {...{ endpoint, mount, data, why }}
+      fields={[...layout.fields, ...without]}
+      onSaved={reading.again}
+    >
+      {(editing, initial) => (
+        <EndpointForm
+          {...editing}
+          {...layout}
+          {...{ endpoint, values, initial }}
+          operation="patch"
+          options={{ mount }}
+        />
+      )}
+    </SummaryCard>
   );
 }

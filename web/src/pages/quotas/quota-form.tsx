@@ -6,13 +6,13 @@ import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { type QuotaKind, quotasPlace } from './kinds.ts';
 
-type Props = Pick<CheckedFormProps, 'submit' | 'before' | 'onDone' | 'children'> & {
+type Props = Pick<CheckedFormProps, 'submit' | 'before' | 'onDone' | 'cancel' | 'children'> & {
   readonly kind: QuotaKind;
   readonly name: string;
   readonly stored?: Json;
 };
 
-const LABELS = { max_leases: 'Maximum leases', inheritable: 'Include child namespaces' };
+export const LABELS = { max_leases: 'Maximum leases', inheritable: 'Include child namespaces' };
 
 export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
   const request = `sys/quotas/${kind.type}/${name}`;
@@ -35,13 +35,13 @@ export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
   });
   return (
     <CheckedForm
+      cancel={<ButtonLink to={quotasPlace(kind)}>Cancel</ButtonLink>}
       {...rest}
       form={form}
       required={required}
       labels={LABELS}
       help={{ inheritable: 'For a path that names a namespace. An empty path includes them by default.' }}
       why={name === '' ? 'Enter a name.' : whyNot(request, 'update')}
-      cancel={<ButtonLink to={quotasPlace(kind)}>Back to the quotas</ButtonLink>}
     />
   );
 }

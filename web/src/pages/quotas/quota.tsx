@@ -1,15 +1,15 @@
 /** One quota: read, change, delete. */
-import { useState } from 'react';
+
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, PageHeader, Rows } from '../../components/page.tsx';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 import { usePlace } from '../../use-place.ts';
 import { quotaKind, quotasPlace } from './kinds.ts';
-import { QuotaForm } from './quota-form.tsx';
+import { LABELS, QuotaForm } from './quota-form.tsx';
 
 export default function Quota() {
   const go = useGo();
@@ -18,8 +18,7 @@ export default function Quota() {
   const request = `sys/quotas/${kind.type}/${name}`;
   const whyNot = useWhyNotMay([request]);
   const { answer, error, loading, again } = useRead(kind.item, { name });
-  const { counter, ...stored } = useSettled(answer)?.data ?? {};
-  const [saved, setSaved] = useState(false);
+  const { counter, ...stored } = answer?.data ?? {};
   const usage =
     typeof counter === 'number' ? `${counter} of ${String(stored['max_leases'])}` : 'Being counted';
   return (
@@ -27,7 +26,6 @@ export default function Quota() {
       <PageHeader title={name} crumbs={[{ to: quotasPlace(kind), label: 'Quotas' }]} />
       <ErrorNotice error={error} title="This quota cannot be shown" />
       {loading && <Loading what="Loading the quota" />}
-      {saved && <Notice tone="success" live title="Saved." />}
       {counter !== undefined && (
         <Card title="Usage">
           <Rows rows={[{ term: 'Leases on this cluster', value: usage }]} />
@@ -35,19 +33,16 @@ export default function Quota() {
       )}
       {'name' in stored && (
         <>
-          <Card title="Settings">
-            <QuotaForm
-              key={JSON.stringify(stored)}
-              kind={kind}
-              name={name}
-              stored={stored}
-              submit="Save"
-              onDone={() => {
-                setSaved(true);
-                again();
-              }}
-            />
-          </Card>
+          <SummaryCard
+            endpoint={kind.item}
+            data={stored}
+            fields={kind.fields}
+            labels={LABELS}
+            why={whyNot(request, 'update')}
+            onSaved={again}
+          >
+            {(editing, settled) => <QuotaForm {...editing} kind={kind} name={name} stored={settled} />}
+          </SummaryCard>
           <Card title="Quota actions">
             <div className="actions-list">
               <DeleteAction

@@ -1,4 +1,5 @@
 /** Settings of a secrets engine. */
+
 import { sysMount, sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
@@ -6,12 +7,13 @@ import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Loading, PageHeader, Rows, Tag } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
 import { settingsTitle } from '../../declared.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { mountType } from '../../mount-types.ts';
 import { useDeclared } from '../../use-declared.ts';
 import { usePlace } from '../../use-place.ts';
+import { mountFacts } from './mount-facts.tsx';
 import { type Mount, typeWords } from './mounts.ts';
 import { TUNED, tuned, tuneHelp } from './settings.ts';
 import { SettingsCard } from './settings-card.tsx';
@@ -53,6 +55,7 @@ function Settings({ mount }: { readonly mount: Mount }) {
     <>
       <SettingsCard
         title="Engine"
+        facts={mountFacts(mount)}
         endpoint={sysMountTune}
         values={{ path: place }}
         why={whyNot(tunePath, 'update')}
@@ -95,12 +98,6 @@ function Leave({
   const path = mount.path.replace(/\/$/, '');
   return (
     <Card title="Engine actions">
-      <Rows
-        rows={[
-          { term: 'Accessor', value: <code>{mount.accessor}</code> },
-          { term: 'Local', value: mount.local ? 'Yes' : 'No' },
-        ]}
-      />
       <div className="actions-list">
         {mount.type === 'kv' && mount.version === 1 && (
           <ActionRow

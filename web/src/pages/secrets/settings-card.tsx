@@ -1,12 +1,12 @@
-/** A card with a form over settings that the server keeps: read, changed, saved, and read again. */
+/** A card with settings that the server keeps: read, changed, saved, and read again. */
+
 import type { Endpoint } from '@holdfast/api';
-import { useState } from 'react';
-import type { Answer, Json } from '../../api/call.ts';
+import type { Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
-import { Card, ErrorNotice, Loading, Notice, Warnings } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, type Row } from '../../components/page.tsx';
 import { EndpointForm, type EndpointFormProps } from '../../forms/endpoint-form.tsx';
-import { useSettled } from '../../leaving/use-settled.ts';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 
 export type SettingsForm = Pick<
   EndpointFormProps,
@@ -20,6 +20,8 @@ export function SettingsCard({
   options = {},
   form,
   unset,
+  isOptional = false,
+  facts,
   why,
 }: {
   readonly title: string;
@@ -31,34 +33,39 @@ export function SettingsCard({
   readonly form: (settings: Json) => SettingsForm;
   /** A constant that stands for the settings before their first write, when a read gives 404. */
   readonly unset?: Json;
+  /** It works without being set, so the card does not open as a form. */
+  readonly isOptional?: boolean;
+  readonly facts?: readonly Row[];
   readonly why: string | undefined;
 }) {
   const { answer, error, loading, again } = useRead(endpoint, values, options);
   const isUnset = unset !== undefined && error instanceof ServerError && error.status === 404;
-  const settled = useSettled(answer?.data ?? (isUnset ? unset : undefined));
-  const [saved, setSaved] = useState<Answer>();
+  const data = answer?.data ?? (isUnset ? unset : undefined);
+  if (data === undefined) {
+    return (
+      <Card title={title}>
+        <ErrorNotice error={error} title="The settings cannot be read" />
+        {loading && <Loading what="Loading the settings" />}
+      </Card>
+    );
+  }
+  const { fields, labels } = form(data);
   return (
-    <Card title={title}>
-      <ErrorNotice error={isUnset ? undefined : error} title="The settings cannot be read" />
-      {loading && <Loading what="Loading the settings" />}
-      {saved !== undefined && <Notice tone="success" live title="Saved" />}
-      <Warnings lines={saved?.warnings ?? []} />
-      {settled !== undefined && (
+    <SummaryCard
+      {...{ title, endpoint, data, fields, labels, facts, why }}
+      mount={options.mount}
+      isNew={isUnset && !isOptional}
+      intro={!isUnset && <ErrorNotice error={error} title="The settings cannot be read" />}
+      onSaved={again}
+    >
+      {(editing, settings) => (
         <EndpointForm
-          key={JSON.stringify(settled)}
-          endpoint={endpoint}
+          {...editing}
+          {...{ endpoint, values, options }}
           operation="update"
-          values={values}
-          options={options}
-          submit="Save"
-          why={why}
-          {...form(settled)}
-          onDone={(done) => {
-            setSaved(done);
-            again();
-          }}
+          {...form(settings)}
         />
       )}
-    </Card>
+    </SummaryCard>
   );
 }

@@ -5,7 +5,6 @@ import {
   tokenCreateWithRole,
   tokenRoles,
 } from '@holdfast/api/endpoints/auth-token';
-import { sysPoliciesAcl } from '@holdfast/api/endpoints/sys-policies';
 import { useState } from 'react';
 import type { Answer } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
@@ -52,13 +51,11 @@ export default function CreateToken() {
 
 function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
   const roles = useNames(tokenRoles, {});
-  const policies = useNames(sysPoliciesAcl, {});
   const kind = useTyped('kind', { role: '', type: '', orphan: false });
   const { role, type, orphan } = kind.value;
   const endpoint = role !== '' ? tokenCreateWithRole : orphan ? tokenCreateOrphan : tokenCreate;
   const request = `auth/token/${endpoint.path.replace('{role_name}', role)}`;
   const whyNot = useWhyNotMay([request]);
-  const known = policies.names.filter((name) => name !== 'root');
   const { session } = useSession();
   const [agreed, setAgreed] = useState(false);
   const form = useEndpointForm({
@@ -94,7 +91,10 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
           meta: 'Metadata',
         }}
         help={{
-          policies: `Policies to attach to the token.${known.length === 0 ? '' : ` Available: ${known.slice(0, 30).join(', ')}.`}${role === '' ? '' : ' Leave empty to use the policies of the role.'}`,
+          policies:
+            role === ''
+              ? 'Without sudo, only policies that your own token has.'
+              : 'Leave empty to use the policies of the role.',
           ttl: 'Lifetime of the token, unless it is renewed.',
           num_uses: 'Number of requests it can make. Leave empty for no limit.',
         }}

@@ -1,19 +1,17 @@
 /** One token role: read, change, delete. */
 
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
-import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
-import { ButtonLink } from '../../components/button.tsx';
 import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { namespaceFlag } from '../../components/namespace-flag.ts';
-import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { shellWord } from '../../components/shell-word.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 import { namespaceStore } from '../../session/namespace.ts';
 import { usePlace } from '../../use-place.ts';
 import { ROLE_FIELDS, ROLE_LABELS, ROLE_MORE } from './role-fields.ts';
@@ -21,8 +19,6 @@ import { ROLE_FIELDS, ROLE_LABELS, ROLE_MORE } from './role-fields.ts';
 export default function Role() {
   const { name } = usePlace();
   const { answer, error, loading, again } = useRead(tokenRole, { role_name: name });
-  const settled = useSettled(answer);
-  const [saved, setSaved] = useState(false);
   return (
     <>
       <PageHeader
@@ -34,57 +30,53 @@ export default function Role() {
       />
       <ErrorNotice error={error} title="This role cannot be shown" />
       {loading && <Loading what="Loading the role" />}
-      {saved && <Notice tone="success" live title="Saved. It applies to tokens created from now on." />}
-      {settled !== undefined && (
-        <Change
-          key={JSON.stringify(settled.data)}
-          name={name}
-          data={settled.data}
-          onDone={() => {
-            setSaved(true);
-            again();
-          }}
-        />
-      )}
+      {answer !== undefined && <Shown name={name} data={answer.data} onSaved={again} />}
     </>
   );
 }
 
-function Change({
+function Shown({
   name,
   data,
-  onDone,
+  onSaved,
 }: {
   readonly name: string;
   readonly data: Json;
-  readonly onDone: () => void;
+  readonly onSaved: () => void;
 }) {
   const go = useGo();
   const request = `auth/token/roles/${name}`;
   const whyNot = useWhyNotMay([request]);
   return (
     <>
-      <Card title="Rules">
-        <EndpointForm
-          endpoint={tokenRole}
-          operation="update"
-          fields={ROLE_FIELDS}
-          initial={data}
-          values={{ role_name: name }}
-          labels={ROLE_LABELS}
-          more={ROLE_MORE}
-          submit="Save"
-          why={whyNot(request, 'update')}
-          onDone={onDone}
-          cancel={<ButtonLink to="/tokens/roles">Back to the roles</ButtonLink>}
-        />
-      </Card>
       <Card title="Usage">
         <CommandBox
           label="Create a token with this role"
           command={`holdfast token create ${namespaceFlag(namespaceStore.get())}-role=${shellWord(name)}`}
         />
       </Card>
+      <SummaryCard
+        endpoint={tokenRole}
+        data={data}
+        fields={ROLE_FIELDS}
+        labels={ROLE_LABELS}
+        why={whyNot(request, 'update')}
+        savedText="Saved. It applies to tokens created from now on."
+        onSaved={onSaved}
+      >
+        {(editing, initial) => (
+          <EndpointForm
+            {...editing}
+            endpoint={tokenRole}
+            operation="update"
+            fields={ROLE_FIELDS}
+            initial={initial}
+            values={{ role_name: name }}
+            labels={ROLE_LABELS}
+            more={ROLE_MORE}
+          />
+        )}
+      </SummaryCard>
       <Card title="Role actions">
         <div className="actions-list">
           <DeleteAction

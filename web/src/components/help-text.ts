@@ -1,0 +1,21 @@
+/** Which part of a field's help is worth showing. Pure. */
+
+/** Words that add nothing to a label. */
+const FILLER: ReadonlySet<string> = new Set(
+  'a an the of for to with in its it this that be is are whether name can allow'.split(' '),
+);
+
+/** The help without a first sentence that only restates the label; undefined when nothing is left. */
+export function helpBeyond(label: string, help: string): string | undefined {
+  const [first = '', ...others] = help.trim().split(/(?<=\.)\s+/);
+  const said = wordsOf(label);
+  const restates = wordsOf(first).every((word) => said.includes(word));
+  return (restates ? others : [first, ...others]).join(' ') || undefined;
+}
+
+/** In the singular. Symbols count as words: "*" or "{{" in a help tell something. */
+function wordsOf(text: string): readonly string[] {
+  return (text.toLowerCase().match(/[a-z0-9]+|[^\s.,:;()"'-]/g) ?? [])
+    .map((word) => (FILLER.has(word) ? word : word.replace(/ies$/, 'y').replace(/(?<=..)s$/, '')))
+    .filter((word) => !FILLER.has(word));
+}

@@ -1,0 +1,56 @@
+/** Typed names against those that exist: what is missing, and what to suggest. Pure. */
+import type { Reference, Source } from './references.ts';
+
+/** `id` names it too, where it has both. */
+export type Choice = { readonly name: string; readonly id: string; readonly source: Source };
+
+export type Suggestion = {
+  readonly name: string;
+  /** The whole text of the field once it is chosen. */
+  readonly text: string;
+};
+
+const SUGGESTIONS_MAX = 50;
+
+export function namesIn(text: string): readonly string[] {
+  return text
+    .split(/[,\n]/)
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+}
+
+export function choiceOf(reference: Reference, choices: readonly Choice[], name: string): Choice | undefined {
+  const wanted = reference.isCaseless ? name.toLowerCase() : name;
+  return choices.find((choice) => choice.name === wanted || choice.id === wanted);
+}
+
+export function isGlob({ hasGlobs }: Reference, name: string): boolean {
+  return hasGlobs === true && name.includes('*');
+}
+
+export function isMissing(reference: Reference, choices: readonly Choice[], name: string): boolean {
+  if (isGlob(reference, name) || reference.builtIn?.includes(name)) return false;
+  return choiceOf(reference, choices, name) === undefined;
+}
+
+/** Completions of the name that is being typed; after a complete one, the others. `many`: names are joined by commas. */
+export function suggestionsFor(
+  reference: Reference,
+  choices: readonly Choice[],
+  text: string,
+  many: boolean,
+): readonly Suggestion[] {
+  const typed = many ? namesIn(text) : [text.trim()];
+  const last = /,\s*$/.test(text) ? '' : (typed.at(-1) ?? '');
+  const begun = last !== '' && isMissing(reference, choices, last) ? last.toLowerCase() : '';
+  const kept = !many ? [] : begun === '' ? typed : typed.slice(0, -1);
+  const left = [...new Set(choices.map(({ name }) => name))].filter(
+    (name) => !typed.includes(name) && !reference.unoffered?.includes(name),
+  );
+  const fitting = left.filter((name) => name.toLowerCase().includes(begun));
+  // A typo seldom is in the first characters.
+  const near = () => left.filter((name) => name.toLowerCase().startsWith(begun.slice(0, 2)));
+  return (fitting.length > 0 ? fitting : near())
+    .slice(0, SUGGESTIONS_MAX)
+    .map((name) => ({ name, text: [...kept, name].join(', ') }));
+}

@@ -1,0 +1,141 @@
+/** Which fields name other things, such as policies and roles: where those are listed, and where their pages are. Pure. */
+import type { Endpoint, Field } from '@holdfast/api';
+import { databasePlace, entryPlace, pkiPlace, policyPlace, segmentInUrl } from '../places.ts';
+
+export type Source = {
+  /** On demand: every form would otherwise carry the declarations of every engine. */
+  readonly list: () => Promise<Endpoint>;
+  readonly place?: (name: string) => string;
+};
+
+export type Reference = {
+  readonly noun: string;
+  readonly sources: readonly Source[];
+  readonly mount?: string | undefined;
+  /** Valid although no list has them. */
+  readonly builtIn?: readonly string[];
+  /** Valid, but never suggested and without a page. */
+  readonly unoffered?: readonly string[];
+  readonly isCaseless?: true;
+  /** A "*" in a name is a wildcard. */
+  readonly hasGlobs?: true;
+  /** The mount is typed, so a 404 may mean that it has no such list. */
+  readonly isGuessed?: true;
+};
+
+/** Where a form is sent. */
+export type Origin = { readonly endpoint: Endpoint; readonly mount?: string | undefined };
+
+const policies = () => import('@holdfast/api/endpoints/sys-policies');
+const database = () => import('@holdfast/api/endpoints/database');
+const issuers = () => import('@holdfast/api/endpoints/pki-issuers');
+
+export const POLICIES: Reference = {
+  noun: 'policy',
+  sources: [{ list: async () => (await policies()).sysPoliciesAcl, place: policyPlace }],
+  builtIn: ['root'],
+  unoffered: ['root'],
+  isCaseless: true,
+};
+
+const PASSWORD_POLICIES: Reference = {
+  noun: 'password policy',
+  sources: [{ list: async () => (await policies()).sysPoliciesPassword }],
+};
+
+/** By backend and field. */
+const REFERENCES: Readonly<Record<string, (mount: string) => Reference>> = {
+  'database db_name': (mount) => ({
+    noun: 'connection',
+    sources: [databaseSource(mount, 'connections', 'databaseConnections')],
+  }),
+  'database allowed_roles': (mount) => ({
+    noun: 'role',
+    hasGlobs: true,
+    sources: [
+      databaseSource(mount, 'roles', 'databaseRoles'),
+      databaseSource(mount, 'static-roles', 'databaseStaticRoles'),
+    ],
+  }),
+  'pki issuer_ref': pkiIssuers,
+  'pki manual_chain': (mount) => ({ ...pkiIssuers(mount), builtIn: ['self', 'default'] }),
+  'pki allowed_issuers': (mount) => ({ ...pkiIssuers(mount), hasGlobs: true }),
+  'pki key_ref': () => ({
+    noun: 'key',
+    builtIn: ['default'],
+    sources: [{ list: async () => only((await issuers()).pkiKeys) }],
+  }),
+  'pki allowed_roles': pkiRoles,
+  'pki role': pkiRoles,
+  'ssh issuer_ref': () => ({
+    noun: 'issuer',
+    builtIn: ['default'],
+    sources: [{ list: async () => (await import('@holdfast/api/endpoints/ssh')).sshIssuers }],
+  }),
+  'jwt default_role': loginRoles,
+  'identity key': () => ({
+    noun: 'key',
+    builtIn: ['default'],
+    sources: [{ list: async () => (await import('@holdfast/api/endpoints/identity-oidc')).identityOidcKeys }],
+  }),
+};
+
+/** @param values of the other fields: the roles of a quota are those of its path. */
+export function referenceOf(
+  { endpoint, mount }: Origin,
+  name: string,
+  field: Field,
+  values: Readonly<Record<string, unknown>>,
+): Reference | undefined {
+  if (field.compared === 'policies' || (field.compared === 'policy' && field.type === 'list'))
+    return name.endsWith('_glob') ? { ...POLICIES, hasGlobs: true } : POLICIES;
+  if (name === 'password_policy') return PASSWORD_POLICIES;
+  if (name === 'role' && endpoint.path.startsWith('quotas/')) {
+    const method = /^auth\/.*[^/]/.exec(String(values['path']))?.[0];
+    const roles: Reference = { ...loginRoles(`${method}/`), mount: `${method}/`, isGuessed: true };
+    return method === undefined ? { noun: 'role', sources: [] } : roles;
+  }
+  const found = REFERENCES[`${endpoint.backend} ${name}`]?.(mount ?? '');
+  return found && { ...found, mount };
+}
+
+function databaseSource(
+  mount: string,
+  tab: string,
+  list: 'databaseConnections' | 'databaseRoles' | 'databaseStaticRoles',
+): Source {
+  return {
+    list: async () => (await database())[list],
+    place: (name) => `${databasePlace(mount, tab)}/show/${segmentInUrl(name)}`,
+  };
+}
+
+function pkiIssuers(mount: string): Reference {
+  const place = (name: string) => pkiPlace(mount, 'issuer', name);
+  return {
+    noun: 'issuer',
+    builtIn: ['default'],
+    sources: [{ list: async () => only((await issuers()).pkiIssuers), place }],
+  };
+}
+
+function pkiRoles(mount: string): Reference {
+  const list = async () => only((await import('@holdfast/api/endpoints/pki')).pkiRoles);
+  return {
+    noun: 'role',
+    hasGlobs: true,
+    sources: [{ list, place: (name) => pkiPlace(mount, 'role', name) }],
+  };
+}
+
+/** AppRole, JWT, Kubernetes and AWS all list their roles at `role`. */
+function loginRoles(mount: string): Reference {
+  const list = async () => (await import('@holdfast/api/endpoints/jwt')).jwtRoles;
+  const place = (name: string) => entryPlace(mount.replace(/^auth\//, ''), 'role', name);
+  return { noun: 'role', isCaseless: true, sources: [{ list, place }] };
+}
+
+function only([endpoint]: readonly Endpoint[]): Endpoint {
+  if (endpoint === undefined) throw new Error('A list is declared without a path.');
+  return endpoint;
+}

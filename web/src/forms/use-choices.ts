@@ -1,0 +1,46 @@
+/** The things that a field may name. */
+import { useEffect, useState } from 'react';
+import { call } from '../api/call.ts';
+import { ServerError } from '../api/server-error.ts';
+import type { Choice } from './choices.ts';
+import type { Reference, Source } from './references.ts';
+
+/** A mount that is being typed is not asked at every key. */
+const PAUSE_MS = 300;
+
+/** Undefined while they are not known, as for a token that may not list them: then no name counts as missing. */
+export function useChoices(reference: Reference): readonly Choice[] | undefined {
+  const key = `${reference.noun} ${reference.mount}`;
+  const [state, setState] = useState<{ readonly key: string; readonly choices: readonly Choice[] }>();
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the key stands for the reference
+  useEffect(() => {
+    if (reference.sources.length === 0) return;
+    const abort = new AbortController();
+    const read = () =>
+      Promise.all(reference.sources.map((source) => listed(reference, source, abort.signal))).then(
+        (lists) => !abort.signal.aborted && setState({ key, choices: lists.flat() }),
+        () => !abort.signal.aborted && setState(undefined),
+      );
+    const timer = setTimeout(read, reference.isGuessed ? PAUSE_MS : 0);
+    return () => {
+      clearTimeout(timer);
+      abort.abort();
+    };
+  }, [key]);
+  return state?.key === key ? state.choices : undefined;
+}
+
+async function listed({ mount, isGuessed }: Reference, source: Source, signal: AbortSignal) {
+  try {
+    const { data } = await call(await source.list(), 'list', {}, { signal, ...(mount && { mount }) });
+    return [data['keys'] ?? []].flat().map((key): Choice => {
+      const id = String(key);
+      // Issuers and keys are listed by their IDs.
+      const { issuer_name, key_name } = Object(Object(data['key_info'])[id]);
+      return { id, name: String(issuer_name || key_name || id), source };
+    });
+  } catch (error) {
+    if (error instanceof ServerError && error.status === 404 && !isGuessed) return [];
+    throw error;
+  }
+}

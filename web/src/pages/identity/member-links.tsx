@@ -1,0 +1,28 @@
+/** Entities or groups by their names, where the API gives IDs. */
+import { Link } from 'wouter';
+import { memberPlace } from '../../places.ts';
+import { inNamespace } from '../../session/namespace.ts';
+import { type Kind, memberText, textsOf } from './kinds.ts';
+import { useCandidates } from './use-candidates.ts';
+
+export function MemberLinks({ kind, ids }: { readonly kind: Kind; readonly ids: unknown }) {
+  const given = textsOf(ids);
+  return given.length === 0 ? <span className="muted">None</span> : <Links kind={kind} ids={given} />;
+}
+
+function Links({ kind, ids }: { readonly kind: Kind; readonly ids: readonly string[] }) {
+  const { members } = useCandidates(kind, ids);
+  return (
+    <span className="row-actions">
+      {ids.map((id) => {
+        const known = members.find((member) => member.id === id);
+        const place = memberPlace(kind.name, id);
+        return (
+          <Link key={id} href={known?.namespace === undefined ? place : inNamespace(place, known.namespace)}>
+            {known === undefined ? id : memberText(known)}
+          </Link>
+        );
+      })}
+    </span>
+  );
+}

@@ -1,0 +1,10 @@
+/** What an engine or auth method has had since it was enabled. */
+import type { Row } from '../../components/page.tsx';
+import type { Mount } from './mounts.ts';
+
+export function mountFacts({ accessor, local }: Mount): readonly Row[] {
+  return [
+    { term: 'Accessor', value: <code>{accessor}</code> },
+    { term: 'Local', value: local ? 'Yes' : 'No' },
+  ];
+}
