@@ -673,6 +673,11 @@ describe('daily work', () => {
       assert.ok((await names.getByRole('link').count()) > 40, label);
       await intact(visitor);
       await names.getByRole('link').first().click();
+      if (label === 'Users') {
+        await visitor.button('Edit').waitFor();
+        await intact(visitor);
+        await visitor.press('Edit');
+      }
       await visitor.page.locator('main form').first().waitFor();
       await intact(visitor);
     }
