@@ -34,11 +34,11 @@ import { msText, numberText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useSecret } from '../../session/use-store.ts';
 import { Figures } from '../replication/figures.tsx';
+import { ReplicationFrame } from '../replication/frame.tsx';
 import { Authorised } from './authorised.tsx';
 import { checksOf, needsToken } from './drill-checks.ts';
 import { PrepareDrill } from './drill-prepare.tsx';
 import { CheckList, Findings, outcomeWords } from './findings.tsx';
-import { ReadinessLayout } from './layout.tsx';
 import { useVerdict } from './verdict.tsx';
 
 type Access = { readonly options: CallOptions };
@@ -56,7 +56,7 @@ export default function Drills() {
   const hasToken = useSecret('operation-token') !== undefined;
   const [primary] = otherClusters(dr);
   return (
-    <ReadinessLayout>
+    <ReplicationFrame>
       <p className="lead">
         A drill promotes an isolated copy of a DR secondary, runs your checks against it, and discards it.
         Replication continues meanwhile.
@@ -74,7 +74,7 @@ export default function Drills() {
         </Notice>
       )}
       {dr?.role !== 'fenced' && <Authorised>{(options) => <OfThisCluster options={options} />}</Authorised>}
-    </ReadinessLayout>
+    </ReplicationFrame>
   );
 }
 

@@ -1,1 +1,0 @@
-export { ReplicationFrame as ReadinessLayout } from '../replication/frame.tsx';
