@@ -186,6 +186,9 @@ describe('access', () => {
       'Auth methods',
       'Tokens',
       'Leases',
+      'Console',
+      'Wrapping',
+      'Cubbyhole',
     ]);
     await other.follow('Auth methods');
     assert.equal(await other.page.getByRole('link', { name: 'Enable a method' }).count(), 0);

@@ -66,6 +66,7 @@ test('an auto seal in the browser: init, rekey, a lost key service, a migration 
   await operator.see('It passed its last check.');
   await operator.press('Rewrap the root key');
   await operator.see('The root key was rewrapped.');
+  await operator.follow('Rekey');
   await operator.press('Start a rekey');
   await enter(operator, 'Current recovery key', 'Submit key', initial.keys);
   await operator.see('Save the new recovery keys now.');

@@ -90,7 +90,18 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     unguarded: 'a dialog',
   },
   'replication/public-key.tsx': { screens: ['enable-secondary'], buttons: ['Generate public key'] },
-  'seal/rekey.tsx': { screens: ['seal'] },
+  'seal/encryption-key.tsx': {
+    screens: ['seal-encryption-key'],
+    valid: { 'Maximum age': '24h', 'Maximum encryptions': '2000000' },
+  },
+  'seal/rekey.tsx': { screens: ['seal-rekey'] },
+  'tools/console.tsx': { screens: ['console'], sendsNothing: true },
+  'tools/token-form.tsx': {
+    screens: ['tools-unwrap'],
+    valid: { 'Wrapping token': 'other' },
+    unguarded: 'a token that somebody holds',
+  },
+  'tools/wrap.tsx': { screens: ['tools-wrap'], valid: { 'Key 1': 'other' } },
   'secondary/decode.tsx': {
     screens: ['dr-operation-token-made'],
     buttons: ['Decode here'],

@@ -1213,6 +1213,16 @@ const READY_PRIMARY: readonly Screen[] = [
   { name: 'backup-restore', route: '/backups/restore', at: 'frankfurt' },
   { name: 'backups', route: '/backups', at: 'frankfurt' },
   { name: 'seal', route: '/seal', at: 'frankfurt' },
+  { name: 'seal-dialog', route: '/seal', at: 'frankfurt', ...opened('Seal this node') },
+  { name: 'seal-encryption-key', route: '/seal/encryption-key', at: 'frankfurt' },
+  { name: 'seal-rekey', route: '/seal/rekey', at: 'frankfurt' },
+  { name: 'seal-migration', route: '/seal/migration', at: 'frankfurt' },
+  { name: 'tools-wrap', route: '/tools/wrap', at: 'frankfurt' },
+  { name: 'tools-lookup', route: '/tools/lookup', at: 'frankfurt' },
+  { name: 'tools-unwrap', route: '/tools/unwrap', at: 'frankfurt' },
+  { name: 'tools-rewrap', route: '/tools/rewrap', at: 'frankfurt' },
+  { name: 'cubbyhole', route: '/cubbyhole', at: 'frankfurt' },
+  { name: 'console', route: '/console', at: 'frankfurt' },
 ];
 
 const READY_STANDBY: readonly Screen[] = [

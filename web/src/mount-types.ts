@@ -145,7 +145,7 @@ const TYPES: Readonly<Record<string, MountType>> = {
     loginHelp: 'The browser prompts for a client certificate when it connects.',
     declared: () => import('@holdfast/api/endpoints/cert'),
   },
-  cubbyhole: { label: 'Cubbyhole', builtIn: true },
+  cubbyhole: { label: 'Cubbyhole', builtIn: true, contents: folderPlace },
   identity: { label: 'Identity', builtIn: true },
   system: { label: 'System', builtIn: true },
   token: { label: 'Token', builtIn: true },
@@ -166,8 +166,8 @@ const typeOfLine = (name: string) => name.replace(/-auth$/, '');
 export function knownTypes(kind: 'auth' | 'secret'): readonly string[] {
   return Object.keys(TYPES)
     .filter((name) => {
-      const { login, contents } = mountType(name);
-      return (kind === 'auth' ? login : contents) !== undefined;
+      const { login, contents, builtIn } = mountType(name);
+      return builtIn !== true && (kind === 'auth' ? login : contents) !== undefined;
     })
     .map(typeOfLine);
 }

@@ -7,15 +7,18 @@ import {
   FileText,
   Gauge,
   Globe,
+  Inbox,
   KeyRound,
   LayoutDashboard,
   ListChecks,
   Lock,
   LogIn,
   type LucideIcon,
+  Package,
   ScrollText,
   Server,
   Smartphone,
+  SquareTerminal,
   Timer,
   Users,
 } from 'lucide-react';
@@ -84,7 +87,12 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         icon: Lock,
         words: 'rekey rotate encryption key migration unseal',
         rootOnly: true,
-        needs: [{ path: 'sys/rekey' }, { path: 'sys/seal' }],
+        needs: [
+          { path: 'sys/rekey' },
+          { path: 'sys/seal' },
+          { path: 'sys/rotate' },
+          { path: 'sys/key-status' },
+        ],
       },
       {
         to: '/audit',
@@ -136,6 +144,20 @@ export const NAVIGATION: readonly NavigationGroup[] = [
       { to: '/namespaces', label: 'Namespaces', icon: Boxes, needs: [{ path: 'sys/namespaces' }] },
       { to: '/leases', label: 'Leases', icon: Timer, needs: [{ path: 'sys/leases/' }] },
       { to: '/quotas', label: 'Quotas', icon: Gauge, words: 'rate limit', needs: [{ path: 'sys/quotas/' }] },
+    ],
+  },
+  {
+    label: 'Tools',
+    entries: [
+      { to: '/console', label: 'Console', icon: SquareTerminal, words: 'cli terminal read write list' },
+      {
+        to: '/tools/wrap',
+        label: 'Wrapping',
+        icon: Package,
+        words: 'wrap unwrap lookup rewrap',
+        also: ['/tools'],
+      },
+      { to: '/cubbyhole', label: 'Cubbyhole', icon: Inbox, needs: [{ path: 'cubbyhole/' }] },
     ],
   },
 ];

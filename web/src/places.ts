@@ -45,6 +45,7 @@ export function mountPlace(mount: string): string {
 
 /** @param folder below the mount; empty for the mount itself. */
 export function folderPlace(mount: string, folder = ''): string {
+  if (folder === '' && mountInUrl(mount) === 'cubbyhole') return '/cubbyhole';
   const place = `/secrets/kv/${mountInUrl(mount)}/list`;
   return folder === '' ? place : `${place}/${inUrl(folder)}`;
 }

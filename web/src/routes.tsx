@@ -91,6 +91,13 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/tasks/certificate', screen: 'app', page: fetched(() => import('./pages/tasks/certificate.tsx')) },
   { path: '/tasks/database', screen: 'app', page: fetched(() => import('./pages/tasks/database.tsx')) },
   { path: '/seal', screen: 'app', page: fetched(() => import('./pages/seal/seal.tsx')) },
+  {
+    path: '/seal/encryption-key',
+    screen: 'app',
+    page: fetched(() => import('./pages/seal/encryption-key.tsx')),
+  },
+  { path: '/seal/rekey', screen: 'app', page: fetched(() => import('./pages/seal/rekey.tsx')) },
+  { path: '/seal/migration', screen: 'app', page: fetched(() => import('./pages/seal/migration.tsx')) },
   { path: '/replication', screen: 'app', page: fetched(() => import('./pages/replication/replication.tsx')) },
   {
     path: '/replication/enable',
@@ -403,6 +410,14 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/leases', screen: 'app', page: leases },
   { path: '/leases/list/*', screen: 'app', page: leases },
   { path: '/leases/show/*', screen: 'app', page: fetched(() => import('./pages/leases/lease.tsx')) },
+
+  // Tools.
+  { path: '/tools/wrap', screen: 'app', page: fetched(() => import('./pages/tools/wrap.tsx')) },
+  { path: '/tools/unwrap', screen: 'app', page: fetched(() => import('./pages/tools/unwrap.tsx')) },
+  { path: '/tools/lookup', screen: 'app', page: fetched(() => import('./pages/tools/lookup.tsx')) },
+  { path: '/tools/rewrap', screen: 'app', page: fetched(() => import('./pages/tools/rewrap.tsx')) },
+  { path: '/cubbyhole', screen: 'app', page: fetched(() => import('./pages/tools/cubbyhole.tsx')) },
+  { path: '/console', screen: 'app', page: fetched(() => import('./pages/tools/console.tsx')) },
 
   // What was done here.
   { path: '/audit', screen: 'app', page: fetched(() => import('./pages/audit/audit.tsx')) },

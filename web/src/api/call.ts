@@ -3,7 +3,7 @@ import type { Endpoint, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import { namespaceStore } from '../session/namespace.ts';
 import { currentToken, forgetSession } from '../session/session.ts';
-import { endpointRequest, type FieldValues } from './endpoint-request.ts';
+import { endpointRequest, type FieldValues, type HttpRequest } from './endpoint-request.ts';
 import { ServerError } from './server-error.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -47,12 +47,32 @@ export async function call(
   options: CallOptions = {},
 ): Promise<Answer> {
   const request = endpointRequest(endpoint, operation, values, options.mount, options.document);
+  return callPath(request, { ...options, namespace: options.namespace ?? namespaceOf(endpoint) });
+}
+
+/** As `call`, for a path that a user typed. */
+export async function callPath(request: HttpRequest, options: CallOptions = {}): Promise<Answer> {
+  const { status, body } = await exchange(request, options, (response) => response.text());
+  return parseAnswer(status, body);
+}
+
+/** Reads a file of any size. Throws as `call` does, also when the transfer breaks off. */
+export async function readFile(endpoint: Endpoint): Promise<Blob> {
+  const options = { namespace: namespaceOf(endpoint), patient: true } as const;
+  return (await exchange(endpointRequest(endpoint, 'read', {}), options, (response) => response.blob())).body;
+}
+
+async function exchange<T>(
+  request: HttpRequest,
+  options: CallOptions,
+  read: (response: Response) => Promise<T>,
+): Promise<{ readonly status: number; readonly body: T }> {
   const token = options.token === undefined ? currentToken() : options.token;
   const timeout = options.patient ? undefined : AbortSignal.timeout(ANSWER_MS_MAX);
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
-  const namespace = options.namespace ?? (isRootOnly(endpoint) ? '' : namespaceStore.get());
+  const namespace = options.namespace ?? namespaceStore.get();
   // No valid name changes by this, and a header cannot hold every character.
   if (namespace !== '') headers['X-Vault-Namespace'] = encodeURI(namespace);
   if (options.wrapTtl !== undefined) headers['X-Vault-Wrap-TTL'] = options.wrapTtl;
@@ -69,31 +89,31 @@ export async function call(
       ...(request.body !== undefined && { body: request.body }),
     });
     status = response.status;
+    if (status < 400) return { status, body: await read(response) };
     text = await response.text();
   } catch (cause) {
     if (options.signal?.aborted) throw cause;
     throw new ServerError(0, []);
   }
-  return parseAnswer(status, text, () => {
-    if (token && token === currentToken() && options.token === undefined) forgetSession('expired');
-  });
+  const refusal = parseRefusal(status, text);
+  const isInvalid = status === 403 && refusal.errors.some((line) => line.includes('invalid token'));
+  if (isInvalid && token && token === currentToken() && options.token === undefined) forgetSession('expired');
+  throw refusal;
 }
 
-function isRootOnly({ backend, inNamespaces }: Endpoint): boolean {
-  return backend === 'sys' && inNamespaces !== true;
+function namespaceOf({ backend, inNamespaces }: Endpoint): string {
+  return backend === 'sys' && inNamespaces !== true ? '' : namespaceStore.get();
 }
 
-/** `invalidToken` is called when the server says that it does not know the token any more. */
-function parseAnswer(status: number, text: string, invalidToken: () => void): Answer {
+function parseRefusal(status: number, text: string): ServerError {
+  const { error, error_description: description, errors } = parseObject(text);
+  if (typeof error === 'string' && typeof description === 'string')
+    return new ServerError(status, [description], error);
+  return new ServerError(status, Array.isArray(errors) ? errors.map(String) : []);
+}
+
+function parseAnswer(status: number, text: string): Answer {
   const body = parseObject(text);
-  if (status >= 400) {
-    const { error, error_description: description } = body;
-    if (typeof error === 'string' && typeof description === 'string')
-      throw new ServerError(status, [description], error);
-    const errors = Array.isArray(body['errors']) ? body['errors'].map(String) : [];
-    if (status === 403 && errors.some((line) => line.includes('invalid token'))) invalidToken();
-    throw new ServerError(status, errors);
-  }
   const enveloped = 'request_id' in body || 'auth' in body || 'wrap_info' in body;
   return {
     status,

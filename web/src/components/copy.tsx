@@ -161,7 +161,11 @@ export function CommandBox({
 
 /** Gives the user a text file. */
 export function downloadText(name: string, text: string): void {
-  const url = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
+  downloadFile(name, new Blob([text], { type: 'text/plain' }));
+}
+
+export function downloadFile(name: string, file: Blob): void {
+  const url = URL.createObjectURL(file);
   const link = document.createElement('a');
   link.href = url;
   link.download = name;

@@ -18,6 +18,7 @@ import { useSending } from '../../components/use-sending.ts';
 import { useGuard } from '../../leaving/use-guard.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { checkShares } from '../start/shares.ts';
+import { SealLayout } from './layout.tsx';
 
 const OF_UNSEAL_KEYS = {
   init: endpoints.sysRekeyInit,
@@ -41,7 +42,11 @@ type Outcome = {
 };
 const NO_OUTCOME: Outcome = { keys: [], isActive: false, isVerified: false, warnings: [] };
 
-export function Rekey({ seal }: { readonly seal: Seal }) {
+export default function RekeyPage() {
+  return <SealLayout>{(seal) => <Rekey seal={seal} />}</SealLayout>;
+}
+
+function Rekey({ seal }: { readonly seal: Seal }) {
   const paths = seal.auto === undefined ? OF_UNSEAL_KEYS : OF_RECOVERY_KEYS;
   const name = keyName(seal);
   const [outcome, setOutcome] = useState(NO_OUTCOME);

@@ -51,7 +51,7 @@ export default function Folder() {
   );
 }
 
-function Contents({ mount, folder }: { readonly mount: Mount; readonly folder: string }) {
+export function Contents({ mount, folder }: { readonly mount: Mount; readonly folder: string }) {
   const list = useNames(
     mount.version === 2 ? kvV2Metadata : kvV1Secret,
     { path: folder === '' ? '' : `${folder}/` },

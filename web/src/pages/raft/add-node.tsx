@@ -1,0 +1,37 @@
+/** How a node joins. The new node makes the request, so this cluster can only show the command. */
+import { sysLeader } from '@holdfast/api/endpoints/sys-status';
+import { useRead } from '../../api/use-read.ts';
+import { text } from '../../cluster/members.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { CommandBox } from '../../components/copy.tsx';
+import { Card } from '../../components/page.tsx';
+import { shellWord } from '../../components/shell-word.ts';
+
+export function AddNode() {
+  const isAuto = useCluster().seal?.auto !== undefined;
+  const leader = text(useRead(sysLeader).answer?.data['leader_address']) || location.origin;
+  const ca = leader.startsWith('https:') ? '-leader-ca-cert=@ca.pem ' : '';
+  return (
+    <Card title="Add a node">
+      <ol className="numbered">
+        <li>
+          Start a server with <code>storage "raft"</code>, a unique <code>node_id</code>, an empty data
+          directory{isAuto && ' and the seal stanza of this cluster'}. Do not initialize it.
+        </li>
+        <li>
+          Run the command below on it, or open its Web UI and select{' '}
+          <strong>join the existing cluster</strong>.
+        </li>
+        <li>
+          {isAuto ? 'It unseals itself.' : 'Unseal it with the unseal keys of this cluster.'} Autopilot makes
+          it a voter once it is healthy and stable.
+        </li>
+      </ol>
+      <CommandBox
+        label="On the new node"
+        command={`holdfast operator raft join ${ca}${shellWord(leader)}`}
+        secret={false}
+      />
+    </Card>
+  );
+}

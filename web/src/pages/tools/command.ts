@@ -1,0 +1,149 @@
+/**
+ * From a line in the syntax of Vault's CLI to a request below /v1/. Pure. Errors never repeat a value, because whoever
+ * forgets a `key=` has typed a secret.
+ */
+import { encodePath, type HttpRequest } from '../../api/endpoint-request.ts';
+import { splitWords } from './words.ts';
+
+export type Verb = keyof typeof FLAGS;
+
+export type ApiCommand = {
+  readonly kind: 'request';
+  readonly verb: Verb;
+  /** Not encoded, and without slashes around it. */
+  readonly path: string;
+  /** A key may repeat. */
+  readonly pairs: readonly Pair[];
+  readonly format: 'table' | 'json';
+  readonly field: string | undefined;
+  readonly wrapTtl: string | undefined;
+};
+
+export type Command = ApiCommand | { readonly kind: 'help' } | { readonly kind: 'clear' };
+
+type Pair = readonly [key: string, value: string];
+
+const FLAGS = {
+  read: ['field', 'format', 'wrap-ttl'],
+  list: ['format', 'wrap-ttl'],
+  write: ['f', 'force', 'field', 'format', 'wrap-ttl'],
+  delete: ['field', 'format', 'wrap-ttl'],
+  'kv get': ['mount', 'version', 'field', 'format', 'wrap-ttl'],
+} as const;
+
+const METHODS = { read: 'GET', list: 'GET', write: 'POST', delete: 'DELETE', 'kv get': 'GET' } as const;
+
+/** Throws Error with what is wrong. */
+export function parseCommand(line: string): Command {
+  const all = splitWords(line);
+  const words = all[0] === 'vault' || all[0] === 'holdfast' ? all.slice(1) : all;
+  const length = words[0] === 'kv' ? 2 : 1;
+  const verb = words.slice(0, length).join(' ');
+  if (verb === 'clear') return { kind: 'clear' };
+  if (verb === 'help' || verb === '') return { kind: 'help' };
+  if (!isVerb(verb))
+    throw new Error('Unknown command. Use read, list, write, delete, kv get, help or clear.');
+  const { flags, args } = parseFlags(verb, words.slice(length));
+  const [path, ...data] = args;
+  if (path === undefined) throw new Error(`Not enough arguments: ${verb} needs a path.`);
+  const pairs = data.map(parsePair);
+  if (pairs.length > 0 && (verb === 'list' || verb === 'kv get'))
+    throw new Error(`Too many arguments: ${verb} takes only a path.`);
+  if (verb === 'write' && pairs.length === 0 && !flags.has('f') && !flags.has('force'))
+    throw new Error('Must supply data or use -force.');
+  const version = flags.get('version');
+  if (version !== undefined && !/^\d+$/.test(version)) throw new Error('-version must be a number.');
+  return {
+    kind: 'request',
+    verb,
+    path: [flags.get('mount'), path].flatMap((part) => (part === undefined ? [] : parsePath(part))).join('/'),
+    pairs: version === undefined ? pairs : [['version', version]],
+    ...outputOf(flags),
+  };
+}
+
+/** A duration above zero. The server has the last word; this keeps other text out of the header. */
+export function isWrapTtl(text: string): boolean {
+  return /^(?:\d+|(?:\d+(?:\.\d+)?[smhd])+)$/.test(text) && /[1-9]/.test(text);
+}
+
+/** Every segment is encoded, so `%`, `?`, `#` and `\` are part of a name. */
+export function requestOf({ verb, path, pairs }: Pick<ApiCommand, 'verb' | 'path' | 'pairs'>): HttpRequest {
+  const query = verb === 'list' ? [['list', 'true']] : verb === 'write' ? [] : pairs;
+  const search = query.map((pair) => pair.map(encodeURIComponent).join('=')).join('&');
+  return {
+    method: METHODS[verb],
+    path: encodePath(path) + (search === '' ? '' : `?${search}`),
+    body: verb === 'write' ? JSON.stringify(bodyOf(pairs)) : undefined,
+    contentType: 'application/json',
+  };
+}
+
+/** The line for the transcript, without the values of its pairs. */
+export function maskedLine(line: string, { pairs, verb }: ApiCommand): string {
+  if (pairs.length === 0 || verb !== 'write') return line;
+  const start = splitWords(line).slice(0, -pairs.length);
+  return [...start, ...pairs.map(([key]) => `${key}=••••`)].join(' ');
+}
+
+function isVerb(word: string): word is Verb {
+  return Object.hasOwn(FLAGS, word);
+}
+
+function parseFlags(verb: Verb, words: readonly string[]) {
+  const known: readonly string[] = FLAGS[verb];
+  const flags = new Map<string, string>();
+  const args = [...words];
+  while (args[0]?.startsWith('-')) {
+    const word = args.shift() ?? '';
+    if (word === '--') break;
+    const [, name = '', given] = /^--?([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    if (!known.includes(name))
+      throw new Error(`Unknown flag -${name}. ${verb} takes ${known.map((flag) => `-${flag}`).join(', ')}.`);
+    const isSwitch = name === 'f' || name === 'force';
+    if (isSwitch && given !== undefined && given !== 'true') throw new Error(`-${name} takes no value.`);
+    const value = isSwitch ? 'true' : (given ?? args.shift());
+    if (!value) throw new Error(`-${name} needs a value.`);
+    flags.set(name, value);
+  }
+  return { flags, args };
+}
+
+function outputOf(flags: ReadonlyMap<string, string>): Pick<ApiCommand, 'format' | 'field' | 'wrapTtl'> {
+  const format = flags.get('format') ?? 'table';
+  if (format !== 'table' && format !== 'json') throw new Error('-format must be table or json.');
+  const wrapTtl = flags.get('wrap-ttl');
+  if (wrapTtl !== undefined && !isWrapTtl(wrapTtl))
+    throw new Error('-wrap-ttl must be a duration, such as 30m.');
+  return { format, field: flags.get('field'), wrapTtl };
+}
+
+function parsePath(text: string): string {
+  const path = text.trim().replace(/^\/+|\/+$/g, '');
+  if (path === '') throw new Error('The path is empty.');
+  // The browser would resolve them, and the request could leave /v1/.
+  if (path.split('/').some((segment) => segment === '.' || segment === '..'))
+    throw new Error('A path cannot contain a "." or ".." segment.');
+  return path;
+}
+
+function parsePair(word: string, at: number): Pair {
+  const equals = word.indexOf('=');
+  const value = word.slice(equals + 1);
+  if (value === '-' || value.startsWith('@'))
+    throw new Error(
+      "The console cannot read files or standard input. For a leading @, write key='\\@value'.",
+    );
+  if (word.startsWith('-')) throw new Error('Flags must come before the path.');
+  if (equals < 1) throw new Error(`Argument ${at + 1} after the path must have the form key=value.`);
+  return [word.slice(0, equals), value.replace(/^\\@/, '@')];
+}
+
+/** A repeated key becomes a list. */
+function bodyOf(pairs: readonly Pair[]): object {
+  const lists = new Map<string, readonly string[]>();
+  for (const [key, value] of pairs) lists.set(key, [...(lists.get(key) ?? []), value]);
+  return Object.fromEntries(
+    [...lists].map(([key, values]) => [key, values.length === 1 ? values[0] : values]),
+  );
+}

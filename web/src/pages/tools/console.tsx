@@ -1,0 +1,115 @@
+/** A console for any API path. Its transcript lives in this page only. */
+import './tools.css';
+import { type FormEvent, type KeyboardEvent, useEffect, useRef, useState } from 'react';
+import { Button } from '../../components/button.tsx';
+import { CheckboxField } from '../../components/field.tsx';
+import { PageHeader } from '../../components/page.tsx';
+import { useSending } from '../../components/use-sending.ts';
+import { useNamespace } from '../../session/use-store.ts';
+import { maskedLine, parseCommand } from './command.ts';
+import { ConsoleEntry, ConsoleHelp, type Entry } from './console-entry.tsx';
+import { historyStore, remember } from './history.ts';
+import { mayHoldSecrets } from './output.ts';
+import { run } from './run.ts';
+
+const ENTRIES_MAX = 50;
+
+export default function Console() {
+  const namespace = useNamespace();
+  const [entries, setEntries] = useState<readonly (Entry & { readonly id: number })[]>([]);
+  const [showsValues, setShowsValues] = useState(false);
+  const { busy, send } = useSending();
+  const enter = (line: string): void =>
+    void send(async () => {
+      remember(line);
+      const entry = await entryOf(line);
+      setEntries((before) =>
+        entry === undefined
+          ? []
+          : [...before, { ...entry, id: (before.at(-1)?.id ?? 0) + 1 }].slice(-ENTRIES_MAX),
+      );
+    });
+  return (
+    <>
+      <PageHeader
+        title="Console"
+        actions={<CheckboxField label="Show all values" checked={showsValues} onChange={setShowsValues} />}
+      >
+        Runs CLI commands with your token in{' '}
+        {namespace === '' ? 'the root namespace' : `the namespace ${namespace}`}. As in a terminal, a write or
+        delete asks for no confirmation.
+      </PageHeader>
+      <div className="console">
+        {entries.length === 0 && <ConsoleHelp />}
+        <div role="log" aria-label="Output">
+          {entries.map((entry) => (
+            <ConsoleEntry key={entry.id} entry={entry} showsValues={showsValues} />
+          ))}
+        </div>
+        <Prompt busy={busy} enter={enter} />
+      </div>
+    </>
+  );
+}
+
+/** Undefined clears the transcript. */
+async function entryOf(line: string): Promise<Entry | undefined> {
+  let masked = line;
+  try {
+    const command = parseCommand(line);
+    if (command.kind === 'clear') return undefined;
+    if (command.kind === 'help') return { kind: 'help', line, masked };
+    masked = maskedLine(line, command);
+    return { kind: 'done', line, masked, isSecret: mayHoldSecrets(command), ...(await run(command)) };
+  } catch (error) {
+    return { kind: 'failed', line, masked, error };
+  }
+}
+
+function Prompt({ busy, enter }: { readonly busy: boolean; readonly enter: (line: string) => void }) {
+  const [line, setLine] = useState('');
+  /** The place in the history, and the unsent line that comes back below its newest command. */
+  const recall = useRef({ at: -1, draft: '' });
+  const form = useRef<HTMLFormElement>(null);
+  useEffect(() => {
+    if (!busy) form.current?.scrollIntoView({ block: 'nearest' });
+  }, [busy]);
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    if (busy || line.trim() === '') return;
+    enter(line.trim());
+    recall.current = { at: -1, draft: '' };
+    setLine('');
+  };
+  const browse = (event: KeyboardEvent): void => {
+    if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return;
+    event.preventDefault();
+    const lines = historyStore.get();
+    const at = recall.current.at + (event.key === 'ArrowUp' ? 1 : -1);
+    if (at < -1 || at >= lines.length) return;
+    recall.current = { at, draft: recall.current.at === -1 ? line : recall.current.draft };
+    setLine(lines[at] ?? recall.current.draft);
+  };
+  return (
+    <form className="console-prompt" ref={form} onSubmit={submit}>
+      <span aria-hidden="true">&gt;</span>
+      <input
+        type="text"
+        aria-label="Command"
+        placeholder="read sys/health"
+        // biome-ignore lint/a11y/noAutofocus: typing a command is all that this page is for
+        autoFocus
+        autoComplete="off"
+        autoCapitalize="off"
+        autoCorrect="off"
+        spellCheck={false}
+        value={line}
+        onChange={(event) => setLine(event.target.value)}
+        onKeyDown={browse}
+      />
+      <Button type="submit" kind="primary" busy={busy}>
+        Run
+      </Button>
+    </form>
+  );
+}

@@ -1,0 +1,25 @@
+/** Moves wrapped data into a new token. */
+import { sysWrappingRewrap } from '@holdfast/api/endpoints/sys-wrapping';
+import { useWhyNotMay } from '../../api/use-may.ts';
+import { WrappingLayout } from './layout.tsx';
+import { TokenForm } from './token-form.tsx';
+import { Wrapped } from './wrapped.tsx';
+
+const REWRAP = 'sys/wrapping/rewrap';
+
+export default function Rewrap() {
+  const whyNot = useWhyNotMay([REWRAP]);
+  return (
+    <WrappingLayout>
+      <TokenForm
+        title="Replace a wrapping token"
+        endpoint={sysWrappingRewrap}
+        submit="Rewrap"
+        why={whyNot(REWRAP, 'update')}
+        help="This token is revoked. The new one holds the same data, and its TTL starts again."
+      >
+        {({ wrapInfo = {} }, reset) => <Wrapped info={wrapInfo} reset={reset} />}
+      </TokenForm>
+    </WrappingLayout>
+  );
+}
