@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { Collector } from '../../server/src/testing/collector.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { ROWS_PER_PAGE } from '../src/components/filter.ts';
 import { fromUrl } from '../src/places.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
@@ -584,8 +585,8 @@ describe('daily work', () => {
 
     const texts = (place: string): Promise<string[]> =>
       visitor.page.locator(`.secret-values ${place}`).allTextContents();
-    await until('all keys show', async () => (await texts('.secret-label')).length === HOSTILE.length);
-    assert.deepEqual((await texts('.secret-label')).sort(), [...HOSTILE].sort());
+    await until('all keys show', async () => (await texts('.secret-key')).length === HOSTILE.length);
+    assert.deepEqual((await texts('.secret-key')).sort(), [...HOSTILE].sort());
     await visitor.press('Show all values');
     await visitor.page.locator('code.secret-text').first().waitFor();
     assert.deepEqual((await texts('code.secret-text')).sort(), [...HOSTILE].sort());
@@ -602,6 +603,15 @@ describe('daily work', () => {
     await visitor.page.locator('.diff-text').first().waitFor();
     await intact(visitor);
   });
+
+  async function onEveryPage(look: () => Promise<void>): Promise<void> {
+    for (;;) {
+      await look();
+      await intact(visitor);
+      if (await visitor.button('Next').isDisabled()) return;
+      await visitor.press('Next');
+    }
+  }
 
   test('hostile texts as names of secrets and folders lead to what they name', async () => {
     const named: string[] = [];
@@ -620,23 +630,24 @@ describe('daily work', () => {
     await visitor.go('/secrets/kv/secret/list/names');
     const list = visitor.page.getByRole('list', { name: 'Contents' });
     await list.waitFor();
-    assert.deepEqual(
-      (await list.getByRole('link').allTextContents()).sort(),
-      named.map((name) => `${name}/`).sort(),
-    );
-    await intact(visitor);
     await accessible();
     // Every link leads to the address of its name; some are followed, with what lies behind them.
     const places = new Map<string, string>();
-    for (const link of await list.getByRole('link').all()) {
-      places.set((await link.textContent()) ?? '', (await link.getAttribute('href')) ?? '');
-    }
+    await onEveryPage(async () => {
+      for (const link of await list.getByRole('link').all()) {
+        places.set((await link.textContent()) ?? '', (await link.getAttribute('href')) ?? '');
+      }
+    });
+    assert.deepEqual([...places.keys()].sort(), named.map((name) => `${name}/`).sort());
     for (const name of named) {
       const place = places.get(`${name}/`) ?? '';
       const last = place.replace(/\/$/, '').split('/').at(-1) ?? '';
       assert.equal(fromUrl(decodeURIComponent(last)).replace(/\/$/, ''), name, place);
     }
     for (const name of named.filter((_, at) => at % 6 === 0)) {
+      const page = Math.floor([...places.keys()].indexOf(`${name}/`) / ROWS_PER_PAGE) + 1;
+      await visitor.walk(`/secrets/kv/secret/list/names?page=${page}`);
+      await list.waitFor();
       await list
         .getByRole('link')
         .nth(await indexOf(list, `${name}/`))
@@ -645,8 +656,6 @@ describe('daily work', () => {
       await visitor.press('Show name');
       assert.equal(await visitor.page.locator('code.secret-text').textContent(), name);
       await intact(visitor);
-      await visitor.page.goBack();
-      await visitor.page.goBack();
     }
   });
 
@@ -670,8 +679,11 @@ describe('daily work', () => {
       await visitor.go(path);
       const names = visitor.page.getByRole('list', { name: label });
       await names.waitFor();
-      assert.ok((await names.getByRole('link').count()) > 40, label);
-      await intact(visitor);
+      let count = 0;
+      await onEveryPage(async () => {
+        count += await names.getByRole('link').count();
+      });
+      assert.ok(count > 40, label);
       await names.getByRole('link').first().click();
       if (label === 'Users') {
         await visitor.button('Edit').waitFor();

@@ -95,6 +95,60 @@ describe('a filter for long lists', () => {
     assert.equal(await box.inputValue(), 'service-0777', 'who comes back finds the list as it was');
   });
 
+  test('pages are turned by keyboard, stand in the address, and begin anew with a filter', async () => {
+    const { page } = visitor;
+    await visitor.go('/secrets/kv/secret/list/many?page=20');
+    await visitor.see('476–500 of 500+');
+    await visitor.button('Next').press('Enter');
+    await visitor.see('501–525 of 1,000');
+    assert.equal(await focused(), 'Next');
+    assert.equal(await links('Contents').first().textContent(), 'service-0500');
+    await until('the address holds it', async () => page.url().endsWith('?page=21'));
+    await visitor.press('Previous');
+    await visitor.follow('service-0499');
+    await visitor.heading('service-0499');
+    await page.goBack();
+    await visitor.see('476–500 of 500+');
+    await visitor.fill('Filter', 'service-01');
+    await visitor.see('1–25 of 100');
+    await visitor.go('/secrets/kv/secret/list/many?page=999');
+    await visitor.see('976–1,000 of 1,000');
+    assert.ok(await visitor.button('Next').isDisabled());
+  });
+
+  test('the last of 100,000 names is found in few requests, and the list says while it is incomplete', async () => {
+    const { page } = visitor;
+    const all = Array.from({ length: 100_000 }, (_, at) => `key-${String(at).padStart(6, '0')}`);
+    const held = Promise.withResolvers<void>();
+    let requests = 0;
+    let isRefused = false;
+    await page.route(/\/v1\/secret\/metadata\/huge/, async (route) => {
+      const query = new URL(route.request().url()).searchParams;
+      const start = all.indexOf(query.get('after') ?? '') + 1;
+      requests += 1;
+      if (start > 0) await held.promise;
+      if (start > 0 && isRefused)
+        return route.fulfill({ status: 403, json: { errors: ['permission denied'] } });
+      await route.fulfill({ json: { data: { keys: all.slice(start, start + Number(query.get('limit'))) } } });
+    });
+    await visitor.go('/secrets/kv/secret/list/huge');
+    await visitor.see('1–25 of 500+');
+    assert.equal(requests, 1);
+    await visitor.fill('Filter', 'key-099999');
+    await visitor.see('0 of 500 loaded so far. Searching the rest…');
+    assert.equal(await page.getByText('Nothing in Contents').count(), 0);
+    held.resolve();
+    await visitor.see(/^1 of 100,000$/);
+    assert.deepEqual(await links('Contents').allTextContents(), ['key-099999']);
+    await visitor.fill('Filter', 'key');
+    await visitor.see('1–25 of 100,000');
+    assert.equal(await links('Contents').count(), 25);
+    assert.equal(requests, 11);
+    isRefused = true;
+    await visitor.go('/secrets/kv/secret/list/huge?filter=key-099999');
+    await visitor.see('0 of 500 loaded so far. The rest was not searched.');
+  });
+
   for (const [path, label, filter, count] of [
     ['/policies', 'Policies', 'team-2', /^6 of \d+$/],
     ['/auth/mount/userpass', 'Users', 'person-2', /^6 of 25$/],

@@ -1,18 +1,22 @@
-/** Names from a LIST, page by page, so that a folder of many thousands stays usable. */
+/** Names from a LIST, in batches, so that a folder of many thousands stays usable. */
 import type { Endpoint } from '@holdfast/api';
 import { useCallback, useEffect, useState } from 'react';
-import { type CallOptions, call } from './call.ts';
+import { object } from '../cluster/members.ts';
+import { type CallOptions, call, type Json } from './call.ts';
 import type { FieldValues } from './endpoint-request.ts';
 import { isUnanswered, RETRY_MS, ServerError } from './server-error.ts';
 
 export type Names = {
   readonly names: readonly string[];
+  /** What `key_info` says of the names that it has. */
+  readonly infos: ReadonlyMap<string, Json>;
   /** True until the first names are here. */
   readonly loading: boolean;
   readonly error: unknown;
   /** Whether there may be more than is here. */
   readonly more: boolean;
-  readonly readMore: () => void;
+  /** Undefined after an error, and at the limit of names. */
+  readonly readMore: (() => void) | undefined;
   /** Reads from the beginning, for example after a change. */
   readonly again: () => void;
 };
@@ -20,17 +24,29 @@ export type Names = {
 type State = {
   readonly key: string;
   readonly names: readonly string[];
+  readonly infos: Names['infos'];
   readonly more: boolean;
   readonly error: unknown;
 };
 
-/** @param pageSize names per request; only for endpoints with `after` and `limit`, all at once when absent. */
+/** What a tab holds at most: some tens of megabytes. */
+const NAMES_MAX = 1_000_000;
+
+/** A filter reads 100,000 names in ten requests. */
+const NAMES_PER_BATCH = 10_000;
+
+const NOTHING: Pick<Names, 'names' | 'infos'> = { names: [], infos: new Map() };
+
+/**
+ * @param pageSize names in the first request; only for endpoints with `after` and `limit`, all at once when absent.
+ * @param batchSize names in each further request.
+ */
 export function useNames(
   endpoint: Endpoint,
   values: FieldValues,
-  options: Pick<CallOptions, 'mount'> & { readonly pageSize?: number } = {},
+  options: Pick<CallOptions, 'mount'> & { readonly pageSize?: number; readonly batchSize?: number } = {},
 ): Names {
-  const { pageSize, ...callOptions } = options;
+  const { pageSize, batchSize = NAMES_PER_BATCH, ...callOptions } = options;
   const key = JSON.stringify([endpoint.backend, endpoint.path, values, callOptions]);
   const [state, setState] = useState<State | undefined>();
   const [asked, setAsked] = useState<{ readonly key: string; readonly after: string }>({ key, after: '' });
@@ -44,32 +60,39 @@ export function useNames(
   useEffect(() => {
     const abort = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
-    // One more than is shown tells whether there are more.
-    const page = pageSize === undefined ? {} : { limit: pageSize + 1, ...(after !== '' && { after }) };
+    const size = after === '' ? pageSize : batchSize;
+    // One more than is kept tells whether there are more.
+    const page = size === undefined ? {} : { limit: size + 1, ...(after !== '' && { after }) };
     call(endpoint, 'list', { ...values, ...page }, { ...callOptions, signal: abort.signal })
-      .then(({ data }) => (Array.isArray(data['keys']) ? data['keys'].map(String) : []))
-      .catch((error: unknown) => {
+      .then(({ data }) => data)
+      .catch((error: unknown): Json => {
         // Nothing there is a 404.
-        if (error instanceof ServerError && error.status === 404) return [];
+        if (error instanceof ServerError && error.status === 404) return {};
         throw error;
       })
       .then(
-        (answered) => {
+        ({ keys, key_info: described }) => {
           if (abort.signal.aborted) return;
-          const names = answered.slice(0, pageSize);
-          setState((before) => ({
-            key,
-            names: after === '' || before?.key !== key ? names : [...before.names, ...names],
-            more: names.length < answered.length,
-            error: undefined,
-          }));
+          const answered = Array.isArray(keys) ? keys.map(String) : [];
+          const names = answered.slice(0, size);
+          const infos = Object.entries(object(described) ?? {}).map(
+            ([name, info]) => [name, object(info) ?? {}] as const,
+          );
+          setState((before) => {
+            const kept = after === '' || before?.key !== key ? NOTHING : before;
+            return {
+              key,
+              names: kept.names.concat(names),
+              infos: new Map([...kept.infos, ...infos]),
+              more: names.length < answered.length,
+              error: undefined,
+            };
+          });
         },
         (error: unknown) => {
           if (abort.signal.aborted) return;
           setState((before) => ({
-            key,
-            names: before?.key === key ? before.names : [],
-            more: false,
+            ...(before?.key === key ? before : { ...NOTHING, key, more: false }),
             error,
           }));
           if (isUnanswered(error)) timer = setTimeout(() => setRound((number) => number + 1), RETRY_MS);
@@ -79,15 +102,17 @@ export function useNames(
       abort.abort();
       clearTimeout(timer);
     };
-  }, [key, after, round, pageSize]);
+  }, [key, after, round, pageSize, batchSize]);
   const mine = state?.key === key ? state : undefined;
-  const last = mine?.names.at(-1) ?? '';
+  const { names, infos } = mine ?? NOTHING;
+  const mayReadMore = mine?.error === undefined && names.length < NAMES_MAX;
   return {
-    names: mine?.names ?? [],
+    names,
+    infos,
     loading: mine === undefined,
     error: mine?.error,
     more: mine?.more ?? false,
-    readMore: () => setAsked({ key, after: last }),
+    readMore: mayReadMore ? () => setAsked({ key, after: names.at(-1) ?? '' }) : undefined,
     again,
   };
 }

@@ -19,7 +19,7 @@ export function CopyButton({
   onCopied,
 }: {
   readonly text: string;
-  readonly label: string;
+  readonly label: ReactNode;
   /** Said when it is done: "OTP copied!". */
   readonly copied: string;
   readonly secret?: boolean;

@@ -1,19 +1,42 @@
-/** Finding a name among many. Pure. */
+/** Finding a name among many, and cutting a list into pages. Pure. */
+import { numberText } from './time.ts';
 
 /** A list that is seen at one glance needs no filter. */
 export const FILTER_FROM = 20;
 
+/** About one screen. Some lists send a request for each row that shows. */
+export const ROWS_PER_PAGE = 25;
+
 /** Whether every word of the filter stands in the text, wherever and in whichever case. */
 export function matches(text: string, filter: string): boolean {
-  const within = text.toLowerCase();
-  return filter
-    .toLowerCase()
-    .split(/\s+/)
-    .every((word) => within.includes(word));
+  return matcher(filter)(text);
+}
+
+/** `matches` for many texts. */
+export function matcher(filter: string): (text: string) => boolean {
+  const words = filter.toLowerCase().split(/\s+/);
+  return (text) => {
+    const within = text.toLowerCase();
+    return words.every((word) => within.includes(word));
+  };
 }
 
 /** @param more whether the list goes on at the server. */
 export function countText(shown: number, total: number, filter: string, more: boolean): string {
-  const all = `${total.toLocaleString('en-US')}${more ? ' loaded so far' : ''}`;
-  return filter.trim() === '' ? all : `${shown.toLocaleString('en-US')} of ${all}`;
+  const all = `${numberText(total)}${more ? ' loaded so far' : ''}`;
+  return filter.trim() === '' ? all : `${numberText(shown)} of ${all}`;
+}
+
+/** The page that an address names, from 1. */
+export function parsePage(text: string | null): number {
+  return /^[1-9]\d{0,8}$/.test(text ?? '') ? Number(text) : 1;
+}
+
+/** The rows of a page, from `start` to before `end`. */
+export type PageRange = { readonly page: number; readonly start: number; readonly end: number };
+
+/** A page behind the end stands for the last one. */
+export function pageRange(wanted: number, total: number, size = ROWS_PER_PAGE): PageRange {
+  const page = Math.max(1, Math.min(wanted, Math.ceil(total / size)));
+  return { page, start: (page - 1) * size, end: Math.min(total, page * size) };
 }

@@ -1,12 +1,11 @@
-/** A list with a box that narrows it while one types. */
+/** A list that shows one page at a time, with a box that narrows it while one types. */
 import './daily.css';
-import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
+import { type KeyboardEvent, type ReactNode, useEffect, useId, useMemo, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { Button } from './button.tsx';
-import { countText, FILTER_FROM, matches } from './filter.ts';
-
-/** More names than a person looks for are not read because of a filter. */
-const READ_MAX = 10_000;
+import { countText, FILTER_FROM, matcher, pageRange, parsePage, ROWS_PER_PAGE } from './filter.ts';
+import { Loading } from './page.tsx';
+import { Pager } from './pager.tsx';
 
 /** Browsers allow few changes of the address in a time. */
 const ADDRESS_MS = 400;
@@ -17,6 +16,7 @@ export function Filtered<T>({
   text,
   more = false,
   readMore,
+  scope = '',
   children,
 }: {
   /** What is listed. */
@@ -26,37 +26,53 @@ export function Filtered<T>({
   readonly text: (item: T) => string;
   /** Whether the list goes on at the server. */
   readonly more?: boolean;
-  readonly readMore?: () => void;
+  /** Absent when no more can be read. */
+  readonly readMore?: (() => void) | undefined;
+  /** Prefix of its parameters in the address, for a page with several lists. */
+  readonly scope?: string;
   readonly children: (shown: readonly T[]) => ReactNode;
 }) {
   const [search, setSearch] = useSearchParams();
-  const [filter, setFilter] = useState(() => search.get('filter') ?? '');
+  const [filter, setText] = useState(() => search.get(`${scope}filter`) ?? '');
+  const [page, setPage] = useState(() => parsePage(search.get(`${scope}page`)));
+  const setFilter = (typed: string): void => {
+    setText(typed);
+    setPage(1);
+  };
   const frame = useRef<HTMLDivElement>(null);
   const id = useId();
   const isFiltering = filter.trim() !== '';
-  const shown = isFiltering ? items.filter((item) => matches(text(item), filter)) : items;
-  const wantsMore = isFiltering && more && items.length < READ_MAX;
-  // biome-ignore lint/correctness/useExhaustiveDependencies: every page that arrives asks for the next one
+  // biome-ignore lint/correctness/useExhaustiveDependencies: `text` depends only on the item
+  const found = useMemo(() => {
+    const fits = matcher(filter);
+    return isFiltering ? items.filter((item) => fits(text(item))) : items;
+  }, [items, filter]);
+  const range = pageRange(page, found.length);
+  const isReading = more && readMore !== undefined && (isFiltering || page * ROWS_PER_PAGE > items.length);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: every batch that arrives asks for the next one
   useEffect(() => {
-    if (wantsMore) readMore?.();
-  }, [wantsMore, items.length]);
+    if (isReading) readMore?.();
+  }, [isReading, items.length]);
   /** A person who comes back to the list finds it as it was. */
   const note = (): void => {
-    if (filter === (search.get('filter') ?? '')) return;
+    const state = Object.entries({ [`${scope}filter`]: filter, [`${scope}page`]: page > 1 ? `${page}` : '' });
+    if (state.every(([name, value]) => value === (search.get(name) ?? ''))) return;
     setSearch(
       (before) => {
-        if (filter === '') before.delete('filter');
-        else before.set('filter', filter);
+        for (const [name, value] of state) {
+          if (value === '') before.delete(name);
+          else before.set(name, value);
+        }
         return before;
       },
       { replace: true },
     );
   };
-  // biome-ignore lint/correctness/useExhaustiveDependencies: only typing changes the address
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only typing and paging change the address
   useEffect(() => {
     const timer = setTimeout(note, ADDRESS_MS);
     return () => clearTimeout(timer);
-  }, [filter]);
+  }, [filter, page]);
   if (items.length <= FILTER_FROM && !more && !isFiltering) return children(items);
 
   /** From the box into the list and back, by the arrows. */
@@ -73,12 +89,12 @@ export function Filtered<T>({
   };
   const inBox = (event: KeyboardEvent): void => {
     if (event.key === 'Escape') setFilter('');
-    if (event.key === 'Enter' && shown.length === 1)
+    if (event.key === 'Enter' && found.length === 1)
       frame.current?.querySelector<HTMLElement>('li a, tbody a')?.click();
   };
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the arrows only move the focus between what is interactive
-    <div className="stack" ref={frame} onKeyDown={step} onClickCapture={note}>
+    <div className="stack filtered" ref={frame} onKeyDown={step} onClickCapture={note}>
       <div className="filter">
         <label htmlFor={id}>Filter</label>
         <input
@@ -92,15 +108,19 @@ export function Filtered<T>({
           onKeyDown={inBox}
         />
         <span id={`${id}-count`} role="status" className="muted">
-          {countText(shown.length, items.length, filter, more)}
+          {countText(found.length, items.length, filter, more)}
+          {isFiltering && more && (isReading ? '. Searching the rest…' : '. The rest was not searched.')}
         </span>
       </div>
-      {isFiltering && shown.length === 0 ? (
+      {found.length > 0 && children(found.slice(range.start, range.end))}
+      {found.length > 0 && (
+        <Pager label={label} range={range} total={found.length} more={more} onPage={setPage} />
+      )}
+      {found.length === 0 && isReading && <Loading what="Searching" />}
+      {found.length === 0 && !more && (
         <p className="muted">
           Nothing in {label} matches the filter. <Button onClick={() => setFilter('')}>Show all</Button>
         </p>
-      ) : (
-        children(shown)
       )}
     </div>
   );

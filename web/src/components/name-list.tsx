@@ -1,26 +1,61 @@
 /** Names that lead somewhere: folders, secrets, users, policies. */
 import './daily.css';
+import { FileText, Folder, type LucideIcon } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { Names } from '../api/use-names.ts';
-import { Button } from './button.tsx';
 import { Filtered } from './filtered.tsx';
 import { ErrorNotice, Loading } from './page.tsx';
 
-export function NameList({
-  label,
-  list,
-  to,
-  empty,
-  kind = () => undefined,
-}: {
+type ListProps = {
   readonly label: string;
   readonly list: Names;
-  readonly to: (name: string) => string;
   /** Shown when there is nothing. */
   readonly empty: ReactNode;
+};
+
+export function NameList({
+  to,
+  icon: Icon = FileText,
+  kind = () => undefined,
+  ...listed
+}: ListProps & {
+  readonly to: (name: string) => string;
+  /** Of the names that are not folders. */
+  readonly icon?: LucideIcon;
   /** What is said beside a name. */
   readonly kind?: (name: string) => ReactNode;
+}) {
+  return (
+    <NamePages {...listed}>
+      {(names) => (
+        <ul className="names" aria-label={listed.label}>
+          {names.map((name) => (
+            <li key={name}>
+              <Link href={to(name)}>
+                {name.endsWith('/') ? <Folder className="folder" /> : <Icon />}
+                <span>{name}</span>
+              </Link>
+              {kind(name)}
+            </li>
+          ))}
+        </ul>
+      )}
+    </NamePages>
+  );
+}
+
+/** A LIST with its filter and pages; `children` draws the names of one page. */
+export function NamePages({
+  label,
+  list,
+  empty,
+  text = (name) => name,
+  children,
+}: ListProps & {
+  /** What the filter looks at. */
+  readonly text?: (name: string) => string;
+  readonly children: (names: readonly string[]) => ReactNode;
 }) {
   if (list.loading) return <Loading what="Loading the list" />;
   const nothing = list.names.length === 0;
@@ -29,29 +64,9 @@ export function NameList({
       <ErrorNotice error={list.error} title="The list cannot be read" />
       {nothing && list.error === undefined && empty}
       {!nothing && (
-        <Filtered
-          label={label}
-          items={list.names}
-          text={(name) => name}
-          more={list.more}
-          readMore={list.readMore}
-        >
-          {(names) => (
-            <ul className="names" aria-label={label}>
-              {names.map((name) => (
-                <li key={name}>
-                  <Link href={to(name)}>{name}</Link>
-                  {kind(name)}
-                </li>
-              ))}
-            </ul>
-          )}
+        <Filtered label={label} items={list.names} text={text} more={list.more} readMore={list.readMore}>
+          {children}
         </Filtered>
-      )}
-      {list.more && (
-        <div className="form-actions">
-          <Button onClick={list.readMore}>Show more</Button>
-        </div>
       )}
     </>
   );

@@ -1,9 +1,9 @@
-/** A table in which a person ticks rows. A long one shows a part at a time. */
+/** A table in which a person ticks rows. A long one shows a page at a time. */
 import { type ReactNode, useState } from 'react';
-import { Button } from './button.tsx';
 import { CheckboxField } from './field.tsx';
+import { pageRange } from './filter.ts';
 import { Table } from './page.tsx';
-import { numberText } from './time.ts';
+import { Pager } from './pager.tsx';
 
 export type PickRow = {
   readonly key: string;
@@ -14,7 +14,7 @@ export type PickRow = {
   readonly isSettled?: boolean;
 };
 
-const ROWS_PER_PART = 200;
+const ROWS_PER_PAGE = 200;
 
 export function PickTable({
   label,
@@ -29,13 +29,14 @@ export function PickTable({
   readonly picked: ReadonlySet<string>;
   readonly onPick: (picked: ReadonlySet<string>) => void;
 }) {
-  const [shown, setShown] = useState(ROWS_PER_PART);
+  const [page, setPage] = useState(1);
+  const range = pageRange(page, rows.length, ROWS_PER_PAGE);
   const pick = (key: string, ticked: boolean): void =>
     onPick(new Set(ticked ? [...picked, key] : [...picked].filter((other) => other !== key)));
   return (
     <>
       <Table label={label} columns={columns}>
-        {rows.slice(0, shown).map((row) => (
+        {rows.slice(range.start, range.end).map((row) => (
           <tr key={row.key}>
             <td>
               {row.isSettled ? (
@@ -52,9 +53,7 @@ export function PickTable({
           </tr>
         ))}
       </Table>
-      {rows.length > shown && (
-        <Button onClick={() => setShown(2 * shown)}>Show more of the {numberText(rows.length)}</Button>
-      )}
+      <Pager label={label} range={range} total={rows.length} onPage={setPage} />
     </>
   );
 }

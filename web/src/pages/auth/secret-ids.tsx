@@ -23,9 +23,6 @@ import { askBefore } from '../../leaving/guards.ts';
 /** Long enough to hand it to a machine, too short to lie about. */
 const WRAPPED_FOR = '5m';
 
-/** More are listed without asking about each. */
-const LOOKED_UP_MAX = 25;
-
 const FIELDS = ['ttl', 'num_uses', 'metadata', 'cidr_list', 'token_bound_cidrs'];
 
 type Role = {
@@ -92,14 +89,7 @@ export function SecretIds({ mount, role }: Role) {
           {(shown) => (
             <Table label="Secret IDs" columns={['Accessor', 'Expires', 'Uses left', 'Action']}>
               {shown.map((accessor) => (
-                <SecretId
-                  key={accessor}
-                  mount={mount}
-                  role={role}
-                  accessor={accessor}
-                  isLookedUp={list.names.length <= LOOKED_UP_MAX}
-                  onEnded={list.again}
-                />
+                <SecretId key={accessor} mount={mount} role={role} accessor={accessor} onEnded={list.again} />
               ))}
             </Table>
           )}
@@ -167,15 +157,13 @@ function SecretId({
   mount,
   role,
   accessor,
-  isLookedUp,
   onEnded,
-}: Role & { readonly accessor: string; readonly isLookedUp: boolean; readonly onEnded: () => void }) {
+}: Role & { readonly accessor: string; readonly onEnded: () => void }) {
   const options = { mount: `auth/${mount}` };
   const values = { role_name: role, secret_id_accessor: accessor };
   const { answer } = useRead(approleSecretIdAccessorLookup, values, {
     ...options,
     operation: 'update',
-    when: isLookedUp,
   });
   const { secret_id_ttl: ttl, secret_id_num_uses: uses, expiration_time: end } = answer?.data ?? {};
   return (

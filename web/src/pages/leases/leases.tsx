@@ -4,6 +4,7 @@ import {
   sysLeasesLookupPrefix,
   sysLeasesRevokePrefix,
 } from '@holdfast/api/endpoints/sys-leases';
+import { Timer } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
@@ -14,7 +15,7 @@ import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { NameList } from '../../components/name-list.tsx';
-import { Card, Empty, PageHeader, Tag } from '../../components/page.tsx';
+import { Card, Empty, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
@@ -54,7 +55,7 @@ export default function Leases() {
           to={(name) =>
             name.endsWith('/') ? leasesPlace(`${prefix}${name}`) : leasePlace(`${prefix}${name}`)
           }
-          kind={(name) => name.endsWith('/') && <Tag>Prefix</Tag>}
+          icon={Timer}
           empty={
             <Empty title="There are no leases here">
               Leases are created by logins with a TTL and by engines that issue credentials.

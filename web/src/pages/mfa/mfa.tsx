@@ -4,6 +4,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
 import { ButtonLink } from '../../components/button.tsx';
+import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
 import { mfaPlace } from '../../places.ts';
 import { textsOf } from '../identity/kinds.ts';
@@ -88,15 +89,24 @@ function Listing({
       {list.loading && <Loading what="Loading the list" />}
       {!list.loading && list.error === undefined && list.items.length === 0 && <Empty title={empty} />}
       {list.items.length > 0 && (
-        <Table label={title} columns={columns}>
-          {list.items.map((item) => (
-            <tr key={String(item['id'])}>
-              {cellsOf(item).map((cell, at) => (
-                <td key={columns[at]}>{cell}</td>
+        <Filtered
+          label={title}
+          scope={`${title.toLowerCase()}-`}
+          items={list.items}
+          text={(item) => `${item['name'] ?? ''} ${item['type'] ?? ''} ${item['id']}`}
+        >
+          {(shown) => (
+            <Table label={title} columns={columns}>
+              {shown.map((item) => (
+                <tr key={String(item['id'])}>
+                  {cellsOf(item).map((cell, at) => (
+                    <td key={columns[at]}>{cell}</td>
+                  ))}
+                </tr>
               ))}
-            </tr>
-          ))}
-        </Table>
+            </Table>
+          )}
+        </Filtered>
       )}
     </Card>
   );

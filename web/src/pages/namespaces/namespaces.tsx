@@ -1,21 +1,17 @@
 /** The children of the namespace that shows. */
 import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
-import { useState } from 'react';
 import { Link } from 'wouter';
 import { ServerError } from '../../api/server-error.ts';
 import { useAnswer } from '../../api/use-answer.ts';
-import { Button, ButtonLink } from '../../components/button.tsx';
+import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
-import { numberText } from '../../components/time.ts';
 import { namespacePlace } from '../../places.ts';
 import { inNamespace, namespaceLabel, parseNamespace } from '../../session/namespace.ts';
 import { useNamespace } from '../../session/use-store.ts';
 import type { ShownNamespace } from './shown.ts';
 
 type Child = readonly [name: string, shown: ShownNamespace];
-
-const ROWS_PER_PART = 100;
 
 export default function Namespaces() {
   const current = useNamespace();
@@ -52,7 +48,7 @@ export default function Namespaces() {
             items={children}
             text={([name, shown]) => `${name} ${shown.id} ${metadataText(shown)}`}
           >
-            {(shown) => <Rows all={shown} />}
+            {(shown) => <Rows page={shown} />}
           </Filtered>
         )}
       </Card>
@@ -60,42 +56,34 @@ export default function Namespaces() {
   );
 }
 
-function Rows({ all }: { readonly all: readonly Child[] }) {
-  const [count, setCount] = useState(ROWS_PER_PART);
+function Rows({ page }: { readonly page: readonly Child[] }) {
   return (
-    <>
-      <Table label="Namespaces" columns={['Name', 'ID', 'Custom metadata', 'Contents']}>
-        {all.slice(0, count).map(([name, shown]) => (
-          <tr key={name}>
-            <td>
-              <Link href={namespacePlace(name)} className="wide-name">
-                {name}
+    <Table label="Namespaces" columns={['Name', 'ID', 'Custom metadata', 'Contents']}>
+      {page.map(([name, shown]) => (
+        <tr key={name}>
+          <td>
+            <Link href={namespacePlace(name)} className="wide-name">
+              {name}
+            </Link>
+          </td>
+          <td>
+            <code>{shown.id}</code>
+          </td>
+          <td>
+            <span className="wide-name">{metadataText(shown) || <span className="muted">–</span>}</span>
+          </td>
+          <td>
+            {shown.locked ? (
+              <Tag tone="warning">Locked</Tag>
+            ) : (
+              <Link href={inNamespace('/', parseNamespace(shown.path))} aria-label={`Open ${name}`}>
+                Open
               </Link>
-            </td>
-            <td>
-              <code>{shown.id}</code>
-            </td>
-            <td>
-              <span className="wide-name">{metadataText(shown) || <span className="muted">–</span>}</span>
-            </td>
-            <td>
-              {shown.locked ? (
-                <Tag tone="warning">Locked</Tag>
-              ) : (
-                <Link href={inNamespace('/', parseNamespace(shown.path))} aria-label={`Open ${name}`}>
-                  Open
-                </Link>
-              )}
-            </td>
-          </tr>
-        ))}
-      </Table>
-      {all.length > count && (
-        <div className="form-actions">
-          <Button onClick={() => setCount(2 * count)}>Show more of the {numberText(all.length)}</Button>
-        </div>
-      )}
-    </>
+            )}
+          </td>
+        </tr>
+      ))}
+    </Table>
   );
 }
 

@@ -3,6 +3,7 @@ import { call } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CommandBox } from '../../components/copy.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
+import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Table } from '../../components/page.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { usePlace } from '../../use-place.ts';
@@ -25,28 +26,32 @@ function KeyList({ kind }: { readonly kind: keyof typeof KINDS }) {
       {notice}
       {isEmpty && <Empty title="There are no keys" />}
       {rows.length > 0 && (
-        <Table label={title} columns={['ID', fieldLabel(column), 'Action']}>
-          {rows.map(([id, info]) => (
-            <tr key={id}>
-              <td>
-                <code>{id}</code>
-              </td>
-              <td>{String(info[column] || '–')}</td>
-              <td>
-                <ActionButton
-                  label="Delete key"
-                  kind="secondary"
-                  danger
-                  title={`Delete ${id}?`}
-                  confirm="Delete"
-                  act={() => remove(id)}
-                >
-                  <p>{endpoint.description} This cannot be undone.</p>
-                </ActionButton>
-              </td>
-            </tr>
-          ))}
-        </Table>
+        <Filtered label={title} items={rows} text={([id, info]) => `${id} ${info[column] ?? ''}`}>
+          {(shown) => (
+            <Table label={title} columns={['ID', fieldLabel(column), 'Action']}>
+              {shown.map(([id, info]) => (
+                <tr key={id}>
+                  <td>
+                    <code>{id}</code>
+                  </td>
+                  <td>{String(info[column] || '–')}</td>
+                  <td>
+                    <ActionButton
+                      label="Delete key"
+                      kind="secondary"
+                      danger
+                      title={`Delete ${id}?`}
+                      confirm="Delete"
+                      act={() => remove(id)}
+                    >
+                      <p>{endpoint.description} This cannot be undone.</p>
+                    </ActionButton>
+                  </td>
+                </tr>
+              ))}
+            </Table>
+          )}
+        </Filtered>
       )}
     </Card>
   );

@@ -1,11 +1,11 @@
 /** The issuers, roles and certificates of a PKI engine. */
-import { useState } from 'react';
 import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
-import { Button, ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
+import { ButtonLink } from '../../components/button.tsx';
+import { Filtered } from '../../components/filtered.tsx';
+import { NameList, NamePages } from '../../components/name-list.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { pkiPlace, taskPlace } from '../../places.ts';
@@ -14,6 +14,9 @@ import { pki } from './endpoints.ts';
 import { OrderLinks, Standing, useListed } from './parts.tsx';
 
 const ROWS_PER_PAGE = 100;
+
+/** The server parses each certificate that it lists. */
+const CERTIFICATES_PER_BATCH = 1_000;
 
 export function Issuers() {
   const { mount } = usePlace();
@@ -32,11 +35,15 @@ export function Issuers() {
         </Empty>
       )}
       {rows.length > 0 && (
-        <Table label="Issuers" columns={['Issuer', 'Signed by', 'Valid until', 'State']}>
-          {rows.map(([id, info]) => (
-            <IssuerRow key={id} id={id} info={info} />
-          ))}
-        </Table>
+        <Filtered label="Issuers" items={rows} text={([id, info]) => `${id} ${info['issuer_name'] ?? ''}`}>
+          {(shown) => (
+            <Table label="Issuers" columns={['Issuer', 'Signed by', 'Valid until', 'State']}>
+              {shown.map(([id, info]) => (
+                <IssuerRow key={id} id={id} info={info} />
+              ))}
+            </Table>
+          )}
+        </Filtered>
       )}
     </Card>
   );
@@ -78,43 +85,48 @@ export function Roles() {
 
 export function Certificates() {
   const { mount } = usePlace();
-  /** The last serial number of each page before this one. */
-  const [passed, setPassed] = useState<readonly string[]>([]);
-  const { rows, isEmpty, notice } = useListed('certs/detailed', {
-    after: passed.at(-1),
-    limit: ROWS_PER_PAGE + 1,
-  });
-  const shown = rows.slice(0, ROWS_PER_PAGE);
+  const list = useNames(
+    pki('certs/detailed'),
+    {},
+    { mount, pageSize: ROWS_PER_PAGE, batchSize: CERTIFICATES_PER_BATCH },
+  );
+  const detailsOf = (serial: string): Json => list.infos.get(serial) ?? {};
   return (
     <Card title="Certificates" actions={<OrderLinks to={['revoke']} />}>
-      {notice}
-      {isEmpty && <Empty title="There are no certificates yet">Open a role to issue one.</Empty>}
-      {shown.length > 0 && (
-        <Table label="Certificates" columns={['Common name', 'Serial number', 'Valid until', 'State']}>
-          {shown.map(([serial, details]) => (
-            <tr key={serial}>
-              <td>
-                <Link href={pkiPlace(mount, 'certificate', serial)}>
-                  {String(details['common_name'] || 'Without a name')}
-                </Link>
-              </td>
-              <td>
-                <code>{serial}</code>
-              </td>
-              <td>{utcText(String(details['not_after']))}</td>
-              <td>
-                <Standing details={details} />
-              </td>
-            </tr>
-          ))}
-        </Table>
-      )}
-      <div className="form-actions">
-        {passed.length > 0 && <Button onClick={() => setPassed(passed.slice(0, -1))}>Previous page</Button>}
-        {rows.length > shown.length && (
-          <Button onClick={() => setPassed([...passed, shown.at(-1)?.[0] ?? ''])}>Next page</Button>
+      <NamePages
+        label="Certificates"
+        list={list}
+        text={(serial) => `${detailsOf(serial)['common_name'] ?? ''} ${serial}`}
+        empty={<Empty title="There are no certificates yet">Open a role to issue one.</Empty>}
+      >
+        {(serials) => (
+          <Table label="Certificates" columns={['Common name', 'Serial number', 'Valid until', 'State']}>
+            {serials.map((serial) => (
+              <CertificateRow key={serial} serial={serial} details={detailsOf(serial)} />
+            ))}
+          </Table>
         )}
-      </div>
+      </NamePages>
     </Card>
+  );
+}
+
+function CertificateRow({ serial, details }: { readonly serial: string; readonly details: Json }) {
+  const { mount } = usePlace();
+  return (
+    <tr>
+      <td>
+        <Link href={pkiPlace(mount, 'certificate', serial)}>
+          {String(details['common_name'] || 'Without a name')}
+        </Link>
+      </td>
+      <td>
+        <code>{serial}</code>
+      </td>
+      <td>{utcText(String(details['not_after']))}</td>
+      <td>
+        <Standing details={details} />
+      </td>
+    </tr>
   );
 }

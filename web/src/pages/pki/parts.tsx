@@ -37,9 +37,9 @@ export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)
 }
 
 /** A LIST with its `key_info`. `notice` stands in its place while it is read, or when that fails. */
-export function useListed(path: string, values: Json = {}) {
+export function useListed(path: string) {
   const { mount } = usePlace();
-  const { answer, error, loading, again } = useRead(pki(path), values, { mount, operation: 'list' });
+  const { answer, error, loading, again } = useRead(pki(path), {}, { mount, operation: 'list' });
   const isEmpty = error instanceof ServerError && error.status === 404;
   return {
     rows: isEmpty ? [] : Object.entries<Json>(Object(answer?.data['key_info'])),

@@ -1,5 +1,6 @@
 /** The ACL policies. */
 import { sysPoliciesAcl } from '@holdfast/api/endpoints/sys-policies';
+import { ScrollText } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -28,6 +29,7 @@ export default function Policies() {
         <NameList
           label="Policies"
           list={list}
+          icon={ScrollText}
           to={policyPlace}
           kind={(name) => (name === 'root' || name === 'default') && <Tag>Built in</Tag>}
           empty={<Empty title="There is no policy" />}

@@ -1,3 +1,4 @@
+import { SquareTerminal } from 'lucide-react';
 import { useState } from 'react';
 import { Button } from '../../components/button.tsx';
 import { CommandBox } from '../../components/copy.tsx';
@@ -26,7 +27,8 @@ export function CopyAsCall({
   const shown = callsWith(masked);
   return (
     <>
-      <Button aria-haspopup="dialog" onClick={() => setOpen(true)}>
+      <Button kind="quiet" aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        <SquareTerminal />
         Copy as CLI or API call
       </Button>
       <Dialog open={open} onClose={() => setOpen(false)} title="This secret from a terminal">

@@ -1,6 +1,7 @@
 /** One folder of a KV engine. */
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
+import { KeyRound } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { useNames } from '../../api/use-names.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
@@ -68,16 +69,12 @@ export function Contents({ mount, folder }: { readonly mount: Mount; readonly fo
               ? folderPlace(mount.path, joinPath(folder, name))
               : secretPlace(mount.path, joinPath(folder, name))
           }
-          kind={(name) => name.endsWith('/') && <Tag>Folder</Tag>}
+          icon={KeyRound}
           empty={
             <Empty
               title={folder === '' ? 'There are no secrets here yet' : 'This folder is empty'}
               action={
-                <ButtonLink
-                  to={createSecretPlace(mount.path, folder)}
-                  kind="primary"
-                  needs={writingArea(mount, folder)}
-                >
+                <ButtonLink to={createSecretPlace(mount.path, folder)} needs={writingArea(mount, folder)}>
                   Create secret
                 </ButtonLink>
               }

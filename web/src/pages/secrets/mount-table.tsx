@@ -3,6 +3,7 @@ import '../../components/daily.css';
 import { Link } from 'wouter';
 import { Filtered } from '../../components/filtered.tsx';
 import { Table, Tag } from '../../components/page.tsx';
+import { MountIcon } from './mount-icon.tsx';
 import { isBuiltIn, type Mount, typeWords } from './mounts.ts';
 
 export function MountTable({
@@ -50,13 +51,16 @@ function MountRow({
   return (
     <tr>
       <td>
-        {to === undefined ? (
-          <span className="wide-name">{mount.path}</span>
-        ) : (
-          <Link href={to} className="wide-name">
-            <strong>{mount.path}</strong>
-          </Link>
-        )}
+        <span className="with-icon">
+          <MountIcon type={mount.type} />
+          {to === undefined ? (
+            <span className="wide-name">{mount.path}</span>
+          ) : (
+            <Link href={to} className="wide-name">
+              <strong>{mount.path}</strong>
+            </Link>
+          )}
+        </span>
       </td>
       <td>
         <Tag tone={isBuiltIn(mount.type) ? 'neutral' : 'info'}>{typeWords(mount)}</Tag>{' '}

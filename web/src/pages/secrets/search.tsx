@@ -4,7 +4,9 @@ import { Link, useSearchParams } from 'wouter';
 import { type Match, type Searching, useSearch } from '../../api/use-search.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
+import { pageRange } from '../../components/filter.ts';
 import { Card, Empty, ErrorNotice, PageHeader, Table } from '../../components/page.tsx';
+import { Pager } from '../../components/pager.tsx';
 import { countedText } from '../../components/time.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
 import { leafOf, parentOf } from './path.ts';
@@ -46,7 +48,7 @@ export default function Search() {
         </form>
       </Card>
       <ErrorNotice error={found.error} title="The search failed" />
-      {found.matches.length > 0 && <Matches matches={found.matches} />}
+      {found.matches.length > 0 && <Matches key={`${below} ${query}`} matches={found.matches} />}
       {found.state === 'done' && found.matches.length === 0 && (
         <Empty title="No matching secrets">
           Try fewer words. The search skips folders that your token cannot list.
@@ -67,23 +69,28 @@ function progressText({ state, matches }: Searching): string {
 }
 
 function Matches({ matches }: { readonly matches: readonly Match[] }) {
+  const [page, setPage] = useState(1);
+  const range = pageRange(page, matches.length);
   return (
-    <Table label="Secrets found" columns={['Secret', 'Folder']}>
-      {matches.map(({ mount, path }) => (
-        <tr key={mount + path}>
-          <td>
-            <Link href={secretPlace(mount, path)} className="wide-name">
-              <strong>{leafOf(path)}</strong>
-            </Link>
-          </td>
-          <td>
-            <Link href={folderPlace(mount, parentOf(path))} className="wide-name">
-              {mount}
-              {parentOf(path)}
-            </Link>
-          </td>
-        </tr>
-      ))}
-    </Table>
+    <>
+      <Table label="Secrets found" columns={['Secret', 'Folder']}>
+        {matches.slice(range.start, range.end).map(({ mount, path }) => (
+          <tr key={mount + path}>
+            <td>
+              <Link href={secretPlace(mount, path)} className="wide-name">
+                <strong>{leafOf(path)}</strong>
+              </Link>
+            </td>
+            <td>
+              <Link href={folderPlace(mount, parentOf(path))} className="wide-name">
+                {mount}
+                {parentOf(path)}
+              </Link>
+            </td>
+          </tr>
+        ))}
+      </Table>
+      <Pager label="Secrets found" range={range} total={matches.length} onPage={setPage} />
+    </>
   );
 }

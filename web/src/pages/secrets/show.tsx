@@ -2,27 +2,30 @@
 
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
+import { Braces, Eye, EyeOff } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
-import { CopyButton, SecretValue } from '../../components/copy.tsx';
+import { CopyButton } from '../../components/copy.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Rows, Tag } from '../../components/page.tsx';
+import { Segments } from '../../components/segments.tsx';
 import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { createSecretPlace, folderPlace, secretPlace } from '../../places.ts';
 import type { SecretAddress } from './calls.ts';
 import { CopyAsCall } from './copy-as-call.tsx';
-import { jsonText, shownText } from './document.ts';
+import { jsonText } from './document.ts';
 import { versionState } from './history.ts';
 import { type Mount, writingArea } from './mounts.ts';
 import { parentOf } from './path.ts';
 import { SecretLayout } from './secret-layout.tsx';
 import { type Secret, useSecret } from './use-secret.ts';
+import { ValueTable } from './value-table.tsx';
 
 export default function ShowSecret() {
   const [search] = useSearchParams();
@@ -195,11 +198,10 @@ function Document({
   const [search, setSearch] = useSearchParams();
   const json = search.get('view') === 'json';
   const [shown, setShown] = useState(false);
-  const entries = Object.entries(document);
   const view = (name: string): void =>
     setSearch(
       (before) => {
-        if (name === 'json') before.set('view', 'json');
+        if (name === 'JSON') before.set('view', 'json');
         else before.delete('view');
         return before;
       },
@@ -207,17 +209,31 @@ function Document({
     );
   return (
     <Card title="Keys and values" actions={<span className="view-bar">{children}</span>}>
-      <div className="view-bar">
-        <Button aria-pressed={!json} onClick={() => view('rows')}>
-          Rows
-        </Button>
-        <Button aria-pressed={json} onClick={() => view('json')}>
-          JSON
-        </Button>
-        <Button aria-pressed={shown} onClick={() => setShown(!shown)}>
+      {json ? (
+        <pre className="json-text">{shown ? jsonText(document) : jsonText(masked(document))}</pre>
+      ) : Object.keys(document).length === 0 ? (
+        <Empty title="This secret has no keys" />
+      ) : (
+        <ValueTable document={document} shown={shown} />
+      )}
+      <div className="value-tools">
+        <Segments value={json ? 'JSON' : 'Rows'} options={['Rows', 'JSON']} onChange={view} />
+        <Button kind="quiet" onClick={() => setShown(!shown)}>
+          {shown ? <EyeOff /> : <Eye />}
           {shown ? 'Hide all values' : 'Show all values'}
         </Button>
-        <CopyButton text={jsonText(document)} label="Copy as JSON" copied="Copied!" secret />
+        <CopyButton
+          text={jsonText(document)}
+          kind="quiet"
+          label={
+            <>
+              <Braces />
+              Copy as JSON
+            </>
+          }
+          copied="Copied!"
+          secret
+        />
         <CopyAsCall
           secret={secret}
           version={version}
@@ -225,18 +241,6 @@ function Document({
           masked={jsonText(masked(document))}
         />
       </div>
-      {json ? (
-        <pre className="json-text">{shown ? jsonText(document) : jsonText(masked(document))}</pre>
-      ) : entries.length === 0 ? (
-        <Empty title="This secret has no keys" />
-      ) : (
-        <div className="secret-values">
-          {entries.map(([key, value]) => (
-            // A row can be opened alone; the button above sets all of them anew.
-            <SecretValue key={`${shown} ${key}`} label={key} value={shownText(value)} startShown={shown} />
-          ))}
-        </div>
-      )}
     </Card>
   );
 }

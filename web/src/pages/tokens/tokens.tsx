@@ -4,15 +4,14 @@ import { tokenAccessors, tokenLookupAccessor } from '@holdfast/api/endpoints/aut
 import { Link } from 'wouter';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
-import { Button } from '../../components/button.tsx';
-import { Card, Empty, ErrorNotice, Loading, Table, Tag } from '../../components/page.tsx';
+import { NamePages } from '../../components/name-list.tsx';
+import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { durationText } from '../../components/time.ts';
 import { accessorPlace } from '../../places.ts';
 import { parseToken } from './facts.ts';
 import { TokenTabs } from './tabs.tsx';
 
-/** Each row is looked up by itself. */
-const ACCESSORS_PER_PAGE = 25;
+const ACCESSORS_PER_PAGE = 500;
 
 export default function Tokens() {
   const list = useNames(tokenAccessors, {}, { pageSize: ACCESSORS_PER_PAGE });
@@ -22,23 +21,15 @@ export default function Tokens() {
         <p className="help">
           With an accessor you can see, renew and revoke its token, but not use it. Batch tokens have none.
         </p>
-        <ErrorNotice error={list.error} title="The accessors cannot be listed" />
-        {list.loading && <Loading what="Loading the accessors" />}
-        {!list.loading && list.error === undefined && list.names.length === 0 && (
-          <Empty title="There is no token" />
-        )}
-        {list.names.length > 0 && (
-          <Table label="Tokens by accessor" columns={['Accessor', 'Name', 'Policies', 'Time left']}>
-            {list.names.map((accessor) => (
-              <TokenRow key={accessor} accessor={accessor} />
-            ))}
-          </Table>
-        )}
-        {list.more && (
-          <div className="form-actions">
-            <Button onClick={list.readMore}>Show more</Button>
-          </div>
-        )}
+        <NamePages label="Accessors" list={list} empty={<Empty title="There is no token" />}>
+          {(accessors) => (
+            <Table label="Tokens by accessor" columns={['Accessor', 'Name', 'Policies', 'Time left']}>
+              {accessors.map((accessor) => (
+                <TokenRow key={accessor} accessor={accessor} />
+              ))}
+            </Table>
+          )}
+        </NamePages>
       </Card>
     </TokenTabs>
   );

@@ -1,5 +1,6 @@
 /** The keys of a TOTP engine. */
 import { totpKeys } from '@holdfast/api/endpoints/totp';
+import { Clock } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -34,6 +35,7 @@ export default function Keys() {
         <NameList
           label="Keys"
           list={list}
+          icon={Clock}
           to={(name) => totpKeyPlace(mount, name)}
           empty={
             <Empty title="There are no keys yet" action={create}>

@@ -1,5 +1,6 @@
 /** The keys of a transit engine. */
 import { transitKeys } from '@holdfast/api/endpoints/transit-keys';
+import { KeyRound } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -25,6 +26,7 @@ export default function Keys() {
         <NameList
           label="Keys"
           list={list}
+          icon={KeyRound}
           to={(name) => keyPlace(mount, name)}
           empty={
             <Empty title="There are no keys yet" action={create}>

@@ -1,0 +1,80 @@
+/** The keys of a secret with their values, one line each, masked until they are asked for. */
+import './value-table.css';
+import { Copy, Eye, EyeOff } from 'lucide-react';
+import { useState } from 'react';
+import { Button } from '../../components/button.tsx';
+import { CopyButton } from '../../components/copy.tsx';
+import { shownText } from './document.ts';
+
+export function ValueTable({
+  document,
+  shown,
+}: {
+  readonly document: Readonly<Record<string, unknown>>;
+  /** A row can be opened alone; a change of this sets all of them anew. */
+  readonly shown: boolean;
+}) {
+  return (
+    <table className="secret-values">
+      <thead>
+        <tr>
+          <th scope="col">Key</th>
+          <th scope="col">Value</th>
+          <th scope="col">
+            <span className="visually-hidden">Actions</span>
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {Object.entries(document).map(([name, value]) => (
+          <ValueRow key={`${shown} ${name}`} name={name} value={shownText(value)} startShown={shown} />
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function ValueRow({
+  name,
+  value,
+  startShown,
+}: {
+  readonly name: string;
+  readonly value: string;
+  readonly startShown: boolean;
+}) {
+  const [shown, setShown] = useState(startShown);
+  const verb = shown ? 'Hide' : 'Show';
+  return (
+    <tr>
+      <td className="secret-key">{name}</td>
+      <td>
+        {shown ? (
+          <code className="secret-text">{value}</code>
+        ) : (
+          <span className="secret-text masked">
+            <span aria-hidden="true">••••••••</span>
+            <span className="visually-hidden">hidden</span>
+          </span>
+        )}
+      </td>
+      <td className="value-actions">
+        <Button kind="quiet" aria-label={`${verb} ${name}`} title={verb} onClick={() => setShown(!shown)}>
+          {shown ? <EyeOff /> : <Eye />}
+        </Button>
+        <CopyButton
+          text={value}
+          kind="quiet"
+          copied="Copied!"
+          secret
+          label={
+            <span title="Copy">
+              <Copy />
+              <span className="visually-hidden">Copy {name}</span>
+            </span>
+          }
+        />
+      </td>
+    </tr>
+  );
+}
