@@ -352,9 +352,12 @@ describe('daily work', () => {
     await visitor.press('Create policy');
     await visitor.see('Line 3:');
     await visitor.see('invalid capability "lsit"');
-    const chosen = await visitor.page
-      .getByRole('textbox', { name: 'Policy' })
-      .evaluate((field) => String(Reflect.get(field, 'value')).slice(Reflect.get(field, 'selectionStart')));
+    const chosen = String(
+      await visitor.page.evaluate(`(() => {
+        const { anchorNode: node } = document.activeElement.shadowRoot.getSelection();
+        return (node.closest ? node : node.parentElement).closest('.cm-line').textContent;
+      })()`),
+    );
     assert.match(chosen, /^ {2}capabilities/, 'the cursor is at that line');
     await accessible();
     await visitor.fill('Policy', policy.replace('lsit"]', 'list"'));

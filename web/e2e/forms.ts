@@ -75,9 +75,10 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'pki/changes.tsx': { screens: ['pki-issuer-edit'] },
   'pki/order.tsx': { screens: ['pki-import'] },
   'policies/create.tsx': { screens: ['policy-create'], valid: { Name: 'other' } },
-  'policies/editor.tsx': { screens: ['policy'] },
-  'policies/policy-form.tsx': { screens: ['policy'] },
-  'policies/policy.tsx': { screens: ['policy'] },
+  // The editor is no native field: policy.test.ts types into it.
+  'policies/edit.tsx': { screens: [] },
+  'policies/path-check.tsx': { screens: ['policy'], unguarded: 'a question' },
+  'policies/policy-form.tsx': { screens: ['policy-create'] },
   'quotas/create.tsx': { screens: ['quota-create'], valid: { Name: 'other', Rate: '10' } },
   'replication/activation.tsx': { screens: ['secondary-token'], sendsNothing: true },
   'quotas/quota-form.tsx': { screens: ['quota-edit'] },

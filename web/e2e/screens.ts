@@ -894,7 +894,18 @@ const FRANKFURT: readonly Screen[] = [
       await visitor.alert.waitFor();
     },
   },
-  { name: 'policy', route: '/policies/edit/*', at: 'frankfurt', path: '/policies/edit/platform-admin' },
+  {
+    name: 'policy',
+    route: '/policies/show/*',
+    at: 'frankfurt',
+    path: '/policies/show/platform-admin',
+    act: async (visitor) => {
+      await visitor.fill('On this path', 'secret/payments/database');
+      await visitor.press('Check');
+      await visitor.see('Deciding rule');
+    },
+  },
+  { name: 'policy-edit', route: '/policies/edit/*', at: 'frankfurt', path: '/policies/edit/platform-admin' },
   { name: 'tokens', route: '/tokens', at: 'frankfurt' },
   { name: 'token-create', route: '/tokens/create', at: 'frankfurt' },
   {

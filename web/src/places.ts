@@ -175,8 +175,8 @@ export function taskPlace(task: 'certificate' | 'database', mount: string): stri
   return `/tasks/${task}?mount=${encodeURIComponent(mount.replace(/\/$/, ''))}`;
 }
 
-export function policyPlace(name: string): string {
-  return `/policies/edit/${inUrl(name)}`;
+export function policyPlace(name: string, page: 'show' | 'edit' = 'show'): string {
+  return `/policies/${page}/${inUrl(name)}`;
 }
 
 export function accessorPlace(accessor: string): string {

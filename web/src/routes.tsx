@@ -380,7 +380,8 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/oidc/:tab/show/:name', screen: 'app', page: fetched(() => import('./pages/oidc/item.tsx')) },
   { path: '/policies', screen: 'app', page: fetched(() => import('./pages/policies/policies.tsx')) },
   { path: '/policies/create', screen: 'app', page: fetched(() => import('./pages/policies/create.tsx')) },
-  { path: '/policies/edit/*', screen: 'app', page: fetched(() => import('./pages/policies/policy.tsx')) },
+  { path: '/policies/edit/*', screen: 'app', page: fetched(() => import('./pages/policies/edit.tsx')) },
+  { path: '/policies/show/*', screen: 'app', page: fetched(() => import('./pages/policies/policy.tsx')) },
   { path: '/namespaces', screen: 'app', page: fetched(() => import('./pages/namespaces/namespaces.tsx')) },
   { path: '/namespaces/create', screen: 'app', page: fetched(() => import('./pages/namespaces/create.tsx')) },
   {

@@ -54,6 +54,41 @@ A changed policy applies immediately to every token that has it. The policies "r
   },
 });
 
+export type PolicyCheck = {
+  /** As sys/capabilities shows them. */
+  readonly capabilities: readonly string[];
+  /** The path of the rule that decides; null when none matches. */
+  readonly rule: string | null;
+  /** Whether that rule restricts parameters or response wrapping. */
+  readonly constrained: boolean;
+  /** The paths of the rules that were skipped, because they depend on an entity. */
+  readonly templated_rules: readonly string[];
+  /** For a path in a KV version 2 engine that lacks `data/` or `metadata/`. */
+  readonly suggested_path: string | null;
+};
+
+export const sysPoliciesCheck = declare({
+  backend: 'sys',
+  path: 'policies/check',
+  inNamespaces: true,
+  synopsis: 'Shows what the text of an ACL policy allows on a path.',
+  description: `Evaluates the policy alone, and stores nothing. The response has the "capabilities", the "rule" that decides,
+and whether it is "constrained" by parameters or wrapping TTLs. Rules with identity templates are skipped, and listed as
+"templated_rules". For a path in a KV version 2 engine that lacks data/ or metadata/, it has a "suggested_path".`,
+  fields: {
+    policy: { ...POLICY, required: true },
+    path: { type: 'string', required: true, description: 'The API path, with a trailing slash for a list.' },
+  },
+  operations: {
+    update: {
+      summary: 'Check an ACL policy against a path.',
+      access: 'token',
+      onStandbyNode: 'serve',
+      onPerformanceSecondary: 'local',
+    },
+  },
+});
+
 export const sysPolicy = declare({
   backend: 'sys',
   path: 'policy',

@@ -19,7 +19,7 @@ import type {
 import { matchesPath, moreSpecific, type Pattern, parsePattern } from './pattern.ts';
 import { mergePermissions, type Permissions, permits } from './permissions.ts';
 import type { PathRule } from './policy.ts';
-import { renderTemplate, type TemplateIdentity } from './template.ts';
+import { renderTemplate, type TemplateIdentity, templateText } from './template.ts';
 import { PatternTrie } from './trie.ts';
 
 const REFUSED: AccessAnswer = { allowed: false, sudo: false };
@@ -64,6 +64,23 @@ export type AclPart = { readonly index: RuleIndex; readonly policy?: string; rea
 /** The Acl of all rules in `parts`. It asks each part at each question, so that many Acls can share one index. */
 export function aclOf(parts: readonly AclPart[]): Acl {
   return new CompiledAcl(parts);
+}
+
+export type Explanation = {
+  readonly capabilities: readonly Capability[];
+  /** The rule that decides, with its path as written. Undefined when none matches. */
+  readonly rule: { readonly path: string; readonly permissions: Permissions } | undefined;
+};
+
+/** What the rules of `index` grant on a path, and why. */
+export function explain(index: RuleIndex, asked: AccessPath): Explanation {
+  const acl = new CompiledAcl([{ index }]);
+  const sum = acl.deciding(asked);
+  const written = sum?.sources[0]?.[1].rules[0];
+  return {
+    capabilities: acl.capabilities(asked),
+    rule: sum && written && { path: templateText(written.path), permissions: sum.value },
+  };
 }
 
 /** Rules that are compiled in one step. */
@@ -150,7 +167,7 @@ class CompiledAcl implements Acl {
   decide(question: AccessQuestion): AccessAnswer {
     const list = question.operation === 'list';
     const permissions = this.#find(question, list)?.value;
-    if (permissions === undefined || this.#deniesEquivalent(question, list)) return REFUSED;
+    if (permissions === undefined || this.#equivalentDenial(question, list)) return REFUSED;
     return {
       allowed: permits(permissions, question),
       sudo: permissions.capabilities.has('sudo'),
@@ -158,7 +175,10 @@ class CompiledAcl implements Acl {
   }
 
   denies(asked: AccessPath): boolean {
-    return this.#find(asked, true)?.value.capabilities.has('deny') || this.#deniesEquivalent(asked, true);
+    return (
+      this.#find(asked, true)?.value.capabilities.has('deny') ||
+      this.#equivalentDenial(asked, true) !== undefined
+    );
   }
 
   rulePath(path: string): string | undefined {
@@ -180,9 +200,13 @@ class CompiledAcl implements Acl {
 
   capabilities(path: string | AccessPath): readonly Capability[] {
     const asked = typeof path === 'string' ? { path } : path;
-    // Like Vault it asks as LIST does, so that the answer holds for folders too.
-    const permissions = this.#deniesEquivalent(asked, true) ? undefined : this.#find(asked, true)?.value;
+    const permissions = this.deciding(asked)?.value;
     return permissions === undefined || permissions.capabilities.size === 0 ? ['deny'] : sorted(permissions);
+  }
+
+  /** Like Vault it asks as LIST does, so that the answer holds for folders too. */
+  deciding(asked: AccessPath): Sum | undefined {
+    return this.#equivalentDenial(asked, true) ?? this.#find(asked, true);
   }
 
   reaches(prefix: string): boolean {
@@ -215,16 +239,17 @@ class CompiledAcl implements Acl {
   }
 
   /** A denial that matches the requested path too has been weighed already, and lost to a more specific rule. */
-  #deniesEquivalent({ path, equivalents }: AccessPath, list: boolean): boolean {
-    if (equivalents === undefined) return false;
-    return equivalents.some((other) => {
+  #equivalentDenial({ path, equivalents }: AccessPath, list: boolean): Sum | undefined {
+    if (equivalents === undefined) return undefined;
+    for (const other of equivalents) {
       const rule = this.#find(other, list);
-      if (!rule?.value.capabilities.has('deny')) return false;
+      if (!rule?.value.capabilities.has('deny')) continue;
       const inside = other.depth
         ? parsePattern(rule.pattern.text.split('/').slice(other.depth).join('/'))
         : rule.pattern;
-      return inside.firstWildcard >= other.literalMin && !matchesPath(rule.pattern, path);
-    });
+      if (inside.firstWildcard >= other.literalMin && !matchesPath(rule.pattern, path)) return rule;
+    }
+    return undefined;
   }
 
   /** The most specific match of all parts. Each part that has this pattern finds it as its own best one. */

@@ -41,6 +41,11 @@ export function parseTemplate(path: string): Template | undefined {
   return parts;
 }
 
+/** The path that `parseTemplate` read. */
+export function templateText(template: Template): string {
+  return template.map(({ kind, text }) => (kind === 'text' ? text : `{{${text}}}`)).join('');
+}
+
 export type Rendered = {
   readonly path: string;
   /** What the directives gave. The caller checks them for the wildcards and separators of its own syntax. */

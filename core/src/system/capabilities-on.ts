@@ -68,7 +68,7 @@ async function throughGroups(
 }
 
 /** `path` as policies would be asked about a request for it. */
-async function asHandled({ tx, core }: Call, path: string): Promise<AccessPath> {
+export async function asHandled({ tx, core }: Pick<Call, 'tx' | 'core'>, path: string): Promise<AccessPath> {
   const known = core.memory.of(ROUTER);
   known.router ??= createRouter(core.routes);
   const { router } = known;

@@ -52,6 +52,7 @@ import {
 } from './plugins/catalog.ts';
 import { pluginsReloadBackendRoute } from './plugins/reload/backend.ts';
 import { policiesAclNameRoute, policiesAclRoute } from './policies/acl.ts';
+import { policiesCheckRoute } from './policies/check.ts';
 import { policiesPasswordGenerateRoute } from './policies/password/generate.ts';
 import { policiesPasswordNameRoute, policiesPasswordRoute } from './policies/password.ts';
 import { policyNameRoute, policyRoute } from './policy.ts';
@@ -144,6 +145,7 @@ export const systemRoutes: readonly Route[] = [
   pluginsReloadBackendRoute,
   policiesAclNameRoute,
   policiesAclRoute,
+  policiesCheckRoute,
   policiesPasswordGenerateRoute,
   policiesPasswordNameRoute,
   policiesPasswordRoute,

@@ -4,7 +4,7 @@ import { ServerError } from '../../api/server-error.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
-import { Card, PageHeader } from '../../components/page.tsx';
+import { PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { policyPlace } from '../../places.ts';
@@ -31,28 +31,27 @@ export default function CreatePolicy() {
   return (
     <>
       <PageHeader title="Create policy" crumbs={[{ to: '/policies', label: 'Policies' }]} />
-      <Card title="New policy">
-        <PolicyForm
-          name={name}
-          initial={EXAMPLE}
-          submit="Create policy"
-          why={wrong ?? whyNot(request, 'update')}
-          before={async () => {
-            if (await isThere(name))
-              throw new Error(`A policy named "${name}" already exists. Open it to edit it.`);
-          }}
-          onDone={() => go(policyPlace(name))}
-          cancel={<ButtonLink to="/policies">Cancel</ButtonLink>}
-        >
-          <TextField
-            label="Name"
-            value={typed.value}
-            onChange={typed.set}
-            help="Names are lowercased."
-            error={typed.value === '' ? undefined : wrong}
-          />
-        </PolicyForm>
-      </Card>
+      <PolicyForm
+        title="New policy"
+        name={name}
+        initial={EXAMPLE}
+        submit="Create policy"
+        why={wrong ?? whyNot(request, 'update')}
+        before={async () => {
+          if (await isThere(name))
+            throw new Error(`A policy named "${name}" already exists. Open it to edit it.`);
+        }}
+        onDone={() => go(policyPlace(name))}
+        cancel={<ButtonLink to="/policies">Cancel</ButtonLink>}
+      >
+        <TextField
+          label="Name"
+          value={typed.value}
+          onChange={typed.set}
+          help="Names are lowercased."
+          error={typed.value === '' ? undefined : wrong}
+        />
+      </PolicyForm>
     </>
   );
 }

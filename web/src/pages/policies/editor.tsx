@@ -1,71 +1,72 @@
-/** A text field with numbered lines, of which one can be marked as wrong. */
-import '../../components/daily.css';
-import { useEffect, useId, useRef } from 'react';
+/** A policy's text with highlighting and numbered lines: to read, or to edit with one line marked as wrong. */
+import './policies.css';
+import type { EditorView } from '@codemirror/view';
+import { useEffect, useLayoutEffect, useRef } from 'react';
+import { clearRefusal, openView, showRefusal } from './code-view.ts';
+
+export function CodeText({ label, text }: { readonly label: string; readonly text: string }) {
+  const host = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (host.current === null) return;
+    const view = openView(host.current, label, text);
+    return () => view.destroy();
+  }, [label, text]);
+  return <div className="code-editor" ref={host} />;
+}
 
 export function CodeEditor({
   label,
-  value,
+  initial,
   onChange,
   wrongLine,
   error,
   help,
 }: {
   readonly label: string;
-  readonly value: string;
+  /** Only the first one counts: from then on the editor holds the text. */
+  readonly initial: string;
   readonly onChange: (value: string) => void;
   /** From 1. */
   readonly wrongLine: number | undefined;
   readonly error: string | undefined;
   readonly help: string;
 }) {
-  const id = useId();
-  const input = useRef<HTMLTextAreaElement>(null);
-  const lines = value.split('\n');
+  const host = useRef<HTMLDivElement>(null);
+  const notes = useRef<HTMLDivElement>(null);
+  const view = useRef<EditorView>(undefined);
+  const changed = useRef(onChange);
+  changed.current = onChange;
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a new view would lose the cursor and the undo history
+  useLayoutEffect(() => {
+    if (host.current === null || notes.current === null) return;
+    const opened = openView(host.current, label, initial, (text) => changed.current(text));
+    // An ID does not reach out of a shadow root.
+    opened.contentDOM.ariaDescribedByElements = [notes.current];
+    view.current = opened;
+    return () => opened.destroy();
+  }, []);
   // The cursor goes to the line that is wrong, once for each refusal.
   useEffect(() => {
-    const field = input.current;
-    if (error === undefined || field === null) return;
-    field.focus();
-    if (wrongLine === undefined) return;
-    const before = field.value.split('\n');
-    const start = before.slice(0, wrongLine - 1).reduce((sum, line) => sum + line.length + 1, 0);
-    field.setSelectionRange(start, start + (before[wrongLine - 1]?.length ?? 0));
+    if (view.current === undefined) return;
+    if (error === undefined) clearRefusal(view.current);
+    else showRefusal(view.current, wrongLine);
   }, [error, wrongLine]);
   return (
     <div className={error === undefined ? 'field' : 'field wrong'}>
-      <label htmlFor={id}>{label}</label>
-      <div className="code-editor">
-        <pre className="line-numbers" aria-hidden="true">
-          {lines.map((_, at) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: a line is its number
-            <span key={at} className={at + 1 === wrongLine ? 'wrong' : undefined}>
-              {at + 1}
-            </span>
-          ))}
-        </pre>
-        <textarea
-          id={id}
-          ref={input}
-          rows={Math.max(8, lines.length)}
-          wrap="off"
-          autoComplete="off"
-          autoCapitalize="off"
-          spellCheck={false}
-          value={value}
-          aria-invalid={error !== undefined || undefined}
-          aria-describedby={error === undefined ? `${id}-help` : `${id}-error ${id}-help`}
-          onChange={(event) => onChange(event.target.value)}
-        />
+      {/* The editor has the same text as its accessible name. */}
+      <span className="code-label" aria-hidden="true" onClick={() => view.current?.focus()}>
+        {label}
+      </span>
+      <div className="code-editor" ref={host} />
+      <div ref={notes}>
+        {error !== undefined && (
+          <p className="field-error" role="alert">
+            {wrongLine !== undefined && <strong>Line {wrongLine}: </strong>}
+            {error}
+          </p>
+        )}
+        <p className="help">{help}</p>
       </div>
-      {error !== undefined && (
-        <p id={`${id}-error`} className="field-error" role="alert">
-          {wrongLine !== undefined && <strong>Line {wrongLine}: </strong>}
-          {error}
-        </p>
-      )}
-      <p id={`${id}-help`} className="help">
-        {help}
-      </p>
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { policyErrorLine } from './error-line.ts';
+import { policyErrorLine, ruleLine } from './error-line.ts';
 
 const TEXT = `# read only
 path "secret/data/a" {
@@ -37,4 +37,10 @@ test('words that name nothing in the text give no line', () => {
   assert.equal(policyErrorLine(TEXT, ['permission denied']), undefined);
   assert.equal(policyErrorLine(TEXT, ['path "other": invalid capability "x"']), undefined);
   assert.equal(policyErrorLine('', []), undefined);
+});
+
+test('a rule is found in HCL and JSON, and not in a comment', () => {
+  assert.equal(ruleLine(TEXT, 'secret/data/read'), 6);
+  assert.equal(ruleLine('# path "a" {}\n{"path": {\n"a": {}}}', 'a'), 3);
+  assert.equal(ruleLine(TEXT, 'secret'), undefined);
 });

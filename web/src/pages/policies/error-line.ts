@@ -1,4 +1,4 @@
-/** The line of a policy's text that the server complains about. Pure. */
+/** The line of a policy's text that the server's words refer to. Pure. */
 
 /**
  * @param text of the policy as it was sent
@@ -14,6 +14,13 @@ export function policyErrorLine(text: string, errors: readonly string[]): number
     if (line !== undefined) return line;
   }
   return undefined;
+}
+
+/** The line, from 1, on which the first rule for `path` begins. */
+export function ruleLine(text: string, path: string): number | undefined {
+  const lines = text.split(/\r\n?|\n/);
+  const at = lines.findIndex((line) => line.includes(`"${path}"`) && !/^\s*(?:#|\/\/)/.test(line));
+  return at < 0 ? undefined : at + 1;
 }
 
 /** `path "secret/*": invalid capability "raed"`: the word in the block of that path, else where the block begins. */

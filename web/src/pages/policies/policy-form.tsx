@@ -4,13 +4,16 @@ import { type ReactNode, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { Form } from '../../components/form.tsx';
+import { Card } from '../../components/page.tsx';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { CodeEditor } from './editor.tsx';
 import { policyErrorLine } from './error-line.ts';
+import { PathCheck } from './path-check.tsx';
 
 type Wrong = { readonly text: string; readonly line: number | undefined };
 
 export function PolicyForm({
+  title,
   name,
   initial,
   submit,
@@ -20,6 +23,7 @@ export function PolicyForm({
   cancel,
   children,
 }: {
+  readonly title: string;
   readonly name: string;
   readonly initial: string;
   readonly submit: string;
@@ -46,19 +50,24 @@ export function PolicyForm({
     onDone();
   };
   return (
-    <Form submit={submit} why={why} act={save} failed="It was not saved" cancel={cancel}>
-      {children}
-      <CodeEditor
-        label="Policy"
-        value={policy.value}
-        onChange={(text) => {
-          policy.set(text);
-          setWrong(undefined);
-        }}
-        wrongLine={wrong?.line}
-        error={wrong?.text}
-        help="HCL or JSON. Capabilities are create, read, update, patch, delete, list, sudo and deny; + matches one path segment, and a trailing * matches the rest."
-      />
-    </Form>
+    <div className="policy-bench">
+      <Card title={title}>
+        <Form submit={submit} why={why} act={save} failed="It was not saved" cancel={cancel}>
+          {children}
+          <CodeEditor
+            label="Policy"
+            initial={policy.value}
+            onChange={(text) => {
+              policy.set(text);
+              setWrong(undefined);
+            }}
+            wrongLine={wrong?.line}
+            error={wrong?.text}
+            help="HCL or JSON. Capabilities are create, read, update, patch, delete, list, sudo and deny; + matches one path segment, and a trailing * matches the rest."
+          />
+        </Form>
+      </Card>
+      <PathCheck policy={policy.value} />
+    </div>
   );
 }

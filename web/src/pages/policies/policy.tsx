@@ -1,52 +1,57 @@
-/** One policy: read, change, delete. */
+/** One policy, to read. */
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
-import { useState } from 'react';
+import { Pencil } from 'lucide-react';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
+import { CopyButton } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, Empty, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { Card, Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
+import { policyPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
-import { PolicyForm } from './policy-form.tsx';
+import { CodeText } from './editor.tsx';
+import { PathCheck } from './path-check.tsx';
 
 export default function Policy() {
   const { path: name } = usePlace();
   const go = useGo();
-  const { answer, error, loading, again } = useRead(sysPoliciesAclName, { name });
-  const [saved, setSaved] = useState(false);
+  const { answer, error, loading } = useRead(sysPoliciesAclName, { name });
   const request = `sys/policies/acl/${name}`;
   const whyNot = useWhyNotMay([request]);
-  const text = useSettled(answer)?.data['policy'];
+  const text = String(answer?.data['policy'] ?? '');
   return (
     <>
-      <PageHeader title={name} crumbs={[{ to: '/policies', label: 'Policies' }]} />
+      <PageHeader
+        title={name}
+        crumbs={[{ to: '/policies', label: 'Policies' }]}
+        actions={
+          answer !== undefined &&
+          name !== 'root' && (
+            <ButtonLink to={policyPlace(name, 'edit')} kind="primary" needs={{ path: request, change: true }}>
+              <Pencil />
+              Edit
+            </ButtonLink>
+          )
+        }
+      />
       <ErrorNotice error={error} title="This policy cannot be shown" />
       {loading && <Loading what="Loading the policy" />}
-      {saved && (
-        <Notice tone="success" live title="Saved. It applies immediately to every token with this policy." />
-      )}
       {answer !== undefined && name === 'root' && (
         <Empty title="The root policy allows everything">It has no text and cannot be changed.</Empty>
       )}
       {answer !== undefined && name !== 'root' && (
         <>
-          <Card title="Rules">
-            <PolicyForm
-              key={String(text)}
-              name={name}
-              initial={String(text ?? '')}
-              submit="Save"
-              why={whyNot(request, 'update')}
-              onDone={() => {
-                setSaved(true);
-                again();
-              }}
-              cancel={<ButtonLink to="/policies">Back to the policies</ButtonLink>}
-            />
-          </Card>
+          <div className="policy-bench">
+            <Card
+              title="Rules"
+              actions={<CopyButton text={text} kind="quiet" label="Copy policy" copied="Copied!" />}
+            >
+              <CodeText label="Policy" text={text} />
+            </Card>
+            <PathCheck key={name} policy={text} />
+          </div>
           <Card title="Policy actions">
             <div className="actions-list">
               <DeleteAction

@@ -363,6 +363,7 @@ export const LOST: readonly Step[] = [
   ),
   nothing('POST sys/audit-hash/file', { input: 'a' }),
   nothing('POST sys/capabilities', { token: '$t5', paths: 'a' }),
+  nothing('POST sys/policies/check', { policy: '# no rules', path: 'a' }),
   nothing('POST sys/capabilities-accessor', { accessor: '$t5a', paths: 'a' }),
   nothing('POST sys/capabilities-self', { paths: 'a' }),
   nothing('POST sys/tools/hash', { input: 'aGk=' }),

@@ -1,0 +1,86 @@
+/**
+ * CodeMirror in a shadow root. There its styles go into an adopted style sheet; in the document they would need a `style`
+ * element, which the content security policy forbids. Tab is not bound, so it leaves the editor.
+ */
+import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
+import { bracketMatching } from '@codemirror/language';
+import { Compartment, EditorState, type Extension, RangeSet } from '@codemirror/state';
+import { Decoration, EditorView, GutterMarker, gutterLineClass, keymap, lineNumbers } from '@codemirror/view';
+import { policySyntax } from './syntax.ts';
+
+const theme = EditorView.theme({
+  '&.cm-focused': { outline: 'none' },
+  '.cm-scroller': { fontFamily: 'inherit', lineHeight: 'inherit' },
+  '.cm-content': { padding: '0.5rem 0', caretColor: 'var(--text)' },
+  '.cm-content[contenteditable=true]': { minHeight: '14rem' },
+  '.cm-line': { padding: '0 0.75rem' },
+  '.cm-gutters': { background: 'var(--sunken)', color: 'var(--muted)', border: 'none' },
+  '.cm-lineNumbers .cm-gutterElement': { padding: '0 0.625rem' },
+  '.cm-line.wrong': { background: 'var(--danger-soft)' },
+  '.cm-gutterElement.wrong': { background: 'var(--danger-fill)', color: 'var(--on-danger)' },
+  '&.cm-focused .cm-matchingBracket': { background: 'var(--pill)' },
+});
+
+class WrongNumber extends GutterMarker {
+  override elementClass = 'wrong';
+}
+
+const refusal = new Compartment();
+
+/** @param onChange absent for a text that is only read. */
+export function openView(
+  host: HTMLElement,
+  label: string,
+  text: string,
+  onChange?: (text: string) => void,
+): EditorView {
+  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' });
+  const mode: Extension =
+    onChange === undefined
+      ? [EditorState.readOnly.of(true), EditorView.editable.of(false)]
+      : [
+          history(),
+          bracketMatching(),
+          keymap.of([...defaultKeymap, ...historyKeymap]),
+          EditorView.updateListener.of(({ docChanged, state }) => {
+            if (docChanged) onChange(state.doc.toString());
+          }),
+        ];
+  const named = EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' });
+  return new EditorView({
+    root,
+    parent: root,
+    doc: text,
+    extensions: [mode, named, lineNumbers(), EditorView.lineWrapping, policySyntax, theme, refusal.of([])],
+  });
+}
+
+/** Marks the text as refused, and moves the cursor to `line` (from 1) when it is known. */
+export function showRefusal(view: EditorView, line: number | undefined): void {
+  const invalid = EditorView.contentAttributes.of({ 'aria-invalid': 'true' });
+  view.focus();
+  if (line === undefined) {
+    view.dispatch({ effects: refusal.reconfigure(invalid) });
+    return;
+  }
+  const { doc } = view.state;
+  const { from } = doc.line(Math.min(line, doc.lines));
+  // The marks are positions in this text, so they end with its first change.
+  const marks = [
+    EditorView.decorations.compute(['doc'], (state) =>
+      state.doc === doc ? Decoration.set(Decoration.line({ class: 'wrong' }).range(from)) : Decoration.none,
+    ),
+    gutterLineClass.compute(['doc'], (state) =>
+      state.doc === doc ? RangeSet.of(new WrongNumber().range(from)) : RangeSet.empty,
+    ),
+  ];
+  view.dispatch({
+    effects: refusal.reconfigure([invalid, marks]),
+    selection: { anchor: from },
+    scrollIntoView: true,
+  });
+}
+
+export function clearRefusal(view: EditorView): void {
+  view.dispatch({ effects: refusal.reconfigure([]) });
+}
