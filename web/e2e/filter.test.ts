@@ -129,7 +129,9 @@ describe('a filter for long lists', () => {
       if (start > 0) await held.promise;
       if (start > 0 && isRefused)
         return route.fulfill({ status: 403, json: { errors: ['permission denied'] } });
-      await route.fulfill({ json: { data: { keys: all.slice(start, start + Number(query.get('limit'))) } } });
+      await route.fulfill({
+        json: { request_id: '1', data: { keys: all.slice(start, start + Number(query.get('limit'))) } },
+      });
     });
     await visitor.go('/secrets/kv/secret/list/huge');
     await visitor.see('1–25 of 500+');

@@ -25,6 +25,23 @@ class WrongNumber extends GutterMarker {
   override elementClass = 'wrong';
 }
 
+/** Chromium keeps the color of replaced text in a `style` attribute, which is forbidden. So the editor replaces it. */
+const replaceSelection = EditorView.domEventHandlers({
+  beforeinput(event, view) {
+    const { inputType, data } = event;
+    if (inputType !== 'insertText' || data === null) return false;
+    // The editor learns of a selection a moment after the browser.
+    const [target] = event.getTargetRanges();
+    if (view.state.selection.main.empty && target !== undefined && !target.collapsed) {
+      const anchor = view.posAtDOM(target.startContainer, target.startOffset);
+      view.dispatch({ selection: { anchor, head: view.posAtDOM(target.endContainer, target.endOffset) } });
+    }
+    if (view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
 const refusal = new Compartment();
 
 /** @param onChange absent for a text that is only read. */
@@ -40,6 +57,7 @@ export function openView(
       ? [EditorState.readOnly.of(true), EditorView.editable.of(false)]
       : [
           history(),
+          replaceSelection,
           bracketMatching(),
           keymap.of([...defaultKeymap, ...historyKeymap]),
           EditorView.updateListener.of(({ docChanged, state }) => {
