@@ -28,12 +28,14 @@ test('every URL of the interface has a screen that is looked at', () => {
   assert.equal(new Set(SCREENS.map((screen) => screen.name)).size, SCREENS.length);
 });
 
-test('axe finds nothing on any screen nor in any dialog; nothing sticks out; the browser does not complain', async () => {
+test('axe finds nothing on any screen nor in any dialog; nothing sticks out; a page has one primary button; the browser does not complain', async () => {
   await using scene = await Scene.start();
   const browser = await openChromium();
   try {
     const found: string[] = [];
     const complaints = await tour(scene, browser, async (screen, visitor) => {
+      const primary = await visitor.page.locator('main .button.primary:visible').allInnerTexts();
+      if (primary.length > 1) found.push(`${screen.name}: several primary buttons: ${primary.join(', ')}`);
       if (!AUDITED.includes(screen)) return;
       for (const line of await violationsEverywhere(visitor)) found.push(`${screen.name}: ${line}`);
     });

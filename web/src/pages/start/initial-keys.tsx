@@ -67,7 +67,10 @@ export function InitialKeysPage({ keys }: { readonly keys: InitialKeys }) {
         />
       </Card>
       <div className="form-actions">
-        <Button kind="primary" onClick={() => downloadText(keysFileName(cluster), text)}>
+        <Button
+          kind={saved ? 'secondary' : 'primary'}
+          onClick={() => downloadText(keysFileName(cluster), text)}
+        >
           Download keys
         </Button>
         <CopyButton text={text} label="Copy all" copied="Keys copied!" secret />
@@ -81,7 +84,7 @@ export function InitialKeysPage({ keys }: { readonly keys: InitialKeys }) {
           />
           <div className="form-actions">
             <Button
-              kind="primary"
+              kind={saved ? 'primary' : 'secondary'}
               why={saved ? undefined : 'Tick the box first. The keys are not shown again.'}
               onClick={leave}
             >
