@@ -37,7 +37,12 @@ const MYSQL: Family = {
   creation: (database, mayWrite) =>
     [
       `CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}';`,
-      `GRANT ${mayWrite ? WRITING : 'SELECT'} ON ${database === '' ? '*' : `\`${database.replaceAll('`', '``')}\``}.* TO '{{name}}'@'%';`,
+      // No grant without a database: `*.*` would include the password hashes in mysql.user.
+      ...(database === ''
+        ? []
+        : [
+            `GRANT ${mayWrite ? WRITING : 'SELECT'} ON \`${database.replaceAll('`', '``')}\`.* TO '{{name}}'@'%';`,
+          ]),
     ].join('\n'),
 };
 
