@@ -31,16 +31,23 @@ const replaceSelection = EditorView.domEventHandlers({
     const { inputType, data } = event;
     if (inputType !== 'insertText' || data === null) return false;
     // The editor learns of a selection a moment after the browser.
-    const [target] = event.getTargetRanges();
-    if (view.state.selection.main.empty && target !== undefined && !target.collapsed) {
-      const anchor = view.posAtDOM(target.startContainer, target.startOffset);
-      view.dispatch({ selection: { anchor, head: view.posAtDOM(target.endContainer, target.endOffset) } });
-    }
+    const selection = view.state.selection.main.empty ? browserSelection(view) : undefined;
+    if (selection !== undefined) view.dispatch({ selection });
     if (view.state.selection.main.empty) return false;
     view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
     return true;
   },
 });
+
+/** Only in Chromium has a shadow root a selection of its own. */
+function browserSelection(view: EditorView): { anchor: number; head: number } | undefined {
+  const root: DocumentOrShadowRoot & Partial<Pick<Document, 'getSelection'>> = view.root;
+  const selection = root.getSelection?.();
+  if (!selection?.anchorNode || !selection.focusNode) return undefined;
+  const anchor = view.posAtDOM(selection.anchorNode, selection.anchorOffset);
+  const head = view.posAtDOM(selection.focusNode, selection.focusOffset);
+  return anchor === head ? undefined : { anchor, head };
+}
 
 const refusal = new Compartment();
 
