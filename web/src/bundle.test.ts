@@ -8,9 +8,8 @@ import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 
-/** The budget of the first load: everything up to a page that can be used. */
-const JS_GZIP_BYTES_MAX = 150_000;
-const CSS_GZIP_BYTES_MAX = 20_000;
+/** The budget of the first load: the document, scripts and styles up to a page that can be used. */
+const GZIP_BYTES_MAX = 150_000;
 
 type Chunk = {
   readonly file: string;
@@ -63,11 +62,10 @@ test('no first page costs more than the budget', () => {
     assert.ok(chunks[page], `${page} is a chunk of its own`);
     const extra = page.includes('overview') ? ['src/shell/session-menu.tsx'] : [];
     const names = [...withImports(['index.html', page, ...extra])];
-    const script = gzipBytes(names.map((name) => chunks[name]?.file ?? ''));
-    const style = gzipBytes(new Set(names.flatMap((name) => chunks[name]?.css ?? [])));
-    assert.ok(script <= JS_GZIP_BYTES_MAX, `${page}: ${script} bytes of script`);
-    assert.ok(style <= CSS_GZIP_BYTES_MAX, `${page}: ${style} bytes of style`);
-    console.log(`${page}: ${script} bytes of script, ${style} of style, after gzip`);
+    const files = names.flatMap((name) => [chunks[name]?.file ?? '', ...(chunks[name]?.css ?? [])]);
+    const bytes = gzipBytes(new Set(['index.html', ...files]));
+    assert.ok(bytes <= GZIP_BYTES_MAX, `${page}: ${bytes} bytes`);
+    console.log(`${page}: ${bytes} bytes after gzip`);
   }
 });
 

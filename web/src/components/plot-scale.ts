@@ -2,6 +2,8 @@
 
 /** In ms since 1970. */
 export type TimeRange = { readonly from: number; readonly to: number };
+/** `top` is in the unit that `title` names. */
+export type Axis = { readonly title: string; readonly top: number };
 export type Tick = { readonly x: number; readonly label: string };
 export type MarkGroup<T> = { readonly x: number; readonly marks: readonly [T, ...T[]] };
 

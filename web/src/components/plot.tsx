@@ -1,7 +1,7 @@
 /** A chart over time: lines in a square of 100 by 100, axes with units, and numbered events with their legend. */
 import './plot.css';
 import { useState } from 'react';
-import { groupMarks, type MarkGroup, type TimeRange, timeTicks } from './plot-scale.ts';
+import { type Axis, groupMarks, type MarkGroup, type TimeRange, timeTicks } from './plot-scale.ts';
 import { clockText, numberText } from './time.ts';
 
 export type Span = { readonly x: number; readonly width: number };
@@ -14,9 +14,6 @@ export type Mark = {
   readonly label: string;
   readonly text: string;
 };
-
-/** `top` is in the unit that `title` names. */
-export type Axis = { readonly title: string; readonly top: number };
 
 const LEVELS = ['error', 'warn', 'info'] as const;
 const LABELS_MAX = 3;

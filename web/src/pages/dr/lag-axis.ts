@@ -1,6 +1,6 @@
 /** The unit and the height of the axis of a lag chart. Pure. */
 import { axisTop } from '../../cluster/lag.ts';
-import type { Axis } from '../../components/plot.tsx';
+import type { Axis } from '../../components/plot-scale.ts';
 import { countedText, durationText } from '../../components/time.ts';
 
 export const LAG_UNITS = ['Seconds', 'WAL entries'] as const;

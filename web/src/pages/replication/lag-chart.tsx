@@ -1,4 +1,5 @@
 /** The lag of each secondary during the last minutes, with this cluster's events. The latest value stands beside it as text. */
+import '../../components/plot.css';
 import { useId, useState } from 'react';
 import { Link } from 'wouter';
 import { LAG_WINDOW_MS, type LagSample, lagLines } from '../../cluster/lag.ts';
@@ -10,7 +11,7 @@ import { eventMarks } from '../dr/event-marks.ts';
 import { LAG_UNITS, type LagMeasure, lagAmountText, lagAxis } from '../dr/lag-axis.ts';
 import { useEvents } from '../dr/use-events.ts';
 
-type Chart = { readonly title: string; readonly samples: readonly LagSample[] };
+export type Chart = { readonly title: string; readonly samples: readonly LagSample[] };
 
 /** More than a legend can usefully list for five minutes. */
 const EVENTS_MAX = 50;

@@ -12,10 +12,16 @@ import { Card, Notice, type Row, Rows, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, durationText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
+import { fetched } from '../../fetched.tsx';
 import { Checks } from '../secondary/checks.tsx';
 import { Figures } from './figures.tsx';
-import { LagCharts } from './lag-chart.tsx';
+import type { Chart } from './lag-chart.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
+
+/** This is the first page of a secondary, and the chart would take it over the budget of the first load. */
+const LagCharts = fetched<{ readonly charts: readonly Chart[] }>(() =>
+  import('./lag-chart.tsx').then((module) => ({ default: module.LagCharts })),
+);
 
 const OPERATION_TOKEN = <Link href="/dr-secondary/operation-token">operation token</Link>;
 const UPDATE_PRIMARY = <Link href="/dr-secondary/update-primary">Update Primary</Link>;
