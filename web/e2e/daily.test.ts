@@ -247,6 +247,7 @@ describe('daily work', () => {
     await visitor.fill('Key 1', 'owner');
     await visitor.fill('Value 1', 'shop team');
     // What is typed in the other card while this one is saved stays there.
+    await visitor.press('Edit');
     await visitor.fill(/^Maximum number of versions/, '5');
     const again = visitor.page.waitForResponse(
       (answer) => answer.url().endsWith('metadata/app/db') && answer.request().method() === 'GET',
@@ -256,7 +257,7 @@ describe('daily work', () => {
     await visitor.see('Saved');
     await visitor.fill(/^Delete version after/, '30d');
     await visitor.page.getByLabel('Require check-and-set').check();
-    await visitor.press('Save settings');
+    await visitor.press('Save');
     const settings = async (): Promise<readonly unknown[]> => {
       const data = await read('secret/metadata/app/db');
       return [
@@ -273,11 +274,12 @@ describe('daily work', () => {
     await become(5, '720h0m0s', true, { owner: 'shop team' });
     await accessible();
     await visitor.page.reload();
+    await visitor.press('Edit');
     assert.equal(await visitor.page.getByLabel(/^Delete version after/).inputValue(), '720h0m0s');
     await visitor.fill(/^Maximum number of versions/, '');
     await visitor.fill(/^Delete version after/, '');
     await visitor.page.getByLabel('Require check-and-set').uncheck();
-    await visitor.press('Save settings');
+    await visitor.press('Save');
     await become(0, '0s', false, { owner: 'shop team' });
     await visitor.see('Saved');
     await visitor.press('Remove row 1');

@@ -131,8 +131,8 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     valid: { 'Secret as JSON': '{"a":"b"}' },
   },
   'secrets/enable.tsx': { screens: ['secrets-enable'], valid: { Path: 'other' } },
-  'secrets/folder.tsx': { screens: ['secrets-folder'], valid: { Path: 'other' }, sendsNothing: true },
-  'secrets/metadata.tsx': { screens: ['secret-metadata'] },
+  'secrets/folder.tsx': { screens: ['secrets-unlisted'], valid: { Path: 'other' }, sendsNothing: true },
+  'secrets/metadata.tsx': { screens: ['secret-metadata-edit'] },
   'secrets/mount.tsx': { screens: ['secrets-mount-edit'] },
   'secrets/search.tsx': { screens: ['secrets-search'], sendsNothing: true },
   'secrets/settings-card.tsx': { screens: ['secrets-mount-edit', 'auth-settings-edit'] },
@@ -193,7 +193,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     screens: ['transit-create', 'transit-restore'],
     valid: { Name: 'other', Backup: 'other' },
   },
-  'transit/key.tsx': { screens: ['transit-key'] },
+  'transit/key.tsx': { screens: ['transit-key-edit'] },
 };
 
 /** What a person can type into, and the parts of pages that consist of it. */

@@ -199,6 +199,15 @@ export class Scene implements AsyncDisposable {
     });
     await site.must('POST', 'auth/approle/role/billing/secret-id', {});
     await site.must('POST', 'sys/mounts/database', { type: 'database', description: 'Users of the shop' });
+    // Unverified, the connection is never opened.
+    await site.must('POST', 'database/config/shop', {
+      plugin_name: 'postgresql-database-plugin',
+      connection_url: 'postgresql://{{username}}:{{password}}@127.0.0.1:1/shop',
+      username: 'holdfast',
+      password: 'pass-of-the-scene',
+      allowed_roles: 'reader',
+      verify_connection: false,
+    });
     await site.must('POST', 'database/roles/reader', {
       db_name: 'shop',
       creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,

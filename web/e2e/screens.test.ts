@@ -7,6 +7,7 @@ import { openChromium } from './chromium.ts';
 import { Scene } from './scene.ts';
 import { allRoutes, SCREENS } from './screens.ts';
 import { tour } from './tour.ts';
+import type { Visitor } from './visitor.ts';
 
 /** Every screen is opened in any case. */
 const AUDITED = shareOf('screens audited by axe', SCREENS, 3);
@@ -28,13 +29,20 @@ test('every URL of the interface has a screen that is looked at', () => {
   assert.equal(new Set(SCREENS.map((screen) => screen.name)).size, SCREENS.length);
 });
 
+/** Those that look it: styles give some the colors of a secondary button. */
+function primaryButtons({ page }: Visitor): Promise<string[]> {
+  return page.evaluate(`[...document.querySelectorAll('main .button.primary')]
+    .filter((button) => button.checkVisibility() && getComputedStyle(button).color !== getComputedStyle(document.body).color)
+    .map((button) => button.innerText)`);
+}
+
 test('axe finds nothing on any screen nor in any dialog; nothing sticks out; a page has one primary button; the browser does not complain', async () => {
   await using scene = await Scene.start();
   const browser = await openChromium();
   try {
     const found: string[] = [];
     const complaints = await tour(scene, browser, async (screen, visitor) => {
-      const primary = await visitor.page.locator('main .button.primary:visible').allInnerTexts();
+      const primary = await primaryButtons(visitor);
       if (primary.length > 1) found.push(`${screen.name}: several primary buttons: ${primary.join(', ')}`);
       if (!AUDITED.includes(screen)) return;
       for (const line of await violationsEverywhere(visitor)) found.push(`${screen.name}: ${line}`);

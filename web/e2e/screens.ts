@@ -364,6 +364,12 @@ const FRANKFURT: readonly Screen[] = [
   },
   { name: 'secrets-list', route: '/secrets/kv/:mount/list', at: 'frankfurt', path: `${DATABASE}/list` },
   {
+    name: 'secrets-unlisted',
+    route: '/secrets/kv/:mount/list/*',
+    at: 'frankfurt',
+    ...unlisted(`${DATABASE}/list/web`, 'secret/metadata/web/', 'Open a secret by its path'),
+  },
+  {
     name: 'secrets-folder',
     route: '/secrets/kv/:mount/list/*',
     at: 'frankfurt',
@@ -448,6 +454,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/secrets/kv/:mount/metadata/*',
     at: 'frankfurt',
     path: `${DATABASE}/metadata/payments/database`,
+  },
+  {
+    name: 'secret-metadata-edit',
+    route: '/secrets/kv/:mount/metadata/*',
+    at: 'frankfurt',
+    path: `${DATABASE}/metadata/payments/database?edit=settings`,
   },
   { name: 'ssh-roles', route: '/secrets/ssh/:mount', at: 'frankfurt', path: '/secrets/ssh/ssh' },
   {
@@ -692,6 +704,12 @@ const FRANKFURT: readonly Screen[] = [
     route: '/secrets/transit/:mount/key/:name',
     at: 'frankfurt',
     path: '/secrets/transit/transit/key/orders',
+  },
+  {
+    name: 'transit-key-edit',
+    route: '/secrets/transit/:mount/key/:name',
+    at: 'frankfurt',
+    path: '/secrets/transit/transit/key/orders?edit=settings',
   },
   {
     name: 'transit-export-dialog',

@@ -121,6 +121,7 @@ describe('transit', () => {
     await visitor.go('/secrets/transit/transit/key/orders');
     await visitor.see('Allow export in the settings first. That cannot be undone.');
     await visitor.see('Tick “Deletion allowed” in the settings first.');
+    await visitor.press('Edit');
     await visitor.page.getByText('More options').click();
     for (const label of ['Exportable', 'Allow plaintext backup', 'Deletion allowed']) {
       await visitor.page.getByLabel(label, { exact: true }).check();

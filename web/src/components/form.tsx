@@ -8,6 +8,8 @@ export type FormProps = {
   /** The word on the button. */
   readonly submit: string;
   readonly danger?: boolean;
+  /** The page's primary action is elsewhere. */
+  readonly secondary?: boolean;
   /** Why it cannot be sent. */
   readonly why?: string | undefined;
   /** Does it; what it throws is shown. */
@@ -21,6 +23,7 @@ export type FormProps = {
 export function Form({
   submit,
   danger = false,
+  secondary = false,
   why,
   act,
   failed = 'The request failed',
@@ -37,7 +40,12 @@ export function Form({
       {children}
       <ErrorNotice error={failure} title={failed} />
       <div className="form-actions">
-        <Button type="submit" kind={danger ? 'danger' : 'primary'} busy={busy} why={why}>
+        <Button
+          type="submit"
+          kind={danger ? 'danger' : secondary ? 'secondary' : 'primary'}
+          busy={busy}
+          why={why}
+        >
           {submit}
         </Button>
         {cancel}

@@ -1,4 +1,5 @@
 /** Settings to read, with a button that opens their form in their place. Which card is open is in the address: `?edit=settings`. */
+import './forms.css';
 import { Pencil } from 'lucide-react';
 import { Fragment, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';

@@ -36,8 +36,9 @@ function Banner() {
   const writers = others.filter(({ serves }) => serves);
   if (writers.length > 1 || writers[0]?.state === 'left')
     return <Notice tone="danger" title={data.summary} />;
-  // The pages of a replaced primary begin with their successor.
-  if (path.startsWith('/fenced') && serving.cluster_id === dr?.serving?.id) return null;
+  // The Replication area of a fenced primary begins with its successor.
+  if (dr?.role === 'fenced' && /^\/(?:fenced|dr)(?:\/|$)/.test(path) && serving.cluster_id === dr.serving?.id)
+    return null;
   return (
     <Notice
       title={`${clusterLabel(serving)} ${reachable ? 'is the active primary' : 'was the active primary at the last check'}.`}

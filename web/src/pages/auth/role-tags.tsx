@@ -1,4 +1,5 @@
 /** Generates role tags for a role of the AWS auth method. */
+import '../../components/daily.css';
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import type { Answer } from '../../api/call.ts';

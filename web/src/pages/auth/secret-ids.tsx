@@ -1,4 +1,5 @@
 /** What an application logs in with: the id of its role, and secret ids, each shown once. */
+import '../../components/daily.css';
 import {
   approleRoleId,
   approleSecretId,

@@ -30,6 +30,16 @@ export function backupFields({ fields, typed }: EndpointFormState): FieldWords {
       verify_interval: 'Restore test every',
       retain: 'Full backups to keep',
     },
+    help: {
+      storage_type: 'An S3-compatible bucket survives the loss of this server.',
+      path_prefix: isBucket
+        ? 'Put before the names of the files.'
+        : 'On the active node. Created if it does not exist.',
+      interval: 'A restore starts from the last full backup.',
+      increment_interval: 'Limits what a restore can lose. 0 disables them.',
+      verify_interval: 'Restores the files into a scratch server. 0 disables it.',
+      retain: 'Older ones are deleted with their incremental backups.',
+    },
     required: ['storage_type', isBucket ? 'aws_s3_bucket' : 'path_prefix'],
     groups: [
       { title: 'S3', folded: false, names: isBucket ? BUCKET : [] },

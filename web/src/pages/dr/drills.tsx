@@ -18,6 +18,7 @@ import { Button } from '../../components/button.tsx';
 import { Calls, useTarget } from '../../components/calls.tsx';
 import { downloadText } from '../../components/copy.tsx';
 import { TextArea, TokenField } from '../../components/field.tsx';
+import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
 import {
   Card,
@@ -101,19 +102,23 @@ function OfThisCluster({ options }: Access) {
       {dr?.mode === 'secondary' && <Start options={options} running={running} onStarted={started} />}
       {shown !== undefined && running === null && <OneDrill id={shown} options={options} />}
       {drills.length > 1 && (
-        <Table label="All drills" columns={['Drill', 'Outcome', 'Time to serve (RTO)']}>
-          {drills.map(({ id, finished, passed, time_to_serve_ms }) => (
-            <tr key={id}>
-              <td>
-                <Link href={`/dr/drills?id=${encodeURIComponent(id)}`}>{utcText(finished)}</Link>
-              </td>
-              <td>
-                <Outcome passed={passed} />
-              </td>
-              <td>{time_to_serve_ms > 0 ? msText(time_to_serve_ms) : '–'}</td>
-            </tr>
-          ))}
-        </Table>
+        <Filtered label="Drills" items={drills} text={({ finished }) => utcText(finished)}>
+          {(page) => (
+            <Table label="All drills" columns={['Drill', 'Outcome', 'Time to serve (RTO)']}>
+              {page.map(({ id, finished, passed, time_to_serve_ms }) => (
+                <tr key={id}>
+                  <td>
+                    <Link href={`/dr/drills?id=${encodeURIComponent(id)}`}>{utcText(finished)}</Link>
+                  </td>
+                  <td>
+                    <Outcome passed={passed} />
+                  </td>
+                  <td>{time_to_serve_ms > 0 ? msText(time_to_serve_ms) : '–'}</td>
+                </tr>
+              ))}
+            </Table>
+          )}
+        </Filtered>
       )}
       {dr?.mode === 'secondary' && <DrillCommand />}
     </>

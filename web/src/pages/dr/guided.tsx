@@ -266,7 +266,7 @@ function Order({
       <div className="form-actions">
         <RoleButton
           label={label}
-          kind={agree === undefined ? 'primary' : 'danger'}
+          kind={agree !== undefined ? 'danger' : why === undefined ? 'primary' : 'secondary'}
           why={why}
           title={() => `${words.order}?`}
           confirm={label}

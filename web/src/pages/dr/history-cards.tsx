@@ -1,4 +1,6 @@
 /** What the server has kept: the lag of the last hours, and events in order. */
+import './dr.css';
+import '../../components/plot.css';
 import type { Lag } from '@holdfast/api/history';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';

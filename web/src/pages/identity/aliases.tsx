@@ -109,6 +109,7 @@ function NewAlias({
   return (
     <Form
       submit="Add alias"
+      secondary
       why={accessor === '' ? 'Choose an auth method.' : name.trim() === '' ? 'Enter a name.' : undefined}
       act={async () => {
         const values = { name: name.trim(), mount_accessor: accessor, canonical_id: id };

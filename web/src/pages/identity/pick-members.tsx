@@ -1,4 +1,5 @@
 /** Chooses entities or groups by their names, where the API wants ids. */
+import '../../components/daily.css';
 import type { ReactNode } from 'react';
 import { Button } from '../../components/button.tsx';
 import { SelectField } from '../../components/field.tsx';

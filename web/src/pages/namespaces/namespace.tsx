@@ -160,6 +160,7 @@ function Metadata({
   return (
     <Form
       submit="Save custom metadata"
+      secondary
       why={why ?? Object.values(errors)[0]}
       act={save}
       failed="It was not saved"

@@ -1,4 +1,5 @@
 /** Writing a policy; a refusal is shown at the line it speaks of. */
+import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { type ReactNode, useState } from 'react';
 import { call } from '../../api/call.ts';

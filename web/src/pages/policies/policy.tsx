@@ -1,4 +1,5 @@
 /** One policy, to read. */
+import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { Pencil } from 'lucide-react';
 import { call } from '../../api/call.ts';

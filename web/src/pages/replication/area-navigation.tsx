@@ -1,4 +1,5 @@
 /** The navigation of the Replication area, and the switch between its two types. */
+import './frame.css';
 import { useEffect, useId, useRef } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';

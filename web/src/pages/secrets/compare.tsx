@@ -1,4 +1,5 @@
 /** Two versions of a secret side by side. */
+import '../../components/daily.css';
 import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';

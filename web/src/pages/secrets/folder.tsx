@@ -85,7 +85,7 @@ export function Contents({ mount, folder }: { readonly mount: Mount; readonly fo
           }
         />
       </Card>
-      <OpenPath mount={mount} folder={folder} />
+      {list.error !== undefined && <OpenPath mount={mount} folder={folder} />}
     </>
   );
 }

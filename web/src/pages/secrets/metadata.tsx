@@ -11,6 +11,7 @@ import { PairRows } from '../../components/pair-rows.tsx';
 import { checkPairs, membersOf, type PairErrors, pairsOf, samePairs } from '../../components/pairs.ts';
 import { utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useSettled } from '../../leaving/use-settled.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { parseHistory } from './history.ts';
@@ -54,21 +55,25 @@ function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }
           }
         />
       </Card>
-      <Card title="Settings">
-        <EndpointForm
-          // Of its own fields: what is typed here stays when the other card is saved.
-          key={JSON.stringify(SETTINGS.map((name) => data[name]))}
-          endpoint={kvV2Metadata}
-          operation="update"
-          fields={SETTINGS}
-          initial={data}
-          values={{ path }}
-          options={{ mount: mount.path }}
-          submit="Save settings"
-          why={why}
-          onDone={done}
-        />
-      </Card>
+      <SummaryCard
+        endpoint={kvV2Metadata}
+        data={answer?.data ?? {}}
+        fields={SETTINGS}
+        why={why}
+        onSaved={again}
+      >
+        {(editing, stored) => (
+          <EndpointForm
+            {...editing}
+            endpoint={kvV2Metadata}
+            operation="update"
+            fields={SETTINGS}
+            initial={stored}
+            values={{ path }}
+            options={{ mount: mount.path }}
+          />
+        )}
+      </SummaryCard>
       {answer !== undefined && (
         <Card title="Times">
           <Rows
@@ -103,7 +108,7 @@ function Custom({
     typed.saved();
   };
   return (
-    <Form submit="Save custom metadata" why={why} act={send} failed="It was not saved">
+    <Form secondary submit="Save custom metadata" why={why} act={send} failed="It was not saved">
       <p className="help">
         Describes the secret. Custom metadata is not secret: anyone who can list it can see it.
       </p>

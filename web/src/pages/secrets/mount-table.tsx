@@ -49,7 +49,7 @@ function MountRow({
   readonly settings: string;
 }) {
   return (
-    <tr>
+    <tr className="mount-row">
       <td>
         <span className="with-icon">
           <MountIcon type={mount.type} />

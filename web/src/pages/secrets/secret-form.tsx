@@ -1,5 +1,6 @@
 /** Keys and values of a secret, as rows or as JSON. */
 
+import '../../components/daily.css';
 import { messageOf } from '@holdfast/api/values';
 import { type ReactNode, useState } from 'react';
 import type { Json } from '../../api/call.ts';

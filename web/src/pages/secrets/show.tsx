@@ -1,5 +1,7 @@
 /** One secret: its keys and values, masked. */
 
+import './value-table.css';
+import '../../components/daily.css';
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { Braces, Eye, EyeOff } from 'lucide-react';

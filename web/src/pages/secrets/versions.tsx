@@ -1,4 +1,5 @@
 /** The versions of a secret. */
+import '../../components/daily.css';
 import { kvV2Delete, kvV2Destroy, kvV2Metadata, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
@@ -7,6 +8,7 @@ import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
+import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Loading, Table, Tag, type Tone } from '../../components/page.tsx';
 import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
@@ -70,51 +72,57 @@ function VersionTable({
   const now = useNow();
   const whyNot = useWhyNotMay(VERBS.map((verb) => `${mount.path}${verb}/${path}`));
   return (
-    <Table label="Versions" columns={['Version', 'State', 'Created', 'Actions']}>
-      {history.versions.map((version, at) => {
-        const state = versionState(version, history, now);
-        const readable = (other: Version): boolean =>
-          !['deleted', 'destroyed'].includes(versionState(other, history, now));
-        const before = readable(version) ? history.versions.slice(at + 1).find(readable)?.number : undefined;
-        return (
-          <tr key={version.number}>
-            <td>
-              <Link href={secretPlace(mount.path, path, 'show', { version: version.number })}>
-                <strong className="steady">Version {version.number}</strong>
-              </Link>
-            </td>
-            <td>
-              <Tag tone={TONE[state]}>{WORD[state]}</Tag>
-            </td>
-            <td>
-              <time className="steady" dateTime={version.created} title={version.created}>
-                {agoText(version.created, now)}
-              </time>
-            </td>
-            <td>
-              <span className="row-actions">
-                <VersionActions
-                  mount={mount}
-                  path={path}
-                  version={version}
-                  state={state}
-                  whyNot={whyNot}
-                  onDone={onDone}
-                />
-                {before !== undefined && (
-                  <Link
-                    className="button quiet"
-                    href={secretPlace(mount.path, path, 'diff', { from: before, to: version.number })}
-                  >
-                    Compare with {before}
+    <Filtered label="Versions" items={history.versions} text={({ number }) => `Version ${number}`}>
+      {(page) => (
+        <Table label="Versions" columns={['Version', 'State', 'Created', 'Actions']}>
+          {page.map((version) => {
+            const state = versionState(version, history, now);
+            const readable = (other: Version): boolean =>
+              !['deleted', 'destroyed'].includes(versionState(other, history, now));
+            const before = readable(version)
+              ? history.versions.find((other) => other.number < version.number && readable(other))?.number
+              : undefined;
+            return (
+              <tr key={version.number}>
+                <td>
+                  <Link href={secretPlace(mount.path, path, 'show', { version: version.number })}>
+                    <strong className="steady">Version {version.number}</strong>
                   </Link>
-                )}
-              </span>
-            </td>
-          </tr>
-        );
-      })}
-    </Table>
+                </td>
+                <td>
+                  <Tag tone={TONE[state]}>{WORD[state]}</Tag>
+                </td>
+                <td>
+                  <time className="steady" dateTime={version.created} title={version.created}>
+                    {agoText(version.created, now)}
+                  </time>
+                </td>
+                <td>
+                  <span className="row-actions">
+                    <VersionActions
+                      mount={mount}
+                      path={path}
+                      version={version}
+                      state={state}
+                      whyNot={whyNot}
+                      onDone={onDone}
+                    />
+                    {before !== undefined && (
+                      <Link
+                        className="button quiet"
+                        href={secretPlace(mount.path, path, 'diff', { from: before, to: version.number })}
+                      >
+                        Compare with {before}
+                      </Link>
+                    )}
+                  </span>
+                </td>
+              </tr>
+            );
+          })}
+        </Table>
+      )}
+    </Filtered>
   );
 }
 

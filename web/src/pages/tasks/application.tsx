@@ -1,4 +1,5 @@
 /** The task that gives an application a login, with a policy for its secrets. */
+import './tasks.css';
 import { useState } from 'react';
 import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';

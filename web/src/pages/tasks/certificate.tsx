@@ -1,4 +1,5 @@
 /** The task that sets up a CA and issues a certificate. */
+import './tasks.css';
 import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';

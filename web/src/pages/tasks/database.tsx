@@ -1,4 +1,5 @@
 /** The task that connects a database and gets credentials. */
+import './tasks.css';
 import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';
 import { RadioCards, SecretField, SelectField, TextArea, TextField } from '../../components/field.tsx';

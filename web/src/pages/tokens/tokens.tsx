@@ -36,7 +36,7 @@ export default function Tokens() {
 }
 
 function TokenRow({ accessor }: { readonly accessor: string }) {
-  const { answer } = useRead(tokenLookupAccessor, { accessor }, { operation: 'update' });
+  const { answer, loading } = useRead(tokenLookupAccessor, { accessor }, { operation: 'update' });
   const token = answer === undefined ? undefined : parseToken(answer.data);
   return (
     <tr>
@@ -45,7 +45,7 @@ function TokenRow({ accessor }: { readonly accessor: string }) {
           <code>{accessor}</code>
         </Link>
       </td>
-      <td>{token?.displayName ?? <span className="muted">–</span>}</td>
+      <td>{token?.displayName ?? <span className="muted">{loading ? '…' : 'unknown'}</span>}</td>
       <td>
         <span className="row-actions">
           {token?.policies.map((name) => (

@@ -1,4 +1,5 @@
 /** One command of the console with its result. */
+import './tools.css';
 import { useState } from 'react';
 import { errorLines } from '../../api/server-error.ts';
 import { Button } from '../../components/button.tsx';

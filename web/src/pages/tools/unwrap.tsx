@@ -1,4 +1,5 @@
 /** Consumes a wrapping token. The page then holds the only copy of the data. */
+import '../secrets/value-table.css';
 import '../../components/daily.css';
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import type { Answer } from '../../api/call.ts';

@@ -1,4 +1,5 @@
 /** One key of a transit engine: its versions, its settings, and its end. */
+
 import {
   transitBackup,
   transitKey,
@@ -7,7 +8,7 @@ import {
   transitKeyTrim,
 } from '@holdfast/api/endpoints/transit-keys';
 import { useState } from 'react';
-import { type Answer, call, type Json } from '../../api/call.ts';
+import { call, type Json } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
@@ -16,21 +17,12 @@ import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
-import {
-  Card,
-  ErrorNotice,
-  Loading,
-  Notice,
-  PageHeader,
-  Rows,
-  Table,
-  Tag,
-  Warnings,
-} from '../../components/page.tsx';
+import { Filtered } from '../../components/filtered.tsx';
+import { Card, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { useSettled } from '../../leaving/use-settled.ts';
 import { keyUsePlace, transitPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { actionsOf } from './actions.ts';
@@ -42,7 +34,6 @@ const SETTINGS_MORE = ['exportable', 'allow_plaintext_backup'];
 export default function KeyPage() {
   const { mount, name } = usePlace();
   const { answer, error, loading, again } = useRead(transitKey, { name }, { mount });
-  const settled = useSettled(answer);
   const first = answer === undefined ? undefined : actionsOf(answer.data)[0];
   return (
     <>
@@ -64,15 +55,7 @@ export default function KeyPage() {
       <ErrorNotice error={error} title="This key cannot be shown" />
       {loading && <Loading what="Loading the key" />}
       {answer !== undefined && <Versions mount={mount} name={name} data={answer.data} onChange={again} />}
-      {settled !== undefined && (
-        <Settings
-          key={JSON.stringify(settled.data)}
-          mount={mount}
-          name={name}
-          data={settled.data}
-          onChange={again}
-        />
-      )}
+      {answer !== undefined && <Settings mount={mount} name={name} data={answer.data} onChange={again} />}
       {answer !== undefined && <Whole mount={mount} name={name} data={answer.data} onChange={again} />}
     </>
   );
@@ -114,53 +97,63 @@ function Versions({ mount, name, data, onChange }: KeyProps) {
           ? `The key is rotated automatically when its latest version is ${durationText(period)} old.`
           : 'The key is rotated only manually.'}
       </p>
-      <Table label="Versions" columns={['Version', 'Created', 'Use', 'Public key']}>
-        {versions.map((version) => (
-          <tr key={version.number}>
-            <td>{version.number}</td>
-            <td>{version.made === undefined ? '–' : utcText(version.made)}</td>
-            <td>
-              <Tag tone={version.isLatest ? 'success' : 'neutral'}>
-                {version.isLatest ? 'Protects new data' : 'Reads old data'}
-              </Tag>
-            </td>
-            <td>
-              {version.publicKey === '' ? (
-                <span className="muted">–</span>
-              ) : (
-                <CopyButton text={version.publicKey} label="Copy" copied="Public key copied!" />
-              )}
-            </td>
-          </tr>
-        ))}
-      </Table>
+      <Filtered label="Versions" items={versions} text={({ number }) => String(number)}>
+        {(page) => (
+          <Table label="Versions" columns={['Version', 'Created', 'Use', 'Public key']}>
+            {page.map((version) => (
+              <tr key={version.number}>
+                <td>{version.number}</td>
+                <td>{version.made === undefined ? '–' : utcText(version.made)}</td>
+                <td>
+                  <Tag tone={version.isLatest ? 'success' : 'neutral'}>
+                    {version.isLatest ? 'Protects new data' : 'Reads old data'}
+                  </Tag>
+                </td>
+                <td>
+                  {version.publicKey === '' ? (
+                    <span className="muted">–</span>
+                  ) : (
+                    <CopyButton text={version.publicKey} label="Copy" copied="Public key copied!" />
+                  )}
+                </td>
+              </tr>
+            ))}
+          </Table>
+        )}
+      </Filtered>
     </Card>
   );
 }
 
 function Settings({ mount, name, data, onChange }: KeyProps) {
-  const [saved, setSaved] = useState<Answer>();
   const request = `${mount}keys/${name}/config`;
   const whyNot = useWhyNotMay([request]);
   return (
-    <Card title="Settings">
-      {saved !== undefined && <Notice tone="success" live title="Saved" />}
-      <Warnings lines={saved?.warnings ?? []} />
-      <EndpointForm
-        endpoint={transitKeyConfig}
-        operation="update"
-        initial={data}
-        more={SETTINGS_MORE}
-        values={{ name }}
-        options={{ mount }}
-        submit="Save"
-        why={whyNot(request, 'update')}
-        onDone={(answer) => {
-          setSaved(answer);
-          onChange();
-        }}
-      />
-    </Card>
+    <SummaryCard
+      endpoint={transitKeyConfig}
+      data={data}
+      facts={[
+        {
+          term: 'Derived',
+          value: data['derived'] === true ? 'Yes: every operation requires a context' : 'No',
+        },
+        { term: 'Imported', value: data['imported_key'] === true ? 'Yes' : 'No' },
+      ]}
+      why={whyNot(request, 'update')}
+      onSaved={onChange}
+    >
+      {(editing, settled) => (
+        <EndpointForm
+          {...editing}
+          endpoint={transitKeyConfig}
+          operation="update"
+          initial={settled}
+          more={SETTINGS_MORE}
+          values={{ name }}
+          options={{ mount }}
+        />
+      )}
+    </SummaryCard>
   );
 }
 
@@ -177,15 +170,6 @@ function Whole({ mount, name, data, onChange }: KeyProps) {
   const encryptsFrom = Number(data['min_encryption_version'] ?? 0);
   return (
     <Card title="Key actions">
-      <Rows
-        rows={[
-          {
-            term: 'Derived',
-            value: data['derived'] === true ? 'Yes: every operation requires a context' : 'No',
-          },
-          { term: 'Imported', value: data['imported_key'] === true ? 'Yes, it was imported' : 'No' },
-        ]}
-      />
       <div className="actions-list">
         <ExportKey mount={mount} name={name} data={data} />
         <ActionRow
