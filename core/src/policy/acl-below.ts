@@ -7,21 +7,8 @@ type Rules = ResultantAcl['exact_paths'];
 export function aclBelow(acl: Acl, prefix: string): Acl {
   if (prefix === '' || acl.root) return acl;
   const names = prefix.split('/').slice(0, -1);
-  const depth = names.length;
   const full = (path: string) => prefix + path.replace(/^\/+/, '');
-  const moved = <T extends Pick<AccessPath, 'path' | 'spelling'>>(asked: T): T => {
-    const { spelling } = asked;
-    return {
-      ...asked,
-      path: full(asked.path),
-      spelling:
-        spelling && ((segment: string, at: number) => (at < depth ? segment : spelling(segment, at - depth))),
-    };
-  };
-  const question = <T extends AccessPath>(asked: T): T => ({
-    ...moved(asked),
-    ...(asked.equivalents && { equivalents: asked.equivalents.map((other) => ({ ...moved(other), depth })) }),
-  });
+  const question = <T extends AccessPath>(asked: T): T => askedFromAbove(asked, prefix);
   return {
     root: false,
     decide: (asked) => acl.decide(question(asked)),
@@ -34,6 +21,25 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
     capabilities: (path) => acl.capabilities(question(typeof path === 'string' ? { path } : path)),
     reaches: (mount) => acl.reaches(full(mount)),
     resultant: () => resultantBelow(acl.resultant(), names),
+  };
+}
+
+/** A question of the descendant at `prefix`, in the paths of its ancestor. */
+export function askedFromAbove<T extends AccessPath>(question: T, prefix: string): T {
+  const depth = prefix.split('/').length - 1;
+  const moved = <P extends Pick<AccessPath, 'path' | 'spelling'>>(asked: P): P => {
+    const { spelling } = asked;
+    return {
+      ...asked,
+      path: prefix + asked.path.replace(/^\/+/, ''),
+      spelling:
+        spelling && ((segment: string, at: number) => (at < depth ? segment : spelling(segment, at - depth))),
+    };
+  };
+  const { equivalents } = question;
+  return {
+    ...moved(question),
+    ...(equivalents && { equivalents: equivalents.map((other) => ({ ...moved(other), depth })) }),
   };
 }
 

@@ -94,7 +94,7 @@ export function* compileRules(
   rules: Iterable<NamedRule>,
   identity: TemplateIdentity | undefined,
 ): Steps<RuleIndex> {
-  const byText = new Map<string, Entry>();
+  const byText = new Map<string, Entry & { readonly rules: NamedRule[] }>();
   let seen = 0;
   for (const rule of rules) {
     seen += 1;
@@ -110,11 +110,9 @@ export function* compileRules(
     const pattern = parsePattern(rendered.path);
     const before = byText.get(pattern.text);
     const value = before === undefined ? rule.permissions : mergePermissions(before.value, rule.permissions);
-    byText.set(pattern.text, {
-      pattern,
-      value,
-      rules: before === undefined ? [rule] : [...before.rules, rule],
-    });
+    const summed = before?.rules ?? [];
+    summed.push(rule);
+    byText.set(pattern.text, { pattern, value, rules: summed });
   }
   const entries = [...byText.values()];
   const exact = new Map<string, Entry>();

@@ -13,6 +13,7 @@ import type { Response } from '../logical/request.ts';
 import { backendOf, findMount } from '../mounts/table.ts';
 import { descend } from '../namespaces/registry.ts';
 import type { AccessPath, Acl, Capability } from '../policy/acl.ts';
+import { askedFromAbove } from '../policy/acl-below.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 
 type Call = Pick<SystemContext, 'tx' | 'core'> & {
@@ -67,8 +68,14 @@ async function throughGroups(
   return acl.capabilities(await asHandled({ ...call, tx }, rest));
 }
 
-/** `path` as policies would be asked about a request for it. */
+/** `path`, which may lead into a descendant namespace, as policies would be asked about a request for it. */
 export async function asHandled({ tx, core }: Pick<Call, 'tx' | 'core'>, path: string): Promise<AccessPath> {
+  const { chain, rest } = await descend(tx, tx.namespace, path);
+  const below = chain.at(-1);
+  if (below !== undefined) {
+    const asked = await asHandled({ tx: inNamespace(tx, below), core }, rest);
+    return askedFromAbove(asked, path.slice(0, path.length - rest.length));
+  }
   const known = core.memory.of(ROUTER);
   known.router ??= createRouter(core.routes);
   const { router } = known;

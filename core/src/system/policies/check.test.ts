@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { handlerWorld } from '../../kernel/testing/call.ts';
+import { Sites } from '../../testing/sites.ts';
+import { Team } from '../../testing/teams.ts';
 import { policiesAclNameRoute } from './acl.ts';
 import { policiesCheckRoute } from './check.ts';
 
@@ -48,4 +50,30 @@ test('the check reports constraints, and the templated rules that it skipped', a
 test('the check refuses an invalid policy and an empty path', async () => {
   await assert.rejects(check('a', 'path "a" { capabilities = ["raed"] }'), /invalid capability "raed"/);
   await assert.rejects(check('/'), /missing path/);
+});
+
+test('a path in a child namespace is read as its handler reads it, and its mount is named only to who may know it', async () => {
+  const site = await new Sites().add('a');
+  const root = new Team(site, '');
+  await Team.create(site, 'red');
+  const policy = `path "red/sys/policies/acl/*" { capabilities = ["read"] }
+path "red/sys/policies/acl/Admin" { capabilities = ["deny"] }
+path "sys/policies/check" { capabilities = ["update"] }`;
+  await root.write('sys/policies/acl/parent', { policy });
+  const user = root.with(
+    (await root.write('auth/token/create', { policies: ['parent'] })).text('auth.client_token'),
+  );
+  for (const [path, may] of [
+    ['red/sys/policies/acl/admin', ['deny']],
+    ['red/sys/policies/acl/default', ['read']],
+  ] as const) {
+    assert.equal((await user.read(path)).status, may[0] === 'deny' ? 403 : 200);
+    for (const endpoint of ['sys/policies/check', 'sys/capabilities-self']) {
+      const body = endpoint.endsWith('check') ? { policy, path } : { path };
+      assert.deepEqual((await user.write(endpoint, body)).at('data.capabilities'), may, endpoint);
+    }
+  }
+  const hint = async (who: Team) =>
+    (await who.write('sys/policies/check', { policy, path: 'red/kv/a' })).at('data.suggested_path');
+  assert.deepEqual([await hint(root), await hint(user)], ['red/kv/data/a', null]);
 });

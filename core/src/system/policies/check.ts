@@ -1,9 +1,11 @@
 /** sys/policies/check: what the text of a policy grants on a path. It stores and caches nothing. */
 import { type PolicyCheck, sysPoliciesCheck } from '@holdfast/api/endpoints/sys-policies';
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { backendOf, findMount } from '../../mounts/table.ts';
+import { descend } from '../../namespaces/registry.ts';
 import { compileRules, explain } from '../../policy/compile.ts';
 import type { Permissions } from '../../policy/permissions.ts';
 import { isTemplated, readPolicy } from '../../policy/policy.ts';
@@ -12,7 +14,7 @@ import { asHandled } from '../capabilities-on.ts';
 import { policyText } from './acl.ts';
 
 export const policiesCheckRoute = systemRoute(sysPoliciesCheck, {
-  update: async ({ tx, fields, env, core }) => {
+  update: async ({ tx, fields, env, core, caller }) => {
     const path = fields.path.replace(/^\/+/, '');
     if (path === '') throw badRequest('missing path');
     const pace = paceOf(env);
@@ -24,7 +26,7 @@ export const policiesCheckRoute = systemRoute(sysPoliciesCheck, {
       rule: rule?.path ?? null,
       constrained: rule !== undefined && isConstrained(rule.permissions),
       templated_rules: rules.filter(isTemplated).map((templated) => templateText(templated.path)),
-      suggested_path: await kvPath({ tx, core }, path),
+      suggested_path: await kvPath({ tx, core, caller }, path),
     };
     return { data };
   },
@@ -36,17 +38,20 @@ function isConstrained(permissions: Permissions): boolean {
   return [...counts, permissions.minWrappingTtlMs, permissions.maxWrappingTtlMs].some(Boolean);
 }
 
-/** The API's path for one that names a secret or folder of KV version 2 as `kv get` and `kv list` do. */
+/** The API's path for one that names a secret or folder of KV version 2 as `kv get` does, if the caller may know the mount. */
 async function kvPath(
-  { tx, core }: Pick<SystemContext, 'tx' | 'core'>,
+  { tx, core, caller }: Pick<SystemContext, 'tx' | 'core' | 'caller'>,
   path: string,
 ): Promise<string | null> {
-  const found = await findMount(tx, path);
+  const descent = await descend(tx, tx.namespace, path);
+  const found = await findMount(inNamespace(tx, descent.chain.at(-1) ?? tx.namespace), descent.rest);
   if (found === undefined || backendOf(found.mount) !== 'kv-v2') return null;
-  const { mount, rest } = found;
+  const { rest } = found;
+  const mount = path.slice(0, path.length - descent.rest.length) + found.mount.path;
   const [first] = rest.split('/');
   const isServed = core.routes.some(
     ({ endpoint }) => endpoint.backend === 'kv-v2' && endpoint.path.split('/')[0] === first,
   );
-  return isServed ? null : `${mount.path}${rest === '' || rest.endsWith('/') ? 'metadata' : 'data'}/${rest}`;
+  if (isServed || !caller?.acl.reaches(mount)) return null;
+  return `${mount}${rest === '' || rest.endsWith('/') ? 'metadata' : 'data'}/${rest}`;
 }
