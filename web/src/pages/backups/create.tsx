@@ -41,7 +41,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const proposed = proposedName('nightly', taken);
   const suggested = status?.suggested_directory ?? '';
   // Two schedules cannot share their files.
-  const directory = suggested === '' || taken.length === 0 ? suggested : `${suggested}/${proposed}`;
+  const directory = suggested && `${suggested}/${proposed}`;
   const typed = useTyped('name', proposed);
   const name = typed.value.trim();
   const form = useEndpointForm({
@@ -74,8 +74,9 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
         onDone={() => go(`/backups?new=${encodeURIComponent(name)}`)}
         after={
           isProposed && (
-            <Notice title="The proposed directory is on this server.">
-              To survive the loss of the server, mount a network file system there, or use an S3 bucket.
+            <Notice tone="warning" title="The proposed directory is on this server.">
+              It may share a disk with the data. To survive the loss of either, mount a network file system
+              there, or use an S3 bucket.
             </Notice>
           )
         }
