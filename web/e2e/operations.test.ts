@@ -50,13 +50,16 @@ describe('the tasks of an operator', () => {
   });
   after(() => pair[Symbol.asyncDispose]());
 
+  const commandOf = (name: string): Promise<string> =>
+    copied(a.page.getByRole('region', { name }).getByRole('button', { name: 'Copy CLI command' }));
+
   async function activate(other: Site): Promise<void> {
     await use(a.button('Generate token'), 'Enter');
     await a.see('The secondary has not connected yet.');
     await type(a, /^CA file/, pair.a.node.tls.caFile);
     await runLine(await copied(a.button('Copy CLI command')), other);
     await a.see(/^In sync$/);
-    await a.see("The primary's steps in a script");
+    assert.match(await runLine(await commandOf('Check the replication status'), pair.a), /mode +primary/);
   }
 
   test('a drill without a DR secondary leads to adding one', async () => {
@@ -71,6 +74,7 @@ describe('the tasks of an operator', () => {
     await a.walk('/tasks/drill');
     await use(a.button('Create drill token'), 'Enter');
     const token = await copied(a.button('Copy drill token'));
+    assert.match(await runLine(await commandOf('A token for scheduled drills'), pair.a), /hvb\./);
     const link = await a.page.getByRole('link', { name: 'Drills of dr-secondary' }).getAttribute('href');
     assert.equal(link, `${pair.b.node.address}/ui/dr/drills`);
     const b = await pair.visit(pair.b, '/dr/drills');
@@ -107,8 +111,7 @@ describe('the tasks of an operator', () => {
     await use(a.button('Save'), 'Enter');
     await a.see('The first backup was taken and verified.');
     for (const name of ['Check the status', 'Preview a restore']) {
-      const button = a.page.getByRole('region', { name }).getByRole('button', { name: 'Copy CLI command' });
-      assert.notEqual(await runLine(await copied(button), pair.a), '');
+      assert.notEqual(await runLine(await commandOf(name), pair.a), '');
     }
   });
 
@@ -120,6 +123,11 @@ describe('the tasks of an operator', () => {
     await activate(region);
     const { data } = await pair.a.must('GET', 'sys/replication/performance/primary/paths-filter/region');
     assert.deepEqual(data, { mode: 'allow', paths: ['shared/'] });
+    await use(a.page.getByText('Add another secondary from a script'), 'Enter');
+    const script = await commandOf('Generate a token for region-2');
+    await assert.rejects(runLine(script.replace('shared/', 'absent/'), pair.a), /no mount/);
+    // This would be refused if the first run had generated a token.
+    assert.match(await runLine(script, pair.a), /wrapping_token/);
     assert.deepEqual(pair.complaints, []);
   });
 });

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { createConnection } from 'mysql2/promise';
 import type { Locator } from 'playwright-core';
 import { DATABASES } from '../../tests/acceptance/databases/servers.ts';
 import { ROOT } from '../../tools/layers.ts';
@@ -86,6 +87,20 @@ test('the tasks for applications', async (t) => {
     }
   });
 
+  await t.test('a CA that is in service keeps its settings', async () => {
+    await server.call('POST', 'sys/mounts/live', { type: 'pki', config: { max_lease_ttl: '8760h' } });
+    await server.call('POST', 'live/root/generate/internal', {
+      common_name: 'Live',
+      key_type: 'ec',
+      ttl: '8000h',
+    });
+    await visitor.go('/tasks/certificate?mount=live');
+    await enter(visitor.button('Set up and issue'));
+    await visitor.see('The certificate for www.example.com is issued');
+    const leaf = new X509Certificate(await visitor.copy('Copy certificate'));
+    assert.deepEqual([leaf.issuer, leaf.infoAccess], ['CN=Live', undefined]);
+  });
+
   await t.test('an application reads only its own secrets', async () => {
     await visitor.go('/tasks/application');
     await enter(visitor.button('Create login'));
@@ -156,7 +171,7 @@ test('the tasks for applications', async (t) => {
     await t.test(`${choice} gives credentials with the proposed statements`, async (t) => {
       const database = await DATABASES[name](t);
       const { password = '' } = await database.addUser('engine');
-      if (name === 'mariadb') await database.run('CREATE DATABASE shop');
+      if (name === 'mariadb') await database.run('CREATE DATABASE shop_eu; CREATE DATABASE shop1eu');
       await visitor.go('/tasks/database');
       await type({
         'Database type': choice,
@@ -164,7 +179,7 @@ test('the tasks for applications', async (t) => {
         Port: portOf(database.config),
         Username: 'engine',
         Password: password,
-        ...(name === 'mariadb' && { 'Database name': 'shop' }),
+        ...(name === 'mariadb' && { 'Database name': 'shop_eu' }),
       });
       await page.keyboard.press('Enter');
       await visitor.see('The database is connected');
@@ -173,6 +188,16 @@ test('the tasks for applications', async (t) => {
         password: await visitor.copy('Copy password'),
       };
       assert.ok(await database.letsIn(login));
+      if (name !== 'mariadb') return;
+      const user = await createConnection({
+        host: '127.0.0.1',
+        port: Number(portOf(database.config)),
+        user: login.username,
+        password: login.password,
+        rowsAsArray: true,
+      });
+      const [reached] = await user.query("SHOW DATABASES LIKE 'shop%'").finally(() => user.end());
+      assert.deepEqual(reached, [['shop_eu']]);
     });
   }
 

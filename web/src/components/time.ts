@@ -59,3 +59,12 @@ export function utcText(time: string): string {
 export function msText(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : durationText(ms / 1000);
 }
+
+const UNIT_SECONDS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
+
+/** Of a duration as the API takes and gives it: seconds, or a text such as `72h0m0s`. */
+export function secondsOf(duration: string): number | undefined {
+  if (!/^(?:\d+|(?:\d+(?:\.\d+)?[smhd])+)$/.test(duration)) return undefined;
+  const parts = [...duration.matchAll(/([\d.]+)(\D?)/g)];
+  return parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_SECONDS[unit] ?? 0), 0);
+}

@@ -3,7 +3,7 @@
  * answer holds. Pure.
  */
 import type { Field } from '@holdfast/api';
-import { durationText, numberText } from '../components/time.ts';
+import { durationText, numberText, secondsOf } from '../components/time.ts';
 import { namesIn } from './choices.ts';
 import type { FormField } from './model.ts';
 
@@ -47,7 +47,7 @@ function shown(name: string, field: Field, value: unknown): Value {
   const unset: Value = { kind: 'unset', text: unsetText(name, field) };
   if (field.type === 'bool') return text(value === true ? 'Yes' : 'No');
   if (value === undefined || value === null || value === '') return unset;
-  const seconds = field.type === 'duration' || name.endsWith('_ttl') ? secondsOf(value) : undefined;
+  const seconds = field.type === 'duration' || name.endsWith('_ttl') ? secondsOf(String(value)) : undefined;
   if (seconds === 0 || value === 0) return Number.parseInt(String(field.default), 10) > 0 ? text('0') : unset;
   if (seconds !== undefined) return text(durationText(seconds));
   if (typeof value === 'number')
@@ -73,17 +73,4 @@ function unsetText(name: string, field: Field): string {
   if (/^secret_id_ttl$|num_uses$/.test(name)) return 'No limit';
   if (/^(?:token_|default_)?(?:max_)?ttl$/.test(name)) return 'Mount default';
   return field.compared === 'policy' && name !== 'allowed_policies' ? 'None' : 'Not set';
-}
-
-const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 };
-
-/** Answers give seconds, or a text such as `72h0m0s`. */
-function secondsOf(value: unknown): number | undefined {
-  const text = String(value);
-  if (/^\d+$/.test(text)) return Number(text);
-  if (!/^(?:\d+[smhd])+$/.test(text)) return undefined;
-  return [...text.matchAll(/(\d+)(\D)/g)].reduce(
-    (sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_SECONDS[unit] ?? 0),
-    0,
-  );
 }

@@ -1,22 +1,14 @@
 /** The form of a connection, a role or a static role. */
-import { databaseConnection, databaseConnections } from '@holdfast/api/endpoints/database';
+import { databaseConnection } from '@holdfast/api/endpoints/database';
 import { useEffect, useRef } from 'react';
-import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { type EndpointFormState, useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import type { EntryFormProps } from '../accounts/engine.ts';
+import { familyOf } from './families.ts';
 import { CONNECTIONS, type Kind } from './kinds.ts';
-import {
-  CREDENTIAL_FIELDS,
-  familyOf,
-  flattened,
-  groupsOf,
-  LABELS,
-  readOnlyStatements,
-  requestOf,
-} from './layout.ts';
+import { CREDENTIAL_FIELDS, flattened, groupsOf, LABELS, readOnlyStatements, requestOf } from './layout.ts';
 import { useAllowance } from './use-allowance.tsx';
 
 /** The server says which of them a database can do without. */
@@ -30,13 +22,10 @@ export function EntryForm({
   isNew = false,
   ...rest
 }: EntryFormProps<Kind> & { readonly isNew?: boolean }) {
-  const { names: connections } = useNames(databaseConnections, {}, { mount });
   const fields = { ...kind.item.fields, ...(kind !== CONNECTIONS && CREDENTIAL_FIELDS) };
-  const { plugin_name, db_name } = fields;
+  const { plugin_name } = fields;
   if (plugin_name !== undefined)
     fields['plugin_name'] = { ...plugin_name, default: 'postgresql-database-plugin' };
-  if (db_name !== undefined && connections[0] !== undefined)
-    fields['db_name'] = { ...db_name, choices: connections, default: connections[0] };
   const form: EndpointFormState = useEndpointForm({
     endpoint: { ...kind.item, fields },
     operation: 'update',

@@ -8,6 +8,8 @@ import { useWhyNotMay } from '../../api/use-may.ts';
 import { otherClusters } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
+import { callText } from '../../components/call-text.ts';
+import { Calls } from '../../components/calls.tsx';
 import { SecretValue } from '../../components/copy.tsx';
 import { Form } from '../../components/form.tsx';
 import { Empty } from '../../components/page.tsx';
@@ -19,6 +21,7 @@ const NAME = 'dr-drill';
 const POLICY = 'path "sys/replication/dr/drill/*" {\n  capabilities = ["read", "update"]\n}';
 const POLICY_PATH = `sys/policies/acl/${NAME}`;
 const TOKEN_PATH = 'auth/token/create-orphan';
+const TOKEN = { type: 'batch', policies: [NAME], no_default_policy: true, renewable: false };
 const IN_ROOT = { namespace: '' };
 
 export function PrepareDrill() {
@@ -66,6 +69,15 @@ export function PrepareDrill() {
           </p>
         ))}
       </Step>
+      {token !== undefined && (
+        <Calls
+          title="A token for scheduled drills, valid for 30 days"
+          calls={callText(
+            { origin: location.origin },
+            { verb: 'write', path: TOKEN_PATH, body: { ...TOKEN, ttl: '720h' } },
+          )}
+        />
+      )}
     </>
   );
 }
@@ -75,7 +87,7 @@ function CreateToken({ onCreated }: { readonly onCreated: (token: string) => voi
   return (
     <Form
       submit="Create drill token"
-      why={whyNot(POLICY_PATH, 'read') ?? whyNot(TOKEN_PATH, 'update')}
+      why={whyNot(POLICY_PATH, 'read') ?? whyNot(TOKEN_PATH, 'update', 'sudo')}
       act={async () => onCreated(await createToken())}
     >
       <p>
@@ -96,6 +108,6 @@ async function createToken(): Promise<string> {
   } else {
     await call(sysPoliciesAclName, 'update', { name: NAME, policy: POLICY }, IN_ROOT);
   }
-  const wish = { type: 'batch', policies: [NAME], no_default_policy: true, renewable: false, ttl: '1h' };
+  const wish = { ...TOKEN, ttl: '1h' };
   return String((await call(tokenCreateOrphan, 'update', wish, IN_ROOT)).auth?.['client_token']);
 }

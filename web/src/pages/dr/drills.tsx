@@ -205,20 +205,21 @@ function Start({
 
 function DrillCommand() {
   const { origin } = useTarget();
-  const url = shellWord(`${origin}/v1/sys/${sysDrillStart.path}`);
+  const curl = 'curl -H "X-Vault-Token: $HOLDFAST_DR_TOKEN"';
+  const url = (path: string): string => shellWord(`${origin}/v1/sys/${path}`);
   return (
     <Card title="Schedule drills">
       <Calls
         title="Run a drill from a script"
         calls={{
           cli: `VAULT_ADDR=${shellWord(origin)} holdfast operator dr drill -record=drill.json`,
-          api: `curl -H "X-Vault-Token: $HOLDFAST_DR_TOKEN" -X POST ${url}`,
+          api: `${curl} -X POST ${url(sysDrillStart.path)}\n# Repeat until "running" is null. The first of "drills" has the outcome.\n${curl} ${url(sysDrillStatus.path)}`,
         }}
       />
       <p className="help">
-        Set <code>HOLDFAST_DR_TOKEN</code> to a drill token or an operation token. Add <code>-read=PATH</code>{' '}
-        for each check, with its token in <code>VAULT_TOKEN</code>. The command exits with 2 if the drill
-        fails.
+        Set <code>HOLDFAST_DR_TOKEN</code> to a drill token; the primary's Drills page shows how to get a
+        long-lived one. The CLI takes <code>-read=PATH</code> for each check, with its token in{' '}
+        <code>VAULT_TOKEN</code>, and exits with 2 if the drill fails.
       </p>
     </Card>
   );

@@ -6,11 +6,9 @@ import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CheckboxField } from '../../components/field.tsx';
 import { Notice } from '../../components/page.tsx';
-import { durationText } from '../../components/time.ts';
+import { durationText, secondsOf } from '../../components/time.ts';
 import { checkTyped } from '../../forms/model.ts';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
-
-const UNIT_SECONDS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
 
 export function useMaxTtl(form: EndpointFormState, mount: string, when: boolean) {
   const [isWanted, setWanted] = useState(true);
@@ -18,7 +16,7 @@ export function useMaxTtl(form: EndpointFormState, mount: string, when: boolean)
   const request = `sys/mounts/${path}/tune`;
   const why = useWhyNotMay(when ? [request] : [])(request, 'update');
   const { answer, loading } = useRead(sysMountTune, { path }, { when });
-  const wanted = secondsOf(String(form.typed['ttl']));
+  const wanted = Math.ceil(secondsOf(String(form.typed['ttl']).trim()) ?? 0);
   const max = Number(answer?.data['max_lease_ttl']);
   const limit = `The maximum TTL of the mount is ${durationText(max)}, and would cut the lifetime of this CA.`;
   if (!(wanted > max))
@@ -46,12 +44,4 @@ export function useMaxTtl(form: EndpointFormState, mount: string, when: boolean)
     />
   );
   return { send, field };
-}
-
-/** Units below a second do not count. */
-function secondsOf(duration: string): number {
-  const parts = [...duration.matchAll(/([\d.]+)([a-z]*)/g)];
-  return Math.ceil(
-    parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_SECONDS[unit] ?? 0), 0),
-  );
 }

@@ -30,7 +30,7 @@ export function Activation({ type, answer }: Props & { readonly answer: Answer }
   return (
     <div className="stack" ref={focusCopy}>
       <Warnings lines={answer.warnings} />
-      <Notice tone="warning" title="It is shown only now.">
+      <Notice tone="warning" title="The token is shown only now.">
         {encrypted
           ? 'Only the cluster that generated the public key can use it, once.'
           : 'It lets one cluster join as a secondary, once. Treat it like a root token.'}

@@ -13,6 +13,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { Activation } from './activation.tsx';
 import { AddSteps } from './add-steps.tsx';
 import { type Joining, joiningOf } from './joining.ts';
+import { proposedName } from './proposed-name.ts';
 import type { ReplicationType } from './types.ts';
 
 export type Added = { readonly id: string; readonly answer: Answer; readonly filter?: ShownFilter };
@@ -91,12 +92,23 @@ export function NewToken({
 
 function Automation({ type, added }: { readonly type: ReplicationType; readonly added: Added }) {
   const { origin } = useTarget();
-  const { id, filter } = added;
+  const { filter } = added;
+  const id = proposedName(added.id, [added.id]);
   const base = `sys/replication/${type}`;
   const requests: ApiRequest[] = [{ verb: 'write', path: `${base}/primary/secondary-token`, body: { id } }];
-  if (filter) requests.push({ verb: 'write', path: `${base}/primary/paths-filter/${id}`, body: filter });
-  requests.push({ verb: 'read', path: `${base}/status`, needsNoToken: true });
+  // A token without its filter would replicate every mount, so the script stops at the first failure.
+  if (filter) requests.unshift({ verb: 'write', path: `${base}/primary/paths-filter/${id}`, body: filter });
   const texts = requests.map((request) => callText({ origin }, request));
-  const all = (way: 'cli' | 'api'): string => texts.map((text) => text[way]).join('\n');
-  return <Calls title="The primary's steps in a script" calls={{ cli: all('cli'), api: all('api') }} />;
+  const all = (way: 'cli' | 'api'): string =>
+    ['(', 'set -e', ...texts.map((text) => text[way].replace(/^curl/, 'curl --fail')), ')'].join('\n');
+  const status = callText({ origin }, { verb: 'read', path: `${base}/status`, needsNoToken: true });
+  return (
+    <>
+      <Calls title="Check the replication status" calls={status} />
+      <details className="more">
+        <summary>Add another secondary from a script</summary>
+        <Calls title={`Generate a token for ${id}`} calls={{ cli: all('cli'), api: all('api') }} />
+      </details>
+    </>
+  );
 }

@@ -90,7 +90,8 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
       to: entryPlace(auth, 'role', name),
       existing: {
         find: inMount('auth', auth, () => presenceOf(call(approleRole, 'read', role, method))),
-        replacing: 'the role gets this policy and these TTLs. Its secret IDs stay valid.',
+        replacing:
+          'the role gets this policy and these TTLs, requires a secret ID, and is no longer periodic. Its other settings and its secret IDs stay.',
       },
       run: () =>
         call(
@@ -102,6 +103,8 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
             token_ttl: ttl,
             token_max_ttl: TOKEN_MAX_TTL,
             secret_id_ttl: secretIdTtl,
+            token_period: '0',
+            bind_secret_id: true,
           },
           method,
         ),

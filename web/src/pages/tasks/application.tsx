@@ -5,9 +5,10 @@ import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
+import { readCalls } from '../secrets/calls.ts';
 import { typeWords } from '../secrets/mounts.ts';
 import { type ApplicationValues, applicationTask, folderOf, type Login } from './application-plan.ts';
-import { dataPath, type Folder, folderPolicy } from './application-policy.ts';
+import { type Folder, folderPolicy } from './application-policy.ts';
 import { ACCESS, durationOptions, durationWords, freePath } from './input.ts';
 import { PolicyBox } from './policy-box.tsx';
 import { type Start, TaskForm, TaskPage, TaskResult } from './task-page.tsx';
@@ -125,7 +126,14 @@ function Credentials({
       </p>
       <Calls
         title="Read the secret"
-        calls={callText(target, { verb: 'read', path: dataPath(place, secret) })}
+        calls={readCalls(
+          {
+            ...target,
+            mount: { path: `${place.mount}/`, version: place.version },
+            path: `${place.folder}/${secret}`,
+          },
+          0,
+        )}
       />
     </>
   );

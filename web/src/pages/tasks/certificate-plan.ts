@@ -7,7 +7,7 @@ import { mountPlace, pkiPlace } from '../../places.ts';
 import { pki } from '../pki/endpoints.ts';
 import { PROPOSED } from '../pki/orders.ts';
 import { checkMount, checkName, durationWords, freePath } from './input.ts';
-import { inMount, mounting, type Plan, presenceOf } from './plan.ts';
+import { inMount, mounting, type Plan, type Presence, presenceOf } from './plan.ts';
 import type { Start } from './task-page.tsx';
 import type { TaskSetup } from './use-task.ts';
 
@@ -63,6 +63,12 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
   const mount = `${path}/`;
   const write = (endpoint: string, body: Json) => call(pki(endpoint), 'update', body, { mount });
   const findIssuer = () => presenceOf(call(pki('issuers'), 'list', { limit: 1 }, { mount }));
+  /** The settings of a mount that may have a CA in service are kept. */
+  const beforeIssuer = (find: () => Promise<Presence>) =>
+    inMount('secret', path, async () => {
+      const issuer = await findIssuer();
+      return issuer === 'absent' ? find() : issuer;
+    });
   const base = `${values.address.replace(/\/+$/, '')}/v1/${encodePath(namespace === '' ? path : `${namespace}/${path}`)}`;
   return [
     mounting('secret', path, { type: 'pki' }, { title: 'PKI engine', to: pkiPlace(mount) }),
@@ -72,16 +78,32 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
       detail: `Raised to ${durationWords(caTtl)}, because it limits the lifetime of the CA.`,
       to: mountPlace(mount),
       existing: {
-        find: inMount('secret', path, async () =>
-          (await findIssuer()) === 'present'
-            ? 'present'
-            : presenceOf(
-                call(sysMountTune, 'read', { path }),
-                (data) => Number(data['max_lease_ttl']) >= 3600 * hoursOf(caTtl),
-              ),
+        find: beforeIssuer(() =>
+          presenceOf(
+            call(sysMountTune, 'read', { path }),
+            (data) => Number(data['max_lease_ttl']) >= 3600 * hoursOf(caTtl),
+          ),
         ),
       },
       run: () => call(sysMountTune, 'update', { path, max_lease_ttl: caTtl }),
+    },
+    {
+      path: `${mount}config/urls`,
+      title: 'Issuer, CRL and OCSP URLs',
+      detail: `Written into certificates, below ${base}.`,
+      existing: {
+        find: beforeIssuer(() =>
+          presenceOf(call(pki('config/urls'), 'read', {}, { mount }), (data) =>
+            Object.values(data).some((urls) => Array.isArray(urls) && urls.length > 0),
+          ),
+        ),
+      },
+      run: () =>
+        write('config/urls', {
+          issuing_certificates: [`${base}/ca`],
+          crl_distribution_points: [`${base}/crl`],
+          ocsp_servers: [`${base}/ocsp`],
+        }),
     },
     {
       path: `${mount}root/generate/internal`,
@@ -96,24 +118,6 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
           exclude_cn_from_sans: true,
           ttl: caTtl,
           key_type: keyType,
-        }),
-    },
-    {
-      path: `${mount}config/urls`,
-      title: 'Issuer, CRL and OCSP URLs',
-      detail: `Written into certificates, below ${base}.`,
-      existing: {
-        find: inMount('secret', path, () =>
-          presenceOf(call(pki('config/urls'), 'read', {}, { mount }), (data) =>
-            Object.values(data).some((urls) => Array.isArray(urls) && urls.length > 0),
-          ),
-        ),
-      },
-      run: () =>
-        write('config/urls', {
-          issuing_certificates: [`${base}/ca`],
-          crl_distribution_points: [`${base}/crl`],
-          ocsp_servers: [`${base}/ocsp`],
         }),
     },
     {

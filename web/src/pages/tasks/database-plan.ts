@@ -4,7 +4,7 @@ import { type Answer, call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { databasePlace, leasesPlace, segmentInUrl } from '../../places.ts';
 import { allowedRolesOf, withRole } from '../database/allowed-roles.ts';
-import { familyOf } from '../database/layout.ts';
+import { familyOf } from '../database/families.ts';
 import { type Address, checkHost, databaseType, isLoopback, TLS_CHOICES } from './database-connection.ts';
 import { checkMount, checkName, durationWords, usualPath } from './input.ts';
 import { inMount, mounting, type Plan, presenceOf } from './plan.ts';
@@ -90,7 +90,8 @@ function planOf(values: DatabaseValues): Plan<Answer> {
         const allowed = await readConnection().then(
           ({ data }) => allowedRolesOf(data),
           (error: unknown) => {
-            if (error instanceof ServerError && [403, 404].includes(error.status)) return [];
+            // Not on 403: the write would take the connection away from its other roles.
+            if (error instanceof ServerError && error.status === 404) return [];
             throw error;
           },
         );

@@ -60,7 +60,8 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
   const plan = setup.plan(values);
   const [refusals, setRefusals] = useState(0);
   const [found, setFound] = useState<Survey>(new Map());
-  const [own, setOwn] = useState<ReadonlySet<string>>(new Set());
+  // As they ran: the values may have changed since.
+  const [own, setOwn] = useState<ReadonlyMap<string, Action>>(new Map());
   const [current, setCurrent] = useState<{ readonly path: string; readonly state: 'running' | 'failed' }>();
   const [agreed, setAgreed] = useState('');
   const [outcome, setOutcome] = useState<TaskState<V, Result>['outcome']>();
@@ -112,7 +113,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
         setCurrent({ path, state: 'failed' });
         throw error;
       });
-      setOwn((before) => new Set(before).add(path));
+      setOwn((before) => new Map(before).set(path, action));
       // What is replaced by now needs no second agreement.
       setAgreed((before) =>
         pathsOf(plan.filter((each) => each !== action && before.split('\n').includes(each.path))),
@@ -132,7 +133,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
       onChange: (value) => typed.set((before) => ({ ...before, [name]: value })),
       error: refusals > 0 ? faults[name] : undefined,
     }),
-    lines: plan.map((action) => ({ action, state: stateOf(action) })),
+    lines: plan.map((action) => ({ action: own.get(action.path) ?? action, state: stateOf(action) })),
     replaced,
     isAgreed: agreed === pathsOf(replaced),
     agree: (isAgreed) => setAgreed(isAgreed ? pathsOf(replaced) : ''),
