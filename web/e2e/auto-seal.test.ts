@@ -64,6 +64,7 @@ test('an auto seal in the browser: init, rekey, a lost key service, a migration 
 
   await operator.follow('Seal');
   await operator.see('It passed its last check.');
+  await operator.page.getByRole('banner').getByText('Healthy').waitFor();
   await operator.press('Rewrap the root key');
   await operator.see('The root key was rewrapped.');
   await operator.follow('Rekey');
@@ -74,6 +75,9 @@ test('an auto seal in the browser: init, rekey, a lost key service, a migration 
   await isAccessible();
   await enter(operator, 'New recovery key', 'Submit key', keys);
   await operator.see('The new recovery keys are active.');
+  assert.equal(await operator.button('Start a rekey').count(), 0);
+  await operator.press('I have saved all keys');
+  await operator.button('Start a rekey').waitFor();
 
   await site.must('PUT', 'sys/seal');
   await operator.see('An operator sealed this node.');

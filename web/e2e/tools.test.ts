@@ -62,12 +62,26 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   assert.equal(await page.getByLabel('Command', { exact: true }).inputValue(), 'kv get secret/app');
   await enter('Command', 'list cubbyhole');
   await visitor.see(/note\s+other/);
+  await enter('Command', 'kv put secret/app password=hunter3');
+  await visitor.see('Unknown command.');
+  assert.equal(await page.getByText('hunter3').count(), 0);
   await page.getByLabel('Show all values').check();
   await page.getByText('ann', { exact: true }).waitFor();
   assert.deepEqual(await violations(visitor), []);
 
+  await enter('Command', 'read -wrap-ttl=5m -field=wrapping_token cubbyhole/note');
+  const copy = page.locator('.console-entry', { hasText: '-wrap-ttl' }).getByRole('button', { name: 'Copy' });
+  await copy.click();
+  await enter(
+    'Command',
+    `write sys/wrapping/unwrap token=${await page.evaluate('navigator.clipboard.readText()')}`,
+  );
+  await page.locator('.console-entry', { hasText: 'unwrap' }).getByText('mine').waitFor();
   await visitor.follow('Seal');
+  await visitor.see('Leave without the output?');
+  await visitor.confirm('Leave');
   await visitor.follow('Encryption key');
+  await visitor.press('Edit');
   await enter('Maximum age', '48h');
   await visitor.see('Saved');
   await visitor.press('Rotate now');

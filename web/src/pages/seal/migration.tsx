@@ -46,9 +46,10 @@ function Migration({ seal }: { readonly seal: Seal }) {
       </Step>
       <Step number={2} title="Restart and enter the keys" state={isPending ? 'done' : 'current'}>
         <p>
-          Restart the node. In a cluster, restart only the standby nodes, one at a time. Each starts sealed,
-          and its Web UI shows <strong>Migrate the seal</strong>: enter{' '}
-          {countedText(seal.threshold, keyName(seal))} there. A single node migrates at once.
+          Restart the node. In a cluster, restart only the standby nodes, one at a time; with Raft, wait until
+          autopilot is healthy in between. Each starts sealed, and its Web UI shows{' '}
+          <strong>Migrate the seal</strong>: enter {countedText(seal.threshold, keyName(seal))} there. A
+          single node migrates at once.
         </p>
         <CommandBox
           label="Or, for each key holder"

@@ -17,6 +17,8 @@ import { Card, ErrorNotice, Loading, Notice, Progress, Warnings } from '../../co
 import { useSending } from '../../components/use-sending.ts';
 import { useGuard } from '../../leaving/use-guard.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
+import { copiedStore, isCopied } from '../../session/secrets.ts';
+import { useStore } from '../../session/use-store.ts';
 import { checkShares } from '../start/shares.ts';
 import { SealLayout } from './layout.tsx';
 
@@ -55,7 +57,11 @@ function Rekey({ seal }: { readonly seal: Seal }) {
   const verifies = text(status?.['verification_nonce']) !== '';
   const verification = useRead(paths.verify, {}, { everyMs: EVERY_MS, when: verifies });
   const cancelling = useSending();
-  useGuard(outcome.keys.length > 0 && !outcome.isVerified ? KEYS_LOST : undefined);
+  const copied = useStore(copiedStore);
+  const hasKeys = outcome.keys.length > 0;
+  // Verification needs only a quorum of the keys, so it does not show that all are saved.
+  const isSaved = outcome.isVerified && outcome.keys.every((key) => isCopied(copied, key));
+  useGuard(hasKeys && !isSaved ? KEYS_LOST : undefined);
 
   const submitTo = (path: 'update' | 'verify', nonce: unknown) => async (key: string) => {
     const answer = await call(paths[path], 'update', { key, nonce }).finally(() => {
@@ -82,8 +88,13 @@ function Rekey({ seal }: { readonly seal: Seal }) {
         {attempt.loading && <Loading what="Loading the rekey" />}
         {outcome.isActive && <Notice tone="success" live title={`The new ${name}s are active.`} />}
         <Warnings lines={[...outcome.warnings, ...(attempt.answer?.warnings ?? [])]} />
-        {outcome.keys.length > 0 && <NewKeys keys={outcome.keys} name={name} />}
-        {status?.['started'] === false && <Start seal={seal} start={start} />}
+        {hasKeys && <NewKeys keys={outcome.keys} name={name} />}
+        {status?.['started'] === false && hasKeys && (
+          <div className="form-actions">
+            <Button onClick={() => setOutcome({ ...outcome, keys: [] })}>I have saved all keys</Button>
+          </div>
+        )}
+        {status?.['started'] === false && !hasKeys && <Start seal={seal} start={start} />}
         {status?.['started'] === true && (
           <KeyEntry
             key={String(verifies)}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ApiCommand, maskedLine, parseCommand, requestOf } from './command.ts';
+import { type ApiCommand, maskedFailure, maskedLine, parseCommand, requestOf } from './command.ts';
 import { outputOf } from './output.ts';
 
 function parsed(line: string): ApiCommand {
@@ -55,6 +55,9 @@ test('what the console cannot do is refused, without repeating a value', () => {
 test('the transcript masks written values', () => {
   const line = 'write a password="x y"';
   assert.equal(maskedLine(line, parsed(line)), 'write a password=••••');
+  assert.equal(maskedFailure('write a password=Tr0ub$dor'), 'write ••••');
+  assert.equal(maskedFailure('vault kv put a password=x'), 'vault kv put ••••');
+  assert.equal(maskedFailure('hvs.pasted'), '••••');
 });
 
 test('-field prints one value with all of its digits', () => {

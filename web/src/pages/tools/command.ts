@@ -86,6 +86,14 @@ export function maskedLine(line: string, { pairs, verb }: ApiCommand): string {
   return [...start, ...pairs.map(([key]) => `${key}=••••`)].join(' ');
 }
 
+/** In a line that cannot be parsed, any word after the command may be a secret. */
+export function maskedFailure(line: string): string {
+  const [command = ''] =
+    /^(?:(?:vault|holdfast) +)?(?:read|list|write|delete|kv +(?:get|put|patch|list|delete))\b/.exec(line) ??
+    [];
+  return command === line ? line : `${command} ••••`.trim();
+}
+
 function isVerb(word: string): word is Verb {
   return Object.hasOwn(FLAGS, word);
 }

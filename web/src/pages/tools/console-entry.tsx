@@ -3,7 +3,7 @@ import './tools.css';
 import { useState } from 'react';
 import { errorLines } from '../../api/server-error.ts';
 import { Button } from '../../components/button.tsx';
-import { CopyButton } from '../../components/copy.tsx';
+import { CopyButton, useShownOnce } from '../../components/copy.tsx';
 import { Warnings } from '../../components/page.tsx';
 import type { Field, Output } from './output.ts';
 import type { Outcome } from './run.ts';
@@ -11,7 +11,7 @@ import type { Outcome } from './run.ts';
 export type Entry = { readonly line: string; readonly masked: string } & (
   | { readonly kind: 'help' }
   | { readonly kind: 'failed'; readonly error: unknown }
-  | ({ readonly kind: 'done'; readonly isSecret: boolean } & Outcome)
+  | ({ readonly kind: 'done'; readonly isSecret: boolean; readonly isShownOnce: boolean } & Outcome)
 );
 
 const MASK = '••••••••';
@@ -46,6 +46,8 @@ export function ConsoleEntry({
   const isShown = showsValues || isOpened;
   const output = entry.kind === 'done' && entry.output.kind !== 'success' ? entry.output : undefined;
   const isSecret = entry.kind === 'done' && entry.isSecret;
+  const only = entry.kind === 'done' && entry.isShownOnce && output !== undefined ? plainText(output) : '';
+  useShownOnce(only, only === '' ? undefined : 'the output');
   return (
     <div className="console-entry">
       <div className="console-line">

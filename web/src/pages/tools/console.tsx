@@ -6,10 +6,10 @@ import { CheckboxField } from '../../components/field.tsx';
 import { PageHeader } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { useNamespace } from '../../session/use-store.ts';
-import { maskedLine, parseCommand } from './command.ts';
+import { maskedFailure, maskedLine, parseCommand } from './command.ts';
 import { ConsoleEntry, ConsoleHelp, type Entry } from './console-entry.tsx';
 import { historyStore, remember } from './history.ts';
-import { mayHoldSecrets } from './output.ts';
+import { isUnrepeatable, mayHoldSecrets } from './output.ts';
 import { run } from './run.ts';
 
 const ENTRIES_MAX = 50;
@@ -35,7 +35,7 @@ export default function Console() {
         title="Console"
         actions={<CheckboxField label="Show all values" checked={showsValues} onChange={setShowsValues} />}
       >
-        Runs CLI commands with your token in{' '}
+        Runs the CLI's read, list, write and delete with your token in{' '}
         {namespace === '' ? 'the root namespace' : `the namespace ${namespace}`}. As in a terminal, a write or
         delete asks for no confirmation.
       </PageHeader>
@@ -54,13 +54,14 @@ export default function Console() {
 
 /** Undefined clears the transcript. */
 async function entryOf(line: string): Promise<Entry | undefined> {
-  let masked = line;
+  let masked = maskedFailure(line);
   try {
     const command = parseCommand(line);
     if (command.kind === 'clear') return undefined;
-    if (command.kind === 'help') return { kind: 'help', line, masked };
+    if (command.kind === 'help') return { kind: 'help', line, masked: 'help' };
     masked = maskedLine(line, command);
-    return { kind: 'done', line, masked, isSecret: mayHoldSecrets(command), ...(await run(command)) };
+    const traits = { isSecret: mayHoldSecrets(command), isShownOnce: isUnrepeatable(command) };
+    return { kind: 'done', line, masked, ...traits, ...(await run(command)) };
   } catch (error) {
     return { kind: 'failed', line, masked, error };
   }

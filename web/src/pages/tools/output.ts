@@ -54,6 +54,13 @@ export function mayHoldSecrets({ verb, path, wrapTtl }: ApiCommand): boolean {
   return verb !== 'list' && !(verb === 'read' && isSetting.test(path));
 }
 
+/** Whether the response may be the only copy of data or keys. */
+export function isUnrepeatable({ verb, path }: ApiCommand): boolean {
+  const once =
+    /(?:^|\/)sys\/(?:wrapping\/(?:unwrap|rewrap)|rekey[\w-]*\/update|rotate\/\w+\/update|generate-root\/|namespaces\/api-lock\/lock)/;
+  return verb === 'write' && once.test(path);
+}
+
 function successText(verb: ApiCommand['verb'], path: string): string {
   if (verb === 'write') return `Success! Data written to: ${path}`;
   return verb === 'delete' ? `Success! Data deleted (if it existed) at: ${path}` : `No data at ${path}`;
