@@ -437,7 +437,7 @@ describe('daily work', () => {
     }
     await visitor.page.getByRole('list', { name: 'Lease IDs' }).getByRole('link').first().click();
     await visitor.heading('Lease');
-    await visitor.see(/1 h \d+ min/);
+    await visitor.see(/^(?:2 h|1 h \d+ min)$/);
     await accessible();
     await visitor.press('Renew lease');
     await visitor.confirm('Renew');
@@ -475,7 +475,7 @@ describe('daily work', () => {
     await visitor.fill(/^Display name/, 'ci');
     await accessible();
     await visitor.press('Create token');
-    await visitor.see('It is shown only now.');
+    await visitor.see('is shown only now.');
     await accessible();
     const token = await visitor.copy('Copy token');
     assert.match(token, /^hvs\./);
@@ -515,7 +515,7 @@ describe('daily work', () => {
     await visitor.press('Create another');
     await visitor.page.getByLabel('Role').selectOption({ label: 'deploy' });
     await visitor.press('Create token');
-    await visitor.see('It is shown only now.');
+    await visitor.see('is shown only now.');
     assert.match(await visitor.copy('Copy token'), /^hvs\./);
     await visitor.follow('Details');
     await visitor.see('deploy');

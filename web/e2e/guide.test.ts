@@ -59,7 +59,7 @@ describe('the guide in a browser', () => {
     await a.fill(/^Secondary ID/, 'secondary');
     await accessible(a);
     await a.press('Generate token');
-    await a.see('It is shown only now.');
+    await a.see('is shown only now.');
     await a.see(/^30 min$/);
     await accessible(a);
   });

@@ -79,7 +79,7 @@ describe('people in a hurry', () => {
   test('an empty form makes no root token, and a root token has to be asked for', async () => {
     await a.go('/tokens/create');
     await a.press('Create token');
-    await a.see('It is shown only now.');
+    await a.see('is shown only now.');
     const look = async (): Promise<{ policies: readonly string[]; ttl: number }> => {
       const token = await a.copy('Copy token');
       return (await pair.a.must('GET', 'auth/token/lookup-self', undefined, { token })).data;

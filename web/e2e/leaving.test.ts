@@ -168,7 +168,7 @@ describe('leaving a page', () => {
     await visitor.follow('Create');
     await visitor.fill(/^Policies/, 'default');
     await visitor.press('Create token');
-    await visitor.see('It is shown only now.');
+    await visitor.see('is shown only now.');
     await visitor.follow('Policies');
     await visitor.see('Leave without the token?');
     assert.deepEqual(await violations(visitor), []);
@@ -182,7 +182,7 @@ describe('leaving a page', () => {
     assert.match(await visitor.copy('Copy token'), /^hvs\./);
     await visitor.press('Create another');
     await visitor.press('Create token');
-    await visitor.see('It is shown only now.');
+    await visitor.see('is shown only now.');
     await visitor.press('Show Token');
     await visitor.page.locator('code.secret-text').first().selectText();
     await visitor.page.keyboard.press('Control+c');

@@ -39,7 +39,7 @@ describe('replication', () => {
     await a.fill(/^Secondary ID/, id);
     if (ttl !== undefined) await a.fill(/^TTL/, ttl);
     await a.press('Generate token');
-    await a.see('It is shown only now.');
+    await a.see('is shown only now.');
   }
 
   test('an activation token shows the time it has left, counting down', async () => {
@@ -429,7 +429,7 @@ describe('replication', () => {
     assert.equal(await button.getAttribute('aria-disabled'), 'true', 'the name alone is not enough');
     await a.confirm('Disable replication', 'frankfurt', /^Run frankfurt alongside /);
     await until('it is alone', async () => (await pair.a.drStatus()).mode === 'disabled');
-    await a.see('Standalone');
+    await a.see('Not replicated');
   });
 
   test('the browsers had nothing to complain about', () => {

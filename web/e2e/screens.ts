@@ -233,7 +233,7 @@ const PERFORMANCE_ROLES: readonly Screen[] = [
     act: async (visitor) => {
       await visitor.fill(/^Secondary ID/, 'virginia');
       await visitor.press('Generate token');
-      await visitor.see('It is shown only now.');
+      await visitor.see('is shown only now.');
     },
   },
   { name: 'performance-secondaries', route: `${PERFORMANCE}/secondaries`, at: 'lisbon' },
@@ -337,7 +337,7 @@ const FRANKFURT: readonly Screen[] = [
     act: async (visitor) => {
       await visitor.fill(/^Secondary ID/, 'madrid');
       await visitor.press('Generate token');
-      await visitor.see('It is shown only now.');
+      await visitor.see('is shown only now.');
     },
   },
   { name: 'secrets', route: '/secrets', at: 'frankfurt' },
@@ -829,7 +829,7 @@ const FRANKFURT: readonly Screen[] = [
     act: async (visitor) => {
       await visitor.press('New secret ID');
       await visitor.press('Generate secret ID');
-      await visitor.see('It is shown only now.');
+      await visitor.see('is shown only now.');
     },
   },
   { name: 'identity', route: '/identity', at: 'frankfurt' },
@@ -842,6 +842,16 @@ const FRANKFURT: readonly Screen[] = [
     at: 'frankfurt',
     path: (scene) => `/identity/entities/show/${scene.entity}`,
     act: (visitor) => visitor.page.getByText('Add an alias').click(),
+  },
+  {
+    name: 'entity-alias',
+    route: '/identity/:tab/show/:name',
+    at: 'frankfurt',
+    path: (scene) => `/identity/entities/show/${scene.entity}`,
+    act: async ({ page }) => {
+      await page.getByText('Add an alias').click();
+      await page.getByLabel('Auth method', { exact: true }).selectOption({ index: 1 });
+    },
   },
   {
     name: 'entity-edit',
@@ -935,7 +945,7 @@ const FRANKFURT: readonly Screen[] = [
       await visitor.fill(/^TTL/, '2h');
       await visitor.fill(/^Display name/, 'nightly');
       await visitor.press('Create token');
-      await visitor.see('It is shown only now.');
+      await visitor.see('is shown only now.');
     },
   },
   { name: 'token-lookup', route: '/tokens/lookup', at: 'frankfurt' },
@@ -1244,6 +1254,12 @@ const READY_PRIMARY: readonly Screen[] = [
   { name: 'seal', route: '/seal', at: 'frankfurt' },
   { name: 'seal-dialog', route: '/seal', at: 'frankfurt', ...opened('Seal this node') },
   { name: 'seal-encryption-key', route: '/seal/encryption-key', at: 'frankfurt' },
+  {
+    name: 'seal-encryption-key-edit',
+    route: '/seal/encryption-key',
+    at: 'frankfurt',
+    path: '/seal/encryption-key?edit=automatic-rotation',
+  },
   { name: 'seal-rekey', route: '/seal/rekey', at: 'frankfurt' },
   { name: 'seal-migration', route: '/seal/migration', at: 'frankfurt' },
   { name: 'tools-wrap', route: '/tools/wrap', at: 'frankfurt' },

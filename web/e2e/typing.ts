@@ -64,7 +64,7 @@ const IN_PAGE = `async ({ texts, valid, buttons, sendsNothing }) => {
     }
     return true;
   };
-  const root = () => document.querySelector('[role=dialog]') ?? document.querySelector('main');
+  const root = () => document.querySelector('[role=dialog]:not([popover])') ?? document.querySelector('main');
   const fieldsIn = (place) => [...place.querySelectorAll('input, textarea')].filter((field) =>
     field.tagName === 'TEXTAREA' || ['text', 'password', 'search', 'number'].includes(field.type));
   const nameOf = (field) => (field.labels?.[0]?.textContent ?? field.getAttribute('aria-label') ?? '').replace(/ \\(optional\\)$/, '').trim();
@@ -96,7 +96,7 @@ const IN_PAGE = `async ({ texts, valid, buttons, sendsNothing }) => {
   const press = async (button, text) => {
     if (button === null || button === undefined || button.getAttribute('aria-disabled') === 'true') return;
     const before = sent;
-    const hadDialog = document.querySelector('[role=dialog]') !== null;
+    const hadDialog = document.querySelector('[role=dialog]:not([popover])') !== null;
     button.click();
     // Either it is sent, or the form says what is wrong, or it leads somewhere.
     for (let i = 0; i < 5; i += 1) await turn();
@@ -107,12 +107,12 @@ const IN_PAGE = `async ({ texts, valid, buttons, sendsNothing }) => {
       else faults.add(JSON.stringify(words) + ' are not shown as the refusal of ' + button.textContent);
     }
     intact(text);
-    if (!hadDialog && document.querySelector('[role=dialog]') !== null) {
+    if (!hadDialog && document.querySelector('[role=dialog]:not([popover])') !== null) {
       await fill(text);
       await sendAll(text, true);
       const cancel = [...document.querySelectorAll('[role=dialog] button')].find((entry) => entry.textContent === 'Cancel');
       cancel?.click();
-      await until(() => document.querySelector('[role=dialog]') === null);
+      await until(() => document.querySelector('[role=dialog]:not([popover])') === null);
     }
     await here();
   };

@@ -6,14 +6,18 @@ export type HealthFacts = {
   readonly isKnown: boolean;
   readonly isOutage: boolean;
   readonly hasLostWrites: boolean;
+  /** Whether the key services of an auto seal pass their checks; true without one. Undefined when that is not known. */
+  readonly isSealWell: boolean | undefined;
   /** Its DR role and its performance role. */
   readonly roles: readonly Words[];
 };
 
-export function healthWords({ isKnown, isOutage, hasLostWrites, roles }: HealthFacts): Words {
-  if (!isKnown) return { text: 'Health unknown', tone: 'neutral' };
+const UNKNOWN: Words = { text: 'Health unknown', tone: 'neutral' };
+
+export function healthWords({ isKnown, isOutage, hasLostWrites, isSealWell, roles }: HealthFacts): Words {
+  if (!isKnown) return UNKNOWN;
   if (isOutage || roles.some(({ tone }) => tone === 'danger')) return { text: 'Unhealthy', tone: 'danger' };
-  if (hasLostWrites || roles.some(({ tone }) => tone === 'warning'))
+  if (hasLostWrites || isSealWell === false || roles.some(({ tone }) => tone === 'warning'))
     return { text: 'Needs attention', tone: 'warning' };
-  return { text: 'Healthy', tone: 'success' };
+  return isSealWell ? { text: 'Healthy', tone: 'success' } : UNKNOWN;
 }

@@ -8,7 +8,7 @@ import type { DrStatus, Seal } from './facts.ts';
 export type Words = { readonly text: string; readonly tone: Tone };
 
 const ROLE: Readonly<Record<DrRole, Words>> = {
-  disabled: { text: 'Standalone', tone: 'neutral' },
+  disabled: { text: 'Not replicated', tone: 'neutral' },
   primary: { text: 'DR primary', tone: 'success' },
   fenced: { text: 'Fenced primary', tone: 'danger' },
   secondary: { text: 'DR secondary', tone: 'info' },

@@ -67,6 +67,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
 function statusText(count: number, { state, error }: Searching): string {
   if (error !== undefined) return `Secrets could not be searched: ${errorLines(error).join(' ')}`;
   if (state === 'searching') return 'Searching secret names…';
-  if (count === 0) return 'No results. The search covers only what your token can list.';
+  if (count === 0)
+    return 'No results among the pages, and the mounts, policies and secrets that your token can list.';
   return `${countedText(count, 'result')}. Arrow keys select, Enter opens.`;
 }

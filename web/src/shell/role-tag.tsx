@@ -1,3 +1,5 @@
+import { sysSealBackendStatus } from '@holdfast/api/endpoints/sys-seal';
+import { useRead } from '../api/use-read.ts';
 import { healthWords } from '../cluster/health.ts';
 import { performanceWords } from '../cluster/performance.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
@@ -10,6 +12,13 @@ export function RoleTag() {
   const { seal, dr, performance, health, reachable } = useCluster();
   const outage = useOutageTitle();
   const unknownSince = useUnknownSince();
+  const hasKeyService = seal?.auto !== undefined && seal.initialized && !seal.sealed;
+  const { answer, error } = useRead(
+    sysSealBackendStatus,
+    {},
+    { token: null, namespace: '', everyMs: 10_000, when: hasKeyService },
+  );
+  const checked = error === undefined ? answer : undefined;
   if (seal === undefined) return null;
   if (!reachable) return <Tag tone="danger">No response</Tag>;
   const ofPerformance = performanceWords(performance);
@@ -19,6 +28,7 @@ export function RoleTag() {
     isKnown: dr !== undefined && unknownSince === undefined,
     isOutage: outage !== undefined,
     hasLostWrites: dr?.lostWrites !== undefined,
+    isSealWell: !hasKeyService || (checked && checked.data['healthy'] === true),
     roles,
   });
   return (
@@ -32,7 +42,7 @@ export function RoleTag() {
       {seal.initialized && !seal.sealed && (
         <span
           className={`health ${state.tone}`}
-          title={outage ?? 'From the seal status and the replication status'}
+          title={outage ?? 'From the checks of the seal and the replication status'}
         >
           {state.text}
         </span>

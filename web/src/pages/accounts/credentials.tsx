@@ -69,7 +69,7 @@ export function Made({ answer, ending }: { readonly answer: Answer; readonly end
   useShownOnce(String(password ?? private_key), password === undefined ? 'the private key' : 'the password');
   return (
     <>
-      <Notice tone="warning" title="They are shown only now.">
+      <Notice tone="warning" title="The credentials are shown only now.">
         <p>
           The engine {ending} after {durationText(envelope.lease_duration)}.{' '}
           <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.

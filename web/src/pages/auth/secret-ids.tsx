@@ -142,7 +142,7 @@ function Made({ answer, onDone }: { readonly answer: Answer; readonly onDone: ()
   const name = isWrapped ? 'the wrapping token' : 'the secret ID';
   useShownOnce(secret, name);
   return (
-    <Notice tone="warning" title="It is shown only now.">
+    <Notice tone="warning" title="The secret ID is shown only now.">
       <Warnings lines={answer.warnings} />
       <SecretValue
         label={isWrapped ? 'Wrapping token' : 'Secret ID'}

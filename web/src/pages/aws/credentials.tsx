@@ -67,7 +67,7 @@ function Made({ answer, forget }: { readonly answer: Answer; readonly forget: ()
   useShownOnce(String(answer.data['secret_key']), 'the secret access key');
   return (
     <>
-      <Notice tone="warning" title="They are shown only now.">
+      <Notice tone="warning" title="The credentials are shown only now.">
         {answer.data['session_token'] ? (
           <p>They expire after {durationText(envelope.lease_duration)}, and cannot be renewed or revoked.</p>
         ) : (

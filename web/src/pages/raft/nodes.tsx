@@ -64,7 +64,7 @@ export function RaftNodes({
             </td>
             <td>{server.last_contact}</td>
             <td>{server.last_index || <span className="muted">unknown</span>}</td>
-            <td>{server.upgrade_version ?? server.version}</td>
+            <td>{server.upgrade_version ?? `API level ${server.version}`}</td>
             <td>
               <RemoveButton state={data} server={server} why={whyNotRemove} act={() => remove(server.id)} />
             </td>

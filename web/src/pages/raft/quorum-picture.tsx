@@ -14,7 +14,7 @@ export function QuorumPicture({ quorum }: { readonly quorum: Quorum }) {
   const healthy = voters.filter((server) => server.healthy);
   const groups = [
     { kind: 'needed', title: `Quorum: ${needed} of ${voters.length}`, servers: healthy.slice(0, needed) },
-    { kind: 'margin', title: 'Beyond the quorum', servers: healthy.slice(needed) },
+    { kind: 'margin', title: 'Further voters', servers: healthy.slice(needed) },
     { kind: 'failed', title: 'Unhealthy voters', servers: voters.slice(healthy.length) },
     { kind: 'waiting', title: 'Non-voters', servers: nonVoters },
   ];

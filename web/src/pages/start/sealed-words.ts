@@ -20,9 +20,9 @@ export function sealedWords(auto: Seal['auto']): SealedWords {
   if (auto === undefined) {
     return {
       title: 'Unseal',
-      lead: 'This cluster is sealed and cannot decrypt its data. Key holders enter their unseal keys here or in their own browsers.',
+      lead: 'This node is sealed and cannot decrypt its data. Key holders enter their unseal keys here or in their own browsers.',
       keyLabel: 'Unseal key',
-      keyHelp: `One of the keys shown at initialization. ${ENCRYPTED}`,
+      keyHelp: `One of the keys from the initialization or the last rekey. ${ENCRYPTED}`,
       waits: false,
     };
   }

@@ -166,7 +166,7 @@ function Made({ answer, onAnother }: { readonly answer: Answer; readonly onAnoth
   return (
     <Card title="The token">
       <Warnings lines={answer.warnings} />
-      <Notice tone="warning" title="It is shown only now.">
+      <Notice tone="warning" title="The token is shown only now.">
         <p>Copy it before you leave this page.</p>
       </Notice>
       <SecretValue label="Token" value={token} copyLabel="Copy token" />
