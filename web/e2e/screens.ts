@@ -585,7 +585,12 @@ const FRANKFURT: readonly Screen[] = [
     path: '/secrets/ldap/ldap/roles/show/shop~2Freader?edit=settings',
   },
   { name: 'tasks', route: '/tasks', at: 'frankfurt' },
-  { name: 'task-application', route: '/tasks/application', at: 'frankfurt' },
+  {
+    name: 'task-application',
+    route: '/tasks/application',
+    at: 'frankfurt',
+    act: (visitor) => visitor.see('Exists, kept'),
+  },
   { name: 'task-certificate', route: '/tasks/certificate', at: 'frankfurt' },
   { name: 'task-database', route: '/tasks/database', at: 'frankfurt' },
   {

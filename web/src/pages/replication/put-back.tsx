@@ -217,7 +217,15 @@ function NotPutBack({ left }: { readonly left: readonly Left[] }) {
     <Table label="Lost writes that cannot be put back" columns={['Cannot be put back', 'Reason']}>
       {left.map(({ kind, reason, paths }) => (
         <tr key={kind + reason}>
-          <td>{paths.length === 0 ? kind : paths.map(({ path }) => <p key={path}>{path}</p>)}</td>
+          <td>
+            {paths.length === 0
+              ? kind
+              : paths.map(({ path }) => (
+                  <p key={path}>
+                    <span className="wide-name">{path}</span>
+                  </p>
+                ))}
+          </td>
           <td>{reason}</td>
         </tr>
       ))}
