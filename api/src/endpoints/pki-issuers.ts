@@ -60,7 +60,8 @@ const CONSTRAINTS = {
 export const pkiGenerateRoot = pkiPaths(
   ['root/generate/{exported}', 'root/rotate/{exported}', 'issuers/generate/root/{exported}'],
   {
-    description: 'Adds a self-signed issuer. The first one becomes the default. With root/rotate, its name defaults to "next".',
+    description:
+      'Adds a self-signed issuer. The first one becomes the default. With root/rotate, its name defaults to "next".',
     fields: { ...GENERATION, ...ISSUER_NAME, ...CONSTRAINTS },
     operations: { update: byToken('Generate a root') },
   },
