@@ -31,7 +31,7 @@ const SealNotice = fetched(() =>
 const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
-const CommonTasks = fetched(() => import('./common-tasks.tsx'));
+const TaskSection = fetched(() => import('./task-section.tsx'));
 const NamespaceOverview = fetched(() => import('./of-namespace.tsx'));
 
 /** A cluster of a performance replication set is not standalone. */
@@ -42,7 +42,7 @@ export default function Overview() {
   return (
     <>
       {useNamespace() === '' ? <ClusterOverview /> : <NamespaceOverview />}
-      <CommonTasks />
+      <TaskSection />
     </>
   );
 }

@@ -4,9 +4,9 @@ import { Link } from 'wouter';
 import type { Task } from './catalog.ts';
 import { useTasks } from './use-tasks.ts';
 
-/** @param only leaves out the tasks that it refuses. */
-export function TaskCards({ only = () => true }: { readonly only?: (task: Task) => boolean }) {
-  const tasks = useTasks().filter(only);
+/** @param where selects among them. */
+export function TaskCards({ where = () => true }: { readonly where?: (task: Task) => boolean }) {
+  const tasks = useTasks().filter(where);
   if (tasks.length === 0) return null;
   return (
     <ul className="task-cards">

@@ -24,7 +24,7 @@ export default function Tasks() {
         ({ title, rootOnly }) => (
           <section key={title} className="stack" aria-label={title}>
             <h2>{title}</h2>
-            <TaskCards only={(task) => task.rootOnly === rootOnly} />
+            <TaskCards where={(task) => task.rootOnly === rootOnly} />
           </section>
         ),
       )}
