@@ -1,6 +1,6 @@
 /**
- * From a line in the syntax of Vault's CLI to a request below /v1/. Pure. Errors never repeat a value, because whoever
- * forgets a `key=` has typed a secret.
+ * From a line in the syntax of Vault's CLI to a request below /v1/. Pure. Errors never repeat a value, because a user
+ * who forgets a `key=` has typed a secret.
  */
 import { encodePath, type HttpRequest } from '../../api/endpoint-request.ts';
 import { splitWords } from './words.ts';

@@ -22,7 +22,9 @@ export function Wrapped({ info, reset }: { readonly info: Json; readonly reset: 
     });
   return (
     <Result title="New wrapping token">
-      <p>It is shown only here. Whoever has it can unwrap the data once, without a login.</p>
+      <p>
+        The wrapping token is shown only once. Any client with it can unwrap the data once, without a login.
+      </p>
       <SecretValue label="Wrapping token" value={token} copyLabel="Copy token" />
       <WrappingFacts info={info} ttl={number(info['ttl'])} />
       <Calls title="The recipient runs" calls={unwrap(token)} shown={unwrap('••••••••')} />
