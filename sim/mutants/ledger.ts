@@ -192,9 +192,9 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reindex-repairs-nothing',
-    file: 'ledger/verify.ts',
-    find: '? undefined : { key: indexRow, value: right };',
-    replace: '? undefined : undefined;',
+    file: 'ledger/index-rows.ts',
+    find: '    await journal.commit(items.map(writeOf));',
+    replace: '',
     breaks: 'a reindex leaves a corrupt index row',
     profile: 'bit-rot',
   },

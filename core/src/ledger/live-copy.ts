@@ -20,6 +20,7 @@ import {
 } from '../storage/engine.ts';
 import { ahead, compareOwnRows, pagesFrom, rowsFor } from './copy.ts';
 import { readCurrent, readHead } from './generations.ts';
+import type { Seen } from './reader.ts';
 import { CURRENT_ROW, keyClassOf, RowKeys } from './rows.ts';
 import { REPLICATED_CLASSES, trieOfData } from './scan.ts';
 import { EMPTY_TRIE, TrieEdit } from './trie.ts';
@@ -168,6 +169,12 @@ export class LiveCopy {
     }
     await to.commit([{ key: CURRENT_ROW, value: await this.#source.get(CURRENT_ROW) }], fence);
     return head.root;
+  }
+
+  /** After `finish`: what the source's ledger has seen, as it holds for the destination. Its index pages stay behind. */
+  seenThere(seen: Seen): Seen {
+    const [shared, local] = [this.#tries.shared.finish(), this.#tries.local.finish()];
+    return { ...seen, content: { ...seen.content, shared, local, pages: undefined } };
   }
 
   end(): void {

@@ -18,6 +18,7 @@ import { importFiles } from './folder/import.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
 import { FileInbox } from './inbox/file-inbox.ts';
+import { writeIndexRows } from './index-rows.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
 import type { ChangeListener } from './ledger.ts';
 import {
@@ -63,7 +64,7 @@ export async function openLedger(
   const generations = new Generations(engine, fence, env);
   const { content, staleIndex } = await generations.open();
   const ledger = new EngineLedger(new Journal(engine, fence, env, content), generations);
-  if (staleIndex) await ledger.reindex(() => undefined);
+  if (staleIndex) await ledger.repairIndexRows();
   await ledger.inbox?.recover();
   ledger.sweep();
   return ledger;
@@ -79,9 +80,10 @@ export async function followLedger(
   seen?: Seen,
 ): Promise<FollowingLedger> {
   const content = seen?.content ?? emptyContent(0, (message) => env.crypto.sha256(message));
+  assert(content.pages === undefined, 'a shared storage keeps its Merkle index in rows');
   const journal = new Journal(engine, undefined, env, content);
   for (const record of seen?.tail.all() ?? []) journal.tail.push(record);
-  const ledger = new EngineLedger(journal, new Generations(engine, undefined, env), seen?.missing);
+  const ledger = new EngineLedger(journal, new Generations(engine, undefined, env), seen);
   await ledger.follow();
   return ledger;
 }
@@ -95,13 +97,15 @@ class EngineLedger implements FollowingLedger {
   readonly #reader: Reader;
   readonly #checkpointer: Checkpointer;
   readonly #background = new Set<Promise<void>>();
+  /** Whatever reads the index rows waits for it. */
+  #indexRepair: Promise<void> | undefined;
   #closed = false;
   /** Its content is another ledger's now. */
   #isAdopted = false;
   /** Of a staged ledger, until it holds something. */
   #filling: BulkFilling | undefined;
 
-  constructor(journal: Journal, generations: Generations, missing?: readonly EncodedRecord[]) {
+  constructor(journal: Journal, generations: Generations, seen?: Seen) {
     this.#journal = journal;
     this.#generations = generations;
     const { folders } = journal.engine;
@@ -110,7 +114,7 @@ class EngineLedger implements FollowingLedger {
     this.#checkpointer = new Checkpointer(journal, this.inbox);
     journal.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
-    this.#reader = new Reader(journal, missing);
+    this.#reader = new Reader(journal, seen);
     if (journal.reads) journal.catchUp = () => (journal.reads ? this.follow() : this.#reader.compare());
   }
 
@@ -142,13 +146,14 @@ class EngineLedger implements FollowingLedger {
       if (generation > 0 && !content.repairing && !content.damaged) {
         await this.#generations.resume(generation);
         journal.begin(fence, content);
-        return false;
+        return this.#reader.staleIndex;
       }
       const opened = await this.#generations.open();
       journal.begin(fence, opened.content);
       return opened.staleIndex;
     });
-    if (staleIndex) await this.reindex(() => undefined);
+    // Requests use the index in memory, so they need not wait.
+    if (staleIndex) void this.repairIndexRows();
     const missing = this.#reader.toPutBack();
     if (missing.length > 0) await this.apply(missing);
     this.#reader.hasPutBack();
@@ -159,7 +164,22 @@ class EngineLedger implements FollowingLedger {
 
   seen(): Seen {
     const { content, tail, own } = this.#journal;
-    return { content, tail, own, missing: this.#reader.missing };
+    return { content, tail, own, missing: this.#reader.missing, staleIndex: this.#reader.staleIndex };
+  }
+
+  repairIndexRows(): Promise<void> {
+    const stopWhenClosed = async () => {
+      if (this.#closed) throw new Fault('the ledger is closed');
+    };
+    const repair = writeIndexRows(this.#journal, stopWhenClosed).then(() => {
+      this.#reader.staleIndex = false;
+      this.#journal.env.log.write('info', 'the stored Merkle tree is repaired');
+    });
+    this.#indexRepair = this.#behind(
+      repair,
+      'could not repair the stored Merkle tree; the next start retries',
+    );
+    return this.#indexRepair;
   }
 
   /** Nobody else has written since: what differs was lost. */
@@ -287,11 +307,13 @@ class EngineLedger implements FollowingLedger {
     return view === undefined ? undefined : trieNode(keyClass, path, view);
   }
 
-  fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
+  async fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
+    await this.#indexRepair;
     return fetchEntries(this.#journal, keyClass, keyHashes);
   }
 
-  verify(): Promise<Verdict> {
+  async verify(): Promise<Verdict> {
+    await this.#indexRepair;
     return verify(this.#journal);
   }
 

@@ -1,14 +1,16 @@
 /** Brings the sync index of a stored generation into memory, from the cheapest source that gives the roots of its head. */
-import { type Bytes, toHex } from '../base/bytes.ts';
-import { paceOf } from '../base/pace.ts';
+import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
+import { inTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { NoRoom } from '../storage/engine.ts';
 import { type Content, rootsOf } from './content.ts';
 import type { LedgerEnv } from './journal.ts';
 import { type PagedIndex, triesOf } from './pages/paged-index.ts';
-import type { RowKeys } from './rows.ts';
+import { decodeRecord } from './record.ts';
+import { decodeLogRow, isIntactLogRow, keyClassOf, type RowKeys } from './rows.ts';
 import {
   loadProgress,
+  pagesOf,
   pagesOfData,
   type Readable,
   type ReplicatedClass,
@@ -16,20 +18,23 @@ import {
   trieOfData,
   trieOfIndex,
 } from './scan.ts';
-import type { Trie } from './trie.ts';
+import { type Trie, TrieEdit } from './trie.ts';
 
 export type Indexed = {
   readonly content: Content;
-  /** The data fits the head but its index rows do not: they are to be written anew. */
+  /** The index rows do not describe these tries: they are to be written anew. */
   readonly staleIndex: boolean;
 };
 
-const REBUILT = 'the Merkle tree is damaged and is being rebuilt; the data is intact';
+/** Where the trie of a class came from. A `damaged` one describes the data as it is, and does not fit the head. */
+export type ReadTrie = { readonly trie: Trie; readonly kind: 'current' | 'stale' | 'damaged' };
+
+const REBUILT = 'the Merkle tree is being rebuilt because it does not match the data; the data is intact';
 const DAMAGED = 'the stored data is damaged: it does not match the latest WAL entry';
 
 /** `content` with its tries. Nobody may write a replicated entry meanwhile. */
 export async function readIndex(engine: Readable, content: Content, env: LedgerEnv): Promise<Indexed> {
-  const { rows, head, pages } = content;
+  const { head, pages } = content;
   // The roots of what is there: when something is lost, peers are to see that theirs differ.
   const withTries = (tries: Tries, isDamaged: boolean): Content => ({
     ...content,
@@ -41,10 +46,14 @@ export async function readIndex(engine: Readable, content: Content, env: LedgerE
     const tries = await readPages(engine, content, pages, env);
     return { content: withTries(tries, !fits(tries, content)), staleIndex: false };
   }
-  const shared = await readTrie(engine, rows, 'shared', head.sharedRoot, env);
-  const local = await readTrie(engine, rows, 'local', head.localRoot, env);
-  const indexed = withTries({ shared: shared.trie, local: local.trie }, shared.damaged || local.damaged);
-  return { content: indexed, staleIndex: !indexed.damaged && (shared.stale || local.stale) };
+  const read = (keyClass: ReplicatedClass) =>
+    readTrie(engine, content, keyClass, env, async (trie) => toHex(trie.root) === head[`${keyClass}Root`]);
+  const [shared, local] = [await read('shared'), await read('local')];
+  const isDamaged = shared.kind === 'damaged' || local.kind === 'damaged';
+  return {
+    content: withTries({ shared: shared.trie, local: local.trie }, isDamaged),
+    staleIndex: shared.kind !== 'current' || local.kind !== 'current',
+  };
 }
 
 /** From the last checkpoint and the WAL behind it when they fit the head, else from the data. */
@@ -94,24 +103,60 @@ function fits({ shared, local }: Tries, { head }: Content): boolean {
   return toHex(shared.root) === head.sharedRoot && toHex(local.root) === head.localRoot;
 }
 
-/** The trie of a class, from its index rows when they fit the head, else from the data when that does. */
-async function readTrie(
+/**
+ * The trie of a class that `fitsHead`: from its index rows, or else from the data. If both are wrong, the WAL may still have
+ * the right hashes for one of them.
+ */
+export async function readTrie(
+  engine: Readable,
+  { rows, oldest, head }: Pick<Content, 'rows' | 'oldest' | 'head'>,
+  keyClass: ReplicatedClass,
+  env: LedgerEnv,
+  fitsHead: (trie: Trie) => Promise<boolean>,
+): Promise<ReadTrie> {
+  const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
+  const indexed = await trieOfIndex(engine, rows, keyClass, sha256, loadProgress(env));
+  if (await fitsHead(indexed)) return { trie: indexed, kind: 'current' };
+  const ofData = await trieOfData(engine, rows, keyClass, sha256, paceOf(env), loadProgress(env));
+  if (await fitsHead(ofData)) {
+    env.log.write('warn', REBUILT, { class: keyClass });
+    return { trie: ofData, kind: 'stale' };
+  }
+  env.log.write('error', DAMAGED, { class: keyClass });
+  for (const base of [indexed, ofData]) {
+    const trie = await replayed(engine, rows, keyClass, base, [oldest, head.index], env);
+    if (trie !== undefined && (await fitsHead(trie))) return { trie, kind: 'stale' };
+  }
+  return { trie: ofData, kind: 'damaged' };
+}
+
+/** `trie` with the writes of the WAL entries `first` to `last`. Undefined if one is missing or damaged. */
+export async function replayed(
   engine: Readable,
   rows: RowKeys,
   keyClass: ReplicatedClass,
-  expected: string,
+  trie: Trie,
+  [first, last]: readonly [number, number],
   env: LedgerEnv,
-): Promise<{ readonly trie: Trie; readonly stale: boolean; readonly damaged: boolean }> {
+): Promise<Trie | undefined> {
+  if (first > last) return trie;
   const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
-  const indexed = await trieOfIndex(engine, rows, keyClass, sha256).catch((error: unknown) => {
-    if (error instanceof Fault) return undefined;
-    throw error;
-  });
-  if (indexed !== undefined && toHex(indexed.root) === expected) {
-    return { trie: indexed, stale: false, damaged: false };
+  const edit = new TrieEdit(trie, sha256);
+  const pace = paceOf(env);
+  let index = first;
+  for await (const page of pagesOf(engine, rows.log, false, rows.logRow(first))) {
+    for (const row of page) {
+      if (row.key !== rows.logRow(index) || !isIntactLogRow(row.value, sha256)) return undefined;
+      for (const { key, value } of decodeRecord(decodeLogRow(index, row.value, sha256).bytes).ops) {
+        if (keyClassOf(key) !== keyClass) continue;
+        if (value === undefined) edit.delete(sha256(utf8(key)));
+        else edit.set(sha256(utf8(key)), sha256(value));
+      }
+      await pace();
+      if (index++ < last) continue;
+      await inTurns(edit.digest(), pace);
+      return edit.finish();
+    }
   }
-  const trie = await trieOfData(engine, rows, keyClass, sha256, paceOf(env));
-  const stale = toHex(trie.root) === expected;
-  env.log.write(stale ? 'warn' : 'error', stale ? REBUILT : DAMAGED, { class: keyClass });
-  return stale ? { trie, stale, damaged: false } : { trie: indexed ?? trie, stale, damaged: true };
+  return undefined;
 }

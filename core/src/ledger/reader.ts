@@ -4,7 +4,7 @@
  * A database that failed over may lack the last commits. The sync index is then taken back along the records that this
  * node remembers, and they are kept: the next writer puts them back.
  */
-import { type Bytes, utf8 } from '../base/bytes.ts';
+import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
 import { LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
 import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
@@ -16,10 +16,11 @@ import type { Journal } from './journal.ts';
 import type { EncodedRecord, LogRecord, Position } from './ledger.ts';
 import type { LogTail } from './log-tail.ts';
 import type { OwnMemory } from './own-memory.ts';
+import { readTrie, replayed } from './read-index.ts';
 import { decodeRecord } from './record.ts';
 import { CURRENT_ROW, decodeLogRow, keyClassOf, RowKeys } from './rows.ts';
-import { loadProgress, trieOfIndex } from './scan.ts';
-import { TrieEdit } from './trie.ts';
+import type { ReplicatedClass } from './scan.ts';
+import { type Trie, TrieEdit } from './trie.ts';
 
 /** Log rows and bytes that are followed in one step. */
 const STEP_ROWS_MAX = 512;
@@ -34,6 +35,7 @@ export type Seen = {
   readonly missing: readonly EncodedRecord[];
   /** What the ledger wrote last below own/. */
   readonly own: OwnMemory;
+  readonly staleIndex: boolean;
 };
 
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
@@ -42,15 +44,18 @@ type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
 type Next = readonly { readonly record: LogRecord; readonly sealed: EncodedRecord }[] | undefined;
 
 export class Reader {
+  /** The index rows were found wrong. Only a writer can repair them. */
+  staleIndex: boolean;
   readonly #journal: Journal;
   /** Records that were durable once and that the store lacks now, in order. */
   #missing: readonly EncodedRecord[];
   /** The last epoch of records that are lost for good. */
   #lostIn = -1;
 
-  constructor(journal: Journal, missing: readonly EncodedRecord[] = []) {
+  constructor(journal: Journal, seen?: Seen) {
     this.#journal = journal;
-    this.#missing = missing;
+    this.#missing = seen?.missing ?? [];
+    this.staleIndex = seen?.staleIndex ?? false;
   }
 
   /** Whether records were lost for good, and no epoch has begun since by which secondaries could notice it. */
@@ -257,17 +262,17 @@ export class Reader {
     const empty = { ...emptyContent(rows.generation, sha256), features: featuresIn(document) };
     // No index describes data that is being repaired: nothing is known of it until that has ended.
     if (repairing) return { ...empty, head, oldest, repairing, damaged, epochs: await this.#epochs(rows) };
-    const progress = loadProgress(env);
-    const shared = await trieOfIndex(engine, rows, 'shared', sha256, progress);
-    const local = await trieOfIndex(engine, rows, 'local', sha256, progress);
+    const read = (keyClass: ReplicatedClass) =>
+      readTrie(engine, { rows, oldest, head }, keyClass, env, (trie) => this.#mayFit(stored, keyClass, trie));
+    const [shared, local] = [await read('shared'), await read('local')];
     // Rows that changed meanwhile are as new as they were when they were read. The records since say how all of them are.
     let content: Content = {
       ...empty,
       head,
       oldest,
       damaged,
-      shared,
-      local,
+      shared: shared.trie,
+      local: local.trie,
       epochs: await this.#epochs(rows),
     };
     const after = await this.#stored();
@@ -281,15 +286,25 @@ export class Reader {
     }
     const roots = rootsOf(content.shared, content.local, sha256);
     const whole = roots.root === after.document.head.root;
-    if (!whole && !damaged) {
-      env.log.write('error', 'the stored data is damaged: it does not match the latest WAL entry');
-    }
+    // Both tries did fit a moment ago, so the writer has rebuilt its index since.
+    if (!whole && shared.kind !== 'damaged' && local.kind !== 'damaged') return undefined;
+    this.staleIndex = shared.kind !== 'current' || local.kind !== 'current';
     return {
       ...content,
       head: { ...content.head, ...roots },
       oldest: after.document.oldest,
-      damaged: !whole,
+      damaged: after.document.damaged || !whole,
     };
+  }
+
+  /** Whether `trie`, which was read since `stored`, leads to the head of now. True also if the load must start again anyway. */
+  async #mayFit({ rows, document }: Stored, keyClass: ReplicatedClass, trie: Trie): Promise<boolean> {
+    const { engine, env } = this.#journal;
+    const now = await this.#stored();
+    if (now?.rows.generation !== rows.generation || now.document.repairing) return true;
+    const { head } = now.document;
+    const since = await replayed(engine, rows, keyClass, trie, [document.head.index + 1, head.index], env);
+    return since === undefined || toHex(since.root) === head[`${keyClass}Root`];
   }
 
   /** The last records of the log: whoever remembers them can put them back. */

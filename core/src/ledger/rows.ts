@@ -123,6 +123,10 @@ export function encodeLogRow(bytes: Bytes, hash: Bytes): Bytes {
   return briefConcat(bytes, hash);
 }
 
+export function isIntactLogRow(row: Bytes, sha256: Sha256): boolean {
+  return equalConstantTime(sha256(row.subarray(0, -HASH_BYTES)), row.subarray(-HASH_BYTES));
+}
+
 /** Throws Fault when the record does not have the hash behind it (R6). */
 export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): EncodedRecord {
   const bytes = row.subarray(0, Math.max(0, row.length - HASH_BYTES));

@@ -10,7 +10,7 @@ import { GatheredIndex } from './gathered-index.ts';
 import type { Journal } from './journal.ts';
 import type { PagedClass, PagedIndex } from './pages/paged-index.ts';
 import { keyClassOf, type RowKeys, valueHashOf } from './rows.ts';
-import { EMPTY_TRIE, type Trie, TrieBuilder, TrieEdit } from './trie.ts';
+import { EMPTY_TRIE, HASH_BYTES, type Trie, TrieBuilder, TrieEdit } from './trie.ts';
 import { TrieSorter } from './trie-sorter.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
@@ -27,6 +27,7 @@ const PAGE_ENTRIES_MAX = 512;
 const LATE_KEYS_MAX = 256;
 /** Between two lines about the progress of loading the index, ms. */
 const PROGRESS_MS = 5000;
+const KEY_HASH = /^[0-9a-f]{64}$/;
 
 /** All rows below `prefix` from `first` on, page by page. */
 export async function* pagesOf(
@@ -52,7 +53,7 @@ export async function* pagesOf(
   }
 }
 
-/** The trie that the index rows of a class describe. `progress` hears the size of each page. */
+/** The trie that the index rows of a class describe, without malformed rows. `progress` hears the size of each page. */
 export async function trieOfIndex(
   engine: Readable,
   rows: RowKeys,
@@ -64,9 +65,10 @@ export async function trieOfIndex(
   const builder = new TrieBuilder(sha256);
   for await (const page of pagesOf(engine, prefix)) {
     for (const { key, value } of page) {
-      const keyHash = fromHex(key.slice(prefix.length));
-      if (keyHash?.length !== 32) throw new Fault('a row of the Merkle tree has a malformed key');
-      builder.add(keyHash, valueHashOf(value));
+      const name = key.slice(prefix.length);
+      const keyHash = fromHex(name);
+      if (keyHash !== undefined && KEY_HASH.test(name) && value.length > HASH_BYTES)
+        builder.add(keyHash, valueHashOf(value));
     }
     progress(page.length);
   }
@@ -80,12 +82,14 @@ export async function trieOfData(
   keyClass: ReplicatedClass,
   sha256: Sha256,
   pace: Pace,
+  progress: (entries: number) => void = () => undefined,
 ): Promise<Trie> {
   const sorter = new TrieSorter();
   for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
     for (const { key, value } of page) {
       sorter.add(sha256(briefUtf8(key.slice(rows.data.length))), sha256(value));
     }
+    progress(page.length);
   }
   return inTurns(sorter.finish(sha256), pace);
 }

@@ -158,13 +158,28 @@ describe('opening a damaged ledger', () => {
       const again = await open(disk);
       assert.equal(again.ledger.head().root, ledger.head().root);
       assert.deepEqual((await again.ledger.verify()).corrupted, [], keyClass);
-      assert.ok(again.env.log.lines.some(({ message }) => message.includes('the Merkle tree is damaged')));
+      assert.ok(
+        again.env.log.lines.some(({ message }) => message.includes('the Merkle tree is being rebuilt')),
+      );
     }
+  });
+
+  it('takes the hashes from the WAL when index rows are missing and a value is damaged too', async () => {
+    const { ledger, disk } = await filled(40);
+    await ledger.close();
+    const row = 'g/1/data/shared/k7';
+    const lost = rowsLike(disk, '/index/').map((key) => ({ key, value: undefined }));
+    await tamper(disk, [...lost, { key: row, value: flipped(disk.rows.get(row)) }]);
+    const again = await open(disk);
+    assert.equal(again.ledger.head().root, ledger.head().root);
+    assert.equal(await valueAt(again.ledger, 'shared/k8'), 'value 8');
+    await assert.rejects(valueAt(again.ledger, 'shared/k7'), /damaged/);
   });
 
   it('opens when data was lost, says so for ever, and is whole again only after it was repaired', async () => {
     const { ledger, disk } = await filled(40);
     const before = await contents(ledger);
+    await ledger.truncateBefore(ledger.head().index);
     await ledger.close();
     // An entry that vanished together with its index row: what is left is consistent in itself.
     const lost = rowsLike(disk, '/index/shared/').find((row) =>
@@ -190,6 +205,7 @@ describe('opening a damaged ledger', () => {
   it('is whole again when a repair has brought back what was lost', async () => {
     const { ledger, disk } = await filled(40);
     const value = await ledger.begin().get('shared/k5');
+    await ledger.truncateBefore(ledger.head().index);
     await ledger.close();
     const lost = rowsLike(disk, '/index/shared/').find((row) =>
       new TextDecoder().decode(disk.rows.get(row)).endsWith('shared/k5'),

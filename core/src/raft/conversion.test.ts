@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../base/testing/env.ts';
+import { openFolderEngine } from '../ledger/folder/testing/store.ts';
 import { openLedger } from '../ledger/open.ts';
 import type { Json } from '../logical/request.ts';
 import { MemoryNetwork } from '../replication/testing/memory-network.ts';
 import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
-import { memoryEngine } from '../storage/memory.ts';
 import type { Node } from '../testing/several-nodes.ts';
 import { addressOf, errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
 
@@ -19,8 +19,51 @@ async function assertKept(raft: RaftNodes, node: Node, path = 'cubbyhole/first',
   assert.deepEqual((await raft.read(node, path)).json['data'], { value: 'kept' }, why);
 }
 
-const rowsOf = (raft: RaftNodes, name: string) =>
-  memoryEngine('raft', raft.machine(name).disk).range({ from: 'g/', to: 'g0', limit: 1 });
+async function restartAll(raft: RaftNodes): Promise<readonly Node[]> {
+  const names = raft.nodes.map(({ name }) => name);
+  for (const node of [...raft.nodes]) raft.kill(node);
+  for (const name of names) await raft.submitKeys(await raft.start(name));
+  await raft.until('one is active', () => raft.active() !== undefined);
+  return [...raft.nodes];
+}
+
+async function assertIntact(raft: RaftNodes): Promise<void> {
+  const { ledger } = (raft.active() as Node).vault.core.barrier;
+  assert.deepEqual((await raft.settle(ledger.verify())).corrupted, []);
+  for (const node of raft.nodes) await assertKept(raft, node);
+}
+
+test('a node whose Merkle index is in pages serves after its conversion, a rotation and a restart', async () => {
+  const raft = new RaftNodes();
+  const a = await withSecret(raft);
+  await raft.settle(a.vault.core.barrier.ledger.compact());
+  await raft.startJoined('b', a);
+  assert.equal((await raft.write(a, 'sys/rotate')).status, 204);
+  await assertIntact(raft);
+  for (const node of await restartAll(raft)) assert.deepEqual(logOf(node, /Merkle|damaged/), []);
+  await assertIntact(raft);
+  await raft.close();
+});
+
+test('a cluster whose founding node wrote no index rows, as in 0.2.0, unseals and repairs them', async () => {
+  const raft = new RaftNodes();
+  const a = await withSecret(raft);
+  await raft.write(a, 'cubbyhole/gone', { value: 'deleted' });
+  await raft.startJoined('b', a);
+  const { stored } = raft.machine('a');
+  raft.machine('a').stored = (writes) => writes.filter(({ key }) => !key.includes('/index/'));
+  await raft.write(a, 'sys/rotate');
+  await raft.write(a, 'cubbyhole/second', { value: 'kept' });
+  await raft.settle(raft.call(a, 'delete', 'cubbyhole/gone'));
+  raft.machine('a').stored = stored;
+  for (const node of await restartAll(raft)) assert.deepEqual(logOf(node, /^error/), []);
+  await assertIntact(raft);
+  for (const node of await restartAll(raft)) {
+    assert.deepEqual(logOf(node, /Merkle/), []);
+    await assertKept(raft, node, 'cubbyhole/second');
+  }
+  await raft.close();
+});
 
 test('the node serves during the copy, holds requests at its end, and loses no write', async () => {
   const raft = new RaftNodes();
@@ -46,8 +89,8 @@ test('afterwards the embedded engine has no data, and no ledger opens in it', as
   await raft.pass(500);
   await raft.close();
   for (const name of ['a', 'b']) {
-    assert.deepEqual(await rowsOf(raft, name), []);
-    const engine = memoryEngine('file', raft.machine(name).disk);
+    const engine = await openFolderEngine(raft.machine(name).disk.crashed(), raft.env);
+    assert.deepEqual(await engine.range({ from: 'g/', to: 'g0', limit: 1 }), []);
     await assert.rejects(openLedger(engine, await engine.acquire(), raft.env), /member of a Raft cluster/);
   }
 });

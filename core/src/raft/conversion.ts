@@ -13,6 +13,7 @@ import type { Env, Signal } from '../base/env.ts';
 import { badRequest } from '../base/refusal.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
 import { LiveCopy, type Progress, type StoreSize } from '../ledger/live-copy.ts';
+import type { Seen } from '../ledger/reader.ts';
 import type { SealEntries } from '../seal/seal-entries.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import type { Member, RaftHost } from './host.ts';
@@ -26,6 +27,8 @@ export type ConversionDeps = {
   progress(text: string): void;
   /** Holds new requests and ends all writing. Returns the seal entries as of then. */
   stopServing(): Promise<SealEntries>;
+  /** Of the lone node's ledger, once it has stopped. */
+  seen(): Seen;
 };
 
 const PROGRESS_LOG_MS = 5000;
@@ -34,8 +37,11 @@ const ROW_OVERHEAD_BYTES = 64;
 const PAGE_FILL = 0.75;
 const MIB = 1024 * 1024;
 
-/** Returns the member that has the data. After a rejection the node is still a lone one. */
-export async function convert(deps: ConversionDeps, signal: Signal): Promise<Member> {
+/** Returns the member that has the data, and what its ledger begins with. After a rejection the node is still a lone one. */
+export async function convert(
+  deps: ConversionDeps,
+  signal: Signal,
+): Promise<{ readonly member: Member; readonly seen: Seen }> {
   const { env, host, store, self } = deps;
   const copy = await LiveCopy.of(env, store.engine, signal);
   const size = await copy.measure(progressOf(deps, 'measuring the data'));
@@ -66,7 +72,7 @@ export async function convert(deps: ConversionDeps, signal: Signal): Promise<Mem
     await member.close();
     throw error;
   }
-  return member;
+  return { member, seen: copy.seenThere(deps.seen()) };
 }
 
 async function copyTo(member: Member, copy: LiveCopy, size: StoreSize, deps: ConversionDeps) {

@@ -204,12 +204,15 @@ export class Lifecycle {
       state.progress = text;
     };
     try {
-      const member = await convert({ env, host, store, self, progress, stopServing }, this.signal);
+      const { member, seen } = await convert(
+        { env, host, store, self, progress, stopServing, seen: () => ledger.seen() },
+        this.signal,
+      );
       const keys = new HeldKeys(env, vault, await store.sealEntries());
       if (stop.rootKey !== undefined) keys.hold(stop.rootKey.slice());
       this.#connect(
         { kind: 'connecting', local: await openEmptyVault(env, vault, 'connecting'), member, keys },
-        ledger.seen(),
+        seen,
       );
       const isStarting = () => this.#state.kind === 'connecting' || this.vault.core.nodeState() === 'standby';
       await this.until(() => !isStarting(), TAKEOVER_MS_MAX);

@@ -10,7 +10,7 @@ import type { Invariant } from './checker.ts';
 
 /** The embedded store rebuilds a wrong index from the data, so only its log shows the fault. */
 const INDEX_TROUBLE =
-  /Merkle tree is damaged|Merkle tree from the data|pages of the Merkle tree|data is damaged/;
+  /Merkle tree is (damaged|being rebuilt)|Merkle tree from the data|pages of the Merkle tree|data is damaged/;
 
 export const R5: Invariant = {
   id: 'R5',

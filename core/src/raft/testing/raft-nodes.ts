@@ -1,4 +1,4 @@
-/** Nodes with Raft storage in one process: the real life cycle, over machines and a consensus in memory. */
+/** Nodes with Raft storage in one process: the real life cycle and embedded store, over machines and a consensus in memory. */
 import assert from 'node:assert/strict';
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -11,12 +11,14 @@ import type { RaftCandidate } from '../../ha/raft.ts';
 import { MemoryLeases } from '../../ha/testing/memory-leases.ts';
 import { MemoryRaft } from '../../ha/testing/memory-raft.ts';
 import { HANDLERS } from '../../handlers.ts';
+import { openFolderEngine } from '../../ledger/folder/testing/store.ts';
 import type { Json } from '../../logical/request.ts';
 import type { UnwrapAtPrimary } from '../../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../../replication/link/network.ts';
 import type { SealSettings } from '../../seal/key-wrapper.ts';
 import type { StorageEngine, Write } from '../../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
+import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import { type Answered, Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { configOf } from '../../testing/stage.ts';
 import { SimulatedWorkers } from '../../testing/workers.ts';
@@ -43,7 +45,7 @@ type Consensus = { readonly disk: MemoryDisk; readonly leases: MemoryLeases; rea
 
 /** What a node keeps across restarts, and what a test may change about it. */
 export class Machine {
-  readonly disk: MemoryDisk = new MemoryDisk();
+  disk: VolumeDisk = new VolumeDisk();
   nodeId: string | undefined;
   member: Consensus | undefined;
   retryJoin: readonly string[] = [];
@@ -107,11 +109,13 @@ export class RaftNodes extends SeveralNodes {
       (peer): JoinTarget => ({ kind: 'address', address: addressOf(peer), tls: NO_TLS }),
     );
     const { seals } = machine;
+    // The previous process keeps its files open, and must not reach these.
+    machine.disk = machine.disk.crashed();
     node.workers = this.workers && new SimulatedWorkers(env, this.workers);
     node.vault = await createRaftNode({
       env,
       host: this.#hostOf(node),
-      engine: this.#engineOf(node, machine.disk, 'embedded'),
+      engine: this.#engineOf(node, await openFolderEngine(machine.disk, env, { type: 'raft' }), 'embedded'),
       settings: { retryJoin, nonVoter: false, upgradeVersion: '', zone: '' },
       failed: (reason) => assert.fail(reason),
       vault: {
@@ -189,13 +193,13 @@ export class RaftNodes extends SeveralNodes {
     return result;
   }
 
-  #engineOf(node: Node, disk: MemoryDisk, kind: 'embedded' | 'member'): StorageEngine {
+  #engineOf(node: Node, inner: StorageEngine, kind: 'embedded' | 'member'): StorageEngine {
     const machine = this.machine(node.name);
-    const inner = memoryEngine('raft', disk);
     const reach = () => (kind === 'member' ? withQuorum(machine, inner) : inner);
     return {
       type: inner.type,
       limits: inner.limits,
+      folders: inner.folders,
       get: node.through(async (key) => reach().get(key)),
       range: node.through(async (range) => reach().range(range)),
       acquire: node.through(async () => reach().acquire()),
@@ -261,7 +265,7 @@ export class RaftNodes extends SeveralNodes {
         },
       },
       removed: removal.promise,
-      engine: this.#engineOf(node, disk, 'member'),
+      engine: this.#engineOf(node, memoryEngine('raft', disk), 'member'),
       leaser: {
         acquire: node.through(async (info) => leaser().acquire(info)),
         holder: node.through(async () => leaser().holder()),
