@@ -159,7 +159,7 @@ async function* logPages(
     const page = (await ledger.read(next, LOG_PAGE_BYTES)).filter(({ index }) => index <= last);
     check();
     if (page.length === 0)
-      throw new Fault(`WAL entry ${next} was removed before the snapshot could include it`);
+      throw new Fault(`WAL entry ${next} is damaged, or was removed before the snapshot could include it`);
     yield page;
     next += page.length;
   }

@@ -188,7 +188,14 @@ export class Archiver {
             },
           },
         );
-        this.catalog.add(await this.#store(archive, async () => ({ time, from, to })));
+        try {
+          this.catalog.add(await this.#store(archive, async () => ({ time, from, to })));
+        } catch (error) {
+          if (await this.#isInLog(from)) throw error;
+          // An entry turned out to be damaged, or was truncated meanwhile.
+          this.tip = undefined;
+          return;
+        }
         this.#caughtUp();
       }
       this.tip = { to, time };
@@ -250,7 +257,7 @@ export class Archiver {
   async #isInLog(point: Point): Promise<boolean> {
     const { ledger } = this.#deps.barrier;
     const index = indexOf(point);
-    const hash = index + 1 < ledger.oldest() ? undefined : await hashAt(ledger, index);
+    const hash = index + 1 < ledger.unbrokenFrom() ? undefined : await hashAt(ledger, index);
     return hash !== undefined && pointOf({ index, hash }) === point;
   }
 }

@@ -737,7 +737,7 @@ describe('the log', () => {
     assert.deepEqual(await first.ledger.read(0, 1e9), []);
   });
 
-  it('a damaged or missing row is a fault, never a record', async () => {
+  it('a damaged or missing row is a hole, never a record', async () => {
     const disk = new MemoryDisk();
     const first = await open(disk);
     for (let i = 0; i < 5; i++) await write(first.ledger, { 'shared/a': `${i}` });
@@ -749,12 +749,13 @@ describe('the log', () => {
       bad[at] = (bad[at] as number) ^ 0x10;
       await tamper(disk, [{ key: row, value: bad }]);
       const { ledger } = await open(disk);
-      await assert.rejects(ledger.read(3, 1), /WAL entry 3 is damaged/);
+      assert.deepEqual(await ledger.read(3, 1), []);
       assert.equal((await ledger.read(4, 1)).length, 1);
     }
     await tamper(disk, [{ key: row, value: undefined }]);
     const { ledger } = await open(disk);
-    await assert.rejects(ledger.read(3, 1), /WAL entry 3 is missing/);
+    assert.equal((await ledger.read(1, 1e9)).length, 2);
+    assert.deepEqual([ledger.oldest(), ledger.unbrokenFrom()], [1, 4]);
   });
 
   it('is cut at an index; what is cut is gone and what stays is readable', async () => {

@@ -27,6 +27,7 @@ import {
   encodeDocument,
   indexRowsOf,
   isOfIndex,
+  LOST_LOG_ROW,
   RowKeys,
 } from './rows.ts';
 import { pagesOf, REPLICATED_CLASSES, type Readable, trieOfData } from './scan.ts';
@@ -66,7 +67,7 @@ export async function copyStorage(
   if (generation === undefined) throw new Fault('the source contains no data');
   const rows = new RowKeys(generation);
   const headRow = (await source.get(rows.head)) ?? missing('the head row');
-  const { head, repairing } = decodeDocument('head', headRow, sha256) as HeadDocument;
+  const { head, oldest, repairing } = decodeDocument('head', headRow, sha256) as HeadDocument;
   if (repairing) throw new Fault('the source is in the middle of a repair: let its server finish it first');
   const folder = source.folders?.of(generation);
   if (folder !== undefined && (await new InboxFiles(() => folder).stored()).length > 0)
@@ -85,7 +86,8 @@ export async function copyStorage(
   for await (const page of ahead(pagesFrom(source, from, prefixEnd(rows.prefix)), options.aheadMax)) {
     const next = keyAfter((page.at(-1) as Entry).key);
     const document: CopyDocument = { format: 1, source: id, next };
-    const written = rowsFor(destination, page, rows, sha256);
+    const written = rowsFor(destination, withWholeLog(page, from, rows, [oldest, head.index]), rows, sha256);
+    from = next;
     await destination.commit([...written, { key: COPY_ROW, value: encodeDocument(document, sha256) }], fence);
     copied += page.length;
     bytes += page.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
@@ -116,6 +118,26 @@ export function rowsFor(
 ): readonly Write[] {
   const kept = writes.filter(({ key }) => !isOfIndex(key, rows));
   return destination.folders === undefined ? [...kept, ...indexRowsOf(kept, rows, sha256)] : kept;
+}
+
+/** A page that begins at `from`, with a row for each retained WAL entry and no others: the embedded store takes only consecutive ones. */
+function withWholeLog(
+  page: readonly Entry[],
+  from: Key,
+  rows: RowKeys,
+  [oldest, last]: readonly [number, number],
+): readonly Entry[] {
+  let before = from;
+  return page.flatMap((entry) => {
+    if (!entry.key.startsWith(rows.log)) return [entry];
+    const index = rows.indexOfLogRow(entry.key);
+    if (!(index >= oldest && index <= last)) return [];
+    const entries = [entry];
+    for (let at = index - 1; at >= oldest && rows.logRow(at) >= before; at--)
+      entries.push({ key: rows.logRow(at), value: LOST_LOG_ROW });
+    before = keyAfter(entry.key);
+    return entries.reverse();
+  });
 }
 
 /** Where an earlier copy of the very same data stopped; whatever else is there is cleared away. */
@@ -185,16 +207,23 @@ async function compare(
     if (toHex(root) !== wanted) differs(`the Merkle root of "${keyClass}"`);
   }
   let index = oldest;
+  // What the copy lacks must be damaged or missing in the source too.
+  const skipTo = async (next: number) => {
+    for (; index < next; index++) {
+      const original = await source.get(rows.logRow(index));
+      if (original && decodeLogRow(index, original, sha256)) differs(`WAL entry ${index}`);
+    }
+  };
   for await (const page of pagesOf(destination, rows.log)) {
     for (const { key, value } of page) {
+      const at = rows.indexOfLogRow(key);
       // Records that the log has dropped may wait to be deleted.
-      if (rows.indexOfLogRow(key) < oldest) continue;
-      if (rows.indexOfLogRow(key) !== index) differs(`WAL entry ${index}`);
-      decodeLogRow(index, value, sha256);
+      if (at < oldest || at > head.index || decodeLogRow(at, value, sha256) === undefined) continue;
+      await skipTo(at);
       index += 1;
     }
   }
-  if (index !== head.index + 1) differs(`WAL entry ${index}`);
+  await skipTo(head.index + 1);
   if (!(await compareOwnRows(source, destination, rows))) differs('the cluster-local data');
 }
 

@@ -156,7 +156,7 @@ function sameHash(op: Op, found: Op['was']): boolean {
   return equalConstantTime(op.was, found);
 }
 
-/** A record that came again must be the one we have; of a truncated one nothing can be said, and it is old. */
+/** A record that came again must be the one we have; of a truncated or damaged one nothing can be said, and it is old. */
 async function checkSame(journal: Journal, encoded: EncodedRecord): Promise<void> {
   const { head, oldest, rows } = journal.content;
   openRecord(journal, encoded);
@@ -164,8 +164,9 @@ async function checkSame(journal: Journal, encoded: EncodedRecord): Promise<void
   if (encoded.index < head.index) {
     if (encoded.index < oldest) return;
     const row = await journal.engine.get(rows.logRow(encoded.index));
-    if (row === undefined) return;
-    ours = decodeLogRow(encoded.index, row, journal.sha256).hash;
+    const stored = row && decodeLogRow(encoded.index, row, journal.sha256);
+    if (stored === undefined) return;
+    ours = stored.hash;
   }
   if (ours !== encoded.hash) throw new Divergence(`WAL entry ${encoded.index} differs from ours`);
 }

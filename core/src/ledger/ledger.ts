@@ -199,10 +199,12 @@ export interface Ledger {
 
   /** Follower side. Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. */
   apply(records: readonly EncodedRecord[]): Promise<void>;
-  /** Log records from `index` on, up to `bytesMax` (at least one when there is one). Empty when none. */
+  /** Log records from `index` on, up to `bytesMax` (at least one), and up to a damaged one. Empty when `index` is not kept, or damaged. */
   read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]>;
   /** Index of the oldest record that is still kept; head index + 1 when none is. */
   oldest(): number;
+  /** `oldest`, or the index behind the last damaged record that `read` has met: a follower can stream only from here on. */
+  unbrokenFrom(): number;
   /** Snapshots under way, each with the first record that it still needs. Retention treats them as followers. */
   readonly logReaders: Set<{ readonly needs: number }>;
   /** Resolves when the head index is above `index`, or rejects when the signal is aborted. */

@@ -38,17 +38,14 @@ import {
 import type { OwnMemory } from './own-memory.ts';
 import { Reader, type Seen } from './reader.ts';
 import { beginRepair, patch, patchRecords, settle, sweepLog, truncate } from './repair.ts';
-import { decodeLogRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
+import { StoredLog } from './stored-log.ts';
 import { isIntact } from './sum-check.ts';
 import { Transaction } from './transaction.ts';
 import { type Trie, viewAt } from './trie.ts';
 import { trieNode } from './trie-node.ts';
 import { reindex, type Verdict, verify } from './verify.ts';
 import { type WriterAccess, writerAccess } from './writer-access.ts';
-
-/** Most log rows read from the engine in one go. */
-const READ_ROWS_MAX = 1024;
 
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
@@ -95,6 +92,7 @@ class EngineLedger implements FollowingLedger {
   readonly #generations: Generations;
   readonly #committer: Committer;
   readonly #reader: Reader;
+  readonly #log: StoredLog;
   readonly #checkpointer: Checkpointer;
   readonly #background = new Set<Promise<void>>();
   /** Whatever reads the index rows waits for it. */
@@ -108,6 +106,7 @@ class EngineLedger implements FollowingLedger {
   constructor(journal: Journal, generations: Generations, seen?: Seen) {
     this.#journal = journal;
     this.#generations = generations;
+    this.#log = new StoredLog(journal);
     const { folders } = journal.engine;
     this.inbox = folders && new FileInbox(journal, folders, () => this.#checkpointer.repairPages());
     this.#committer = new Committer(journal, this.inbox);
@@ -249,29 +248,12 @@ class EngineLedger implements FollowingLedger {
     return this.#journal.exclusive(() => applyRecords(this.#journal, records));
   }
 
-  async read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]> {
-    const { engine, content, tail, sha256 } = this.#journal;
-    const { rows, head, oldest } = content;
-    if (index < oldest || index > head.index) return [];
-    const newest = tail.from(index, bytesMax);
-    if (newest !== undefined) return newest;
-    const found = await engine.range({
-      from: rows.logRow(index),
-      to: rows.logRow(head.index + 1),
-      limit: Math.min(READ_ROWS_MAX, engine.limits.rangeEntriesMax),
-      bytesMax,
-    });
-    const records: EncodedRecord[] = [];
-    for (const { key, value } of found) {
-      const expected = index + records.length;
-      if (rows.indexOfLogRow(key) !== expected) {
-        // Rows vanish from the front only while the log is truncated.
-        if (records.length === 0 && this.#journal.content.oldest > index) return [];
-        throw new Fault(`WAL entry ${expected} is missing`);
-      }
-      records.push(decodeLogRow(expected, value, sha256));
-    }
-    return records;
+  read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]> {
+    return this.#log.read(index, bytesMax);
+  }
+
+  unbrokenFrom(): number {
+    return this.#log.unbrokenFrom();
   }
 
   oldest(): number {
@@ -373,6 +355,7 @@ class EngineLedger implements FollowingLedger {
 
   async settle(head: Head): Promise<void> {
     await this.#journal.exclusive(() => settle(this.#journal, head));
+    this.#log.beginAnew();
     this.sweep();
   }
 

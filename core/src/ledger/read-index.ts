@@ -7,7 +7,7 @@ import { type Content, rootsOf } from './content.ts';
 import type { LedgerEnv } from './journal.ts';
 import { type PagedIndex, triesOf } from './pages/paged-index.ts';
 import { decodeRecord } from './record.ts';
-import { decodeLogRow, isIntactLogRow, keyClassOf, type RowKeys } from './rows.ts';
+import { decodeLogRow, keyClassOf, type RowKeys } from './rows.ts';
 import {
   loadProgress,
   pagesOf,
@@ -146,8 +146,9 @@ export async function replayed(
   let index = first;
   for await (const page of pagesOf(engine, rows.log, false, rows.logRow(first))) {
     for (const row of page) {
-      if (row.key !== rows.logRow(index) || !isIntactLogRow(row.value, sha256)) return undefined;
-      for (const { key, value } of decodeRecord(decodeLogRow(index, row.value, sha256).bytes).ops) {
+      const record = decodeLogRow(index, row.value, sha256);
+      if (row.key !== rows.logRow(index) || record === undefined) return undefined;
+      for (const { key, value } of decodeRecord(record.bytes).ops) {
         if (keyClassOf(key) !== keyClass) continue;
         if (value === undefined) edit.delete(sha256(utf8(key)));
         else edit.set(sha256(utf8(key)), sha256(value));

@@ -9,7 +9,7 @@ import type { FollowingLedger } from './ledger.ts';
 import { Conflict } from './ledger.ts';
 import { followLedger } from './open.ts';
 import type { Seen } from './reader.ts';
-import { contents, open, valueAt, write } from './testing/world.ts';
+import { contents, damageRecord, open, valueAt, write } from './testing/world.ts';
 
 async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<FollowingLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);
@@ -36,6 +36,18 @@ describe('a ledger that another node writes', () => {
     assert.deepEqual(told.sort(), ['local/b', 'shared/a']);
     assert.deepEqual(await reader.verify(), await ledger.verify());
     assert.deepEqual(reader.epochs(), ledger.epochs());
+  });
+
+  it('starts, follows and takes over across damaged WAL entries', async () => {
+    const { ledger, disk } = await open();
+    for (const value of '123') await write(ledger, { 'shared/a': value });
+    damageRecord(disk, 2);
+    const reader = await follower(disk);
+    for (const value of '456') await write(ledger, { 'shared/a': value });
+    damageRecord(disk, 5);
+    assert.equal(await takeOver(reader, disk), false);
+    assert.deepEqual(reader.head(), ledger.head());
+    assert.equal(await valueAt(reader, 'shared/a'), '6');
   });
 
   it('ends a follow although the writer commits between any two reads', async () => {

@@ -207,7 +207,7 @@ export class Reader {
 
   async #hashAt(rows: RowKeys, index: number): Promise<string | undefined> {
     const row = await this.#journal.engine.get(rows.logRow(index));
-    return row && decodeLogRow(index, row, this.#journal.sha256).hash;
+    return row && decodeLogRow(index, row, this.#journal.sha256)?.hash;
   }
 
   /**
@@ -307,7 +307,7 @@ export class Reader {
     return since === undefined || toHex(since.root) === head[`${keyClass}Root`];
   }
 
-  /** The last records of the log: whoever remembers them can put them back. */
+  /** The last records of the log, back to a damaged one: whoever remembers them can put them back. */
   async #newest({ rows, head, oldest, repairing }: Content): Promise<readonly EncodedRecord[]> {
     if (repairing || oldest > head.index) return [];
     const { engine, sha256 } = this.#journal;
@@ -318,7 +318,13 @@ export class Reader {
       bytesMax: STEP_BYTES_MAX,
       reverse: true,
     });
-    return found.map(({ key, value }) => decodeLogRow(rows.indexOfLogRow(key), value, sha256)).reverse();
+    const records: EncodedRecord[] = [];
+    for (const { key, value } of found) {
+      const record = decodeLogRow(rows.indexOfLogRow(key), value, sha256);
+      if (record?.index !== head.index - records.length) break;
+      records.push(record);
+    }
+    return records.reverse();
   }
 
   async #next({ rows, head }: Content, last: number): Promise<Next> {
@@ -336,6 +342,7 @@ export class Reader {
       index += 1;
       if (rows.indexOfLogRow(key) !== index) return undefined;
       const sealed = decodeLogRow(index, value, sha256);
+      if (sealed === undefined) return undefined;
       const record = decodeRecord(sealed.bytes);
       if (record.previousHash !== hash) return undefined;
       hash = sealed.hash;

@@ -123,19 +123,17 @@ export function encodeLogRow(bytes: Bytes, hash: Bytes): Bytes {
   return briefConcat(bytes, hash);
 }
 
-export function isIntactLogRow(row: Bytes, sha256: Sha256): boolean {
-  return equalConstantTime(sha256(row.subarray(0, -HASH_BYTES)), row.subarray(-HASH_BYTES));
-}
-
-/** Throws Fault when the record does not have the hash behind it (R6). */
-export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): EncodedRecord {
+/** Undefined when the record does not have the hash behind it (R6). */
+export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): EncodedRecord | undefined {
   const bytes = row.subarray(0, Math.max(0, row.length - HASH_BYTES));
   const hash = sha256(bytes);
-  if (!equalConstantTime(hash, row.subarray(bytes.length))) {
-    throw new Fault(`WAL entry ${index} is damaged: its hash differs`);
-  }
-  return { index, hash: toHex(hash), bytes };
+  return equalConstantTime(hash, row.subarray(bytes.length))
+    ? { index, hash: toHex(hash), bytes }
+    : undefined;
 }
+
+/** Holds the place of a log row whose bytes are lost. It decodes as a damaged one. */
+export const LOST_LOG_ROW: Bytes = Uint8Array.of(0);
 
 /** A JSON document behind its SHA-256. */
 export function encodeDocument(document: unknown, sha256: Sha256): Bytes {

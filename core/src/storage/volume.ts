@@ -5,6 +5,9 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Need, StorageEngine, Write } from './engine.ts';
 
+/** Ends the message about a file that the store cannot start without. */
+export const LOST_FILE_ADVICE = 'promote a DR secondary, or restore a backup';
+
 export type FileSize = { readonly name: string; readonly bytes: number };
 
 /** It stays readable after its name is removed. One that is never closed is closed by the garbage collector. */

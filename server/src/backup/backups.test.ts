@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { damageRecord } from '@holdfast/core/ledger/testing/world';
 import { until } from '../../../tools/cluster/node.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 
@@ -259,6 +260,18 @@ test('a full backup follows when the log no longer reaches the last increment', 
   await a.ledger.truncateBefore(a.ledger.head().index);
   assert.equal((await a.task('run')).windows.length, 2);
   await assert.rejects(restore(a, { name: 'main', time }), /no backup covers/);
+});
+
+test('a full backup follows when an incremental one meets a damaged WAL entry', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  await a.task('run');
+  for (const value of [1, 2, 3]) await put(a, value);
+  damageRecord(a.disk, a.ledger.head().index - 1);
+  a.ledger.seen().tail.clear();
+  assert.equal((await a.task('run')).last_error, '');
+  assert.equal(world.files('.snap').length, 2);
 });
 
 test('a promoted standby continues the increments, and the writes that it never got stay restorable', async (t) => {

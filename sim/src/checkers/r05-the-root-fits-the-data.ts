@@ -8,9 +8,9 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
-/** The embedded store rebuilds a wrong index from the data, so only its log shows the fault. */
+/** The embedded store rebuilds a wrong index from the data, and passes over a hole in its WAL, so only its log shows the fault. */
 const INDEX_TROUBLE =
-  /Merkle tree is (damaged|being rebuilt)|Merkle tree from the data|pages of the Merkle tree|data is damaged/;
+  /Merkle tree is (damaged|being rebuilt)|Merkle tree from the data|pages of the Merkle tree|data is damaged|WAL entry is damaged|checkpoint is lost/;
 
 export const R5: Invariant = {
   id: 'R5',

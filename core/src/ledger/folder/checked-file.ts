@@ -11,6 +11,8 @@ export const STORE_FORMAT = 3;
 const HEADER_BYTES = 8;
 const STEP_BYTES: number = 2 * 1024 * 1024;
 
+export class DamagedFile extends Fault {}
+
 export async function writeChecked(
   volume: Volume,
   path: string,
@@ -31,7 +33,7 @@ export async function writeChecked(
 }
 
 /**
- * Undefined when the file is missing, Fault when it is damaged. `partsOf` gives the arrays that take the bytes behind the
+ * Undefined when the file is missing, DamagedFile when it is damaged. `partsOf` gives the arrays that take the bytes behind the
  * document. The document has the shape that this program wrote, but its checksum is compared only at the end.
  */
 export async function readChecked<Document>(
@@ -41,7 +43,7 @@ export async function readChecked<Document>(
 ): Promise<Document | undefined> {
   const file = await volume.open(path);
   if (file === undefined) return undefined;
-  const damaged = (cause?: unknown) => new Fault(`the storage file ${path} is damaged`, cause);
+  const damaged = (cause?: unknown) => new DamagedFile(`the storage file ${path} is damaged`, cause);
   try {
     const header = new BinaryReader(await file.read(0, HEADER_BYTES));
     const [expected, length] = [header.uint32(), header.uint32()];
@@ -49,7 +51,10 @@ export async function readChecked<Document>(
     const document = JSON.parse(text(json));
     let checksum = volume.checksum(json);
     let offset = HEADER_BYTES + length;
-    for (const part of document.format === STORE_FORMAT ? partsOf(document) : []) {
+    // Another format may be a flipped bit, so the checksum decides first.
+    const parts =
+      document.format === STORE_FORMAT ? partsOf(document) : [new Uint8Array((await file.size()) - offset)];
+    for (const part of parts) {
       for (let at = 0; at < part.length; at += STEP_BYTES) {
         const bytes = await file.read(offset + at, Math.min(STEP_BYTES, part.length - at));
         checksum = volume.checksum(bytes, checksum);
@@ -57,11 +62,11 @@ export async function readChecked<Document>(
       }
       offset += part.length;
     }
+    if (checksum !== expected) throw damaged();
     if (document.format > STORE_FORMAT)
       throw new Fault(
         `the storage file ${path} has format ${document.format}, which this version cannot read`,
       );
-    if (checksum !== expected) throw damaged();
     return document;
   } catch (error) {
     throw error instanceof Fault ? error : damaged(error);

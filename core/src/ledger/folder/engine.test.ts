@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text, toHex, utf8 } from '../../base/bytes.ts';
+import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { NoRoom } from '../../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
 import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import { copyStorage } from '../copy.ts';
 import type { Ledger } from '../ledger.ts';
+import { ChangeTracker, LiveCopy } from '../live-copy.ts';
 import { openLedger } from '../open.ts';
 import { contents, dice, flipped, open, valueAt, write } from '../testing/world.ts';
 import { openFolderEngine } from './testing/store.ts';
@@ -135,6 +137,100 @@ test('damage before an intact commit is refused', async () => {
   const image = disk.crashed();
   image.bytesOf(`${FOLDER}/wal-00000001`)[3000] = 0xff;
   await assert.rejects(start(image), /wal-00000001 is damaged at byte \d+, before intact commits/);
+});
+
+/** The retained indexes that cannot be read. */
+async function holes(ledger: Ledger): Promise<number[]> {
+  const found = [];
+  for (let index = ledger.oldest(); index <= ledger.head().index; index++)
+    if ((await ledger.read(index, 1)).length === 0) found.push(index);
+  return found;
+}
+
+function flip(disk: VolumeDisk, name: string, at: number): VolumeDisk {
+  const bytes = disk.bytesOf(`${FOLDER}/${name}`);
+  bytes[at] = (bytes[at] ?? 0) ^ 4;
+  return disk;
+}
+
+const offsetOf = (disk: VolumeDisk, part: string) =>
+  Buffer.from(disk.bytesOf(`${FOLDER}/wal-00000001`)).indexOf(part);
+
+async function sixCommits(segmentBytes = 1e5) {
+  const store = await start(new VolumeDisk(), { segmentBytes });
+  for (let n = 1; n <= 6; n++) await write(store.ledger, { [`shared/key-${n}`]: `${n}`, 'own/last': `${n}` });
+  return store;
+}
+
+test('a flipped bit in an old frame costs only its WAL entry', async () => {
+  const { disk, close } = await sixCommits();
+  await close();
+  for (let at = offsetOf(disk, 'key-3'); at < offsetOf(disk, 'key-4'); at += 11) {
+    const { ledger, env } = await start(flip(disk.crashed(), 'wal-00000001', at));
+    assert.match(String(await holes(ledger)), /^[34]$/);
+    assert.deepEqual(await holes(ledger), [ledger.unbrokenFrom() - 1]);
+    assert.equal(logged(env).match(/an old WAL entry is damaged/g)?.length, 1);
+    assert.doesNotMatch(logged(env), /promote/);
+  }
+});
+
+test('a WAL with a hole is compacted, copied, converted and truncated', async () => {
+  const first = await sixCommits();
+  await first.close();
+  const { ledger, engine, env } = await start(
+    flip(first.disk, 'wal-00000001', offsetOf(first.disk, 'key-3')),
+  );
+  const progress = () => undefined;
+  const rows = new MemoryDisk();
+  const member = memoryEngine('inmem', rows);
+  const fence = await member.acquire();
+  const copy = await LiveCopy.of(env, new ChangeTracker(engine), createScope().signal);
+  await copy.copyBulk(member, fence, progress);
+  await copy.verifyBulk(member, fence, progress);
+  assert.equal(await copy.finish(member, fence), ledger.head().root);
+  rows.rows.delete('g/1/log/0000000000000005');
+  const back = new VolumeDisk();
+  await copyStorage(member, await openFolderEngine(back, env), { crypto: env.crypto, aheadMax: 1, progress });
+  assert.deepEqual(await holes((await start(back.crashed())).ledger), [3, 5]);
+  await ledger.truncateBefore(2);
+  await ledger.compact();
+  assert.deepEqual(await holes(ledger), [3]);
+  await ledger.truncateBefore(4);
+  assert.deepEqual(await holes(ledger), []);
+});
+
+test('a start says when it drops the last frame', async () => {
+  const { disk } = await sixCommits();
+  assert.doesNotMatch(logged((await start(disk.crashed())).env), /dropped/);
+  const { env } = await start(flip(disk.crashed(), 'wal-00000001', offsetOf(disk, 'key-6')));
+  assert.match(logged(env), /dropped an incomplete or damaged commit.*"last_index":5/);
+});
+
+test('a damaged or missing checkpoint is rebuilt from the WAL', async () => {
+  const first = await sixCommits(1024);
+  await first.ledger.truncateBefore(4);
+  await first.ledger.compact();
+  await write(first.ledger, { 'shared/key-1': undefined });
+  await first.close();
+  const missing = first.disk.crashed();
+  missing.files.delete(`${FOLDER}/state`);
+  // Byte 18 is the number of the format.
+  for (const image of [missing, ...[0, 18, 60].map((at) => flip(first.disk.crashed(), 'state', at))]) {
+    assert.match(logged((await start(image)).env), /being rebuilt from the WAL/);
+    const { ledger, env } = await start(image.crashed());
+    assert.deepEqual(await holes(ledger), []);
+    assert.doesNotMatch(logged(env), /rebuilt|damaged/);
+    assert.deepEqual(ledger.head(), first.ledger.head());
+    assert.equal(await valueAt(ledger, 'own/last'), '6');
+    assert.deepEqual((await ledger.verify()).corrupted, []);
+  }
+});
+
+test('a checkpoint is not rebuilt from a damaged WAL', async () => {
+  const { disk, close } = await sixCommits();
+  await close();
+  flip(flip(disk, 'state', 60), 'wal-00000001', offsetOf(disk, 'key-3'));
+  await assert.rejects(start(disk), /state is damaged, and cannot be rebuilt from the WAL: promote/);
 });
 
 test('a start names the last segment when it is missing', async () => {

@@ -7,7 +7,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { Fault } from '../../base/refusal.ts';
 import {
   assertBatch,
   assertRange,
@@ -81,11 +80,8 @@ export class FolderEngine implements StorageEngine {
     await this.#volume.makeFolder(GENERATIONS_FOLDER);
     await this.#volume.remove(EXPORTS_FOLDER);
     const names = await this.#volume.list(GENERATIONS_FOLDER);
-    if (current !== undefined) {
-      const store = await GenerationStore.open(this.#volume, current, this.#env.log);
-      if (store === undefined) throw new Fault(`the storage file ${pathOf(current)}/state is missing`);
-      this.#stores.set(current, store);
-    }
+    if (current !== undefined)
+      this.#stores.set(current, await GenerationStore.openCurrent(this.#volume, current, this.#env.log));
     for (const generation of names.filter((name) => /^\d+$/.test(name)).map(Number)) {
       if (generation === current) continue;
       // Without a current one, it is a copy that goes on, or data whose root was lost.

@@ -16,14 +16,22 @@ import {
   type Key,
   type Need,
   NoRoom,
+  prefixEnd,
   type Range,
   type Write,
 } from '../../storage/engine.ts';
 import { compareKeys } from '../../storage/key-order.ts';
-import type { FileSize, GenerationFolder, Table, Volume, WalPosition } from '../../storage/volume.ts';
-import { RowKeys } from '../rows.ts';
+import {
+  type FileSize,
+  type GenerationFolder,
+  LOST_FILE_ADVICE,
+  type Table,
+  type Volume,
+  type WalPosition,
+} from '../../storage/volume.ts';
+import { LOST_LOG_ROW, RowKeys } from '../rows.ts';
 import { BufferedTable } from './buffered-table.ts';
-import { readChecked, writeChecked } from './checked-file.ts';
+import { DamagedFile, readChecked, writeChecked } from './checked-file.ts';
 import { decodeFrame, encodeFrame, type Frame, HEAD, rowsIn } from './frame.ts';
 import {
   advanced,
@@ -33,6 +41,7 @@ import {
   logRows,
   NO_LOG,
   segmentNeeded,
+  withinRuns,
   withoutSegmentsBefore,
 } from './log-rows.ts';
 import { rangeOver, type Section } from './sections.ts';
@@ -54,6 +63,8 @@ type State = {
 /** With more rows waiting for the tables, commits wait too. */
 const BUFFERED_BYTES_MAX: number = 8 * 1024 * 1024;
 const MOVED_FRAME_BYTES: number = 128 * 1024;
+const MARKS: Key = 'checkpoint/';
+const MARKS_MAX = 16;
 
 export class GenerationStore implements GenerationFolder {
   readonly volume: Volume;
@@ -125,6 +136,31 @@ export class GenerationStore implements GenerationFolder {
     return state && GenerationStore.#over(volume, generation, log, state, false);
   }
 
+  /**
+   * Opens a generation that is known to be complete. Without its `state` it replays all segments, which is safe: a segment is
+   * removed only when the tables have its commits.
+   */
+  static async openCurrent(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
+    const path = pathOf(generation);
+    let problem = `the storage file ${path}/state is missing`;
+    const opened = await GenerationStore.open(volume, generation, log).catch((error: unknown) => {
+      if (!(error instanceof DamagedFile)) throw error;
+      problem = error.message;
+    });
+    if (opened) return opened;
+    log.write('warn', 'the checkpoint is lost, and is being rebuilt from the WAL', { reason: problem });
+    let hasHead = false;
+    const position = await Segments.wholeFrom(volume, path, ({ payload }) => {
+      hasHead ||= decodeFrame(payload).rows.some(({ key }) => key === HEAD);
+    });
+    if (position === undefined || !hasHead)
+      throw new Fault(`${problem}, and cannot be rebuilt from the WAL: ${LOST_FILE_ADVICE}`);
+    const state = { position, head: undefined, log: NO_LOG, number: 0 };
+    const store = await GenerationStore.#over(volume, generation, log, state, false);
+    await store.#orClosed(() => store.#replaceState());
+    return store;
+  }
+
   static async #over(volume: Volume, generation: number, log: Log, state: State, create: boolean) {
     const path = pathOf(generation);
     const data = await volume.table(`${path}/data`, { create, isSmall: false });
@@ -149,20 +185,40 @@ export class GenerationStore implements GenerationFolder {
   async #recover(): Promise<void> {
     const { number } = this.#stored;
     if (number > 0 && (await this.#own.get(checkpointMark(number))) === undefined)
-      throw new Fault(
-        `the storage folder ${this.path}/own has lost files: promote a DR secondary, or restore a backup`,
-      );
+      throw new Fault(`the storage folder ${this.path}/own has lost files: ${LOST_FILE_ADVICE}`);
     this.#segments = await Segments.open(this.volume, this.path, this.#stored.position, async (stored) => {
       const frame = decodeFrame(stored.payload);
       this.#take(frame, rowsIn(frame), stored.position);
       if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoRoom);
     });
+    const { droppedBytes, end } = this.#segments;
+    if (droppedBytes > 0)
+      this.#logger.write(
+        'warn',
+        'dropped an incomplete or damaged commit at the end of the WAL; unless a crash interrupted it, an acknowledged write is lost',
+        { segment: end.segment, offset: end.offset, bytes: droppedBytes, last_index: this.#log.next - 1 },
+      );
     const left = withoutSegmentsBefore(this.#log, this.#segments.oldest);
     if (left !== this.#log)
       this.#logger.write('warn', 'old WAL segments are missing; the data is intact', {
         oldest_index: left.oldest,
       });
     this.#log = left;
+  }
+
+  async #replaceState(): Promise<void> {
+    const marks = await this.#own.range({
+      from: MARKS,
+      to: prefixEnd(MARKS),
+      limit: MARKS_MAX,
+      keysOnly: true,
+    });
+    const number = Math.max(0, ...marks.map(({ key }) => Number(key.slice(MARKS.length))));
+    this.#stored = { ...this.#stored, number };
+    this.#log = withinRuns(this.#log);
+    // The Merkle index has yet to say which segments it needs.
+    this.retain(WAL_START);
+    await this.checkpoint().catch(unlessNoRoom);
   }
 
   async get(row: Key): Promise<Bytes | undefined> {
@@ -401,16 +457,12 @@ export class GenerationStore implements GenerationFolder {
     const entryOf = (value: Bytes, at: number) => ({ key: this.#rows.logRow(from + at), value });
     const values: Bytes[] = keysOnly === true ? new Array(to - from).fill(EMPTY) : [];
     let bytes = 0;
-    try {
-      for await (const row of keysOnly === true ? [] : logRows(this.#segments, log, from, to)) {
-        values.push(row);
-        bytes += row.length;
-        if (reverse !== true && bytes >= bytesMax) break;
-      }
-    } catch (error) {
+    for await (const row of keysOnly === true ? [] : logRows(this.#segments, log, from, to)) {
       // The log was truncated meanwhile, and the segment may be gone.
-      if (segmentNeeded(log) < segmentNeeded(this.#log)) return this.#logIn(range);
-      throw error;
+      if (row === LOST_LOG_ROW && segmentNeeded(log) < segmentNeeded(this.#log)) return this.#logIn(range);
+      values.push(row);
+      bytes += row.length;
+      if (reverse !== true && bytes >= bytesMax) break;
     }
     return reverse === true ? values.map(entryOf).reverse() : values.map(entryOf);
   }
@@ -433,7 +485,7 @@ export function pathOf(generation: number): string {
 
 /** A row of the table `own`. No Merkle index covers that table, so only this shows that it went back to an older state. */
 function checkpointMark(number: number): Key {
-  return `checkpoint/${number}`;
+  return MARKS + number;
 }
 
 function unlessNoRoom(error: unknown): void {

@@ -5,6 +5,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { WalPosition } from '../../storage/volume.ts';
+import { LOST_LOG_ROW } from '../rows.ts';
 import { decodeFrame, type Frame } from './frame.ts';
 import type { Segments } from './segments.ts';
 
@@ -71,12 +72,17 @@ export function withoutSegmentsBefore(log: LogBounds, segment: number): LogBound
   return runs.length === log.runs.length ? log : { ...log, oldest: runs[0]?.index ?? log.next, runs };
 }
 
+/** Without the records whose place is unknown, after a replay that began without a checkpoint. */
+export function withinRuns(log: LogBounds): LogBounds {
+  return { ...log, oldest: Math.max(log.oldest, log.runs[0]?.index ?? log.next) };
+}
+
 /** The oldest segment that the log needs. */
 export function segmentNeeded({ runs }: LogBounds): number {
   return runs.reduce((least, { segment }) => Math.min(least, segment), Number.POSITIVE_INFINITY);
 }
 
-/** The log rows from `from` up to `to`, which are within `log`. */
+/** The log rows from `from` up to `to`, which are within `log`. Those of a damaged frame are LOST_LOG_ROW. */
 export async function* logRows(
   segments: Segments,
   log: LogBounds,
@@ -89,12 +95,13 @@ export async function* logRows(
     assert(run !== undefined, 'every record of the log is in a run');
     const end = Math.min(to, log.runs[at + 1]?.index ?? to);
     if (wanted >= end) continue;
-    for await (const { payload } of segments.since(run)) {
+    for await (const { payload } of segments.intactSince(run)) {
       const { first, records } = decodeFrame(payload);
+      for (; wanted < Math.min(end, first); wanted++) yield LOST_LOG_ROW;
       for (; wanted >= first && wanted < Math.min(end, first + records.length); wanted++)
         yield records[wanted - first] as Bytes;
       if (wanted === end) break;
     }
-    assert(wanted === end, 'a run has all its records');
+    for (; wanted < end; wanted++) yield LOST_LOG_ROW;
   }
 }

@@ -4,14 +4,14 @@
  *   frame   4 bytes length | 4 bytes checksum of the payload | 4 bytes checksum of these 8 and the frame's offset | payload
  *
  * An empty frame ends a segment. Frames are synced one by one, so only the last can be torn: damage before a whole frame is
- * a loss of commits, and is refused.
+ * a loss of commits, and a start that has to replay them refuses it.
  */
 import { assert } from '../../base/assert.ts';
 import { brief } from '../../base/brief.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import { NoRoom } from '../../storage/engine.ts';
-import type { Volume, VolumeFile, WalPosition } from '../../storage/volume.ts';
+import { LOST_FILE_ADVICE, type Volume, type VolumeFile, type WalPosition } from '../../storage/volume.ts';
 
 export type StoredFrame = { readonly position: WalPosition; readonly payload: Bytes; readonly end: number };
 
@@ -31,6 +31,9 @@ export class Segments {
   /** The segment of `#end`, once it is open, and its size. */
   #file: VolumeFile | undefined;
   #size = 0;
+  /** Whether a part of a refused frame may still lie behind `#end`. */
+  #isTorn = false;
+  #droppedBytes = 0;
 
   private constructor(volume: Volume, folder: string, oldest: number, end: WalPosition) {
     this.#volume = volume;
@@ -46,9 +49,7 @@ export class Segments {
     from: WalPosition,
     redo: (frame: StoredFrame) => Promise<void>,
   ): Promise<Segments> {
-    const numbers = (await volume.list(folder))
-      .flatMap((name) => SEGMENT_NAME.exec(name)?.[1] ?? [])
-      .map(Number);
+    const numbers = await numbersIn(volume, folder);
     let oldest = from.segment;
     while (numbers.includes(oldest - 1)) oldest -= 1;
     const segments = new Segments(volume, folder, oldest, from);
@@ -64,6 +65,32 @@ export class Segments {
       await segments.#sync(segments.#end.segment - 1);
     await segments.#cutTornFrame();
     return segments;
+  }
+
+  /**
+   * Where a replay without a checkpoint begins. It changes no file, and gives `visit` every commit from there on. Undefined
+   * unless the frames are whole up to the end of the last segment: a replay that stopped earlier would undo later commits.
+   */
+  static async wholeFrom(
+    volume: Volume,
+    folder: string,
+    visit: (frame: StoredFrame) => void,
+  ): Promise<WalPosition | undefined> {
+    const numbers = await numbersIn(volume, folder);
+    const last = Math.max(WAL_START.segment, ...numbers);
+    const from = { segment: Math.min(last, ...numbers), offset: 0 };
+    const segments = new Segments(volume, folder, from.segment, from);
+    let end = from;
+    for await (const frame of segments.#frames(from)) {
+      if (frame.payload.length > 0) visit(frame);
+      end = behind(frame);
+    }
+    return end.segment >= last && (await segments.#nextHeader(end)).segment > end.segment ? from : undefined;
+  }
+
+  /** Of a last frame that was not whole at the start. */
+  get droppedBytes(): number {
+    return this.#droppedBytes;
   }
 
   get end(): WalPosition {
@@ -104,6 +131,18 @@ export class Segments {
     throw this.#damaged(reached);
   }
 
+  /** The same, without the commits that are damaged or removed. */
+  async *intactSince(from: WalPosition): AsyncGenerator<StoredFrame> {
+    const until = this.#end;
+    for (let reached = from; isBefore(reached, until); reached = await this.#nextHeader(reached)) {
+      for await (const frame of this.#frames(reached)) {
+        if (frame.payload.length > 0) yield frame;
+        reached = behind(frame);
+        if (!isBefore(reached, until)) return;
+      }
+    }
+  }
+
   async removeBefore(segment: number): Promise<void> {
     assert(segment <= this.#end.segment, 'the segment that is being written stays');
     while (this.#oldest < segment) await this.#volume.remove(this.#pathOf(this.#oldest++));
@@ -128,13 +167,18 @@ export class Segments {
     }
     const file = this.#file;
     const end = offset + frame.length;
+    if (this.#isTorn) await this.#cut(file);
     try {
+      this.#isTorn = true;
       await file.write(offset, frame);
+      this.#isTorn = false;
       if (end > this.#size) await this.#writeAhead(file, end, frame.length);
       await file.sync();
     } catch (error) {
       if (!(error instanceof NoRoom)) throw error;
       await this.#cut(file).catch((cause: unknown) => {
+        // No start replays a part of a frame, so it can stay until the disk is writable again.
+        if (this.#isTorn && cause instanceof NoRoom) return;
         throw new Fault('a failed write could not be removed from the WAL, restart is needed', cause);
       });
       throw error;
@@ -157,6 +201,7 @@ export class Segments {
     await file.truncate(this.#end.offset);
     this.#size = this.#end.offset;
     await file.sync();
+    this.#isTorn = false;
   }
 
   async #sync(segment: number): Promise<void> {
@@ -171,12 +216,14 @@ export class Segments {
     if (file === undefined && offset === 0) return;
     this.#file = file;
     try {
-      if (file === undefined) throw new Fault(`the storage file ${this.#pathOf(segment)} is missing`);
+      if (file === undefined)
+        throw new Fault(`the storage file ${this.#pathOf(segment)} is missing: ${LOST_FILE_ADVICE}`);
       const size = await file.size();
       if (size < offset) throw this.#damaged(this.#end);
       const rest = await file.read(offset, size - offset);
+      this.#droppedBytes = rest.findLastIndex((byte) => byte !== 0) + 1;
       // No header is all zeros.
-      for (let at = rest.findLastIndex((byte) => byte !== 0); at > 0; at--) {
+      for (let at = this.#droppedBytes - 1; at > 0; at--) {
         if (uint32At(rest, at) <= rest.length && this.#payloadAt(rest, at, offset + at))
           throw this.#damaged(this.#end);
       }
@@ -213,6 +260,29 @@ export class Segments {
     }
   }
 
+  /** Where a frame may begin behind the damaged one at this position: in its segment, or else at the start of the next. */
+  async #nextHeader({ segment, offset }: WalPosition): Promise<WalPosition> {
+    const next = { segment: segment + 1, offset: 0 };
+    const file = await this.#volume.open(this.#pathOf(segment));
+    if (file === undefined) return next;
+    try {
+      const size = await file.size();
+      const header = await file.read(offset, FRAME_HEADER_BYTES);
+      const skipped = this.#isHeader(header, 0, offset) ? FRAME_HEADER_BYTES + uint32At(header, 0) : 1;
+      for (let from = offset + skipped; from < size; from += READ_BYTES) {
+        const chunk = await file.read(from, READ_BYTES + FRAME_HEADER_BYTES);
+        for (let at = 0; at < Math.min(READ_BYTES, chunk.length); at++) {
+          const length = uint32At(chunk, at);
+          if (length > 0 && length < size && this.#isHeader(chunk, at, from + at))
+            return { segment, offset: from + at };
+        }
+      }
+      return next;
+    } finally {
+      await file.close();
+    }
+  }
+
   #isHeader(bytes: Bytes, at: number, offset: number): boolean {
     if (at + FRAME_HEADER_BYTES > bytes.length) return false;
     return this.#volume.checksum(bytes.subarray(at, at + 8), offset) === uint32At(bytes, at + 8);
@@ -232,10 +302,13 @@ export class Segments {
 
   #damaged({ segment, offset }: WalPosition): Fault {
     return new Fault(
-      `the storage file ${this.#pathOf(segment)} is damaged at byte ${offset}, before intact commits: promote ` +
-        'a DR secondary, or restore a backup',
+      `the storage file ${this.#pathOf(segment)} is damaged at byte ${offset}, before intact commits: ${LOST_FILE_ADVICE}`,
     );
   }
+}
+
+async function numbersIn(volume: Volume, folder: string): Promise<readonly number[]> {
+  return (await volume.list(folder)).flatMap((name) => SEGMENT_NAME.exec(name)?.[1] ?? []).map(Number);
 }
 
 /** Where the next frame begins. */

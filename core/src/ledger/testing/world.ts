@@ -1,4 +1,5 @@
 /** Ledgers over memory for tests: open, write, crash at a chosen commit, open again. */
+
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import { type TestEnv, testEnv } from '../../base/testing/env.ts';
@@ -6,6 +7,7 @@ import { type Entry, prefixEnd, type StorageEngine, type Write } from '../../sto
 import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
 import { type CommitResult, Conflict, type Ledger } from '../ledger.ts';
 import { openLedger } from '../open.ts';
+import { RowKeys } from '../rows.ts';
 
 /** What `open` makes: a ledger, the disk below it and the engine between them. */
 export type Opened = {
@@ -162,4 +164,10 @@ export function dice(env: TestEnv): (below: number) => number {
     if (pool.length < 2) pool = [...env.entropy.bytes(1024)];
     return (((pool.pop() ?? 0) << 8) | (pool.pop() ?? 0)) % below;
   };
+}
+
+/** Flips a bit of the WAL entry `index`. A ledger that has it in memory notices only after a restart. */
+export function damageRecord(disk: MemoryDisk, index: number, generation = 1): void {
+  const row = new RowKeys(generation).logRow(index);
+  disk.rows.set(row, flipped(disk.rows.get(row)));
 }

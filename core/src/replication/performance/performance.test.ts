@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { damageRecord } from '../../ledger/testing/world.ts';
 import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 
@@ -46,6 +47,18 @@ test('a secondary whose position has left the WAL catches up by differences', as
   assert.deepEqual([await get(b, 'old/1'), await get(b, 'old/2')], ['changed', undefined]);
   assert.equal(await root(b), await root(a));
   assert.ok(regions.network.bytesBetween(a.address, b.address) - before < 60_000);
+});
+
+test('a secondary that needs a damaged WAL entry catches up by differences', async () => {
+  const { regions, a, b } = await Regions.joined();
+  regions.network.cut(a.address, b.address);
+  for (const name of ['one', 'two', 'three']) await put(a, name, name);
+  damageRecord(a.disk, a.vault.core.barrier.ledger.head().index - 1);
+  await regions.settle(a.restart());
+  await regions.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  regions.network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  assert.equal(await get(b, 'two'), 'two');
 });
 
 test('the roles can be exchanged, and tokens stay valid on both clusters', async () => {

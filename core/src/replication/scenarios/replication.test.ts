@@ -1,9 +1,11 @@
 /** A secondary gets what its primary has, whatever happens on the way; commands in the wrong role change nothing. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withoutWrites } from '../../barrier/store.ts';
 import { utf8 } from '../../base/bytes.ts';
 import { RECONNECT_MS_MAX } from '../../base/limits.ts';
+import { damageRecord } from '../../ledger/testing/world.ts';
 import type { Response } from '../../logical/request.ts';
 import { enable, pairInSync, promote } from '../testing/pair.ts';
 import { refused } from '../testing/refused.ts';
@@ -313,4 +315,19 @@ test('operators who send commands all at once leave both clusters in one role ea
     assert.equal(cluster.replication.drMode(), mode, 'memory and disk agree');
   }
   await world.close();
+});
+
+test('a secondary that needs a damaged WAL entry catches up by a Merkle sync', async () => {
+  for (const behind of [1, 3, 6]) {
+    const { world, a, b } = await pairInSync();
+    world.network.cut(a.address, b.address);
+    for (let i = 0; i < 6; i++) await a.write(`late/${i}`, 'x');
+    damageRecord(a.disk, b.ledger.head().index + behind);
+    await a.crash();
+    await a.restart();
+    world.network.heal(a.address, b.address);
+    await world.until('b is in sync', () => b.inSync(a));
+    assert.equal((await b.status())['synchronizations'], 1);
+    await world.close();
+  }
 });

@@ -12,16 +12,16 @@ export async function hashAt(ledger: Ledger, index: number): Promise<string | un
   const head = ledger.head();
   if (index === head.index) return head.hash;
   if (index > head.index) return undefined;
-  const oldest = ledger.oldest();
-  if (index >= oldest) return (await ledger.read(index, 1))[0]?.hash;
+  const [record] = await ledger.read(index, 1);
+  if (record !== undefined) return record.hash;
   // The list of epochs keeps the last hash of every epoch, however old, and that is where logs diverge most often.
   // During a sync the list may already be another cluster's.
   const next = ledger.repairing()
     ? undefined
     : ledger.epochs().find((epoch) => epoch.fromIndex === index + 1);
   if (next !== undefined) return next.fromHash;
-  // The oldest retained record still contains the hash of the one before it.
-  const first = index + 1 === oldest ? (await ledger.read(oldest, 1))[0] : undefined;
+  // The record behind a truncated or damaged one still contains its hash.
+  const [first] = await ledger.read(index + 1, 1);
   return first === undefined ? undefined : decodeRecord(first.bytes).previousHash;
 }
 

@@ -25,7 +25,7 @@ export async function serveSyncRequest(ledger: Ledger, request: SyncRequest, sen
   const { id } = request;
   switch (request.kind) {
     case 'head-request':
-      return send({ kind: 'head-answer', id, head: ledger.head(), oldest: ledger.oldest() });
+      return send({ kind: 'head-answer', id, head: ledger.head(), oldest: ledger.unbrokenFrom() });
     case 'nodes-request':
     case 'fetch-request':
     case 'range-request':
@@ -33,8 +33,8 @@ export async function serveSyncRequest(ledger: Ledger, request: SyncRequest, sen
     case 'scan-request':
       return sendScan(ledger, request, send);
     case 'log-request': {
-      const retained = request.index >= ledger.oldest();
-      const records = retained ? await ledger.read(request.index, SHIP_BYTES_MAX) : [];
+      const records = await ledger.read(request.index, SHIP_BYTES_MAX);
+      const retained = records.length > 0 || request.index >= ledger.unbrokenFrom();
       return send({ kind: 'log-answer', id, retained, records: records.slice(0, SHIP_RECORDS_MAX) });
     }
     case 'hash-request':

@@ -17,7 +17,7 @@ export async function trimLog(
   if (ledger.repairing()) return;
   const head = ledger.head().index;
   const oldest = ledger.oldest();
-  const sampled = await ledger.read(Math.max(oldest, head - SAMPLE_RECORDS), SHIP_BYTES_MAX);
+  const sampled = await ledger.read(Math.max(ledger.unbrokenFrom(), head - SAMPLE_RECORDS), SHIP_BYTES_MAX);
   const bytes = sampled.reduce((sum, record) => sum + record.bytes.length, 0);
   const recordBytes = sampled.length === 0 ? 0 : bytes / sampled.length;
   const from = retainFrom({ oldest, head, recordBytes }, followers, bytesMax);

@@ -15,7 +15,7 @@ import { HANDLERS } from '@holdfast/core/handlers';
 import { openFolderEngine } from '@holdfast/core/ledger/folder/testing/store';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
-import { memoryEngine } from '@holdfast/core/storage/memory';
+import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/memory';
 import { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
 import { configOf } from '@holdfast/core/testing/stage';
 import { createVault, type VaultDeps } from '@holdfast/core/vault';
@@ -50,7 +50,8 @@ export function sites(t: TestContext) {
   };
 
   async function start(name: string, more: Partial<VaultDeps> = {}, init = {}) {
-    const engine = memoryEngine();
+    const disk = new MemoryDisk();
+    const engine = memoryEngine('inmem', disk);
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const vault = await createVault({
       handlers: HANDLERS,
@@ -98,7 +99,7 @@ export function sites(t: TestContext) {
     };
     const configure = (settings = {}) =>
       call('POST', `${DR}/backup/config/main`, { path_prefix: folder, verify_interval: 0, ...settings });
-    return { vault, ledger, keys, call, row, task, configure };
+    return { vault, disk, ledger, keys, call, row, task, configure };
   }
 
   /** A primary, and a standby that follows it and takes OPERATION_TOKEN. */

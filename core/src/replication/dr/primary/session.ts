@@ -300,14 +300,14 @@ export class Session {
     if (this.#stage.kind !== 'comparing') throw new MalformedFrame('requested the stream twice');
     const { env, ledger } = this.#deps;
     const head = ledger.head();
-    const retained = request.index + 1 >= ledger.oldest();
+    const retained = request.index + 1 >= ledger.unbrokenFrom();
     const mine = await hashAt(ledger, request.index);
     const fits = request.index <= head.index && (mine === undefined || mine === request.hash);
     const result = !fits ? 'diverged' : !retained || mine === undefined ? 'behind' : 'following';
     env.metrics.increment(
       `vault.logshipper.streamWALs.${result === 'following' ? 'guard_found' : 'missing_guard'}`,
     );
-    await this.#send({ kind: 'follow-answer', result, oldest: ledger.oldest() });
+    await this.#send({ kind: 'follow-answer', result, oldest: ledger.unbrokenFrom() });
     if (result === 'following') this.#startShipping(request.index, head.index);
   }
 

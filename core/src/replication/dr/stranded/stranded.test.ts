@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
+import { damageRecord } from '../../../ledger/testing/world.ts';
 import { World } from '../../testing/world.ts';
 import { STRANDED_PREFIX } from '../rows.ts';
 import {
@@ -56,6 +57,18 @@ test('a set whose fork is unknown is not complete', async () => {
   assert.equal((await keep(first + 6)).set.complete, true);
   const part = (await keep(first)).set;
   assert.deepEqual({ from: part.from, complete: part.complete }, { from: first + 5, complete: false });
+  await world.close();
+});
+
+test('a set has the entries on both sides of a damaged one, and is not complete', async () => {
+  const { world, a, first, last, keep, indexes } = await tenRecords();
+  damageRecord(a.disk, first + 2);
+  await a.halt();
+  await a.restart();
+  for (const { set } of [await keep(first), await keep(first)]) {
+    assert.equal(set.complete, false);
+    assert.deepEqual(await indexes(set.id), [first + 1, ...range(first + 3, last)]);
+  }
   await world.close();
 });
 

@@ -43,6 +43,8 @@ export type StrandedSet = {
   readonly lastTime: number;
   /** False when the log did not reach back to the fork: then replaced entries were kept as well. */
   readonly complete: boolean;
+  /** Damaged WAL entries between `from` and `to` are left out. */
+  readonly hasHoles?: true;
   /** Absent when this cluster began to follow another DR primary, and in all sets of release 0.1.0. */
   readonly cause?: 'restore' | 'performance';
   /** Of a set of performance replication, which has only the records with shared writes: the epoch of its last write. */
@@ -117,7 +119,7 @@ export async function keepStranded(
   const narrower = before !== undefined && facts.fork !== undefined && from === wanted && before.from < from;
   if (before !== undefined && before.from <= from && !narrower) {
     // Completeness depends on the primary: the set is complete when its records start right after this one's fork.
-    const complete = facts.fork !== undefined && before.from === wanted;
+    const complete = facts.fork !== undefined && before.from === wanted && !before.hasHoles;
     if (complete === before.complete) return { set: before, before };
     const set = { ...before, complete };
     await store.transact(async (tx) => putJson(tx, `${folderOf(id)}set`, set));
@@ -129,10 +131,11 @@ export async function keepStranded(
   let records = 0;
   let firstTime = 0;
   let lastTime = 0;
+  let hasHoles = false;
   for (let next = from; next <= head.index; ) {
     const batch = (await ledger.read(next, SHIP_BYTES_MAX)).filter((record) => record.index <= head.index);
     const last = batch.at(-1);
-    if (last === undefined) break;
+    hasHoles ||= last === undefined;
     const more: EncodedRecord[] = [];
     for (const encoded of batch) {
       const record = decodeRecord(encoded.bytes);
@@ -148,7 +151,7 @@ export async function keepStranded(
         for (const { index, bytes } of more) putStrandedRecord(tx, id, index, bytes);
       });
     }
-    next = last.index + 1;
+    next = (last?.index ?? next) + 1;
   }
   const set: StrandedSet = {
     version: STRANDED_VERSION,
@@ -163,7 +166,8 @@ export async function keepStranded(
     operations,
     firstTime,
     lastTime,
-    complete: facts.fork !== undefined && from === wanted,
+    complete: facts.fork !== undefined && from === wanted && !hasHoles,
+    ...(hasHoles && { hasHoles }),
     ...(facts.cause && { cause: facts.cause }),
   };
   if (before === undefined && isEmpty(set)) return { set, before: set };

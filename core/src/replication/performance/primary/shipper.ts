@@ -71,8 +71,9 @@ export class Shipper {
   /** Must end before any other method is called. */
   async begin(position: Position | undefined): Promise<void> {
     const ledger = this.#ledger;
-    const isRetained = position !== undefined && position.index + 1 >= ledger.oldest();
-    if (isRetained && (await hashAt(ledger, position.index)) === position.hash) {
+    const hash = position && (await hashAt(ledger, position.index));
+    const isRetained = position !== undefined && position.index + 1 >= ledger.unbrokenFrom();
+    if (isRetained && hash === position.hash) {
       this.#through = position;
       await this.#currentOffer();
       return;

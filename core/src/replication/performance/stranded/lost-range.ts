@@ -32,7 +32,7 @@ export type LostRange = {
   readonly from: number;
   /** The last entry with a write to keep. */
   readonly last: Position | undefined;
-  /** False when the WAL does not reach back to a write that the primary has. */
+  /** False when the WAL does not reach back to a write that the primary has, or is damaged behind it. */
   readonly isComplete: boolean;
   /** Of the last shared write here. */
   readonly origin: Origin;
@@ -54,13 +54,15 @@ export async function findLostRange(search: Search): Promise<LostRange | undefin
   let wasPrimary = progress.position === undefined;
   let last: Position | undefined;
   let from = ledger.head().index + 1;
+  let hasHoles = false;
   for await (const entry of backwards(search)) {
+    hasHoles ||= entry.index < from - 1;
     const own = ownEpochs.at(-1);
     const isOwn = entry.followed === undefined && (wasPrimary || entry.writesSet);
     const at = isOwn ? own && { epoch: own, position: entry } : entry.followed;
     // Own writes of an epoch that is no longer listed were stranded when another primary's list replaced it.
     if (at === undefined ? isOwn : contains(history, at))
-      return last && { from, last, isComplete: true, origin };
+      return last || hasHoles ? { from, last, isComplete: !hasHoles, origin } : undefined;
     from = entry.index;
     if (entry.isKept) last ??= { epoch: entry.epoch, index: entry.index, hash: entry.hash };
     if (isOwn && entry.opensEpoch) {
@@ -71,7 +73,7 @@ export async function findLostRange(search: Search): Promise<LostRange | undefin
   return { from, last, isComplete: false, origin };
 }
 
-/** The WAL entries `from` to `to`, as far as they are retained. */
+/** The WAL entries `from` to `to`, as far as they are retained, without damaged ones. */
 export async function* entriesBetween(
   ledger: Ledger,
   from: number,
@@ -80,13 +82,13 @@ export async function* entriesBetween(
 ): AsyncGenerator<LogRecord & Position> {
   for (let next = from; next <= to; ) {
     const batch = await ledger.read(next, READ_BYTES);
-    if (batch[0]?.index !== next) return;
+    if (next < ledger.oldest() && batch.length === 0) return;
     for (const { index, hash, bytes } of batch) {
       if (index > to) return;
       yield { ...decodeRecord(bytes), hash };
       await pace();
     }
-    next += batch.length;
+    next += Math.max(1, batch.length);
   }
 }
 
@@ -105,7 +107,6 @@ async function* backwards(search: Search): AsyncGenerator<Summary> {
     const window: Summary[] = [];
     const from = Math.max(ledger.oldest(), to - WINDOW_ENTRIES + 1);
     for await (const entry of entriesBetween(ledger, from, to, pace)) window.push(summaryOf(search, entry));
-    if (window.at(-1)?.index !== to) return;
     yield* window.reverse();
   }
 }
