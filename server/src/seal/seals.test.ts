@@ -5,6 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { until } from '../../../tools/cluster/node.ts';
 import { listening } from '../outside/testing/proxies.ts';
 import { serverHome } from '../testing/server-process.ts';
 import { crc32c } from './gcpckms/crc32c.ts';
@@ -95,6 +96,17 @@ test('the check uses what the files of a seal hold now', async (t) => {
   assert.equal((await seal.check(wrapped)).error, undefined);
   rmSync(join(home.path, 'token'));
   assert.match(String((await seal.check(wrapped)).error), /"token" names a file that cannot be read/);
+});
+
+test('only an answer about the token ends its renewal', async (t) => {
+  const errors = ['path disabled in replication DR secondary mode', undefined, 'lease is not renewable'];
+  const server = createServer((_, response) => {
+    const error = errors.shift();
+    response.writeHead(400).end(error ? JSON.stringify({ errors: [error] }) : '<h1>Bad Request</h1>');
+  });
+  const { logged } = openSeal(t, transit(`http://127.0.0.1:${await listening(t, server)}`, { token: 't' }));
+  await until('the renewal ends', async () => logged.includes('info: the transit token is not renewable'));
+  assert.deepEqual(errors, []);
 });
 
 test('a call to a silent service ends with its signal', async (t) => {

@@ -8,6 +8,8 @@ import { reasonOf, type TransitConnection } from './connection.ts';
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 3_600_000;
 const RETRY_MS_MAX = 30_000;
+/** Of a root token, a batch token, or one with renewable=false. A DR secondary or a proxy answers 400 too, with other words. */
+const NEVER_RENEWABLE = /not renewable|cannot be renewed|invalid lease ID/;
 
 type Outcome =
   | { readonly kind: 'renewed'; readonly ttlMs: number }
@@ -54,8 +56,8 @@ export async function renewToken(
 async function renewOnce(connection: TransitConnection, signal: AbortSignal): Promise<Outcome> {
   try {
     const reply = await connection.post('auth/token/renew-self', {}, signal);
-    // A root token, a batch token, or one that was created with renewable=false.
-    if (reply.status === 400) return { kind: 'not-renewable', reason: reasonOf(reply) };
+    if (reply.status === 400 && NEVER_RENEWABLE.test(reasonOf(reply)))
+      return { kind: 'not-renewable', reason: reasonOf(reply) };
     const seconds = fieldOf(reply.json, 'auth', 'lease_duration');
     if (typeof seconds !== 'number')
       return { kind: 'failed', reason: `status ${reply.status}: ${reasonOf(reply)}` };
