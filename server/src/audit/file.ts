@@ -1,4 +1,5 @@
 /** A file that grows by one line at a time. Nothing that can be run, and nothing that has a second name. */
+
 import { writeFile } from 'node:fs';
 import { constants, type FileHandle, lstat, open } from 'node:fs/promises';
 import { getSystemErrorMessage } from 'node:util';
@@ -7,6 +8,7 @@ import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
+import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { findPlace, type Rules } from './place.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
 
@@ -172,6 +174,7 @@ async function openAppending(path: string, mode: number | undefined, rules: Rule
 /** In the words of the system, such as "no space left on device". */
 function reasonOf(cause: unknown): string {
   if (!(cause instanceof Error)) return String(cause);
+  if (isOverQuota(cause)) return QUOTA_EXCEEDED;
   return 'errno' in cause && typeof cause.errno === 'number'
     ? getSystemErrorMessage(cause.errno)
     : cause.message;

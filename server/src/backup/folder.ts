@@ -1,4 +1,5 @@
 /** A folder of the server as the destination of a backup. A file gets its name when it is whole and on the disk. */
+
 import { createReadStream } from 'node:fs';
 import { open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -7,6 +8,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { liesIn, realBeginning } from '../audit/place.ts';
 import { makeFolder } from '../process/make-folder.ts';
+import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { writeInBatches } from '../snapshot/batches.ts';
 
 const PARTIAL = '.holdfast-partial';
@@ -33,6 +35,8 @@ export async function folderDestination(
       try {
         await write(partial, content, signal);
         await rename(partial, join(folder, name));
+      } catch (error) {
+        throw isOverQuota(error) ? new Fault(`could not write ${partial}: ${QUOTA_EXCEEDED}`, error) : error;
       } finally {
         await rm(partial, { force: true });
       }

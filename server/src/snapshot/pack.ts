@@ -6,6 +6,7 @@
  * has no name any more, and from there to the client: a slow one holds nothing up, and a failure is an answer, not half
  * a file.
  */
+
 import { createHash, randomUUID } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,6 +14,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Archive, ArchiveSummary } from '@holdfast/core/archive/archive';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { isOutOfSpace } from '../storage/room.ts';
 import { BATCH_BYTES, writeInBatches } from './batches.ts';
 import { storedGzip } from './stored-gzip.ts';
 import { TAR_END, tarHead, tarPadding } from './tar.ts';
@@ -30,7 +32,7 @@ export type PackedFile = {
 
 /** `folder` has room for the whole state; undefined takes that of the system for temporary files. */
 export async function packSnapshot(archive: Archive, folder: string | undefined): Promise<PackedFile> {
-  const file = await openNameless(folder ?? tmpdir());
+  const file = await openNameless(folder ?? tmpdir()).catch(refuseWhenFull);
   try {
     const hash = createHash('sha256');
     let size = 0;
@@ -65,9 +67,7 @@ export async function packSnapshot(archive: Archive, folder: string | undefined)
     };
   } catch (error) {
     await file.close();
-    throw isFull(error)
-      ? new Refusal(507, 'there is not enough disk space on the server to create a snapshot')
-      : error;
+    return refuseWhenFull(error);
   }
 }
 
@@ -124,7 +124,8 @@ function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-function isFull(error: unknown): boolean {
-  const { code } = error as NodeJS.ErrnoException;
-  return code === 'ENOSPC' || code === 'EDQUOT';
+function refuseWhenFull(error: unknown): never {
+  throw isOutOfSpace(error)
+    ? new Refusal(507, 'there is not enough disk space on the server to create a snapshot')
+    : error;
 }

@@ -139,7 +139,7 @@ const readPart = promisify(read);
 /** The disk may take the next write, or nobody knows what is on it. */
 export function unwritable(error: unknown, path: string): Error {
   if (error instanceof NoRoom || error instanceof Fault) return error;
-  const reason = passingProblem(messageOf(error));
+  const reason = passingProblem(error);
   if (reason !== undefined) return new NoRoom(reason);
   return new Fault(`writing the storage failed, restart is needed: ${messageOf(error)} (${path})`, error);
 }

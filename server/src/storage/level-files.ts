@@ -1,13 +1,23 @@
 /** The folder of a LevelDB database: made so that it survives a power cut, checked, opened, and kept to its user. */
+
 import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
+import { LOST_FILE_ADVICE } from '@holdfast/core/storage/volume';
 import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
 import { checkLevelLogs } from './level-log.ts';
 import { decideMapping } from './level-mapping.ts';
-import { logBytes, passingProblem, type Room, type Sizes, type Spare, sizesFor } from './room.ts';
+import {
+  isOutOfSpace,
+  logBytes,
+  passingProblem,
+  type Room,
+  type Sizes,
+  type Spare,
+  sizesFor,
+} from './room.ts';
 
 const MIB = 1024 * 1024;
 /** Small: the kernel caches the files, and the barrier the entries in use. */
@@ -55,7 +65,7 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
   try {
     await database.open();
   } catch (error) {
-    if (passingProblem(messageOf(causeOf(error))) === undefined || !(await spare.use())) {
+    if (passingProblem(causeOf(error)) === undefined || !(await spare.use())) {
       throw new Fault(await openingProblem(path, causeOf(error)), error);
     }
     database = databaseIn(path, sizes);
@@ -122,8 +132,8 @@ async function openingProblem(path: string, cause: unknown): Promise<string> {
     return `the storage folder ${path} is in use by another process; stop that one first`;
   }
   const problem = `cannot open the storage folder ${path}: ${messageOf(cause)}`;
-  if (passingProblem(problem) !== 'no space left on device')
-    return `${problem}${await ownerHint(path, cause)}`;
+  if (/Corruption|No such file/.test(problem)) return `${problem}; ${LOST_FILE_ADVICE}`;
+  if (!isOutOfSpace(problem)) return `${problem}${await ownerHint(path, cause)}`;
   const needed = Math.ceil((await logBytes(path)) / MIB) + 1;
   return `${problem}; free ${needed} MiB there and start again`;
 }

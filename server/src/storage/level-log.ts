@@ -7,10 +7,12 @@
  * (4 bytes), a length (2), a type (1) and the data, all little-endian. A commit is one FULL record, or FIRST,
  * MIDDLE ... LAST. Fewer than 7 bytes at the end of a block are zeros.
  */
+
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crcOf } from '@holdfast/core/base/crc';
 import { Fault } from '@holdfast/core/base/refusal';
+import { LOST_FILE_ADVICE } from '@holdfast/core/storage/volume';
 
 export const BLOCK_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;
@@ -33,8 +35,7 @@ export async function checkLevelLogs(path: string): Promise<void> {
       const hole = await findHole(file);
       if (hole === undefined) continue;
       throw new Fault(
-        `the storage file ${join(path, name)} is damaged at byte ${hole}, before intact commits: promote ` +
-          'a DR secondary, or restore a backup',
+        `the storage file ${join(path, name)} is damaged at byte ${hole}, before intact commits: ${LOST_FILE_ADVICE}`,
       );
     } finally {
       await file.close();

@@ -140,6 +140,8 @@ class LevelEngine implements StorageEngine {
    * opened again; until then reads see none of it, and so it has to stay.
    */
   #torn: readonly Key[] | undefined;
+  /** Their earlier values, while an attempt to open the folder again has left it closed. Every read and commit tries anew. */
+  #undo: readonly Write[] | undefined;
   /** Reads under way, and the change of the database that new ones wait for. */
   #reading = 0;
   #idle: (() => void) | undefined;
@@ -169,7 +171,7 @@ class LevelEngine implements StorageEngine {
     assert(!this.#closed, 'get from a closed engine');
     const pooled = () => this.#reads.get(key);
     return this.#direct.read(
-      () => (this.#changing === undefined ? readNow(this.#database, key) : pooled()),
+      () => (this.#undo === undefined ? readNow(this.#database, key) : pooled()),
       pooled,
     );
   }
@@ -241,6 +243,7 @@ class LevelEngine implements StorageEngine {
   async close(): Promise<void> {
     this.#closed = true;
     await this.#commits.idle();
+    await this.#changing?.catch(() => undefined);
     await this.#held?.release();
     // The next start would have to read the log again.
     if (this.#torn === undefined && this.#failure === undefined) await this.#flush();
@@ -251,6 +254,7 @@ class LevelEngine implements StorageEngine {
     if (this.#failure !== undefined) throw this.#failure;
     if (fence.token !== this.#fence) throw new FencedError('another writer has taken over the storage');
     const bytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+    if (this.#undo !== undefined) await this.#reopen(this.#undo);
     const roomy = await this.takes(bytes, need);
     if (this.#room.isShort()) await this.#held?.release();
     else this.#held?.hold();
@@ -284,7 +288,7 @@ class LevelEngine implements StorageEngine {
 
   /** What a failed write means: the disk may take the next one, or nobody knows what is on it. */
   #explain(error: unknown, writes: readonly Write[]): NoRoom | Fault {
-    const reason = passingProblem(messageOf(error));
+    const reason = passingProblem(error);
     if (reason !== undefined) {
       this.#torn = writes.map(({ key }) => key);
       return this.#stop(reason);
@@ -308,11 +312,19 @@ class LevelEngine implements StorageEngine {
       if (!(await this.#folder.spare.use()) || !(await this.#room.takesStart())) throw this.#stop(reason);
     }
     const values = await this.#database.getMany([...torn]);
-    const before = torn.map((key, index): Write => ({ key, value: values[index] }));
-    let changed: () => void = () => undefined;
-    this.#changing = new Promise((resolve) => {
-      changed = resolve;
+    this.#undo = torn.map((key, index): Write => ({ key, value: values[index] }));
+    await this.#reopen(this.#undo);
+  }
+
+  #reopen(undo: readonly Write[]): Promise<void> {
+    this.#changing ??= this.#changeDatabase(undo).finally(() => {
+      this.#changing = undefined;
     });
+    return this.#changing;
+  }
+
+  async #changeDatabase(undo: readonly Write[]): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
     try {
       if (this.#reading > 0) {
         await new Promise<void>((resolve) => {
@@ -321,17 +333,17 @@ class LevelEngine implements StorageEngine {
       }
       await this.#database.close();
       this.#database = await openDatabase(this.#folder, this.#room);
-      await write(this.#database, before, true);
+      await write(this.#database, undo, true);
       this.#torn = undefined;
+      this.#undo = undefined;
     } catch (error) {
+      const reason = passingProblem(error);
+      if (reason !== undefined) throw this.#stop(reason);
       this.#failure = new Fault(
         `opening the storage again failed, restart is needed: ${messageOf(error)}`,
         error,
       );
       throw this.#failure;
-    } finally {
-      this.#changing = undefined;
-      changed();
     }
   }
 
@@ -351,7 +363,7 @@ class LevelEngine implements StorageEngine {
   }
 
   async #read<T>(work: (database: Database) => Promise<T>): Promise<T> {
-    while (this.#changing !== undefined) await this.#changing;
+    while (this.#undo !== undefined && !this.#closed) await this.#reopen(this.#undo);
     this.#reading += 1;
     try {
       return await work(this.#database);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempDisposableSync, readdirSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { diskBytes, keptFree, passingProblem, Room, Spare, sizesFor } from './room.ts';
@@ -57,6 +57,11 @@ test('whether a start would succeed is tried by writing, and leaves nothing behi
 
 test('a full disk is told apart from a broken one', () => {
   assert.equal(passingProblem('IO error: /d/000003.log: No space left on device'), 'no space left on device');
+  const unnamed = Object.assign(new Error('UNKNOWN: unknown error, write'), {
+    errno: -constants.errno.EDQUOT,
+  });
+  for (const error of [unnamed, new Error('cannot use the folder', { cause: unnamed })])
+    assert.equal(passingProblem(error), 'disk quota exceeded');
   assert.equal(passingProblem('EDQUOT: disk quota exceeded, write'), 'disk quota exceeded');
   assert.equal(passingProblem('IO error: /d/000003.log: Input/output error'), undefined);
 });

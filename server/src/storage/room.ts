@@ -3,9 +3,12 @@
  * to merge its files. What it takes to open the folder again is laid aside in a file of its own as soon as room is short,
  * because others may fill the disk too, and a server that cannot start serves nobody.
  */
+
 import { open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
 import type { Need } from '@holdfast/core/storage/engine';
+import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 
 const MIB = 1024 * 1024;
 
@@ -182,14 +185,22 @@ async function removed(path: string): Promise<boolean> {
   );
 }
 
+const NO_SPACE = 'no space left on device';
 const PROBLEMS: readonly (readonly [RegExp, string])[] = [
-  [/no space left on device|ENOSPC/i, 'no space left on device'],
-  [/quota exceeded|EDQUOT/i, 'disk quota exceeded'],
+  [/no space left on device|ENOSPC/i, NO_SPACE],
+  [/quota exceeded|EDQUOT/i, QUOTA_EXCEEDED],
   [/read-only file system|EROFS/i, 'read-only file system'],
   [/too many open files|EMFILE|ENFILE/i, 'too many open files'],
 ];
 
-/** Why the disk takes no writes now, when `message` says that it may take them later. */
-export function passingProblem(message: string): string | undefined {
-  return PROBLEMS.find(([pattern]) => pattern.test(message))?.[1];
+/** Why the disk takes no writes now, when `error` says that it may take them later. */
+export function passingProblem(error: unknown): string | undefined {
+  if (isOverQuota(error)) return QUOTA_EXCEEDED;
+  return PROBLEMS.find(([pattern]) => pattern.test(messageOf(error)))?.[1];
+}
+
+/** Whether freeing space helps. */
+export function isOutOfSpace(error: unknown): boolean {
+  const problem = passingProblem(error);
+  return problem === NO_SPACE || problem === QUOTA_EXCEEDED;
 }
