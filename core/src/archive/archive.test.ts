@@ -6,7 +6,7 @@ import { testEnv } from '../base/testing/env.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
 import type { StorageEngine } from '../storage/engine.ts';
-import { memoryEngine } from '../storage/memory.ts';
+import { LAYOUT_PAIRS, LAYOUTS, type Layout, openStore } from '../testing/stores.ts';
 import { encodeMessages as joined, type Message, messagesIn } from './message.ts';
 import { readState } from './read.ts';
 import { sumOfPiece } from './scan-check.ts';
@@ -16,8 +16,8 @@ const env = testEnv('archive');
 const sha256 = (message: Bytes) => env.crypto.sha256(message);
 const OWN = [{ key: 'own/role', value: utf8('a role') }];
 
-async function newLedger(): Promise<Ledger> {
-  const engine = memoryEngine();
+async function newLedger(layout: Layout = 'rows'): Promise<Ledger> {
+  const engine = await openStore(layout, env);
   return openLedger(engine, await engine.acquire(), env);
 }
 
@@ -29,8 +29,8 @@ async function put(ledger: Ledger, key: string, value: string | undefined): Prom
 }
 
 /** A reign begins, then `count` entries are written. */
-async function filled(count: number): Promise<Ledger> {
-  const ledger = await newLedger();
+async function filled(count: number, layout?: Layout): Promise<Ledger> {
+  const ledger = await newLedger(layout);
   const epoch = {
     counter: 1,
     id: 'a'.repeat(32),
@@ -60,8 +60,8 @@ async function* inPieces(bytes: Bytes, size: number): AsyncGenerator<Bytes> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
-async function restored(bytes: Bytes, size = 1000) {
-  const ledger = await newLedger();
+async function restored(bytes: Bytes, layout?: Layout, size = 1000) {
+  const ledger = await newLedger(layout);
   const staged = await ledger.stage();
   return { staged, read: await readState(staged, sha256, inPieces(bytes, size)) };
 }
@@ -83,18 +83,20 @@ async function messagesOf(bytes: Bytes): Promise<Message[]> {
   return messages;
 }
 
-test('a state that was saved comes back with the same head, however the bytes are cut', async () => {
-  const ledger = await filled(300);
-  const bytes = await saved(ledger);
-  for (const size of [1, 1000, bytes.length]) {
-    const { staged, read } = await restored(bytes, size);
-    assert.deepEqual(staged.head(), ledger.head());
-    assert.deepEqual(staged.epochs(), ledger.epochs());
-    assert.equal(read.entries, 301);
-    assert.deepEqual(read.own, OWN);
-    assert.equal(text((await staged.begin().get('shared/k/7')) ?? utf8('')), 'value 7');
-  }
-});
+for (const [from, to] of LAYOUT_PAIRS)
+  test(`a state that was saved comes back with the same head, however the bytes are cut (${from} to ${to})`, async () => {
+    const ledger = await filled(300, from);
+    const bytes = await saved(ledger);
+    for (const size of [1, 1000, bytes.length]) {
+      const { staged, read } = await restored(bytes, to, size);
+      assert.deepEqual(staged.head(), ledger.head());
+      assert.deepEqual(staged.epochs(), ledger.epochs());
+      assert.deepEqual((await staged.verify()).corrupted, []);
+      assert.equal(read.entries, 301);
+      assert.deepEqual(read.own, OWN);
+      assert.equal(text((await staged.begin().get('shared/k/7')) ?? utf8('')), 'value 7');
+    }
+  });
 
 test('what is written while a snapshot is taken is in it, up to its head', async () => {
   const ledger = await filled(3000);
@@ -122,12 +124,13 @@ test('what is written while a snapshot is taken is in it, up to its head', async
   assert.equal(record?.hash, staged.head().hash);
 });
 
-test('entries that leave the order of their keys come back too', async () => {
-  const ledger = await filled(700);
-  const messages = await messagesOf(await saved(ledger));
-  messages.splice(600, 0, ...messages.splice(5, 1));
-  assert.deepEqual((await restored(joined(messages))).staged.head(), ledger.head());
-});
+for (const layout of LAYOUTS)
+  test(`entries that leave the order of their keys come back too (${layout})`, async () => {
+    const ledger = await filled(700);
+    const messages = await messagesOf(await saved(ledger));
+    messages.splice(600, 0, ...messages.splice(5, 1));
+    assert.deepEqual((await restored(joined(messages), layout)).staged.head(), ledger.head());
+  });
 
 test('a state that is cut off, changed, foreign, empty or of another version is refused with the cause', async () => {
   const bytes = await saved(await filled(50));
@@ -165,11 +168,15 @@ test('no change of a single byte of a state brings other data', async () => {
 });
 
 /** A ledger whose storage the test can reach, and which runs `reading` around each read of a page of entries. */
-async function exposed(reading: (read: () => Promise<void>) => Promise<void> = (read) => read()) {
-  const engine = memoryEngine();
+async function exposed(
+  layout: Layout,
+  reading: (read: () => Promise<void>) => Promise<void> = (read) => read(),
+) {
+  const engine = await openStore(layout, env);
   const fence = await engine.acquire();
   const watched: StorageEngine = {
     type: engine.type,
+    folders: engine.folders,
     limits: { ...engine.limits, rangeEntriesMax: 16 },
     get: (key) => engine.get(key),
     acquire: () => engine.acquire(),
@@ -189,40 +196,42 @@ async function exposed(reading: (read: () => Promise<void>) => Promise<void> = (
   return { ledger: await openLedger(watched, fence, env), store };
 }
 
-test('a damaged, missing, stray or misplaced entry ends the snapshot: no file is made that could not be restored', async () => {
-  const damages: readonly [Readonly<Record<string, string | undefined>>, RegExp][] = [
-    [{ 'shared/a': 'rotten' }, /damaged: it differs/],
-    [{ 'shared/a': undefined }, /damaged: 1 entries of the Merkle tree are missing/],
-    [{ 'shared/c': 'stray' }, /damaged: it differs/],
-    [{ 'shared/a': undefined, 'shared/c': 'A' }, /damaged: it differs/],
-    [{ 'shared/a': 'B', 'shared/b': 'A' }, /damaged: it differs/],
-  ];
-  for (const [rows, cause] of damages) {
-    const { ledger, store } = await exposed();
-    await put(ledger, 'shared/a', 'A');
-    await put(ledger, 'shared/b', 'B');
-    for (const [key, value] of Object.entries(rows)) await store(key, value);
-    await assert.rejects(saved(ledger), cause);
-    assert.equal(ledger.logReaders.size, 0);
-  }
-});
-
-test('commits go on while a page is read, and the snapshot is exact whichever value the page has', async () => {
-  let writes = 0;
-  const write = async () => {
-    for (const end = writes + 20; writes < end; writes++)
-      await put(ledger, `shared/k/${(writes * 37) % 101}`, writes % 4 === 0 ? undefined : `${writes}`);
-  };
-  const { ledger } = await exposed(async (read) => {
-    await write();
-    await read();
-    await write();
+for (const layout of LAYOUTS)
+  test(`a damaged, missing, stray or misplaced entry ends the snapshot: no file is made that could not be restored (${layout})`, async () => {
+    const damages: readonly [Readonly<Record<string, string | undefined>>, RegExp][] = [
+      [{ 'shared/a': 'rotten' }, /damaged: it differs/],
+      [{ 'shared/a': undefined }, /damaged: 1 entries of the Merkle tree are missing/],
+      [{ 'shared/c': 'stray' }, /damaged: it differs/],
+      [{ 'shared/a': undefined, 'shared/c': 'A' }, /damaged: it differs/],
+      [{ 'shared/a': 'B', 'shared/b': 'A' }, /damaged: it differs/],
+    ];
+    for (const [rows, cause] of damages) {
+      const { ledger, store } = await exposed(layout);
+      await put(ledger, 'shared/a', 'A');
+      await put(ledger, 'shared/b', 'B');
+      for (const [key, value] of Object.entries(rows)) await store(key, value);
+      await assert.rejects(saved(ledger), cause);
+      assert.equal(ledger.logReaders.size, 0);
+    }
   });
-  for (let i = 0; i < 80; i++) await put(ledger, `shared/k/${i}`, i % 7 === 0 ? '' : 'first');
-  const { staged } = await restored(await saved(ledger));
-  assert.ok(writes >= 200, `${writes} writes`);
-  assert.deepEqual(staged.head(), ledger.head());
-});
+
+for (const [from, to] of LAYOUT_PAIRS)
+  test(`commits go on while a page is read, and the snapshot is exact whichever value the page has (${from} to ${to})`, async () => {
+    let writes = 0;
+    const write = async () => {
+      for (const end = writes + 20; writes < end; writes++)
+        await put(ledger, `shared/k/${(writes * 37) % 101}`, writes % 4 === 0 ? undefined : `${writes}`);
+    };
+    const { ledger } = await exposed(from, async (read) => {
+      await write();
+      await read();
+      await write();
+    });
+    for (let i = 0; i < 80; i++) await put(ledger, `shared/k/${i}`, i % 7 === 0 ? '' : 'first');
+    const { staged } = await restored(await saved(ledger), to);
+    assert.ok(writes >= 200, `${writes} writes`);
+    assert.deepEqual(staged.head(), ledger.head());
+  });
 
 test('a snapshot tells retention which WAL entries it still needs', async () => {
   const ledger = await filled(5);

@@ -2,11 +2,13 @@
 import { tokenDeps } from '../kernel/steps.ts';
 import { createRootToken } from '../tokens/create.ts';
 import { PERFORMANCE, type Site, Sites } from './sites.ts';
+import { LAYOUTS, type Layout } from './stores.ts';
 
 export class Regions extends Sites {
   /** A performance primary `a` with `kv/` (version 2), and its secondary `b`. `prepare` runs on `a` before `b` joins. */
-  static async joined(prepare?: (primary: Site) => Promise<unknown>) {
+  static async joined(prepare?: (primary: Site) => Promise<unknown>, layouts: readonly Layout[] = LAYOUTS) {
     const regions = new Regions();
+    regions.layouts = layouts;
     const a = await regions.add('a');
     const b = await regions.add('b');
     await a.write('sys/mounts/kv', { type: 'kv-v2' });

@@ -18,9 +18,12 @@ import { UnwrapRefused } from '../replication/link/enroll/unwrap.ts';
 import type { Prober } from '../replication/operations/doctor/prober.ts';
 import { World } from '../replication/testing/world.ts';
 import type { SealSettings } from '../seal/key-wrapper.ts';
-import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
+import type { StorageEngine } from '../storage/engine.ts';
+import type { MemoryDisk } from '../storage/memory.ts';
+import { VolumeDisk } from '../storage/testing/memory-volume.ts';
 import { createVault, type Vault } from '../vault.ts';
 import { configOf } from './stage.ts';
+import { LAYOUTS, type Layout, openStore } from './stores.ts';
 import { SimulatedWorkers, type WorkersOptions } from './workers.ts';
 
 export const DR = 'sys/replication/dr';
@@ -52,6 +55,8 @@ export class Sites extends World {
   prober: Prober | undefined;
   /** For the sites that are added from now on. */
   workers: WorkersOptions | undefined;
+  /** Sites take these in turn, in the order in which they are added. */
+  layouts: readonly Layout[] = LAYOUTS;
   #ids = 0;
 
   /** A primary with `kv/` (version 2) and `accounts/`, and its secondary. Both have `safety`. */
@@ -66,11 +71,17 @@ export class Sites extends World {
   }
 
   async add(name: string, safety: Partial<SafetySettings> = {}, seal?: SiteSeal): Promise<Site> {
-    const disk = new MemoryDisk();
+    const volume = new VolumeDisk();
+    const layout = this.layouts[this.#sites.size % this.layouts.length] ?? assert.fail('no layout');
     const config = { ...configOf(name), safety: { ...SAFETY_DEFAULTS, ...safety } };
     const workers = this.workers && new SimulatedWorkers(this.env, this.workers);
-    const start = () => this.#start(name, config, disk, seal, workers);
-    const site = new Site(name, await start(), start, disk);
+    let engine: StorageEngine | undefined;
+    const start = async () => {
+      await engine?.close();
+      engine = await openStore(layout, this.env, volume);
+      return this.#start(name, config, engine, seal, workers);
+    };
+    const site = new Site(name, await start(), start, volume);
     site.workers = workers;
     this.#sites.set(config.apiAddress, site);
     const isAuto = (seal?.settings.wrappers.length ?? 0) > 0;
@@ -88,12 +99,11 @@ export class Sites extends World {
   async #start(
     name: string,
     config: CoreConfig,
-    disk: MemoryDisk,
+    engine: StorageEngine,
     seal?: SiteSeal,
     workers?: SimulatedWorkers,
   ): Promise<Vault> {
     const { env } = this;
-    const engine = memoryEngine('inmem', disk);
     return createVault({
       seals: seal && (() => seal.settings),
       env,
@@ -153,23 +163,29 @@ export class Sites extends World {
 export class Site {
   readonly name: string;
   readonly address: string;
-  readonly disk: MemoryDisk;
+  readonly volume: VolumeDisk;
   vault: Vault;
   keys = { unseal: '', root: '' };
   workers: SimulatedWorkers | undefined;
   readonly #start: () => Promise<Vault>;
 
-  constructor(name: string, vault: Vault, start: () => Promise<Vault>, disk: MemoryDisk) {
-    this.disk = disk;
+  constructor(name: string, vault: Vault, start: () => Promise<Vault>, volume: VolumeDisk) {
+    this.volume = volume;
     this.name = name;
     this.address = `${name}.test:8201`;
     this.vault = vault;
     this.#start = start;
   }
 
+  get disk(): MemoryDisk {
+    assert.equal(this.volume.tables.size, 0, `${this.name} has the embedded store: see Sites.layouts`);
+    return this.volume.root;
+  }
+
   /** A new process over the same disk. Nobody submits a key. */
   async restart(): Promise<void> {
     await this.vault.close();
+    await this.vault.core.barrier.ledger.close();
     this.vault = await this.#start();
   }
 

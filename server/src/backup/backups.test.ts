@@ -263,12 +263,12 @@ test('a full backup follows when the log no longer reaches the last increment', 
 });
 
 test('a full backup follows when an incremental one meets a damaged WAL entry', async (t) => {
-  const world = sites(t);
+  const world = sites(t, ['rows']);
   const a = await world.start('a');
   await a.configure();
   await a.task('run');
   for (const value of [1, 2, 3]) await put(a, value);
-  damageRecord(a.disk, a.ledger.head().index - 1);
+  damageRecord(a.volume.root, a.ledger.head().index - 1);
   a.ledger.seen().tail.clear();
   assert.equal((await a.task('run')).last_error, '');
   assert.equal(world.files('.snap').length, 2);

@@ -14,7 +14,7 @@ import { openLedger } from '@holdfast/core/ledger/open';
 import { sealOfSums } from '@holdfast/core/replication/dr/snapshot';
 import { readSealEntries } from '@holdfast/core/seal/seal-entries';
 import { quorumOf } from '@holdfast/core/seal/sealed-root-key';
-import { memoryEngine } from '@holdfast/core/storage/memory';
+import { LAYOUTS, openStore } from '@holdfast/core/testing/stores';
 import { inspectSnapshot } from './inspect.ts';
 import { openSnapshot } from './open.ts';
 import { packSnapshot } from './pack.ts';
@@ -52,30 +52,31 @@ async function refusal(bytes: Uint8Array): Promise<string> {
   throw new Error('it was taken');
 }
 
-test('a snapshot that this format’s first version wrote opens with its unseal key', async () => {
-  const env = testEnv();
-  const engine = memoryEngine();
-  const staged = await (await openLedger(engine, await engine.acquire(), env)).stage();
-  const sha256 = (message: Uint8Array) => env.crypto.sha256(message);
-  const opened = await openSnapshot(pieces(SAMPLE), (state) => readState(staged, sha256, state));
-  assert.deepEqual([opened.meta.Index, opened.taken.head.index], [208, 208]);
-  assert.deepEqual(
-    opened.taken.own.map(({ key }) => key.replace(/[0-9a-f]{6,}$/, '…')),
-    ['own/core/cluster', 'own/replication/dr/role', 'own/replication/dr/secondaries/…'],
-  );
-  const barrier = createBarrier(staged, env);
-  const entries = await readSealEntries(staged);
-  const rootKey =
-    entries && quorumOf(env, entries.sealedRootKey, [Buffer.from(UNSEAL_KEY, 'base64')])?.rootKey;
-  assert.ok(rootKey !== undefined);
-  await barrier.unseal(rootKey);
-  assert.deepEqual(Buffer.from(sealOfSums(barrier, opened.sums)), Buffer.from(opened.sealedSums));
-  const secrets = await barrier.read(async (tx) => {
-    const keys = await tx.scan('shared/logical/', 100);
-    return Promise.all(keys.filter((key) => key.endsWith('/hello')).map((key) => tx.get(key)));
+for (const layout of LAYOUTS)
+  test(`a snapshot that this format’s first version wrote opens with its unseal key (${layout})`, async () => {
+    const env = testEnv();
+    const engine = await openStore(layout, env);
+    const staged = await (await openLedger(engine, await engine.acquire(), env)).stage();
+    const sha256 = (message: Uint8Array) => env.crypto.sha256(message);
+    const opened = await openSnapshot(pieces(SAMPLE), (state) => readState(staged, sha256, state));
+    assert.deepEqual([opened.meta.Index, opened.taken.head.index], [208, 208]);
+    assert.deepEqual(
+      opened.taken.own.map(({ key }) => key.replace(/[0-9a-f]{6,}$/, '…')),
+      ['own/core/cluster', 'own/replication/dr/role', 'own/replication/dr/secondaries/…'],
+    );
+    const barrier = createBarrier(staged, env);
+    const entries = await readSealEntries(staged);
+    const rootKey =
+      entries && quorumOf(env, entries.sealedRootKey, [Buffer.from(UNSEAL_KEY, 'base64')])?.rootKey;
+    assert.ok(rootKey !== undefined);
+    await barrier.unseal(rootKey);
+    assert.deepEqual(Buffer.from(sealOfSums(barrier, opened.sums)), Buffer.from(opened.sealedSums));
+    const secrets = await barrier.read(async (tx) => {
+      const keys = await tx.scan('shared/logical/', 100);
+      return Promise.all(keys.filter((key) => key.endsWith('/hello')).map((key) => tx.get(key)));
+    });
+    assert.match(text(secrets[0] ?? new Uint8Array()), /world/);
   });
-  assert.match(text(secrets[0] ?? new Uint8Array()), /world/);
-});
 
 test('what is packed is a tar archive with checksums, and comes out as it went in', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-snapshot-'));

@@ -6,6 +6,7 @@ import { filterKey, findFilter } from '../../mounts/paths-filter.ts';
 import { findMount } from '../../mounts/table.ts';
 import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
+import { LAYOUT_PAIRS, LAYOUTS, type Layout } from '../../testing/stores.ts';
 
 const FILTER = `${PERFORMANCE}/primary/paths-filter`;
 const SECRET = 'name-of-a-european-secret';
@@ -20,16 +21,17 @@ const mounted = async (site: Site) =>
     (path) => !/^(sys|identity|cubbyhole)\//.test(path),
   );
 
-function isOnDisk({ disk }: Site, needle: string): boolean {
-  for (const [key, value] of disk.rows.entries('', undefined)) {
-    if (key.includes(needle) || Buffer.from(value).includes(needle)) return true;
-  }
-  return false;
+function isOnDisk({ volume }: Site, needle: string): boolean {
+  const tables = [volume.root, ...[...volume.tables.values()].map(({ disk }) => disk)];
+  const rows = tables.flatMap((table) => [...table.rows.entries('', undefined)].flat());
+  const files = [...volume.files.keys()].map((path) => volume.bytesOf(path));
+  return [...rows, ...files].some((content) => Buffer.from(content).includes(needle));
 }
 
 /** The primary has `kv/` and `eu/`, which has one secret. */
-async function withFilter(filter?: Json) {
+async function withFilter(filter?: Json, layouts: readonly Layout[] = LAYOUTS) {
   const regions = new Regions();
+  regions.layouts = layouts;
   const frames: Buffer[] = [];
   regions.network.onFrame = (frame) => frames.push(Buffer.from(frame));
   const [a, b] = [await regions.add('a'), await regions.add('b')];
@@ -129,30 +131,31 @@ test('an allow list passes system mounts and new mounts at its paths, but no mou
   assert.deepEqual(await data(a, `${FILTER}/b`), { mode: 'allow', paths: [] });
 });
 
-test('what a filter takes away leaves the disks of the secondary and of its DR secondary, and can come back', async () => {
-  const { regions, a, b, clock } = await withFilter();
-  const d = await regions.add('d');
-  await regions.settle(b.write(`${DR}/primary/enable`));
-  await regions.enable(b, d);
-  await a.write(`eu/${SECRET}-2`, { value: 'streamed' });
-  for (let n = 0; n < 40; n++) await a.write(`kv/${n}`, { value: 'x'.repeat(20_000) });
-  await regions.inStep(a, b);
-  await regions.inSync(b, d);
-  assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(d, SECRET)], [true, true]);
-  await a.write(`${FILTER}/b`, { mode: 'deny', paths: 'eu' });
-  await clock.advance(15_000);
-  assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(d, SECRET)], [false, false]);
+for (const layouts of LAYOUT_PAIRS)
+  test(`what a filter takes away leaves the disks of the secondary and of its DR secondary, and can come back (${layouts})`, async () => {
+    const { regions, a, b, clock } = await withFilter(undefined, layouts);
+    const d = await regions.add('d');
+    await regions.settle(b.write(`${DR}/primary/enable`));
+    await regions.enable(b, d);
+    await a.write(`eu/${SECRET}-2`, { value: 'streamed' });
+    for (let n = 0; n < 40; n++) await a.write(`kv/${n}`, { value: 'x'.repeat(20_000) });
+    await regions.inStep(a, b);
+    await regions.inSync(b, d);
+    assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(d, SECRET)], [true, true]);
+    await a.write(`${FILTER}/b`, { mode: 'deny', paths: 'eu' });
+    await clock.advance(15_000);
+    assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(d, SECRET)], [false, false]);
 
-  const before = regions.network.bytesBetween(a.address, b.address);
-  await a.send('delete', `${FILTER}/b`);
-  await regions.until('the mount is back', async () => {
-    assert.equal((await b.read('kv/1')).status, 200);
-    return (await mounted(b)).includes('eu/');
+    const before = regions.network.bytesBetween(a.address, b.address);
+    await a.send('delete', `${FILTER}/b`);
+    await regions.until('the mount is back', async () => {
+      assert.equal((await b.read('kv/1')).status, 200);
+      return (await mounted(b)).includes('eu/');
+    });
+    assert.deepEqual((await b.send('list', 'eu')).at('data.keys'), [SECRET, `${SECRET}-2`]);
+    assert.ok(regions.network.bytesBetween(a.address, b.address) - before < 20_000);
+    await regions.inSync(b, d);
   });
-  assert.deepEqual((await b.send('list', 'eu')).at('data.keys'), [SECRET, `${SECRET}-2`]);
-  assert.ok(regions.network.bytesBetween(a.address, b.address) - before < 20_000);
-  await regions.inSync(b, d);
-});
 
 test('a promoted filtered secondary lacks exactly the filtered mounts, until it disables them', async () => {
   const { regions, a, b } = await withFilter({ paths: 'kv' });
@@ -212,17 +215,18 @@ test('a filter that a DR failover has lost is listed as revived access, and put 
   assert.equal((await performanceStatus(c))('mode'), 'primary');
 });
 
-test('a lease that cannot be revoked keeps no shared data of a filtered mount in the WAL', async () => {
-  const { regions, a, b, clock } = await withFilter();
-  await mount(a, 'accounts', { type: 'accounts' });
-  const { store } = a.vault.core;
-  const accounts = (await store.read((tx) => findMount(tx, 'accounts/')))?.mount ?? assert.fail();
-  await store.transact(async (tx) => tx.put(`${mountPrefix(accounts)}name-of-a-role`, Buffer.from('role')));
-  await regions.inStep(a, b);
-  await b.read('accounts/creds/app');
-  assert.equal(isOnDisk(b, 'name-of-a-role'), true);
-  regions.accounts.behave = () => 'refuses';
-  await a.write(`${FILTER}/b`, { mode: 'deny', paths: 'accounts' });
-  await clock.advance(15_000);
-  assert.deepEqual([regions.accounts.accounts.size, isOnDisk(b, 'name-of-a-role')], [1, false]);
-});
+for (const layout of LAYOUTS)
+  test(`a lease that cannot be revoked keeps no shared data of a filtered mount in the WAL (${layout})`, async () => {
+    const { regions, a, b, clock } = await withFilter(undefined, [layout]);
+    await mount(a, 'accounts', { type: 'accounts' });
+    const { store } = a.vault.core;
+    const accounts = (await store.read((tx) => findMount(tx, 'accounts/')))?.mount ?? assert.fail();
+    await store.transact(async (tx) => tx.put(`${mountPrefix(accounts)}name-of-a-role`, Buffer.from('role')));
+    await regions.inStep(a, b);
+    await b.read('accounts/creds/app');
+    assert.equal(isOnDisk(b, 'name-of-a-role'), true);
+    regions.accounts.behave = () => 'refuses';
+    await a.write(`${FILTER}/b`, { mode: 'deny', paths: 'accounts' });
+    await clock.advance(15_000);
+    assert.deepEqual([regions.accounts.accounts.size, isOnDisk(b, 'name-of-a-role')], [1, false]);
+  });

@@ -50,7 +50,7 @@ test('a secondary whose position has left the WAL catches up by differences', as
 });
 
 test('a secondary that needs a damaged WAL entry catches up by differences', async () => {
-  const { regions, a, b } = await Regions.joined();
+  const { regions, a, b } = await Regions.joined(undefined, ['rows']);
   regions.network.cut(a.address, b.address);
   for (const name of ['one', 'two', 'three']) await put(a, name, name);
   damageRecord(a.disk, a.vault.core.barrier.ledger.head().index - 1);

@@ -1,4 +1,4 @@
-/** A single node over a disk in memory that can be restarted with other seals, driven through its API. */
+/** A single node with the embedded store that can be restarted with other seals, driven through its API. */
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { text } from '../../base/bytes.ts';
@@ -7,9 +7,10 @@ import { type TestEnv, testEnv, untilIdle } from '../../base/testing/env.ts';
 import { nobodyOutside } from '../../base/testing/outside.ts';
 import { HANDLERS } from '../../handlers.ts';
 import type { Core } from '../../kernel/core.ts';
+import { openFolderEngine } from '../../ledger/folder/testing/store.ts';
 import { openLedger } from '../../ledger/open.ts';
 import type { Json } from '../../logical/request.ts';
-import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
+import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import { configOf } from '../../testing/stage.ts';
 import { createVault, type Vault } from '../../vault.ts';
 import type { KeyWrapper, SealSettings } from '../key-wrapper.ts';
@@ -27,7 +28,7 @@ export class SealedSite {
   token = '';
   /** While true, the disk takes no commit. */
   diskFails = false;
-  readonly #disk = new MemoryDisk();
+  #disk = new VolumeDisk();
   #vault: Vault | undefined;
 
   get core(): Core {
@@ -39,10 +40,11 @@ export class SealedSite {
   async start(...wrappers: readonly KeyWrapper[]): Promise<void> {
     await this.close();
     const { env } = this;
-    const engine = memoryEngine('inmem', this.#disk);
+    this.#disk = this.#disk.crashed();
+    const engine = await openFolderEngine(this.#disk, env);
     const commit = engine.commit.bind(engine);
-    engine.commit = (writes, fence) =>
-      this.diskFails ? Promise.reject(new Fault('the disk is full')) : commit(writes, fence);
+    engine.commit = (...asked) =>
+      this.diskFails ? Promise.reject(new Fault('the disk is full')) : commit(...asked);
     const absent = () => Promise.reject(new Fault('there is none'));
     this.seals = sealsOf(...wrappers);
     this.#vault = await createVault({

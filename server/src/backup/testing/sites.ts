@@ -15,9 +15,9 @@ import { HANDLERS } from '@holdfast/core/handlers';
 import { openFolderEngine } from '@holdfast/core/ledger/folder/testing/store';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
-import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/memory';
 import { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
 import { configOf } from '@holdfast/core/testing/stage';
+import { LAYOUTS, type Layout, openStore } from '@holdfast/core/testing/stores';
 import { createVault, type VaultDeps } from '@holdfast/core/vault';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import { until } from '../../../../tools/cluster/node.ts';
@@ -29,7 +29,8 @@ export const OPERATION_TOKEN = 'operation-token-of-the-standby';
 
 export type Site = Awaited<ReturnType<ReturnType<typeof sites>['start']>>;
 
-export function sites(t: TestContext) {
+/** Sites take `layouts` in turn, so that a backup of one is restored into the other. */
+export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-'));
   const cleanup = new AsyncDisposableStack();
   // The timers of a server keep no process alive.
@@ -49,9 +50,11 @@ export function sites(t: TestContext) {
     },
   };
 
+  let started = 0;
+
   async function start(name: string, more: Partial<VaultDeps> = {}, init = {}) {
-    const disk = new MemoryDisk();
-    const engine = memoryEngine('inmem', disk);
+    const volume = new VolumeDisk();
+    const engine = await openStore(layouts[started++ % layouts.length] ?? assert.fail(), env, volume);
     const ledger = await openLedger(engine, await engine.acquire(), env);
     const vault = await createVault({
       handlers: HANDLERS,
@@ -99,7 +102,7 @@ export function sites(t: TestContext) {
     };
     const configure = (settings = {}) =>
       call('POST', `${DR}/backup/config/main`, { path_prefix: folder, verify_interval: 0, ...settings });
-    return { vault, disk, ledger, keys, call, row, task, configure };
+    return { vault, volume, ledger, keys, call, row, task, configure };
   }
 
   /** A primary, and a standby that follows it and takes OPERATION_TOKEN. */
