@@ -122,6 +122,8 @@ export type TreeStatus = ReindexStatus & {
 /** The optional fields are present while a reindex runs. */
 export type ReindexStatus = {
   readonly last_reindex_epoch: string;
+  /** The last reindex refused to adopt damage, which is still there. */
+  readonly last_reindex_error?: string;
   readonly reindex_in_progress?: true;
   readonly reindex_stage?: string;
   readonly reindex_building_progress?: number;

@@ -122,7 +122,11 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     backends: () => core.backends,
     changeRole: (reason, commit) => node.changeRole(reason, commit),
     drainRequests: (work) => node.drainRequests(work),
-    ...(deps.backupEdge && { logReaders: () => backups.logReaders(), backupChecks: () => backups.checks() }),
+    ...(deps.backupEdge && {
+      logReaders: () => backups.logReaders(),
+      backupChecks: () => backups.checks(),
+      healFromBackups: (signal) => backups.heal(signal),
+    }),
     ...(autopilot && { raftChecks: () => autopilot.checks() }),
     ...(deps.hostFacts && { hostFacts: deps.hostFacts }),
     ...(ha.otherAddresses && { otherAddresses: ha.otherAddresses }),

@@ -68,9 +68,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-is-noted-too-late',
     file: 'replication/sync/run.ts',
-    find: "    const before = await primary.ask({ kind: 'head-request' });\n    const compared = env.clock.monotonic();\n    await transferAll(env, options, signal);",
-    replace:
-      "    const compared = env.clock.monotonic();\n    await transferAll(env, options, signal);\n    const before = await primary.ask({ kind: 'head-request' });",
+    find: 'await replay(options, before.head.index);',
+    replace: "await replay(options, (await primary.ask({ kind: 'head-request' })).head.index);",
     breaks: 'writes during a Merkle comparison are missed, so the resync never ends',
     profile: 'busy-rejoin',
   },

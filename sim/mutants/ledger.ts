@@ -198,4 +198,12 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     breaks: 'a reindex leaves a corrupt index row',
     profile: 'bit-rot',
   },
+  {
+    name: 'damage-is-not-repaired',
+    file: 'ledger/heal.ts',
+    find: 'if (draft.keys.size > 0) await journal.write(draft);',
+    replace: '',
+    breaks: 'a damaged entry stays although an intact copy was fetched',
+    profile: 'rot-on-primary',
+  },
 ];

@@ -794,6 +794,16 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       }
     },
   },
+  'rot-on-primary': {
+    about: 'bits change on the disk of a primary, which finds and repairs them without an operator',
+    scenario: { ...QUIET, clusters: 2, thinkMs: 100 },
+    async story(world, random) {
+      const [a] = two(world);
+      await world.scheduler.sleep(random.between(1500, 3000));
+      rot(world, a, random, 1 + random.below(4), ['data']);
+      await world.scheduler.sleep(12_000);
+    },
+  },
   'rot-and-restart': {
     about: 'bits change on the disk of a secondary that is started again before anybody looks',
     scenario: { ...QUIET, clusters: 2, thinkMs: 100 },

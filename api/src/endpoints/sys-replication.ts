@@ -69,7 +69,8 @@ const REINDEX = {
   force: {
     type: 'bool',
     default: false,
-    description: 'Accepted for compatibility; every reindex is complete.',
+    description:
+      'Adopt damaged data of which no intact copy is found. Without it, such a reindex is refused.',
   },
   skip_flush: {
     type: 'bool',
@@ -79,11 +80,12 @@ const REINDEX = {
 } as const satisfies Record<string, Field>;
 
 const REINDEX_HELP = `Recomputes the Merkle tree from the stored data, in the background and while the cluster is in
-use. The tree is part of every commit, so replication never depends on a reindex. Use it to repair the tree after
-disk corruption. The status shows its progress.`;
+use. The tree is part of every commit, so replication never depends on a reindex. Damaged entries are repaired
+first. If some remain, the reindex is refused unless "force" is set. The status shows its progress.`;
 
 const CHECK_HELP = `Recomputes the Merkle roots from the stored data and compares them with the tree, while
-the cluster is in use. The report names what differs as pages and subpages.`;
+the cluster is in use. The report names what differs as pages and subpages, and "damaged_entries" has the first
+100 storage keys. Damage is then repaired in the background.`;
 
 const RECOVER_HELP = `Closes all replication links, clears errors and reconnects. Use it after replication stopped
 because repeated synchronizations did not converge, or when a link hangs.`;

@@ -10,11 +10,10 @@
 import { briefUtf8 } from '../base/brief.ts';
 import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
-import { Fault } from '../base/refusal.ts';
 import { addEntry, addSum, countOf, type EntrySum, emptySum, isEmpty } from '../ledger/entry-sum.ts';
 import type { EncodedRecord } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/record.ts';
-import type { Entry, Key } from '../storage/engine.ts';
+import { DamagedData, type Entry, type Key } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { forEachEncoded } from './message.ts';
 
@@ -89,7 +88,7 @@ export class ScanCheck {
     await this.#collect(WAITING_MAX);
   }
 
-  /** `indexed` is the sum of the index before the first WAL entry that was followed. Throws Fault unless the scan matched it. */
+  /** `indexed` is the sum of the index before the first WAL entry that was followed. Throws DamagedData unless the scan matched it. */
   async finish(indexed: EntrySum): Promise<void> {
     await this.#collect(0);
     addSum(this.#balance, 1, indexed);
@@ -97,7 +96,7 @@ export class ScanCheck {
     const missing = countOf(this.#balance);
     const cause =
       missing > 0 ? `${missing} entries of the Merkle tree are missing` : 'it differs from the Merkle tree';
-    throw new Fault(`the stored data is damaged: ${cause}; sys/replication/merkle-check shows where`);
+    throw new DamagedData(`the stored data is damaged: ${cause}; sys/replication/merkle-check shows where`);
   }
 
   async #collect(leftMax: number): Promise<void> {

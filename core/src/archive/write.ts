@@ -17,7 +17,7 @@ import { sumOfTries } from '../ledger/entry-sum.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
 import type { EncodedRecord, Head, Ledger } from '../ledger/ledger.ts';
 import { REPLICATED_CLASSES } from '../ledger/scan.ts';
-import type { Entry } from '../storage/engine.ts';
+import { DamagedData, type Entry } from '../storage/engine.ts';
 import {
   ARCHIVE_FORMAT,
   type ArchiveBegin,
@@ -114,6 +114,9 @@ export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGener
     yield* piecesOf(own);
     yield* recordsTo(head.index);
     yield encodeMessages([endMessage({ head, entries, records: head.index - first })]);
+  } catch (error) {
+    if (error instanceof DamagedData) ledger.integrity.report();
+    throw error;
   } finally {
     ledger.logReaders.delete(reader);
     watch.stop();
@@ -187,6 +190,9 @@ function watchFor(ledger: Ledger): { check(): void; stop(): void } {
   return {
     check() {
       if (isStopped) throw new Fault('the snapshot has ended');
+      // Such data matches its index, so the file would pass for a good one.
+      if (ledger.integrity.isIndexLost)
+        throw new DamagedData('the stored data is damaged: it does not match the latest WAL entry');
       if (replaced) {
         throw new Refusal(503, "the data is being replaced by the primary's: take the snapshot later");
       }

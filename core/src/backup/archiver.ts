@@ -15,6 +15,7 @@ import { Mutex } from '../base/mutex.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Head } from '../ledger/ledger.ts';
+import { adoptedAt } from '../replication/sync/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
 import { archiveOf } from './archive-of.ts';
 import { Catalog } from './catalog.ts';
@@ -236,6 +237,10 @@ export class Archiver {
     const expired = await this.catalog.expired(this.#settings, newest.to, env.clock.now(), paceOf(env));
     this.retentionWarning = '';
     if (expired.length === 0) return;
+    if (this.#deps.barrier.ledger.integrity.isDamaged) {
+      this.retentionWarning = 'the stored data is damaged, so expired files stay until it is repaired';
+      return;
+    }
     const destination = await this.destination();
     try {
       for (const { name } of expired) await destination.delete(name);
@@ -257,6 +262,7 @@ export class Archiver {
   async #isInLog(point: Point): Promise<boolean> {
     const { ledger } = this.#deps.barrier;
     const index = indexOf(point);
+    if (index <= (await this.#deps.barrier.read(adoptedAt))) return false;
     const hash = index + 1 < ledger.unbrokenFrom() ? undefined : await hashAt(ledger, index);
     return hash !== undefined && pointOf({ index, hash }) === point;
   }

@@ -1,8 +1,10 @@
 /** The backups of this cluster: their settings, a schedule for each while it is active, and restores from them. */
+
 import type { BackupFiles, BackupRestored, BackupStatus } from '@holdfast/api/backup';
 import type { Check } from '@holdfast/api/failover';
 import { putJson } from '../barrier/json-entry.ts';
 import { utf8 } from '../base/bytes.ts';
+import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { Mutex } from '../base/mutex.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
@@ -16,6 +18,7 @@ import { type Archiver, keptFilesText } from './archiver.ts';
 import { type BackupDeps, DeleteDenied, type Destination } from './deps.ts';
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
+import { healFromBackup } from './heal.ts';
 import { ORDERS_PREFIX, PROOFS_PREFIX, readBackups, SETTINGS_PREFIX, type StoredBackup } from './rows.ts';
 import { Schedule } from './schedule.ts';
 import {
@@ -164,6 +167,21 @@ export class Backups {
         ? go('backup', name, 'The backup is complete at the destination.')
         : warn('backup', name, problem, remedy);
     });
+  }
+
+  /** Repairs damaged entries from the configured backups. Returns how many. */
+  async heal(signal: Signal): Promise<number> {
+    const deps = this.#deps;
+    let healed = 0;
+    for (const { name, settings } of await this.#stored()) {
+      healed += await healFromBackup(deps, settings, signal).catch((error: unknown) => {
+        deps.env.log
+          .named('backup')
+          .write('warn', 'could not read a backup for a repair', { name, reason: String(error) });
+        return 0;
+      });
+    }
+    return healed;
   }
 
   async files(order: SourceOrder): Promise<BackupFiles> {

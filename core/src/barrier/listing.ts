@@ -20,7 +20,7 @@ export async function listNames(
   let from = after === undefined || after === '' ? prefix : behindName(prefix + after);
   let size = PAGE_KEYS_MIN;
   while (names.length < limit) {
-    const entries = await read({ from, to, limit: size, keysOnly: true });
+    const entries = await read({ from, to, limit: size, keysOnly: true, checksKeys: true });
     const last = entries.at(-1);
     if (last === undefined) return names;
     for (const { key } of entries) {

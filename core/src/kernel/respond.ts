@@ -6,6 +6,7 @@ import { inTurns, paceOf } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
 import { NotActive } from '../ha/state.ts';
 import type { Request } from '../logical/request.ts';
+import { DamagedData } from '../storage/engine.ts';
 import { ForSuccessor } from './admission.ts';
 import type { HttpAnswer } from './answer.ts';
 import type { Core } from './core.ts';
@@ -45,12 +46,15 @@ export async function answerOf(pass: Pass): Promise<HttpAnswer> {
   return { status: response?.status ?? 200, headers, body };
 }
 
+const DAMAGED =
+  'internal error: the stored data is damaged. The server repairs it if an intact copy exists; run sys/replication/merkle-check for details';
+
 /** What a client may see of a failure. The details of an unexpected one go to the log. */
 export function refusalOf(core: Pick<Core, 'env'>, request: Request, failure: unknown): Refusal {
   if (failure instanceof Refusal) return failure;
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   core.env.log.write('error', 'request failed', { request_id: request.id, path: request.path, reason });
-  return new Refusal(500, 'internal error');
+  return new Refusal(500, failure instanceof DamagedData ? DAMAGED : 'internal error');
 }
 
 export function errorAnswer(refusal: Refusal): HttpAnswer {

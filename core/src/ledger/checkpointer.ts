@@ -29,7 +29,7 @@ export class Checkpointer {
   /** Monotonic ms. */
   #retryAt = 0;
   #deadline = Number.POSITIVE_INFINITY;
-  /** The index with a damaged page. It is `hopeless` when the data is damaged too, until an operator has decided. */
+  /** The index with a damaged page. It is `hopeless` when the data is damaged too, until that is repaired or adopted. */
   #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
   constructor(journal: Journal, inbox: Inbox | undefined) {
@@ -97,6 +97,7 @@ export class Checkpointer {
         if (shared === undefined || local === undefined) return;
         if (rule === 'only-if-intact' && !hasSameRoots(tries, content)) {
           this.#damaged = { pages, kind: 'hopeless' };
+          journal.integrity.report();
           throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
         }
         const draft = new Draft({ ...content, ...tries }, journal.sha256);

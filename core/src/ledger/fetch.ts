@@ -1,13 +1,12 @@
 /** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
-import { equalConstantTime, fromHex, toHex } from '../base/bytes.ts';
+import { type Bytes, equalConstantTime, fromHex, text, toHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
 import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
 import { DamagedEntry, type SettledPage } from './ledger.ts';
-import { decodeIndexRow } from './rows.ts';
 import type { ReplicatedClass } from './scan.ts';
-import { find } from './trie.ts';
+import { find, HASH_BYTES } from './trie.ts';
 
 /** Entries of one page of a scan: a few milliseconds of work for each side. */
 const SCAN_ENTRIES_MAX = 512;
@@ -53,11 +52,12 @@ export async function fetchEntries(
   journal: Journal,
   keyClass: ReplicatedClass,
   keyHashes: readonly string[],
+  onDamaged?: (key: Key | undefined) => void,
 ): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
   for (let at = 0; at < keyHashes.length; at += FETCH_PARALLEL_MAX) {
     const part = keyHashes.slice(at, at + FETCH_PARALLEL_MAX);
-    const found = await Promise.all(part.map((keyHash) => fetchEntry(journal, keyClass, keyHash)));
+    const found = await Promise.all(part.map((keyHash) => fetchEntry(journal, keyClass, keyHash, onDamaged)));
     for (const entry of found) if (entry !== undefined) entries.push(entry);
   }
   return entries;
@@ -67,13 +67,13 @@ async function fetchEntry(
   journal: Journal,
   keyClass: ReplicatedClass,
   keyHash: string,
+  onDamaged: ((key: Key | undefined) => void) | undefined,
 ): Promise<Entry | undefined> {
   const hash = fromHex(keyHash);
   if (hash?.length !== 32) return undefined;
   const read = async (): Promise<{ readonly entry: Entry | undefined; readonly exact: boolean }> => {
-    const { rows, pages } = journal.content;
-    const key = await (pages?.keyOf(keyClass, hash) ??
-      keyInRow(journal, rows.indexRow(keyClass, toHex(hash))));
+    const { rows } = journal.content;
+    const key = await keyOfHash(journal, keyClass, hash);
     const value = key === undefined ? undefined : await journal.engine.get(rows.dataRow(key));
     const expected = await find(journal.content[keyClass], hash);
     if (key === undefined || value === undefined) return { entry: undefined, exact: expected === undefined };
@@ -84,11 +84,22 @@ async function fetchEntry(
   if (first.exact) return first.entry;
   // A commit may have come between the reads; with nobody writing there is no such excuse.
   const second = await journal.exclusive(read);
-  if (!second.exact) throw new DamagedEntry(keyHash);
-  return second.entry;
+  if (second.exact) return second.entry;
+  const key = await keyOfHash(journal, keyClass, hash);
+  journal.integrity.report({ keyClass, keyHash, key });
+  if (onDamaged === undefined) throw new DamagedEntry(keyHash);
+  onDamaged(key);
+  return undefined;
 }
 
-async function keyInRow({ engine }: Journal, indexRow: Key): Promise<Key | undefined> {
-  const row = await engine.get(indexRow);
-  return row && decodeIndexRow(row).key;
+/** Undefined if the index lacks the entry, or its row is damaged. */
+export async function keyOfHash(
+  journal: Journal,
+  keyClass: ReplicatedClass,
+  keyHash: Bytes,
+): Promise<Key | undefined> {
+  const { rows, pages } = journal.content;
+  if (pages !== undefined) return pages.keyOf(keyClass, keyHash);
+  const key = (await journal.engine.get(rows.indexRow(keyClass, toHex(keyHash))))?.subarray(HASH_BYTES);
+  return key !== undefined && equalConstantTime(journal.sha256(key), keyHash) ? text(key) : undefined;
 }

@@ -22,6 +22,7 @@ export async function writeIndexRows(journal: Journal, step: CheckStep): Promise
       await step(Math.min(done, total), total);
     }
   }
+  await step(total, total);
 }
 
 /** Rewrites or deletes each row that is wrong. Returns the entries of the others. */

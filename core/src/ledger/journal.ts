@@ -3,6 +3,7 @@
  * hear of it. After a commit that failed nothing is written any more (fail-stop): what is on disk is unknown
  * until it is read again. A full disk is no such failure: the engine says that nothing was written.
  */
+
 import type { Bytes } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import type { Clock, Entropy, Log, Metrics, Signal, Timers } from '../base/env.ts';
@@ -14,6 +15,7 @@ import { NotActive } from '../ha/state.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
 import { FencedError, NoRoom } from '../storage/engine.ts';
 import { type Content, Draft } from './content.ts';
+import { Integrity } from './integrity.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
 import { OwnMemory } from './own-memory.ts';
@@ -45,6 +47,7 @@ export class Journal {
   readonly env: LedgerEnv;
   readonly tail: LogTail;
   readonly recent: RecentWrites = new RecentWrites();
+  readonly integrity: Integrity = new Integrity(this);
   readonly own: OwnMemory = new OwnMemory();
   /**
    * Where nodes share the store: while another one writes, the store may be ahead of what is known here, and this brings
@@ -169,6 +172,7 @@ export class Journal {
   #take(draft: Draft, content: Content): void {
     this.#content = content;
     this.#durable = this.#noted;
+    this.integrity.written(draft.keys);
     for (const record of draft.records) this.tail.push(record);
     this.#tell([...draft.keys], draft.records);
   }
@@ -210,6 +214,7 @@ export class Journal {
     this.recent.forgetUpTo(this.#durable - 1);
     this.tail.clear();
     this.own.clear();
+    this.integrity.compared([], false);
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
     this.#tell([], []);
     this.onWritten?.();

@@ -10,10 +10,10 @@
 
 import type { Bytes } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
-import { Fault } from '../base/refusal.ts';
-import type { Entry, FencingToken, Key, Range } from '../storage/engine.ts';
+import { DamagedData, type Entry, type FencingToken, type Key, type Range } from '../storage/engine.ts';
 import type { Features } from './features.ts';
 import type { FileCopies } from './file-copy.ts';
+import type { Integrity } from './integrity.ts';
 import type { OwnMemory } from './own-memory.ts';
 import type { Seen } from './reader.ts';
 import type { Trie } from './trie.ts';
@@ -89,7 +89,7 @@ export class Divergence extends Error {
 }
 
 /** A stored value differs from its hash in the Merkle index (R6). */
-export class DamagedEntry extends Fault {
+export class DamagedEntry extends DamagedData {
   constructor(keyHash: string) {
     super(`stored entry ${keyHash} is damaged: it differs from the Merkle tree`);
   }
@@ -222,8 +222,12 @@ export interface Ledger {
   node(keyClass: 'shared' | 'local', path: string): TrieNode | undefined;
   /** The index of a class at `head()`. */
   trie(keyClass: 'shared' | 'local'): Trie;
-  /** Entries by hex hash of their key, with the position they are a snapshot of or later. */
-  fetch(keyClass: 'shared' | 'local', keyHashes: readonly string[]): Promise<readonly Entry[]>;
+  /** Entries by hex hash of their key. A damaged one throws DamagedEntry, or is left out and told to `onDamaged`. */
+  fetch(
+    keyClass: 'shared' | 'local',
+    keyHashes: readonly string[],
+    onDamaged?: (key: Key | undefined) => void,
+  ): Promise<readonly Entry[]>;
   /**
    * Recomputes the roots from the data, while writes go on; `corrupted` lists what differs from the sync index
    * or its stored rows, as class and trie path (`shared/3f`).
@@ -231,8 +235,18 @@ export interface Ledger {
   verify(): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
   /** Whether `verify` would find nothing. It needs little memory however large the data is. */
   isIntact(step: CheckStep): Promise<boolean>;
-  /** Rebuilds the sync index from the data, with progress. */
-  reindex(progress: (done: number, total: number) => void): Promise<void>;
+  readonly integrity: Integrity;
+  /** Writes those of `candidates` that are damaged here and have the hash that the index holds. Returns how many. */
+  heal(candidates: readonly Entry[]): Promise<number>;
+  /** After `verify`: repairs what the storage itself can. Entries that the index lacks go to `keep`, and are deleted. */
+  salvage(keep: (strays: readonly Entry[]) => Promise<void>): Promise<number>;
+  /** Writes the stored form of the sync index anew. No hash changes. Pages wait until the data is intact. */
+  repairIndex(progress: (done: number, total: number) => void): Promise<void>;
+  /** Rebuilds the sync index from the data as it is, and so adopts any damage. Damaged values that are useless are deleted. */
+  reindex(
+    progress: (done: number, total: number) => void,
+    isUseless?: (entry: Entry) => boolean,
+  ): Promise<void>;
   /** Drops log records up to `index` (exclusive) to keep retention. */
   truncateBefore(index: number): Promise<void>;
   /** As `StorageEngine.compact`. Commits go on meanwhile. */

@@ -17,8 +17,10 @@ import { exportFiles } from './folder/export.ts';
 import { importFiles } from './folder/import.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
+import { discardDamaged, heal, salvage } from './heal.ts';
 import { FileInbox } from './inbox/file-inbox.ts';
 import { writeIndexRows } from './index-rows.ts';
+import type { Integrity } from './integrity.ts';
 import { Journal, type LedgerEnv } from './journal.ts';
 import type { ChangeListener } from './ledger.ts';
 import {
@@ -44,8 +46,10 @@ import { isIntact } from './sum-check.ts';
 import { Transaction } from './transaction.ts';
 import { type Trie, viewAt } from './trie.ts';
 import { trieNode } from './trie-node.ts';
-import { reindex, type Verdict, verify } from './verify.ts';
+import { adoptData, type Verdict, verify } from './verify.ts';
 import { type WriterAccess, writerAccess } from './writer-access.ts';
+
+type Progress = (done: number, total: number) => void;
 
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
@@ -167,10 +171,7 @@ class EngineLedger implements FollowingLedger {
   }
 
   repairIndexRows(): Promise<void> {
-    const stopWhenClosed = async () => {
-      if (this.#closed) throw new Fault('the ledger is closed');
-    };
-    const repair = writeIndexRows(this.#journal, stopWhenClosed).then(() => {
+    const repair = this.#writeIndexRows(() => undefined).then(() => {
       this.#reader.staleIndex = false;
       this.#journal.env.log.write('info', 'the stored Merkle tree is repaired');
     });
@@ -289,9 +290,13 @@ class EngineLedger implements FollowingLedger {
     return view === undefined ? undefined : trieNode(keyClass, path, view);
   }
 
-  async fetch(keyClass: ReplicatedClass, keyHashes: readonly string[]): Promise<readonly Entry[]> {
+  async fetch(
+    keyClass: ReplicatedClass,
+    keyHashes: readonly string[],
+    onDamaged?: (key: Key | undefined) => void,
+  ): Promise<readonly Entry[]> {
     await this.#indexRepair;
-    return fetchEntries(this.#journal, keyClass, keyHashes);
+    return fetchEntries(this.#journal, keyClass, keyHashes, onDamaged);
   }
 
   async verify(): Promise<Verdict> {
@@ -299,16 +304,48 @@ class EngineLedger implements FollowingLedger {
     return verify(this.#journal);
   }
 
-  isIntact(step: CheckStep): Promise<boolean> {
+  async isIntact(step: CheckStep): Promise<boolean> {
+    await this.#indexRepair;
     return isIntact(this.#journal, step);
   }
 
-  async reindex(progress: (done: number, total: number) => void): Promise<void> {
-    const { pages, shared, local } = this.#journal.content;
-    if (pages === undefined) return reindex(this.#journal, progress);
+  get integrity(): Integrity {
+    return this.#journal.integrity;
+  }
+
+  heal(candidates: readonly Entry[]): Promise<number> {
+    return heal(this.#journal, candidates);
+  }
+
+  salvage(keep: (strays: readonly Entry[]) => Promise<void>): Promise<number> {
+    return salvage(this.#journal, keep);
+  }
+
+  async repairIndex(progress: Progress): Promise<void> {
+    if (this.#journal.content.pages === undefined) await this.#writeIndexRows(progress);
+    else if (!this.integrity.isDamaged) await this.#rebuildPages('only-if-intact', progress);
+  }
+
+  async reindex(progress: Progress, isUseless?: (entry: Entry) => boolean): Promise<void> {
+    if (isUseless !== undefined) await discardDamaged(this.#journal, isUseless);
+    const isInRows = this.#journal.content.pages === undefined;
+    await (isInRows ? adoptData(this.#journal) : this.#rebuildPages('accept-data', progress));
+    if (isInRows) await this.#writeIndexRows(progress);
+    this.integrity.compared([], false);
+  }
+
+  #writeIndexRows(progress: Progress): Promise<void> {
+    return writeIndexRows(this.#journal, async (done, total) => {
+      if (this.#closed) throw new Fault('the ledger is closed');
+      progress(done, total);
+    });
+  }
+
+  async #rebuildPages(rule: 'only-if-intact' | 'accept-data', progress: Progress): Promise<void> {
+    const { shared, local } = this.#journal.content;
     const total = shared.count + local.count;
     let done = 0;
-    await this.#checkpointer.rebuild('accept-data', (entries) => {
+    await this.#checkpointer.rebuild(rule, (entries) => {
       done += entries;
       progress(Math.min(done, total), total);
     });

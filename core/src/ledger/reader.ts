@@ -142,7 +142,11 @@ export class Reader {
       await inTurns(extend(draft, next), paceOf(journal.env));
       this.#compareMissing(next);
       const { content } = draft.finish();
-      journal.follow(draft, { ...content, oldest: document.oldest });
+      journal.follow(draft, {
+        ...content,
+        oldest: document.oldest,
+        damaged: content.damaged || document.damaged,
+      });
     }
     const { head, damaged } = journal.content;
     return isAt(head, document.head) && (damaged || head.root === document.head.root);

@@ -2,11 +2,13 @@
  * The binary form of a log record, as docs/formats/log-record.md describes it. One record has one form, so
  * that its hash is the same on every cluster; it is encoded once and shipped as the bytes that were synced.
  */
+
 import { assert } from '../base/assert.ts';
 import { BinaryReader, BinaryWriter, MalformedBinary } from '../base/binary.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
+import type { Entry } from '../storage/engine.ts';
 import type { LogRecord, Op } from './ledger.ts';
 
 const VERSION = 1;
@@ -90,4 +92,9 @@ function hexBytes(hex: string, length: number): Bytes {
   const bytes = fromHex(hex);
   assert(bytes?.length === length, `encodeRecord: expected ${length} bytes in hex`);
   return bytes;
+}
+
+/** The values that a WAL entry writes. */
+export function entriesOf({ bytes }: { readonly bytes: Bytes }): readonly Entry[] {
+  return decodeRecord(bytes).ops.flatMap(({ key, value }) => (value === undefined ? [] : [{ key, value }]));
 }

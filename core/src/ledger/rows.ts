@@ -99,16 +99,8 @@ export function indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: Sha
   });
 }
 
-export type IndexRow = { readonly key: Key; readonly valueHash: Bytes };
-
 export function encodeIndexRow(key: Bytes, valueHash: Bytes): Bytes {
   return briefConcat(valueHash, key);
-}
-
-/** Throws Fault when `row` is none. */
-export function decodeIndexRow(row: Bytes): IndexRow {
-  if (row.length <= HASH_BYTES) throw new Fault('a row of the Merkle tree is damaged');
-  return { valueHash: row.slice(0, HASH_BYTES), key: text(row.subarray(HASH_BYTES)) };
 }
 
 /** The hash of the value in an index row, as a view. Throws Fault when `row` is none. */

@@ -4,7 +4,15 @@ import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, fromHex, toHex, utf8 } from '../base/bytes.ts';
 import { inTurns, type Pace } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
-import { type Entry, type Key, keyAfter, prefixEnd, type StorageEngine } from '../storage/engine.ts';
+import {
+  DamagedData,
+  type Entry,
+  type Key,
+  keyAfter,
+  prefixEnd,
+  type StorageEngine,
+} from '../storage/engine.ts';
+import { compareKeys } from '../storage/key-order.ts';
 import type { Content } from './content.ts';
 import { GatheredIndex } from './gathered-index.ts';
 import type { Journal } from './journal.ts';
@@ -48,6 +56,8 @@ export async function* pagesOf(
     });
     const last = page.at(-1);
     if (last === undefined) return;
+    // A damaged key may be out of order, and must not lead the scan in a circle.
+    if (compareKeys(last.key, from) < 0) throw new DamagedData('the stored keys are out of order');
     yield page;
     from = keyAfter(last.key);
   }
@@ -183,5 +193,5 @@ export async function indexedHash(journal: Journal, key: Key): Promise<Bytes | u
   if (keyClass !== 'shared' && keyClass !== 'local') return undefined;
   const keyHash = toHex(journal.sha256(utf8(key)));
   const row = await journal.engine.get(journal.content.rows.indexRow(keyClass, keyHash));
-  return row === undefined ? undefined : valueHashOf(row).slice();
+  return row === undefined || row.length <= HASH_BYTES ? undefined : valueHashOf(row).slice();
 }

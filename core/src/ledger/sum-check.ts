@@ -2,111 +2,157 @@
  * Checks every entry against the Merkle index in constant memory, while commits go on. `verify` also names what differs, but
  * holds a second index in memory to do so.
  *
- * The index at the start is checked against its own hashes and summed, and each stored entry is subtracted. A key that is
- * written before the scan reaches it is left out on both sides: its new value comes from a WAL entry.
+ * The balance starts as the sum of the index, which is checked against its own hashes. Commits keep it up to date for the rows
+ * that the scan has not reached, and each row is subtracted. A row that is written while its page is read counts as the index
+ * has it. Where the index is stored in rows, these are checked in the same way.
  */
 import { briefUtf8 } from '../base/brief.ts';
-import { equalConstantTime } from '../base/bytes.ts';
+import { type Bytes, EMPTY, equalConstantTime, toHex } from '../base/bytes.ts';
 import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
-import { type Key, prefixEnd } from '../storage/engine.ts';
+import { DamagedData, type Entry, type Key, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
-import type { Content } from './content.ts';
 import { addEntry, emptySum, isEmpty } from './entry-sum.ts';
 import type { Journal } from './journal.ts';
 import type { CheckStep } from './ledger.ts';
 import { Directory } from './pages/directory.ts';
-import { DamagedPage } from './pages/pages.ts';
 import { keyClassOf } from './rows.ts';
 import { pagesOf, type ReplicatedClass } from './scan.ts';
-import { ENTRY_BYTES, HASH_BYTES, hashOfEntries, lookup, partsOf } from './trie.ts';
+import { ENTRY_BYTES, HASH_BYTES, hashOfEntries, lookup, partsOf, type Trie } from './trie.ts';
+
+/** One row for each entry of a class. */
+type Rows = {
+  readonly keyClass: ReplicatedClass;
+  readonly prefix: Key;
+  rowOf(key: Key, keyHash: Bytes): Key;
+  hashesOf(row: Entry): readonly [keyHash: Bytes, valueHash: Bytes];
+};
 
 const IN_KEY_ORDER: readonly ReplicatedClass[] = ['local', 'shared'];
 const STEP_PARTS = 16;
 
 export async function isIntact(journal: Journal, step: CheckStep): Promise<boolean> {
-  const check = new SumCheck(journal, step);
-  const stop = journal.onChange((keys) => check.noteWritten(keys));
+  const { rows, pages } = journal.content;
+  const total = journal.content.shared.count + journal.content.local.count;
+  const kinds = pages === undefined ? [dataRows, indexRows] : [dataRows];
+  const turn = paceOf(journal.env);
+  let scanned = 0;
+  const pace = async (count = 0) => {
+    scanned += count / kinds.length;
+    await step(Math.min(Math.floor(scanned), total), total);
+    await turn();
+    if (journal.content.rows !== rows) throw new Fault('the data was replaced while it was checked');
+  };
   try {
-    return await check.run();
+    for (const kind of kinds)
+      for (const keyClass of IN_KEY_ORDER)
+        if (!(await new SumCheck(journal, kind(journal, keyClass)).run(pace))) return false;
+    return !journal.content.damaged && !(await pages?.damagedPaths(pace))?.length;
   } catch (error) {
-    if (error instanceof DamagedPage) return false;
+    if (error instanceof DamagedData) return false;
     throw error;
-  } finally {
-    stop();
   }
+}
+
+function dataRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedClass): Rows {
+  return {
+    keyClass,
+    prefix: rows.dataRow(`${keyClass}/`),
+    rowOf: (key) => rows.dataRow(key),
+    hashesOf: ({ key, value }) => [sha256(briefUtf8(key.slice(rows.data.length))), sha256(value)],
+  };
+}
+
+function indexRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedClass): Rows {
+  const rowAt = (keyHash: Bytes) => rows.indexRow(keyClass, toHex(keyHash));
+  return {
+    keyClass,
+    prefix: rows.index(keyClass),
+    rowOf: (_, keyHash) => rowAt(keyHash),
+    hashesOf({ key, value }) {
+      const keyHash = sha256(value.subarray(HASH_BYTES));
+      return [keyHash, key === rowAt(keyHash) ? value : EMPTY];
+    },
+  };
 }
 
 class SumCheck {
   readonly #journal: Journal;
-  readonly #start: Content;
-  readonly #pace: Pace;
+  readonly #rows: Rows;
   readonly #balance = emptySum();
-  /** The last key that was subtracted, and the keys behind it that were written since the start. */
+  /** The index that the balance is up to date with. */
+  #trie: Trie;
+  /** The last row that was subtracted. */
   #position: Key = '';
-  readonly #written = new Set<Key>();
-  #scanned = 0;
+  /** The key hashes of later rows that were written since the current page was requested. */
+  #written: Map<Key, Bytes> | undefined;
+  #failure: unknown;
 
-  constructor(journal: Journal, step: CheckStep) {
-    const { shared, local } = journal.content;
-    const total = shared.count + local.count;
-    const turn = paceOf(journal.env);
+  constructor(journal: Journal, rows: Rows) {
     this.#journal = journal;
-    this.#start = journal.content;
-    this.#pace = async () => {
-      await step(Math.min(this.#scanned, total), total);
-      await turn();
-      if (journal.content.rows !== this.#start.rows)
-        throw new Fault('the data was replaced while it was checked');
-    };
+    this.#rows = rows;
+    this.#trie = journal.content[rows.keyClass];
   }
 
-  noteWritten(keys: readonly Key[]): void {
-    for (const key of keys) {
-      if (keyClassOf(key) !== 'own' && compareKeys(key, this.#position) > 0) this.#written.add(key);
-    }
-  }
-
-  async run(): Promise<boolean> {
-    for (const keyClass of IN_KEY_ORDER) await this.#subtractData(keyClass);
-    await this.#journal.settled();
-    // Later writes change nothing that the scan has read.
-    this.#position = prefixEnd('shared/');
-    await this.#subtractWritten();
-    for (const keyClass of IN_KEY_ORDER) if (!(await this.#addIndex(keyClass))) return false;
-    const { pages, damaged } = this.#journal.content;
-    return isEmpty(this.#balance) && !damaged && !(await pages?.damagedPaths(this.#pace))?.length;
-  }
-
-  async #subtractData(keyClass: ReplicatedClass): Promise<void> {
-    const { engine, sha256 } = this.#journal;
-    const { rows } = this.#start;
-    for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
-      // The page may show a commit that has not yet been announced.
-      await this.#journal.settled();
-      for (const { key: row, value } of page) {
-        this.#position = row.slice(rows.data.length);
-        if (!this.#written.has(this.#position))
-          addEntry(this.#balance, -1, sha256(briefUtf8(this.#position)), sha256(value));
+  async run(pace: (rows?: number) => Promise<void>): Promise<boolean> {
+    const journal = this.#journal;
+    const { prefix } = this.#rows;
+    const stop = journal.onChange((keys) => this.#follow(keys));
+    try {
+      if (!(await this.#addIndex(this.#trie, pace))) return false;
+      this.#written = new Map();
+      for await (const page of pagesOf(journal.engine, prefix)) {
+        await this.#subtract(page, page.at(-1)?.key ?? prefix);
+        await pace(page.length);
       }
-      this.#scanned += page.length;
-      await this.#pace();
+      await this.#subtract([], prefixEnd(prefix));
+      await pace();
+      return isEmpty(this.#balance);
+    } finally {
+      stop();
     }
   }
 
-  async #subtractWritten(): Promise<void> {
-    for (const key of this.#written) {
-      const keyHash = this.#journal.sha256(briefUtf8(key));
-      const valueHash = lookup(key.startsWith('shared/') ? this.#start.shared : this.#start.local, keyHash);
-      if (valueHash !== undefined) addEntry(this.#balance, -1, keyHash, valueHash);
-      await this.#pace();
+  #follow(keys: readonly Key[]): void {
+    const { keyClass } = this.#rows;
+    const before = this.#trie;
+    this.#trie = this.#journal.content[keyClass];
+    try {
+      for (const key of keys) {
+        if (keyClassOf(key) !== keyClass) continue;
+        const keyHash = this.#journal.sha256(briefUtf8(key));
+        const row = this.#rows.rowOf(key, keyHash);
+        if (compareKeys(row, this.#position) <= 0) continue;
+        this.#add(-1, before, keyHash);
+        this.#add(1, this.#trie, keyHash);
+        this.#written?.set(row, keyHash);
+      }
+    } catch (error) {
+      this.#failure = error;
     }
+  }
+
+  /** `page` has all rows up to `last`. */
+  async #subtract(page: readonly Entry[], last: Key): Promise<void> {
+    // The page may show a commit that has not yet been announced.
+    await this.#journal.settled();
+    if (this.#failure !== undefined) throw this.#failure;
+    for (const row of page)
+      if (!this.#written?.has(row.key)) addEntry(this.#balance, -1, ...this.#rows.hashesOf(row));
+    for (const [row, keyHash] of this.#written ?? [])
+      if (compareKeys(row, last) <= 0) this.#add(-1, this.#trie, keyHash);
+    this.#written?.clear();
+    this.#position = last;
+  }
+
+  #add(sign: 1 | -1, trie: Trie, keyHash: Bytes): void {
+    const valueHash = lookup(trie, keyHash);
+    if (valueHash !== undefined) addEntry(this.#balance, sign, keyHash, valueHash);
   }
 
   /** False when entries do not have the hash that their parent has for them. */
-  async #addIndex(keyClass: ReplicatedClass): Promise<boolean> {
+  async #addIndex(trie: Trie, pace: Pace): Promise<boolean> {
     const { sha256 } = this.#journal;
-    const trie = this.#start[keyClass];
     let parts = 0;
     for (const part of partsOf(trie, Directory.depthFor(trie.count), undefined, sha256)) {
       if (part.kind !== 'entries' || part.entries.length === 0) continue;
@@ -114,7 +160,7 @@ class SumCheck {
       if (!equalConstantTime(hashOfEntries(entries, depth, sha256), hash)) return false;
       for (let at = 0; at < entries.length; at += ENTRY_BYTES)
         addEntry(this.#balance, 1, entries.subarray(at), entries.subarray(at + HASH_BYTES));
-      if (++parts % STEP_PARTS === 0) await this.#pace();
+      if (++parts % STEP_PARTS === 0) await pace();
     }
     return true;
   }

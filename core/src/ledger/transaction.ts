@@ -8,7 +8,9 @@
 import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
+import { paceOf } from '../base/pace.ts';
 import {
+  DamagedData,
   type Entry,
   isWithin,
   type Key,
@@ -22,10 +24,12 @@ import type { Journal } from './journal.ts';
 import { DamagedEntry, type LedgerTransaction } from './ledger.ts';
 import type { ReadRange } from './recent-writes.ts';
 import { keyClassOf } from './rows.ts';
-import { find } from './trie.ts';
+import { find, lookup } from './trie.ts';
 
 /** Reads of one key, while another node writes it again and again, before it counts as damaged. */
 const READS_MAX = 8;
+/** Keys of a listing that are checked in one step. */
+const STEP_KEYS = 64;
 /** UTF-16 units; in UTF-8 at most three times as many bytes, which fits the length field of a record. */
 const KEY_LENGTH_MAX = 16_384;
 
@@ -46,7 +50,12 @@ export class Transaction implements LedgerTransaction {
     for (let attempt = 1; ; attempt++) {
       const { journal } = this;
       const { content, sequence } = journal;
-      const value = await journal.engine.get(content.rows.dataRow(key));
+      let value: Bytes | undefined;
+      try {
+        value = await journal.engine.get(content.rows.dataRow(key));
+      } catch (error) {
+        throw error instanceof DamagedData && keyClassOf(key) !== 'own' ? this.#damaged(key) : error;
+      }
       const isWhole = await this.#isWhole(key, value, sequence).catch((error: unknown) => {
         if (journal.content.rows === content.rows) throw error;
       });
@@ -54,7 +63,7 @@ export class Transaction implements LedgerTransaction {
       if (journal.content.rows !== content.rows) continue;
       if (isWhole) return value;
       const { catchUp } = journal;
-      if (catchUp === undefined || attempt === READS_MAX) throw damaged(key, journal.sha256);
+      if (catchUp === undefined || attempt === READS_MAX) throw this.#damaged(key);
       await catchUp();
     }
   }
@@ -139,12 +148,39 @@ export class Transaction implements LedgerTransaction {
       limit: wanted,
     });
     const stored = page.map(({ key, value }) => ({ key: key.slice(rows.data.length), value }));
+    if (range.checksKeys) await this.#checkKeys(stored, sequence);
     const cut = range.bytesMax !== undefined && bytesOf(page) >= range.bytesMax;
     const last = page.length === wanted || cut ? stored.at(-1)?.key : undefined;
     const covered = last === undefined ? { from: range.from, to: range.to } : upTo(range, last);
     this.#ranges.push({ ...covered, sequence });
     const entries = this.#merge(stored, own, covered, range.reverse === true).slice(0, range.limit);
     return { entries, rest: last === undefined ? undefined : rangeBehind(range, last) };
+  }
+
+  /** A stored key that the index lacks is damaged, unless it was written since commit number `sequence`. */
+  async #checkKeys(entries: readonly Entry[], sequence: number): Promise<void> {
+    const { journal } = this;
+    const pace = paceOf(journal.env);
+    const isKnown = (key: Key) => {
+      const { content, recent, reads, sha256 } = journal;
+      const keyClass = keyClassOf(key);
+      if (keyClass === undefined || keyClass === 'own' || (reads && content.repairing)) return true;
+      return lookup(content[keyClass], sha256(briefUtf8(key))) !== undefined || recent.changed(key, sequence);
+    };
+    for (const [at, { key }] of entries.entries()) {
+      if (at % STEP_KEYS === STEP_KEYS - 1) await pace();
+      if (isKnown(key)) continue;
+      await journal.catchUp?.();
+      if (!isKnown(key)) throw this.#damaged(key);
+    }
+  }
+
+  /** Only a writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
+  #damaged(key: Key): DamagedEntry {
+    const { integrity, reads, sha256 } = this.journal;
+    const keyHash = toHex(sha256(utf8(key)));
+    if (!reads) integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });
+    return new DamagedEntry(keyHash);
   }
 
   #ownWithin(from: Key, to: Key | undefined): readonly Key[] {
@@ -174,8 +210,4 @@ function upTo(range: Range, last: Key): ReadRange {
 function assertKey(key: Key): void {
   assert(keyClassOf(key) !== undefined, 'a key begins with shared/, local/ or own/');
   assert(key.length <= KEY_LENGTH_MAX && key.isWellFormed(), 'a key is too long or not well-formed');
-}
-
-function damaged(key: Key, sha256: (message: Bytes) => Bytes): DamagedEntry {
-  return new DamagedEntry(toHex(sha256(utf8(key))));
 }

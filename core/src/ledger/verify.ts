@@ -1,7 +1,11 @@
 /** The check of all that is stored against the sync index, and the rebuilding of the index from the data. */
+import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
 import { paceOf } from '../base/pace.ts';
+import { DamagedData, type Key } from '../storage/engine.ts';
 import { Draft, rootsOf } from './content.ts';
-import { writeIndexRows } from './index-rows.ts';
+import { keyOfHash } from './fetch.ts';
+import { isRight } from './heal.ts';
+import { FINDINGS_MAX, type Finding } from './integrity.ts';
 import type { Journal } from './journal.ts';
 import {
   indexedHash,
@@ -12,7 +16,7 @@ import {
   trieOfData,
   trieOfIndex,
 } from './scan.ts';
-import { differences } from './trie.ts';
+import { differences, ENTRY_BYTES, HASH_BYTES, type Trie, viewAt } from './trie.ts';
 
 export type Verdict = {
   readonly root: string;
@@ -21,21 +25,18 @@ export type Verdict = {
   readonly corrupted: readonly string[];
 };
 
-/** Roots of the data as it is stored, and where data, index rows and index differ. */
+/** What is reported for damage that cannot be located. */
+const EVERYWHERE = 'shared/';
+
+/** Roots of the data as it is stored, and where data, index rows and index differ. `journal.integrity` gets the entries. */
 export async function verify(journal: Journal): Promise<Verdict> {
-  const { engine, sha256 } = journal;
-  const { rows } = journal.content;
-  const data = await scanOnline(
-    journal,
-    (keyClass) => trieOfData(engine, rows, keyClass, sha256, paceOf(journal.env)),
-    (key) => storedHash(journal, key),
-    async (tries, content) => ({
-      ...rootsOf(tries.shared, tries.local, sha256),
-      paths: pathsOf(tries, content, journal),
-      damaged: content.damaged,
-    }),
-  );
-  const { pages } = journal.content;
+  const { engine, sha256, integrity } = journal;
+  const { rows, pages } = journal.content;
+  const data = await verifyData(journal).catch((error: unknown) => {
+    if (!(error instanceof DamagedData) || journal.content.rows !== rows) throw error;
+    integrity.compared(integrity.findings(), true);
+    return { ...journal.content.head, corrupted: [EVERYWHERE] };
+  });
   const index = await (pages?.damagedPaths(paceOf(journal.env)) ??
     scanOnline(
       journal,
@@ -43,33 +44,99 @@ export async function verify(journal: Journal): Promise<Verdict> {
       (key) => indexedHash(journal, key),
       async (tries, content) => pathsOf(tries, content, journal),
     ));
-  const corrupted = new Set([...data.paths, ...index]);
-  // The index was found wrong at the start, and what was lost is lost on both sides: nothing can be named.
-  if (data.damaged && corrupted.size === 0) corrupted.add('shared/');
+  const corrupted = new Set([...data.corrupted, ...index]);
+  if (integrity.isIndexLost && corrupted.size === 0) corrupted.add(EVERYWHERE);
+  // A shared storage that has lost its last commits is not damaged. This throws then.
+  if (corrupted.size > 0) await journal.catchUp?.();
   const { root, sharedRoot, localRoot } = data;
   return { root, sharedRoot, localRoot, corrupted: [...corrupted].sort() };
 }
 
-/** Makes index rows and trie follow the data, while writes go on. Pages are the checkpointer's. */
-export async function reindex(
-  journal: Journal,
-  progress: (done: number, total: number) => void,
-): Promise<void> {
-  const { engine, sha256 } = journal;
-  const { rows, shared, local } = journal.content;
-  const total = shared.count + local.count;
-  await scanOnline(
+/** Makes the trie follow the data, while writes go on. Only where the index is in rows: pages are the checkpointer's. */
+export function adoptData(journal: Journal): Promise<void> {
+  return scanData(journal, async (tries) => {
+    const draft = new Draft({ ...journal.content, ...tries }, journal.sha256);
+    draft.set({ damaged: false });
+    await journal.write(draft);
+  });
+}
+
+function scanData<T>(journal: Journal, conclude: (tries: Tries) => Promise<T>): Promise<T> {
+  const { engine, sha256, env } = journal;
+  const { rows } = journal.content;
+  return scanOnline(
     journal,
-    (keyClass) => trieOfData(engine, rows, keyClass, sha256, paceOf(journal.env)),
+    (keyClass) => trieOfData(engine, rows, keyClass, sha256, paceOf(env)),
     (key) => storedHash(journal, key),
-    async (tries, content) => {
-      const draft = new Draft({ ...content, ...tries }, sha256);
-      draft.set({ damaged: false });
-      await journal.write(draft);
-    },
+    conclude,
   );
-  await writeIndexRows(journal, async (done) => progress(Math.min(done, total), total));
-  progress(total, total);
+}
+
+async function verifyData(journal: Journal): Promise<Verdict> {
+  const [found, expected] = await scanData(journal, async (tries) => [tries, journal.content] as const);
+  const { integrity, engine } = journal;
+  const written: Key[] = [];
+  const stop = journal.onChange((keys) => written.push(...keys));
+  try {
+    const corrupted = [...pathsOf(found, expected, journal)];
+    const findings = await findingsAt(journal, corrupted, found, expected);
+    const known = new Set(findings.map(({ keyHash }) => keyHash));
+    // A direct read can fail where a scan does not.
+    for (const finding of integrity.isIndexLost ? [] : integrity.findings()) {
+      const { key, keyClass, keyHash } = finding;
+      if (key === undefined || known.has(keyHash)) continue;
+      const reads = async () =>
+        isRight(journal, { key, value: await engine.get(expected.rows.dataRow(key)) });
+      if (await journal.exclusive(reads)) continue;
+      findings.push(finding);
+      corrupted.push(`${keyClass}/${keyHash.slice(0, 4)}`);
+    }
+    if (journal.content.rows === expected.rows) integrity.compared(findings, findings.length >= FINDINGS_MAX);
+    integrity.written(written);
+    return { ...rootsOf(found.shared, found.local, journal.sha256), corrupted };
+  } finally {
+    stop();
+  }
+}
+
+/** The entries in which the two differ at these places. */
+async function findingsAt(
+  journal: Journal,
+  places: readonly string[],
+  found: Tries,
+  expected: Tries,
+): Promise<Finding[]> {
+  const pace = paceOf(journal.env);
+  const findings: Finding[] = [];
+  for (const place of places) {
+    if (findings.length >= FINDINGS_MAX) break;
+    const keyClass = place.startsWith('shared/') ? 'shared' : 'local';
+    const path = place.slice(keyClass.length + 1);
+    const stored = new Map(hashesBelow(found[keyClass], path, journal.sha256));
+    const indexed = new Map(hashesBelow(expected[keyClass], path, journal.sha256));
+    for (const keyHash of new Set([...stored.keys(), ...indexed.keys()])) {
+      const hash = stored.get(keyHash) === indexed.get(keyHash) ? undefined : fromHex(keyHash);
+      if (hash !== undefined)
+        findings.push({ keyClass, keyHash, key: await keyOfHash(journal, keyClass, hash) });
+      await pace();
+    }
+  }
+  return findings;
+}
+
+/** The key hash and the value hash of each entry, in hex. */
+function* hashesBelow(
+  trie: Trie,
+  path: string,
+  sha256: (message: Bytes) => Bytes,
+): Generator<[string, string]> {
+  const { children = [], entries } = viewAt(trie, path, sha256) ?? {};
+  for (const { digit } of children) yield* hashesBelow(trie, path + digit.toString(16), sha256);
+  for (let at = 0; entries !== undefined && at < entries.length; at += ENTRY_BYTES)
+    yield [
+      toHex(entries.subarray(at, at + HASH_BYTES)),
+      toHex(entries.subarray(at + HASH_BYTES, at + ENTRY_BYTES)),
+    ];
 }
 
 function pathsOf(found: Tries, expected: Tries, journal: Journal): readonly string[] {

@@ -136,7 +136,7 @@ export interface ReplicationControl {
     wanted: (key: string) => boolean,
   ): Promise<{ readonly records: readonly StrandedRecord[] | undefined; readonly next: number | undefined }>;
   /** The sets of this cluster and of its connected secondaries. */
-  surveyStranded(): Promise<StrandedSurvey>;
+  surveyStranded(quarantinedId?: string): Promise<StrandedSurvey>;
   /** Drops a set for good. Whether there was one. */
   dropStranded(id: string): Promise<boolean>;
   /** Stores a new operation token (hash only), replacing the last. */

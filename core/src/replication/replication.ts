@@ -126,7 +126,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       await performance.recover();
       return dr.state.role() === 'disabled' ? accepted(WARNING.recover) : recover(dr);
     },
-    reindex: () => operations.reindexer.reindex(),
+    reindex: ({ force }) => operations.reindexer.reindex(force),
     merkleCheck: () => operations.merkle.check(),
     ownEntries: () => ownEntries(dr),
     restore: (options) => restorer.restore(options),
@@ -135,7 +135,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     strandedSets: () => barrier.read(listStranded),
     strandedChanges: (id, from, limit) => barrier.read((tx) => readStranded(tx, id, from, limit)),
     exportStranded: (id, page, wanted) => exportStranded(barrier, id, page, wanted),
-    surveyStranded: () => surveyStranded(dr, performance),
+    surveyStranded: (quarantinedId) => surveyStranded(dr, performance, quarantinedId),
     async dropStranded(id) {
       const dropped = await dropStranded(barrier, id);
       await dr.stranded.recount();

@@ -7,7 +7,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
-import { Refusal } from '../base/refusal.ts';
+import { Fault, Refusal } from '../base/refusal.ts';
 import { compareKeys } from './key-order.ts';
 import type { GenerationFolders } from './volume.ts';
 
@@ -32,6 +32,8 @@ export type Range = {
   readonly reverse?: boolean;
   /** Leaves the values out (they are returned empty): what a LIST needs. */
   readonly keysOnly?: boolean;
+  /** A ledger's transaction checks each key against the Merkle index. Engines ignore it. */
+  readonly checksKeys?: boolean;
   /**
    * Stops after the entry with which the values reach this many bytes; so there is one when any is there. Values
    * that are left out count nothing.
@@ -71,6 +73,9 @@ export class NoRoom extends Refusal {
     this.why = why;
   }
 }
+
+/** What is stored is not what was written. Another attempt reads the same. */
+export class DamagedData extends Fault {}
 
 export interface StorageEngine {
   /** Vault's name of the storage type, as `sys/seal-status` reports it ("inmem", "file", "raft"). */

@@ -141,6 +141,7 @@ function healthJson(core: Core, standing: Standing): Json {
     ...(open && core.replication.performance.roles.isFenced() && { replication_performance_fenced: true }),
     ...(isOutOfService(core, state) && { write_lease_lapsed: true }),
     ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
+    ...(open && !standby && core.barrier.ledger.integrity.isDamaged && { storage_damaged: true }),
     ...raftFields(core, standing),
   };
 }

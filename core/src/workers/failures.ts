@@ -1,9 +1,11 @@
 /** Failures as they cross between threads. Cloning would lose the class of an error, by which the kernel decides. */
+
 import { messageOf } from '@holdfast/api/values';
 import { Fault, Refusal } from '../base/refusal.ts';
 import { NotActive } from '../ha/state.ts';
 import { Conflict } from '../ledger/ledger.ts';
 import { Uncovered } from '../replication/dr/safety/write-guard.ts';
+import { DamagedData } from '../storage/engine.ts';
 
 /** Only the writer can do this, and nothing was stored. It is no Refusal, so that no handler takes it for an answer. */
 export class NeedsWriter extends Error {
@@ -13,7 +15,7 @@ export class NeedsWriter extends Error {
 export type SentFailure =
   | { readonly kind: 'conflict' | 'needs-writer' | 'not-active' }
   | { readonly kind: 'refusal' | 'uncovered'; readonly status: number; readonly errors: readonly string[] }
-  | { readonly kind: 'fault'; readonly message: string };
+  | { readonly kind: 'fault' | 'damaged'; readonly message: string };
 
 export function needsWriter(): never {
   throw new NeedsWriter();
@@ -23,6 +25,7 @@ export function packFailure(failure: unknown): SentFailure {
   if (failure instanceof Conflict) return { kind: 'conflict' };
   if (failure instanceof NeedsWriter) return { kind: 'needs-writer' };
   if (failure instanceof NotActive) return { kind: 'not-active' };
+  if (failure instanceof DamagedData) return { kind: 'damaged', message: failure.message };
   if (!(failure instanceof Refusal)) return { kind: 'fault', message: messageOf(failure) };
   const { status, errors } = failure;
   return { kind: failure instanceof Uncovered ? 'uncovered' : 'refusal', status, errors };
@@ -40,6 +43,8 @@ export function unpackFailure(sent: SentFailure): Error {
       return new Refusal(sent.status, sent.errors);
     case 'uncovered':
       return new Uncovered(sent.status, sent.errors);
+    case 'damaged':
+      return new DamagedData(sent.message);
     case 'fault':
       return new Fault(sent.message);
   }

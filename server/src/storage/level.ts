@@ -19,6 +19,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import {
   assertBatch,
   assertRange,
+  DamagedData,
   type EngineLimits,
   type Entry,
   FencedError,
@@ -387,5 +388,9 @@ function readNow(database: Database, key: Key): Bytes | undefined {
 }
 
 function unreadable(error: unknown): Fault {
-  return new Fault(`reading the storage failed: ${messageOf(error)}`, error);
+  const message = `reading the storage failed: ${messageOf(error)}`;
+  // LevelDB names the kind of a status at the start of its text.
+  return messageOf(error).startsWith('Corruption')
+    ? new DamagedData(message, error)
+    : new Fault(message, error);
 }

@@ -15,12 +15,18 @@ const ROWS_OF = { data: 'data/shared/logical/', index: 'index/shared/', log: 'lo
  * Flips one bit in some rows of the secrets of `machine`, of their places in the index or of the log. Rows by
  * which a cluster is opened are another story: without them it does not start, and only a new copy helps.
  */
-export function rot(world: World, machine: Machine, random: Random, rows: number): void {
+export function rot(
+  world: World,
+  machine: Machine,
+  random: Random,
+  rows: number,
+  kinds: readonly (keyof typeof ROWS_OF)[] = ['data', 'data', 'index', 'log'],
+): void {
   const generation = world.history.standing(machine.name)?.generation;
   if (generation === undefined) return;
   const { disk } = machine;
   for (let i = 0; i < rows; i++) {
-    const kind = random.pick(['data', 'data', 'index', 'log'] as const);
+    const kind = random.pick(kinds);
     const place =
       disk instanceof FolderDisk && !disk.hasIndexRows && kind !== 'data'
         ? rotFile(disk, disk.filesOf(generation, kind), random)

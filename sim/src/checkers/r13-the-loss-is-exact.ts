@@ -61,7 +61,9 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
   const replication = machine.vault?.core.replication;
   if (replication === undefined || world.rolledBack.size > 0 || world.mixed()) return;
   const sets = await replication.strandedSets();
-  const set = sets.find(({ head, cause }) => head.hash === from.hash && cause !== 'performance');
+  const set = sets.find(
+    ({ head, cause }) => head.hash === from.hash && cause !== 'performance' && cause !== 'damage',
+  );
   const lost = `records ${fork + 1} to ${from.index}`;
   if (set === undefined) {
     if (ownRecords(world, from, fork + 1).length > 0)

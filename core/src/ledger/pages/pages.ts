@@ -5,7 +5,7 @@
  * Entries that were read stay in flat shared memory, as far as they are within its budget.
  */
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
-import { Fault } from '../../base/refusal.ts';
+import { DamagedData } from '../../storage/engine.ts';
 import type { VolumeFile } from '../../storage/volume.ts';
 import { ENTRY_BYTES, position, type StoredLeaves, valueHashIn } from '../trie.ts';
 import type { Directory } from './directory.ts';
@@ -15,7 +15,7 @@ import { keysIn } from './page.ts';
 const RESIDENT_BYTES_MAX: number = 32 * 1024 * 1024;
 
 /** The data may be intact, and the ledger rebuilds the index from it. */
-export class DamagedPage extends Fault {
+export class DamagedPage extends DamagedData {
   constructor(cause?: unknown) {
     super('a page of the Merkle tree is damaged', cause);
   }

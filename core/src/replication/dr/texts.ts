@@ -27,6 +27,10 @@ export const WARNING = {
     'Replication has been restarted: connections were closed, errors cleared, and the state machine reset.',
   selfRepair:
     'Damaged entries were found. They are being fetched from the primary again; see the replication status.',
+  repair:
+    'Damage was found. It is being repaired from a connected cluster, the WAL or a backup. Until then sys/health shows storage_damaged.',
+  reindexAdopts:
+    'The reindex adopts damaged data. The affected entries are lost on this cluster, and secondaries move their copies to a stranded set.',
   reindex:
     'Reindexing has started in the background. The replication status shows its progress; the cluster stays available.',
 } as const;
@@ -104,6 +108,10 @@ export const TEXT = {
     'the data of this cluster has no history in common with that primary; disable replication here and enable it as a secondary, which replaces all data',
   outdated:
     'that cluster is not the latest primary of this replication set: another one was promoted after it',
+  reindexDamaged:
+    'the stored data is damaged, and no intact copy was found: connect a DR secondary, fail over to one, or restore a backup. A reindex with force=true adopts the damage',
+  promoteDamaged:
+    'the stored data of this secondary is damaged: wait for its repair, choose another secondary, or promote with force=true',
   reindexRuns: 'A reindex is already running; the replication status shows its progress.',
   promotedDamaged:
     'The repair of damaged entries had not finished. Reading one of them fails, and later checks do not find them. Restore a backup, or write the affected secrets again.',

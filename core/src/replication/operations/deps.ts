@@ -1,7 +1,9 @@
 /** What the operations layer needs from the host, in addition to what `dr/` needs. */
+
 import type { Check } from '@holdfast/api/failover';
 import type { DeviceState } from '../../audit/broker.ts';
 import type { OpenDevice } from '../../audit/device.ts';
+import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
 import type { Prober } from './doctor/prober.ts';
 
@@ -26,6 +28,8 @@ export type OperationsDeps = {
   readonly outside?: Pick<Outside, 'http'>;
   /** One check for each backup that this cluster runs. */
   readonly backupChecks?: () => readonly Check[];
+  /** Repairs damaged entries from the backups, and returns how many. */
+  readonly healFromBackups?: (signal: Signal) => Promise<number>;
   readonly auditDevices?: () => readonly DeviceState[];
   /** Whether performance replication has this server's cluster port open. */
   readonly performanceListens?: () => boolean;

@@ -11,9 +11,10 @@ import { snapshotOf } from './facts/snapshot.ts';
 import { atStart, changesBetween } from './history/changes.ts';
 import { type ClusterHistory, HistoryRecorder } from './history/history.ts';
 import { observationOf } from './history/observation.ts';
-import { CopyVerifier } from './maintenance/copy-verifier.ts';
+import { Healer } from './maintenance/healer.ts';
 import { MerkleChecker } from './maintenance/merkle-check.ts';
 import { Reindexer } from './maintenance/reindex.ts';
+import { Scrubber } from './maintenance/scrubber.ts';
 import { PerformanceMonitor } from './performance/monitor.ts';
 import { ReadinessChecker } from './readiness/checker.ts';
 import { Gauges } from './status/gauges.ts';
@@ -48,9 +49,9 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   });
   const peers = new PeerRegistry(dr);
   const formerPrimary = new FormerPrimaryTracker(dr);
-  const reindexer = new Reindexer(dr, performance);
-  const merkle = new MerkleChecker(dr, performance);
-  const copyVerifier = new CopyVerifier(dr, merkle);
+  const merkle = new MerkleChecker(dr, new Healer(dr, performance, deps));
+  const reindexer = new Reindexer(dr, performance, merkle);
+  const scrubber = new Scrubber(dr, merkle);
   const readiness = new ReadinessChecker(dr, { ...deps, performanceListens: () => performance.listens() });
   const gauges = new Gauges(dr, readiness, history);
   const status = new StatusReader(dr, { peers, readiness, reindexer });
@@ -62,8 +63,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     peers,
     formerPrimary,
     reindexer,
-    merkle,
-    copyVerifier,
+    scrubber,
     readiness,
     gauges,
     monitor,
@@ -81,7 +81,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     roleStarting() {
       history.sample();
       readiness.roleStarting();
-      copyVerifier.roleStarting();
+      scrubber.wake();
       if (dr.state.row().mode === 'secondary') peers.refresh();
     },
     secondaryConnected() {

@@ -24,7 +24,12 @@ export type StrandedSurvey = {
   readonly awaitsFormerPrimary: boolean;
 };
 
-export async function surveyStranded(dr: Dr, performance: Performance): Promise<StrandedSurvey> {
+/** A quarantined set is included only by its whole ID. */
+export async function surveyStranded(
+  dr: Dr,
+  performance: Performance,
+  quarantinedId?: string,
+): Promise<StrandedSurvey> {
   const { barrier } = dr.deps;
   const primary = dr.roles.primary();
   // Read first: a former primary that follows this cluster has already saved its set.
@@ -32,11 +37,11 @@ export async function surveyStranded(dr: Dr, performance: Performance): Promise<
   const row = dr.state.row();
   const former = row.mode === 'primary' ? row.formerly?.primaryClusterId : undefined;
   const promotion = await recordStrandedCount(dr);
-  const sets = await keptBy('', ownStrandedRows(barrier));
+  const sets = await keptBy('', ownStrandedRows(barrier), quarantinedId);
   const unreachable: { secondary: string; reason: string }[] = [];
   const ask = async (id: string, rows: () => StrandedRows) => {
     try {
-      sets.push(...(await keptBy(id, rows())));
+      sets.push(...(await keptBy(id, rows(), quarantinedId)));
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       unreachable.push({ secondary: id, reason: error.message });
@@ -66,6 +71,10 @@ export async function surveyStranded(dr: Dr, performance: Performance): Promise<
   };
 }
 
-async function keptBy(keeper: string, rows: StrandedRows): Promise<KeptSet[]> {
-  return (await setsIn(rows)).map((set) => ({ set, keeper, rows }));
+async function keptBy(
+  keeper: string,
+  rows: StrandedRows,
+  quarantinedId: string | undefined,
+): Promise<KeptSet[]> {
+  return (await setsIn(rows, quarantinedId)).map((set) => ({ set, keeper, rows }));
 }

@@ -21,6 +21,7 @@ import type { FrameChannel } from '../link/frames/channel.ts';
 import { FrameCodec } from '../link/frames/codec.ts';
 import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
 import { SYNC_FRAMES, type TrieRequest, type TrieResponse } from '../sync/frames.ts';
+import { readVerified, readVerifyRequest, type Verified, writeVerified } from '../sync/verification.ts';
 import type { Claim } from './fencing/claim.ts';
 import { type Members, readMembers, writeMembers } from './members.ts';
 import type { SetEpoch, WalPoint } from './rows.ts';
@@ -126,6 +127,7 @@ export type Ping = {
   readonly root: string | undefined;
   /** Batch tokens that it has encrypted under the set keyring since its last ping. */
   readonly encryptions: number;
+  readonly verifyRequest?: number | undefined;
 };
 
 export type Pong = {
@@ -136,6 +138,7 @@ export type Pong = {
   readonly addresses: readonly string[];
   /** Those of them that belong to its DR secondaries. */
   readonly successors: readonly string[];
+  readonly verified?: Verified | undefined;
 };
 
 /** The secondary has the changes up to `index` durably. */
@@ -278,11 +281,11 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   'check-request': { number: 9, write: () => undefined, read: () => ({ kind: 'check-request' }) },
   ping: {
     number: 10,
-    write: (to, { sent, roundTripMs, clockSkewMs, lagMs, root, encryptions }) => {
+    write: (to, { sent, roundTripMs, clockSkewMs, lagMs, root, encryptions, verifyRequest }) => {
       to.number(sent).number(roundTripMs).signed(clockSkewMs);
       writeOptional(to, lagMs, (ms) => to.number(ms));
       writeOptional(to, root, (hash) => to.hash(hash));
-      to.number(encryptions);
+      to.number(encryptions).number(verifyRequest ?? 0);
     },
     read: (from) => ({
       kind: 'ping',
@@ -292,12 +295,15 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
       lagMs: from.flag() ? from.number() : undefined,
       root: from.flag() ? from.hash() : undefined,
       encryptions: from.number(),
+      ...readVerifyRequest(from),
     }),
   },
   pong: {
     number: 11,
-    write: (to, { sent, time, lastShared, addresses, successors }) =>
-      writeAddresses(writeAddresses(to.number(sent).number(time).number(lastShared), addresses), successors),
+    write: (to, { sent, time, lastShared, addresses, successors, verified }) => {
+      writeAddresses(writeAddresses(to.number(sent).number(time).number(lastShared), addresses), successors);
+      writeVerified(to, verified);
+    },
     read: (from) => ({
       kind: 'pong',
       sent: from.number(),
@@ -305,6 +311,7 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
       lastShared: from.number(),
       addresses: readAddresses(from),
       successors: readAddresses(from),
+      ...readVerified(from),
     }),
   },
   ack: {

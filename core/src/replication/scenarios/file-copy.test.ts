@@ -265,22 +265,21 @@ test('a former member keeps its data when the files of its primary are damaged',
 async function copyOfDamagedPrimary() {
   const pair = await setUp();
   const { world, a, b, atA } = pair;
+  await a.ledger.truncateBefore(a.ledger.head().index + 1);
   await world.settle(a.ledger.compact());
   atA.disk.tables.get('generations/1/data')?.disk.rows.set('shared/test/seed/8', utf8('rotten'));
   const token = await a.token('b');
   await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
   b.rootKey = a.rootKey;
-  await world.until('b says why', async () =>
-    /merkle-check on the primary/.test(String((await b.status())['last_error'])),
-  );
+  await world.until('both know', () => logged(a, /no intact copy/) && logged(b, /no intact copy/));
   return pair;
 }
 
-test('a copy of a damaged primary cannot take over, and streams again once that entry is written anew', async () => {
+test('a copy of a damaged primary cannot take over until that entry is written anew', async () => {
   const { world, a, b, verified } = await copyOfDamagedPrimary();
   const { checks, can_take_over } = await b.replication.readiness();
   assert.equal(can_take_over, false);
-  assert.match(checks.find(({ name }) => name === 'link')?.remedy ?? '', /cannot serve this cluster now/);
+  assert.match(checks.find(({ name }) => name === 'storage')?.reason ?? '', /damaged/);
   await a.write('seed/8', 'again');
   await verified();
   assert.equal(await b.read('seed/8'), 'again');
@@ -291,7 +290,7 @@ test('a forced promotion of a damaged copy warns of the damage, and the status g
   const { world, a, b } = await copyOfDamagedPrimary();
   await world.settle(a.halt());
   const { warnings } = await promote(b, true);
-  assert.match(String(warnings), /repair of damaged entries had not finished/);
+  assert.match(String(warnings), /The stored data is damaged/);
   await world.env.clock.advance(30_000);
   assert.equal((await b.status())['corrupted_merkle_tree'], true);
   await assert.rejects(b.read('seed/8'));

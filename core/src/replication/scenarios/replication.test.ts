@@ -245,18 +245,18 @@ test('of two concurrent promote commands one succeeds', async () => {
   await world.close();
 });
 
-test('a secondary that found damage counts as a partial sync until it is repaired', async () => {
+test('a secondary that found damage is not promoted until it is repaired', async () => {
   const { world, a, b } = await pairInSync();
   world.network.cut(a.address, b.address);
   const row = [...b.disk.rows.entries('g/', 'h')].find(([key]) => key.endsWith('data/shared/test/seed/3'));
   assert.ok(row);
   b.disk.rows.delete(row[0]);
   await b.command((replication) => replication.merkleCheck());
-  assert.equal((await b.status())['role'], 'syncing');
-  await assert.rejects(promote(b), refused(503, /catching up/));
+  await assert.rejects(promote(b), refused(503, /damaged/));
   world.network.heal(a.address, b.address);
-  await world.until('b is repaired', () => b.inSync(a));
-  assert.equal((await b.status())['role'], 'secondary');
+  await world.until('b is repaired', () => !b.ledger.integrity.isDamaged);
+  await promote(b);
+  assert.equal(await b.read('seed/3'), 'value 3');
   await world.close();
 });
 

@@ -47,11 +47,12 @@ type Pending = {
 export class SyncRequests<R extends Request = SyncRequest> implements SyncClient<R['kind']> {
   readonly #send: (request: R) => Promise<void>;
   readonly #pending = new Map<number, Pending>();
-  #nextId = 1;
+  #nextId: number;
   #closedBy: Error | undefined;
 
-  constructor(send: (request: R) => Promise<void>) {
+  constructor(send: (request: R) => Promise<void>, firstId = 1) {
     this.#send = send;
+    this.#nextId = firstId;
   }
 
   ask<K extends R['kind']>(

@@ -12,7 +12,6 @@
  * An interrupted sync restarts at step 1, and what already matches is not sent again (R18). It never locks the primary,
  * and gives up after a bounded number of rounds (R16).
  */
-import { assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
 import { Divergence, type Head } from '../../ledger/ledger.ts';
@@ -32,12 +31,12 @@ const CLASSES: readonly SyncClass[] = ['shared', 'local'];
 /** Resolves with the primary's head at which the ledger now stands. */
 export async function runSync(env: Env, options: SyncOptions, signal: Signal): Promise<Head> {
   const { ledger, primary, progress } = options;
-  await ledger.beginRepair();
   for (let round = 1; round <= SYNC_ROUNDS_MAX; round++) {
-    assert(ledger.repairing(), 'a ledger is marked as partially synced until it has settled');
     progress.round = round;
     progress.phase = 'diff';
     const before = await primary.ask({ kind: 'head-request' });
+    // A primary that refuses the sync leaves this ledger whole, and able to take over.
+    await ledger.beginRepair();
     const compared = env.clock.monotonic();
     await transferAll(env, options, signal);
     env.metrics.sample('vault.replication.merkleDiff', env.clock.monotonic() - compared);

@@ -1,8 +1,10 @@
 /** Walks the trie of one key class against the primary's, fetches the entries that differ, and deletes those it lacks. */
+
 import { assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { FETCH_KEYS_MAX, SYNC_QUESTIONS_MAX, TRIE_NODES_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
+import { Fault } from '../../base/refusal.ts';
 import type { Op } from '../../ledger/ledger.ts';
 import type { Entry } from '../../storage/engine.ts';
 import { compareAt } from './compare.ts';
@@ -70,7 +72,7 @@ export class Transfer {
     const write = ({ entries }: EntriesAnswer) => this.#write(entries);
     // A range covers a subtrie that is empty here, so it replaces nothing.
     if (work.kind !== 'range' && replaced !== undefined)
-      await replaced(await ledger.fetch(this.#class, work.keys));
+      await replaced(await ledger.fetch(this.#class, work.keys, () => undefined));
     switch (work.kind) {
       case 'fetch':
         await write(await primary.ask({ kind: 'fetch-request', class: this.#class, keys: work.keys }, write));
@@ -79,7 +81,7 @@ export class Transfer {
         await write(await primary.ask({ kind: 'range-request', class: this.#class, path: work.path }, write));
         break;
       case 'drop':
-        await this.#delete(await ledger.fetch(this.#class, work.keys));
+        await this.#delete(work.keys);
         break;
     }
     metrics.sample('vault.replication.fetchRemoteKeys', clock.monotonic() - started);
@@ -94,8 +96,15 @@ export class Transfer {
     if (bytesPerSecond > 0) await this.#env.timers.sleep((bytes * 1000) / bytesPerSecond);
   }
 
-  async #delete(entries: readonly Entry[]): Promise<void> {
-    if (entries.length > 0) await this.#patch(entries.map(({ key }) => ({ key, value: undefined })));
+  async #delete(keyHashes: readonly string[]): Promise<void> {
+    const keys: string[] = [];
+    const intact = await this.#options.ledger.fetch(this.#class, keyHashes, (key) => {
+      if (key === undefined)
+        throw new Fault('the Merkle tree is damaged; the sync continues after its repair');
+      keys.push(key);
+    });
+    for (const { key } of intact) keys.push(key);
+    if (keys.length > 0) await this.#patch(keys.map((key) => ({ key, value: undefined })));
   }
 
   async #patch(writes: readonly Pick<Op, 'key' | 'value'>[]): Promise<void> {

@@ -66,8 +66,8 @@ function Member({ status }: { readonly status: PerformancePrimaryStatus | Perfor
   return (
     <>
       {status.corrupted_merkle_tree && (
-        <Notice tone="danger" title="The Merkle tree is corrupt">
-          The last check found entries that do not match the data. Reindex repairs them.
+        <Notice tone="danger" title="The stored data is damaged">
+          It is repaired automatically if a connected cluster or a backup has an intact copy.
         </Notice>
       )}
       <Card title="State">

@@ -28,7 +28,7 @@ export function MerkleReport({ answer }: { readonly answer: Answer }) {
     >
       <p role="status">
         {report.damaged
-          ? `${numberText(pages)} pages of the index do not match the stored data. Reindex rebuilds them. No data is lost.`
+          ? `${numberText(pages)} pages of the index do not match the stored data. They are being repaired from an intact copy, if one exists.`
           : 'Every entry of the Merkle tree was recomputed from the stored data, and matches.'}{' '}
         {report.checked !== '' && (
           <span className="muted">

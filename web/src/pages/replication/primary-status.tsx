@@ -25,8 +25,8 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   return (
     <>
       {dr.corrupted && (
-        <Notice tone="danger" title="The Merkle tree is corrupt">
-          The last check found entries that do not match the data. Reindex repairs them.
+        <Notice tone="danger" title="The stored data is damaged">
+          It is repaired automatically if a connected cluster or a backup has an intact copy.
         </Notice>
       )}
       <Unprotected dr={dr} />

@@ -120,6 +120,10 @@ export class PrimaryRole {
     return this.#server.strandedRows(id);
   }
 
+  healFrom(id: string): Promise<number> | undefined {
+    return this.#server.healFrom(id);
+  }
+
   /** Closes the connection of a revoked secondary. */
   disconnect(id: string): void {
     this.#server.cut(id);

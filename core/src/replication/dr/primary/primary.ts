@@ -74,6 +74,11 @@ export class PrimarySide {
     return session.strandedRows();
   }
 
+  /** Undefined when that secondary is not connected. */
+  healFrom(id: string): Promise<number> | undefined {
+    return this.#sessions.connected(id)?.heal();
+  }
+
   /** Closes every connection, including those in their handshake. The secondaries reconnect. */
   hangUp(): void {
     this.#closeChannels();

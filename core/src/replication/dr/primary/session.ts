@@ -1,6 +1,9 @@
 /**
  * One admitted secondary, seen from the primary. One task reads frames and responds to each in order. Once the secondary's
  * position is accepted, a `Shipper` runs beside it. The session ends when the secondary stops sending or stops reading.
+ *
+ * A primary that knows of damage in its data serves no sync and no copy. It still streams its WAL, whose entries have their own
+ * hashes, unless its Merkle index is lost too.
  */
 
 import { AssertionError, assert } from '../../../base/assert.ts';
@@ -14,12 +17,21 @@ import { DamagedEntry, type Head, type Ledger } from '../../../ledger/ledger.ts'
 import type { KeyProofs } from '../../../seal/key-proofs.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
+import { SyncRequests } from '../../sync/client.ts';
 import type { CheckpointRequest } from '../../sync/file-frames.ts';
 import { FileServer } from '../../sync/file-server.ts';
 import { hashAt } from '../../sync/fork.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
-import { serveSyncRequest } from '../../sync/server.ts';
-import { type Channel, type Frame, type FrameKind, STRANDED_VERSION } from '../protocol/frames.ts';
+import { healFrom, intactEntriesOf, reportHealed } from '../../sync/intact-copies.ts';
+import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
+import { VerificationRequests } from '../../sync/verification.ts';
+import {
+  type Channel,
+  type Frame,
+  type FrameKind,
+  HEAL_VERSION,
+  STRANDED_VERSION,
+} from '../protocol/frames.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { Hello } from '../protocol/hello.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
@@ -44,6 +56,8 @@ const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
   'scan-request': 'vault.replication.rpc.dr.server.fetch_keys_request',
   'log-request': 'vault.replication.rpc.server.stream_wals_request',
 };
+
+const HEAL_MS_MAX = 60_000;
 
 export type SessionDeps = {
   readonly env: Env;
@@ -85,6 +99,9 @@ export class Session {
   readonly #lease: LeaseRequests;
   readonly #stranded: StrandedRequests;
   readonly #files: FileServer;
+  readonly #entries = new SyncRequests((request) => this.#send(request));
+  readonly #verification: VerificationRequests;
+  #isRefusing = false;
   /** Woken by each acknowledgement, and by the end of the session. */
   readonly #waiters: Waiters;
   #stage: Stage = { kind: 'comparing', pinned: undefined };
@@ -108,6 +125,7 @@ export class Session {
       copies: deps.ledger.fileCopies(),
       secondary: id,
     });
+    this.#verification = new VerificationRequests(deps.ledger.integrity);
     this.#waiters = new Waiters(env.timers);
     this.#lastHeardMonotonic = env.clock.monotonic();
     const unmeasured = { clockSkewMs: 0, roundTripMs: 0, canaryAgeMs: 0, strandedRecords: 0 };
@@ -149,6 +167,7 @@ export class Session {
       });
     } finally {
       this.close();
+      this.#entries.close(new Fault('the secondary has disconnected'));
       const ending = this.#scope.end();
       this.#waiters.wake();
       await ending;
@@ -164,6 +183,18 @@ export class Session {
   strandedRows(): StrandedRows {
     if (this.#deps.hello.version < STRANDED_VERSION) throw new Fault('it runs an earlier release');
     return (prefix, after) => this.#stranded.request(prefix, after);
+  }
+
+  /** Repairs damaged entries with the secondary's copies, and returns how many. One that does not respond is disconnected. */
+  async heal(): Promise<number> {
+    const { env, ledger, hello } = this.#deps;
+    if (hello.version < HEAL_VERSION) return 0;
+    const deadline = createScope(this.#scope.signal);
+    env.timers.sleep(HEAL_MS_MAX, deadline.signal).then(
+      () => this.close(),
+      () => undefined,
+    );
+    return healFrom(ledger, this.#entries).finally(() => deadline.end());
   }
 
   /** Waits, bounded, until the secondary has acknowledged `head`. Returns whether it has. */
@@ -202,6 +233,8 @@ export class Session {
     // The feature may have come into use since the handshake, and the frame may hold its data.
     const lacking = unsupported(this.#deps.ledger.features(), this.#peer.abilities.features);
     if (lacking.length > 0) return Promise.reject(new Fault(tooOldText('the secondary', lacking)));
+    if (frame.kind === 'records' && this.#deps.ledger.integrity.isIndexLost)
+      return Promise.reject(new Fault(TEXT.primaryDamaged));
     return this.#deps.channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
   }
 
@@ -230,6 +263,8 @@ export class Session {
         return this.#deps.confirmed();
       case 'stranded-answer':
         return this.#stranded.deliver(frame.rows);
+      case 'entries-answer':
+        return this.#entries.deliver(frame);
       case 'follow':
         return this.#onFollow(frame);
       case 'bootstrap-request':
@@ -243,6 +278,7 @@ export class Session {
       case 'hash-request':
         return this.#onSyncRequest(frame);
       case 'checkpoint-request':
+        if (this.#deps.ledger.integrity.isDamaged) return this.#refuseWhileDamaged();
         return this.#onCheckpointRequest(frame);
       case 'piece-request':
         return this.#files.piece(frame).then((response) => this.#send(response));
@@ -284,6 +320,7 @@ export class Session {
       ...(leaseMs !== undefined && { leaseMs }),
       keyProof: keyProofs?.latest(),
       seal: sealReport(),
+      verified: this.#verification.answer(ping.verifyRequest),
     });
   }
 
@@ -304,6 +341,8 @@ export class Session {
     const mine = await hashAt(ledger, request.index);
     const fits = request.index <= head.index && (mine === undefined || mine === request.hash);
     const result = !fits ? 'diverged' : !retained || mine === undefined ? 'behind' : 'following';
+    const { isDamaged, isIndexLost } = ledger.integrity;
+    if (result === 'following' ? isIndexLost : isDamaged) return this.#refuseWhileDamaged();
     env.metrics.increment(
       `vault.logshipper.streamWALs.${result === 'following' ? 'guard_found' : 'missing_guard'}`,
     );
@@ -335,14 +374,33 @@ export class Session {
   }
 
   async #onSyncRequest(request: SyncRequest): Promise<void> {
+    const { ledger } = this.#deps;
+    const send = (response: Frame) => this.#send(response);
+    // A secondary that streams only fetches entries that are damaged there.
+    if (request.kind === 'fetch-request' && this.#stage.kind === 'shipping')
+      return serveTrieRequest(intactEntriesOf(ledger), request, send);
+    if (ledger.integrity.isDamaged) return this.#refuseWhileDamaged();
     if (request.kind === 'head-request') this.#pinLog();
     try {
-      await serveSyncRequest(this.#deps.ledger, request, (response) => this.#send(response));
+      await serveSyncRequest(ledger, request, send);
     } catch (error) {
-      if (error instanceof DamagedEntry)
-        await this.#send({ kind: 'refuse', code: 'busy', text: TEXT.primaryDamaged });
-      throw error;
+      if (!(error instanceof DamagedEntry)) throw error;
+      this.#refuseWhileDamaged();
     }
+  }
+
+  /** The secondary may have the only intact copy, so it is asked for that first. The reader takes its responses meanwhile. */
+  #refuseWhileDamaged(): void {
+    if (this.#isRefusing) return;
+    this.#isRefusing = true;
+    const { env, ledger } = this.#deps;
+    const refuse = async () => {
+      reportHealed(env, await this.heal(), `the DR secondary ${this.id}`);
+      if (ledger.integrity.isDamaged)
+        await this.#send({ kind: 'refuse', code: 'busy', text: TEXT.primaryDamaged });
+      this.close();
+    };
+    this.#scope.run(refuse, () => this.close());
   }
 
   /** Beside the reader, which goes on responding to pings. */

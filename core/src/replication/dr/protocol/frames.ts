@@ -17,7 +17,7 @@ import { type Refuse, readRefuse, readWelcome, type Welcome, writeRefuse, writeW
 export const ALPN_DR = 'replication_dr_v1';
 
 /** Versions N and N-1 interoperate. */
-export const PROTOCOL_VERSION = 4;
+export const PROTOCOL_VERSION = 5;
 export const PROTOCOL_VERSION_MIN = 1;
 /** The first version in which a primary serves a scan-request. */
 export const SCAN_VERSION = 2;
@@ -27,6 +27,8 @@ export const STRANDED_VERSION = 3;
 export const FILE_COPY_VERSION = 4;
 /** The first version in which an ack may cover records that are durable but not yet applied. */
 export const UNAPPLIED_ACK_VERSION = 4;
+/** The first version in which a secondary serves a fetch-request. */
+export const HEAL_VERSION = 5;
 
 export type Frame =
   | Hello

@@ -14,6 +14,7 @@ import {
   readHead,
   writeHead,
 } from '../../link/frames/wire.ts';
+import { readVerified, readVerifyRequest, type Verified, writeVerified } from '../../sync/verification.ts';
 import { WRITE_LEASE_MS_MAX } from '../safety/settings.ts';
 import { readSealReport, type SealReport, writeSealReport } from './seal-report.ts';
 import { readSuccessor, type SaidSuccessor, writeSuccessor } from './successor.ts';
@@ -39,6 +40,7 @@ export type Ping = {
   readonly nodesLack?: readonly string[] | undefined;
   /** Its data came by a file copy, and is not yet verified. */
   readonly unverified?: boolean;
+  readonly verifyRequest?: number | undefined;
 };
 
 export type Pong = {
@@ -56,6 +58,7 @@ export type Pong = {
   readonly leaseMs?: number;
   /** The last quorum of key holders that the sender knows of. Absent from an earlier release. */
   readonly keyProof?: KeyProof | undefined;
+  readonly verified?: Verified | undefined;
   readonly seal?: SealReport | undefined;
 };
 
@@ -77,6 +80,7 @@ export function writePing(to: FrameWriter, frame: Ping): void {
     .list(frame.clusterAddresses, (address) => to.text(address));
   writeSealReport(to, frame.seal);
   writeNames(to, frame.nodesLack ?? []).flag(frame.unverified === true);
+  to.number(frame.verifyRequest ?? 0);
 }
 
 export function readPing(from: FrameReader): Ping {
@@ -95,6 +99,7 @@ export function readPing(from: FrameReader): Ping {
     ...readSealReport(from),
     ...readNodesLack(from),
     ...(from.more && from.flag() && { unverified: true }),
+    ...readVerifyRequest(from),
   };
 }
 
@@ -108,6 +113,7 @@ export function writePong(to: FrameWriter, frame: Pong): void {
   to.number(frame.leaseMs ?? 0);
   to.text(frame.keyProof?.nonce ?? '').number(frame.keyProof?.time ?? 0);
   writeSealReport(to, frame.seal);
+  writeVerified(to, frame.verified);
 }
 
 export function readPong(from: FrameReader): Pong {
@@ -123,6 +129,7 @@ export function readPong(from: FrameReader): Pong {
     ...readLease(from),
     ...readKeyProof(from),
     ...readSealReport(from),
+    ...readVerified(from),
   };
 }
 

@@ -2,20 +2,24 @@
  * Brings a secondary to a position from which its primary can stream. Records that the primary lacks are saved as a
  * stranded set before a sync overwrites them (R14).
  */
+
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/run.ts';
 import { type Dialled, RefusedByPrimary } from '../protocol/dial.ts';
+import type { Quarantine } from '../stranded/quarantine.ts';
 import { keepReplaced, keepStranded, logStranded, type StrandedSet } from '../stranded/stranded.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
 
+type CatchUpContext = FollowerContext & { readonly quarantine: Quarantine };
+
 /** Resolves when the primary has agreed to stream. Records may arrive at any moment from then on. */
 export async function catchUp(
-  context: FollowerContext,
+  context: CatchUpContext,
   { welcome, address }: Dialled,
   connection: PrimaryConnection,
   signal: Signal,
@@ -77,23 +81,27 @@ async function strand(
   return set;
 }
 
-/** An incomplete stranded set also receives every entry that the sync replaces. */
+/** Every entry that the sync replaces goes to an incomplete stranded set, or else into quarantine. */
 async function sync(
-  { env, barrier, tracker, divergences, keyring, syncBytesPerSecond }: FollowerContext,
+  { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine }: CatchUpContext,
   primary: SyncClient,
   stranded: StrandedSet | undefined,
   signal: Signal,
 ): Promise<void> {
+  const { ledger } = barrier;
+  const index = stranded === undefined ? ledger.head().index : stranded.from - 1;
+  const differed = divergences.needSync && !ledger.integrity.isDamaged && !ledger.repairing();
   await runSync(
     env,
     {
-      ledger: barrier.ledger,
+      ledger,
       primary,
       progress: tracker.syncing(),
       bytesPerSecond: syncBytesPerSecond,
-      ...(stranded?.complete === false && {
-        replaced: (entries) => keepReplaced(barrier, stranded.id, entries),
-      }),
+      replaced: (entries) =>
+        stranded?.complete === false
+          ? keepReplaced(barrier, stranded.id, entries)
+          : quarantine.keep(entries, index, differed),
     },
     signal,
   );

@@ -1,4 +1,5 @@
 /** A secondary's work on one connection: catches up, applies the stream, and checks its Merkle root against the primary's. */
+
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX } from '../../../base/limits.ts';
@@ -6,11 +7,14 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
 import { Divergence, type Head, type Ledger } from '../../../ledger/ledger.ts';
 import { abilitiesOf, softwareOf } from '../../link/program.ts';
+import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
 import type { Records } from '../protocol/stream.ts';
+import { Quarantine } from '../stranded/quarantine.ts';
+import { keyringOf } from '../stranded/stranded.ts';
 import { ownStrandedRows, type StrandedRows } from '../stranded/stranded-rows.ts';
 import { AnnouncedHeads } from './announced-heads.ts';
 import { catchUp } from './catch-up.ts';
@@ -22,6 +26,8 @@ const DIRECT_RECORDS_MAX: number = GROUP_COMMIT_TRANSACTIONS_MAX;
 
 export class FollowerSession implements FrameHandler {
   readonly strandedRows: StrandedRows;
+  readonly entries: FrameHandler['entries'];
+  readonly #quarantine: Quarantine;
   readonly #context: FollowerContext;
   readonly #ledger: Ledger;
   readonly #dialled: Dialled;
@@ -43,6 +49,20 @@ export class FollowerSession implements FrameHandler {
     this.#connection = new PrimaryConnection(context.env, dialled.channel, this, parent);
     this.#announced = new AnnouncedHeads(this.#ledger);
     this.strandedRows = ownStrandedRows(context.barrier);
+    this.entries = intactEntriesOf(this.#ledger);
+    this.#quarantine = new Quarantine({
+      env: context.env,
+      barrier: context.barrier,
+      primary: dialled.welcome.clusterId,
+      setId: context.identity.setId,
+      cause: 'damage',
+      keyring: (tx) => keyringOf(context.barrier, tx),
+      stranded: (set) => context.kept(set, undefined),
+    });
+  }
+
+  get primary(): EntrySource {
+    return this.#connection.sync;
   }
 
   /** Runs from the welcome until the connection ends. `helloMonotonic` is a time before the hello was sent. */
@@ -60,7 +80,12 @@ export class FollowerSession implements FrameHandler {
       linked();
       this.#connection.start();
       await link.update(welcome, welcome);
-      await catchUp(this.#context, this.#dialled, this.#connection, this.#scope.signal);
+      await catchUp(
+        { ...this.#context, quarantine: this.#quarantine },
+        this.#dialled,
+        this.#connection,
+        this.#scope.signal,
+      );
       await this.#stream();
     } finally {
       await this.#connection.close();
@@ -85,6 +110,7 @@ export class FollowerSession implements FrameHandler {
       seal: sealReport(),
       nodesLack: nodesLack(),
       unverified: this.#context.isUnverified(),
+      verifyRequest: this.#quarantine.verifyRequest,
     };
   }
 
@@ -122,6 +148,7 @@ export class FollowerSession implements FrameHandler {
     this.#ledger.inbox?.throwDivergence();
     this.#checkRoot(pong.head);
     tracker.sealReported(pong.seal);
+    this.#settleQuarantine(pong);
     if (pong.keyProof !== undefined) keyProofs?.note(pong.keyProof);
     if (pong.successor !== undefined) succeeded(pong.successor);
     await link.update(this.#dialled.welcome, pong);
@@ -150,7 +177,17 @@ export class FollowerSession implements FrameHandler {
     tracker.streaming(index);
     log.write('info', 'streaming WAL from the primary', { primary: this.#dialled.address, index });
     await saveContact();
+    await this.#quarantine.synced();
     await this.#connection.ended;
+  }
+
+  #settleQuarantine({ verified }: Pong): void {
+    if (verified === undefined) return;
+    this.#scope.run(
+      (signal) => this.#quarantine.verified(verified, signal),
+      (error) =>
+        this.#context.log.write('warn', 'could not drop a quarantined set', { error: String(error) }),
+    );
   }
 
   /** Whether `records` are part of a backlog, and the primary tells durable records from applied ones. */

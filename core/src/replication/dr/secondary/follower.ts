@@ -2,12 +2,14 @@
  * Keeps a secondary connected to its primary: dials, runs one `FollowerSession`, backs off and dials again. One loop does
  * all of it, so there is at most one connection, and no state waits for an event that nobody sends.
  */
+
 import { messageOf } from '@holdfast/api/values';
 import { AssertionError } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/scope.ts';
 import { Divergence } from '../../../ledger/ledger.ts';
+import type { EntrySource } from '../../sync/intact-copies.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { dialPrimary, RefusedByPrimary } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
@@ -25,6 +27,7 @@ type Next = 'reconnect' | 'reconnect-later' | 'halt';
 export class Follower {
   readonly #context: FollowerContext;
   readonly #scope: Scope = createScope();
+  #session: FollowerSession | undefined;
 
   constructor({ link, saveLink, ...deps }: FollowerDeps) {
     this.#context = {
@@ -46,6 +49,11 @@ export class Follower {
       (signal) => this.#loop(signal),
       (error) => this.#halt(error),
     );
+  }
+
+  /** The primary, while it is connected. */
+  entries(): EntrySource | undefined {
+    return this.#session?.primary;
   }
 
   async stop(): Promise<void> {
@@ -77,7 +85,10 @@ export class Follower {
     const hello = proven(barrier, helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger));
     const helloMonotonic = env.clock.monotonic();
     const dialled = await dialPrimary(env, network, link.current, hello, signal);
-    await new FollowerSession(this.#context, dialled, signal).run(helloMonotonic);
+    this.#session = new FollowerSession(this.#context, dialled, signal);
+    await this.#session.run(helloMonotonic).finally(() => {
+      this.#session = undefined;
+    });
   }
 
   /** The hello names the head, which must cover every record that was acknowledged: it may have to fence the primary (R8). */

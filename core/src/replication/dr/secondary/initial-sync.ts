@@ -74,5 +74,6 @@ function handlerOf({ identity, tracker }: InitialSyncDeps): FrameHandler {
     onRecords: () => Promise.reject(new MalformedFrame('unsolicited records')),
     onSealed: async () => undefined,
     strandedRows: async () => [],
+    entries: { node: () => undefined, fetch: async () => [] },
   };
 }

@@ -2,17 +2,19 @@
  * One connection to the primary, seen from a secondary. One task reads and dispatches frames, another sends pings. What
  * the frames mean for the secondary's data is up to a `FrameHandler`.
  */
+
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX, HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head, Ledger } from '../../../ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { type SyncClient, SyncRequests } from '../../sync/client.ts';
 import type { FileRequest } from '../../sync/file-frames.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
+import { serveTrieRequest } from '../../sync/server.ts';
 import { RefusedByPrimary } from '../protocol/dial.ts';
 import type { Channel, Frame, FrameOf } from '../protocol/frames.ts';
 import type { Ping, Pong } from '../protocol/heartbeat.ts';
@@ -41,6 +43,8 @@ export interface FrameHandler {
   /** The primary was demoted at `head`. Resolves when that is durable. */
   onSealed(head: Head): Promise<void>;
   readonly strandedRows: StrandedRows;
+  /** Where the primary finds copies of its damaged entries. */
+  readonly entries: Pick<Ledger, 'node' | 'fetch'>;
 }
 
 /** Responses that carry no request ID. At most one of each kind is outstanding. */
@@ -178,6 +182,8 @@ export class PrimaryConnection {
           kind: 'stranded-answer',
           rows: await handler.strandedRows(frame.prefix, frame.after),
         });
+      case 'fetch-request':
+        return serveTrieRequest(handler.entries, frame, (response) => this.#send(response));
       case 'follow-answer':
       case 'bootstrap-package':
         return this.#onResponse(frame);

@@ -12,6 +12,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { FEATURES } from '../../../ledger/features.ts';
+import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
 import { askSiblings, promotionOf } from '../fencing/siblings.ts';
 import { isPast } from '../fencing/threat.ts';
@@ -76,6 +77,10 @@ export class SecondaryRole {
 
   view(): Readonly<SecondaryView> {
     return this.#tracker.snapshot();
+  }
+
+  entries(): EntrySource | undefined {
+    return this.#follower?.entries();
   }
 
   /** Stores the last contact with the primary, so that the lag is known after a restart. */

@@ -48,7 +48,9 @@ export async function keepDifferences(barrier: BarrierControl, staged: Ledger, i
       frontier.push(...found.descend);
       const keys = [...found.fetch, ...found.drop];
       for (let at = 0; at < keys.length; at += FETCH_KEYS_MAX) {
-        await keepReplaced(barrier, id, await ledger.fetch(keyClass, keys.slice(at, at + FETCH_KEYS_MAX)));
+        // A damaged entry is of no use, and must not prevent the restore that replaces it.
+        const intact = await ledger.fetch(keyClass, keys.slice(at, at + FETCH_KEYS_MAX), () => undefined);
+        await keepReplaced(barrier, id, intact);
       }
     }
   }

@@ -14,6 +14,7 @@ import { STRANDED_VERSION, type StrandedSet } from './stranded.ts';
 /** Serves a `StrandedRequest`. Fault when the cluster that keeps the sets cannot. */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;
 
+const WHOLE_ID = /^\d{1,16}-[0-9a-f]{16}$/;
 const PAGE_BYTES = 512 * 1024;
 
 export function ownStrandedRows(store: Store): StrandedRows {
@@ -38,9 +39,12 @@ async function keysAt(sets: ReadTx, prefix: string, after: string): Promise<read
   return prefix.endsWith('/') ? sets.scan(prefix, STRANDED_ROWS_MAX, after || undefined) : [prefix];
 }
 
-export async function setsIn(rows: StrandedRows): Promise<readonly StrandedSet[]> {
+export async function setsIn(rows: StrandedRows, quarantinedId = ''): Promise<readonly StrandedSet[]> {
   const sets: StrandedSet[] = [];
   for await (const { value } of eachRow(rows, '')) sets.push(JSON.parse(text(value)));
+  const named = WHOLE_ID.test(quarantinedId) && !sets.some(({ id }) => id === quarantinedId);
+  for (const { value } of named ? await rows(`${quarantinedId}/quarantine`, '') : [])
+    sets.push(JSON.parse(text(value)));
   return sets;
 }
 

@@ -4,6 +4,7 @@
  * the set is complete (puts, deletes, revocations, mounts) and as secret as the data was.
  *
  *   <prefix><id>/set                what the set is; written last, so rows without it are no set
+ *   <prefix><id>/quarantine         in its place, while the set is quarantined
  *   <prefix><id>/keyring            the keyring at that time, under a key of the lineage
  *   <prefix><id>/record/<index>/<n> piece n of the record
  *   <prefix><id>/entry/<n>          an entry that was replaced, when the log no longer reached back to the fork
@@ -15,7 +16,7 @@ import { isReplicatedEntry } from '../../../barrier/set-keys.ts';
 import type { ReadTx, Store, Tx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, concat, text, utf8 } from '../../../base/bytes.ts';
-import type { Log } from '../../../base/env.ts';
+import type { Log, Signal } from '../../../base/env.ts';
 import { SHIP_BYTES_MAX, STRANDED_EXPORT_BYTES_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { EncodedRecord, Epoch, Ledger, LogRecord, Position } from '../../../ledger/ledger.ts';
@@ -46,7 +47,9 @@ export type StrandedSet = {
   /** Damaged WAL entries between `from` and `to` are left out. */
   readonly hasHoles?: true;
   /** Absent when this cluster began to follow another DR primary, and in all sets of release 0.1.0. */
-  readonly cause?: 'restore' | 'performance';
+  readonly cause?: 'restore' | 'performance' | 'damage';
+  /** Only of a quarantined set: the cluster ID of the primary that has yet to verify its data. */
+  readonly awaits?: string | undefined;
   /** Of a set of performance replication, which has only the records with shared writes: the epoch of its last write. */
   readonly performanceEpoch?: number;
   /** Of such a set: the paths filter that was last applied to it. */
@@ -65,6 +68,7 @@ export const STRANDED_VERSION = 2;
 
 const PIECE_BYTES = 512 * 1024;
 const DIGITS = 16;
+const ENTRIES_PER_COMMIT = 128;
 const ENTRIES_PER_SCAN = 500;
 
 const number = (value: number): string => String(value).padStart(DIGITS, '0');
@@ -72,6 +76,8 @@ const folderOf = (id: string): string => `${STRANDED_PREFIX}${id}/`;
 
 /** For operators: what a set that is not complete lacks, and what to do. */
 export function incompleteText({ id, cause }: StrandedSet): string {
+  if (cause === 'damage')
+    return `The stranded set ${id} holds entries that a resync or a repair removed or replaced. Some may be outdated, or deleted on purpose. Put back each one that is missing, with its cas.`;
   const [moment, remedy] =
     cause === 'restore'
       ? ['the restored moment', 'restore a backup of a later moment']
@@ -180,7 +186,7 @@ export async function keepStranded(
 }
 
 /** The keyring to save; its stored form when a sync has already replaced it with one under another root key. */
-async function keyringOf(barrier: BarrierControl, tx: Tx): Promise<Bytes | undefined> {
+export async function keyringOf(barrier: BarrierControl, tx: Tx): Promise<Bytes | undefined> {
   try {
     return await barrier.keyringToKeep(tx);
   } catch (error) {
@@ -189,8 +195,22 @@ async function keyringOf(barrier: BarrierControl, tx: Tx): Promise<Bytes | undef
   }
 }
 
-export function findStranded(tx: ReadTx, id: string): Promise<StrandedSet | undefined> {
-  return getJson<StrandedSet>(tx, `${folderOf(id)}set`);
+/** Also a quarantined set. */
+export async function findStranded(tx: ReadTx, id: string): Promise<StrandedSet | undefined> {
+  return (
+    (await getJson<StrandedSet>(tx, `${folderOf(id)}set`)) ??
+    getJson<StrandedSet>(tx, `${folderOf(id)}quarantine`)
+  );
+}
+
+/** Makes a quarantined set a stranded set. Undefined if there is none. */
+export async function releaseQuarantined(tx: Tx, id: string): Promise<StrandedSet | undefined> {
+  const found = await findStranded(tx, id);
+  if (found?.awaits === undefined) return undefined;
+  const set = { ...found, awaits: undefined };
+  tx.delete(`${folderOf(id)}quarantine`);
+  putStrandedSet(tx, set, undefined);
+  return set;
 }
 
 export function putStrandedRecord(tx: Tx, id: string, index: number, bytes: Bytes): void {
@@ -208,27 +228,43 @@ export function deleteReplaced(tx: Tx, id: string, key: string): Promise<void> {
 /** Its records must be stored already. */
 export function putStrandedSet(tx: Tx, set: StrandedSet, keyring: Bytes | undefined): void {
   if (keyring !== undefined) tx.put(`${folderOf(set.id)}keyring`, keyring);
-  putJson(tx, `${folderOf(set.id)}set`, set);
+  putJson(tx, folderOf(set.id) + (set.awaits === undefined ? 'set' : 'quarantine'), set);
 }
 
-export async function hasReplaced(tx: ReadTx, id: string, key: string): Promise<boolean> {
+async function hasReplaced(tx: ReadTx, id: string, key: string): Promise<boolean> {
   return (await tx.get(`${folderOf(id)}entry/${key}/${number(0)}`)) !== undefined;
 }
 
-/** Keeps entries that a repair is about to replace, for a set whose records are not complete. */
+/** Keeps entries that a repair is about to replace, in commits of bounded size. The first value of a key stays. */
 export async function keepReplaced(store: Store, id: string, entries: readonly Entry[]): Promise<void> {
-  if (entries.length === 0) return;
-  await store.transact(async (tx) => {
-    for (const entry of entries) {
-      putPieces(tx, `${folderOf(id)}entry/${entry.key}/`, concat(utf8(`${entry.key}\n`), entry.value));
+  for (let next = 0; next < entries.length; ) {
+    const batch: Entry[] = [];
+    let bytes = 0;
+    for (const entry of entries.slice(next, next + ENTRIES_PER_COMMIT)) {
+      if (bytes < SHIP_BYTES_MAX) batch.push(entry);
+      bytes += entry.value.length;
     }
-  });
+    next += batch.length;
+    await store.transact(async (tx) => {
+      const isKept = await Promise.all(batch.map(({ key }) => hasReplaced(tx, id, key)));
+      for (const { key, value } of batch.filter((_, at) => !isKept[at]))
+        putPieces(tx, `${folderOf(id)}entry/${key}/`, concat(utf8(`${key}\n`), value));
+    });
+  }
 }
 
-export async function listStranded(tx: ReadTx): Promise<readonly StrandedSet[]> {
+export function listStranded(tx: ReadTx): Promise<readonly StrandedSet[]> {
+  return listBy(tx, 'set');
+}
+
+export function listQuarantined(tx: ReadTx): Promise<readonly StrandedSet[]> {
+  return listBy(tx, 'quarantine');
+}
+
+async function listBy(tx: ReadTx, row: 'set' | 'quarantine'): Promise<readonly StrandedSet[]> {
   const sets: StrandedSet[] = [];
   for (const name of await tx.list(STRANDED_PREFIX)) {
-    const set = await getJson<StrandedSet>(tx, `${STRANDED_PREFIX}${name}set`);
+    const set = await getJson<StrandedSet>(tx, STRANDED_PREFIX + name + row);
     if (set !== undefined) sets.push(set);
   }
   return sets;
@@ -340,13 +376,14 @@ async function* replacedEntries(tx: ReadTx, id: string): AsyncGenerator<Entry> {
   }
 }
 
-/** Drops a set for good. Whether there was one. */
-export async function dropStranded(store: Store, id: string): Promise<boolean> {
+/** Drops a set for good. Whether there was one. A quarantined set keeps its description to the end, so it may be interrupted. */
+export async function dropStranded(store: Store, id: string, signal?: Signal): Promise<boolean> {
   const known = await store.read((tx) => findStranded(tx, id));
   if (known === undefined) return false;
   // The description goes first: a set that is half deleted must not be mistaken for a complete one.
   await store.transact(async (tx) => tx.delete(`${folderOf(id)}set`));
   for (;;) {
+    if (signal?.aborted) throw signal.reason;
     const more = await store.transact(async (tx) => {
       const keys = await tx.scan(folderOf(id), 500);
       for (const key of keys) tx.delete(key);

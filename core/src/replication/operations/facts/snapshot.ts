@@ -17,6 +17,7 @@ export type Snapshot = ServingFacts & {
   readonly stranded: { readonly sets: number; readonly records: number };
   /** Defined while the data of a file copy is not yet verified. */
   readonly unverified?: VerifyProgress | undefined;
+  readonly isDamaged?: boolean;
 };
 
 export function snapshotOf(dr: SnapshotSource): Snapshot {
@@ -27,6 +28,7 @@ export function snapshotOf(dr: SnapshotSource): Snapshot {
     sessions: state.sessions(),
     stranded: { sets: dr.stranded.sets(), records: dr.stranded.records() },
     unverified: dr.copy.progress(),
+    isDamaged: dr.deps.barrier.ledger.integrity.isDamaged,
   };
 }
 

@@ -8,13 +8,14 @@ const NEVER_CHECKED = '-62135596800';
 
 export function treeStatus(facts: {
   readonly ledger: Pick<Ledger, 'epochs'>;
+  readonly isDamaged?: boolean;
   readonly lastCheck: LastCheck | undefined;
   readonly reindex: ReindexStatus;
 }): TreeStatus {
   const { ledger, lastCheck, reindex } = facts;
   return {
     ...reindex,
-    corrupted_merkle_tree: lastCheck?.corrupted ?? false,
+    corrupted_merkle_tree: facts.isDamaged || lastCheck?.corrupted === true,
     last_corruption_check_epoch:
       lastCheck === undefined ? NEVER_CHECKED : String(Math.floor(lastCheck.time / 1000)),
     ssct_generation_counter: Math.max(0, (ledger.epochs().at(-1)?.counter ?? 1) - 1),

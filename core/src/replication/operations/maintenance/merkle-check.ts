@@ -1,7 +1,7 @@
-/** `merkle-check`, on request and once a day, so that corruption is found while the other copy still exists. */
+/** `merkle-check`: compares all data with the Merkle index, has what differs repaired, and stores the result. */
 
 import { putJson } from '../../../barrier/json-entry.ts';
-import type { Signal } from '../../../base/env.ts';
+import { Mutex } from '../../../base/mutex.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../logical/request.ts';
 import { repairFromPrimary } from '../../dr/commands/repair.ts';
@@ -10,91 +10,107 @@ import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { mustAllow } from '../../dr/role.ts';
 import { CHECK_KEY } from '../../dr/rows.ts';
 import { WARNING } from '../../dr/texts.ts';
-import type { Performance } from '../../performance/performance.ts';
-import { Tasks } from '../tasks.ts';
+import type { Healer } from './healer.ts';
 import { isCorrupted, merkleReport } from './merkle-report.ts';
 
-const CHECK_INTERVAL_MS: number = 24 * 60 * 60 * 1000;
+/** Each round compares all data. Another follows only one that has repaired something. */
+const ROUNDS_MAX = 8;
+const NAMED_ENTRIES_MAX = 100;
 
 export class MerkleChecker {
   readonly #dr: Dr;
-  readonly #performance: Performance;
-  readonly #tasks: Tasks;
+  readonly #healer: Healer;
+  readonly #turn = new Mutex();
+  /** The last result that this node stored. */
+  #wasCorrupted = false;
 
-  constructor(dr: Dr, performance: Performance) {
+  constructor(dr: Dr, healer: Healer) {
     this.#dr = dr;
-    this.#performance = performance;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#healer = healer;
   }
 
-  start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(CHECK_INTERVAL_MS, {
-      failure: ['error', 'the daily merkle check failed'],
-      run: async (signal) => {
-        const role = this.#dr.state.role();
-        // A repair waits for the command lock, which sealing holds while it waits for this task.
-        const replicates = role === 'primary' || role === 'secondary' || this.#performance.roles.running();
-        if (replicates) await orAborted(this.check(), signal);
-      },
-    });
-  }
-
-  stop(): Promise<void> {
-    return this.#tasks.stop();
-  }
-
-  /**
-   * Recomputes the Merkle roots from the data while it is in use. A secondary that finds corruption repairs itself from its
-   * primary (R6). A primary has no authoritative copy to repair from, and only reports it.
-   */
+  /** The report shows what was found. The scrubber repairs it afterwards. */
   async check(): Promise<Response> {
-    const { deps, state, log } = this.#dr;
-    const { barrier } = deps;
+    const { deps, state } = this.#dr;
+    const { ledger } = deps.barrier;
     mustAllow(state.role(), 'merkle-check');
     // Sealing must not wait for a scan of all data. An aborted scan reads to its end, and its result is discarded.
-    const result = await orAborted(barrier.ledger.verify(), state.signal());
+    const result = await orAborted(ledger.verify(), state.signal());
     const corrupted = isCorrupted(result);
+    const named = ledger.integrity.findings().flatMap(({ key }) => key ?? []);
+    if (corrupted) ledger.integrity.requestRepair();
     const check = await this.record(corrupted);
-    const report = merkleReport(result, barrier.ledger.head(), check.time);
-    if (corrupted)
-      log.write('error', 'merkle check found corruption in the stored data', {
-        places: result.corrupted.length,
-      });
-    const repairing =
-      corrupted && ((await repairFromPrimary(this.#dr)) || (await this.#repairShared(result.corrupted)));
+    const report = merkleReport(result, ledger.head(), check.time);
+    if (!corrupted) return { data: { merkle_corruption_report: report } };
     return {
-      data: { merkle_corruption_report: report },
-      ...(repairing && { warnings: [WARNING.selfRepair] }),
+      data: { merkle_corruption_report: report, damaged_entries: named.slice(0, NAMED_ENTRIES_MAX).sort() },
+      warnings: [this.#healer.hasPrimary ? WARNING.selfRepair : WARNING.repair],
     };
+  }
+
+  /** Repairs the data as far as intact copies exist, and the stored index. `Ledger.integrity` has what remains. */
+  async repair(): Promise<void> {
+    const { ledger } = this.#dr.deps.barrier;
+    await this.#turn.run(async () => {
+      await this.#repairData();
+      await ledger.repairIndex(() => undefined);
+      await this.record(ledger.integrity.isDamaged);
+    });
+    await this.#resyncIfUnlocated();
+  }
+
+  /** The same for the data alone. */
+  repairData(): Promise<void> {
+    return this.#turn.run(() => this.#repairData());
+  }
+
+  /** Asks the peers again for what is still damaged, and checks all data once nothing is. */
+  async retry(): Promise<void> {
+    const { ledger } = this.#dr.deps.barrier;
+    if (!this.#wasCorrupted) return;
+    await this.#turn.run(() => this.#healer.fromPeers());
+    if (!ledger.integrity.isDamaged && !ledger.repairing()) await this.repair();
   }
 
   /** Stores the result of a check of all data. A good one also ends the verification of a file copy. */
   async record(corrupted: boolean): Promise<LastCheck> {
     const { deps, state, copy } = this.#dr;
-    const check: LastCheck = { time: deps.env.clock.now(), corrupted };
+    const check = { time: deps.env.clock.now(), corrupted };
+    this.#wasCorrupted ||= corrupted;
     await deps.barrier.transact(async (tx) => {
       putJson(tx, CHECK_KEY, check);
       // An initial sync is about to replace the data that was checked.
       if (!corrupted && state.role() !== 'bootstrapping') copy.clear(tx);
     });
+    this.#wasCorrupted = corrupted;
     return check;
   }
 
-  /**
-   * On a performance secondary: rebuilds the Merkle index from the data as it is, so that the next comparison fetches every
-   * damaged entry. The primary has no copy of a local entry, and a new index would hide its damage, so that is only reported.
-   */
-  async #repairShared(corrupted: readonly string[]): Promise<boolean> {
+  async #repairData(): Promise<void> {
+    const { deps, log, observer } = this.#dr;
+    const { ledger } = deps.barrier;
+    const { integrity } = ledger;
+    // A client is waiting for the entries that are known already.
+    await this.#healer.fromPeers();
+    for (let round = 1; ; round++) {
+      await ledger.verify();
+      if (!integrity.isDamaged) return;
+      if (round === 1) {
+        log.write('error', 'merkle check found corruption in the stored data', { entries: integrity.count });
+        observer.event('damage-found', 'error', 'The stored data is damaged.');
+        await this.record(true);
+      }
+      if (round === ROUNDS_MAX || (await this.#healer.fromAnywhere()) === 0) break;
+    }
+    if (integrity.isDamaged)
+      log.write('error', 'found no intact copy of the damaged data; retrying', { entries: integrity.count });
+  }
+
+  /** Without hashes no entry can be fetched by itself. A resync prevents a promotion, so it begins only with the primary in reach. */
+  async #resyncIfUnlocated(): Promise<void> {
     const { deps, state } = this.#dr;
-    const role = this.#performance.roles.running();
-    if (role?.kind !== 'secondary' || role.follower === undefined) return false;
-    if (!corrupted.every((path) => path.startsWith('shared/'))) return false;
-    await orAborted(
-      deps.barrier.ledger.reindex(() => undefined),
-      state.signal(),
-    );
-    this.#performance.reindexed();
-    return true;
+    const { isUnlocated, isIndexLost } = deps.barrier.ledger.integrity;
+    if ((isUnlocated || isIndexLost) && state.view().connection === 'ready')
+      await repairFromPrimary(this.#dr);
   }
 }

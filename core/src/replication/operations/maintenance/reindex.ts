@@ -1,17 +1,27 @@
-/** `reindex`: rebuilds the Merkle tree in the background, and tracks its progress. */
+/** `reindex`: repairs damaged entries, then rebuilds the Merkle tree in the background. Only `force` adopts damage that remains. */
 
 import type { ReindexStatus } from '@holdfast/api/dr-status';
 import type { Signal } from '../../../base/env.ts';
+import { parseBuiltinUuid } from '../../../base/namespace.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../logical/request.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { mustAllow } from '../../dr/role.ts';
+import { Waiters } from '../../dr/safety/waiters.ts';
+import { keyringOf } from '../../dr/stranded/stranded.ts';
 import { TEXT, WARNING } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
+import { noteAdoption } from '../../sync/adopted-damage.ts';
 import { Tasks } from '../tasks.ts';
+import type { MerkleChecker } from './merkle-check.ts';
 
-type Progress = { done: number; total: number };
+/** `isDamaged` is undefined until the data is checked and repaired. */
+type Progress = { done: number; total: number; isDamaged?: boolean };
+
+/** How long the request waits for the check of the data. After that only the status shows a refusal. */
+const CHECK_WAIT_MS = 3000;
 
 /** Vault's values of the stage gauge. */
 const STAGE = { building: 2, done: 0 } as const;
@@ -20,11 +30,20 @@ export class Reindexer {
   readonly #dr: Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>;
   readonly #performance: Pick<Performance, 'reindexed'>;
   readonly #tasks: Tasks;
+  readonly #merkle: MerkleChecker;
+  readonly #waiters: Waiters;
+  #wasRefused = false;
   #running: Progress | undefined;
   /** Unix seconds of the last success; 0 for never. */
   #lastFinished = 0;
 
-  constructor(dr: Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>, performance: Pick<Performance, 'reindexed'>) {
+  constructor(
+    dr: Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>,
+    performance: Pick<Performance, 'reindexed'>,
+    merkle: MerkleChecker,
+  ) {
+    this.#merkle = merkle;
+    this.#waiters = new Waiters(dr.deps.env.timers);
     this.#dr = dr;
     this.#performance = performance;
     this.#tasks = new Tasks(dr.deps.env);
@@ -39,19 +58,32 @@ export class Reindexer {
   }
 
   /** Starts a reindex unless one is running. */
-  reindex(): Promise<Response> {
-    return this.#dr.roles.command(async () => {
+  async reindex(force: boolean): Promise<Response> {
+    const progress: Progress = { done: 0, total: 0 };
+    const hasStarted = await this.#dr.roles.command(async () => {
       mustAllow(this.#dr.state.role(), 'reindex');
-      if (this.#running !== undefined) return accepted(TEXT.reindexRuns);
-      this.#tasks.once({ failure: ['error', 'reindex failed'], run: (signal) => this.#run(signal) });
-      return accepted(WARNING.reindex);
+      if (this.#running !== undefined) return false;
+      this.#tasks.once({
+        failure: ['error', 'reindex failed'],
+        run: (signal) => this.#run(progress, force, signal),
+      });
+      return true;
     });
+    if (!hasStarted) return accepted(TEXT.reindexRuns);
+    await this.#waiters.until(
+      () => progress.isDamaged !== undefined || this.#running !== progress,
+      CHECK_WAIT_MS,
+    );
+    if (progress.isDamaged && !force) throw badRequest(TEXT.reindexDamaged);
+    return accepted(WARNING.reindex, progress.isDamaged ? WARNING.reindexAdopts : undefined);
   }
 
   status(): ReindexStatus {
     const running = this.#running;
     return {
       last_reindex_epoch: String(this.#lastFinished),
+      ...(this.#wasRefused &&
+        this.#dr.deps.barrier.ledger.integrity.isDamaged && { last_reindex_error: TEXT.reindexDamaged }),
       ...(running && {
         reindex_in_progress: true,
         reindex_stage: 'building',
@@ -61,25 +93,55 @@ export class Reindexer {
     };
   }
 
-  async #run(signal: Signal): Promise<void> {
+  async #run(progress: Progress, force: boolean, signal: Signal): Promise<void> {
     const { env, barrier } = this.#dr.deps;
-    const progress: Progress = { done: 0, total: 0 };
     this.#running = progress;
     env.metrics.gauge('vault.core.replication.reindex_stage', STAGE.building);
     try {
-      const work = barrier.ledger.reindex((done, total) => {
+      await orAborted(this.#merkle.repairData(), signal);
+      progress.isDamaged = barrier.ledger.integrity.isDamaged;
+      this.#wasRefused = progress.isDamaged && !force;
+      this.#waiters.wake();
+      if (this.#wasRefused) throw badRequest(TEXT.reindexDamaged);
+      const report = (done: number, total: number) => {
         progress.done = done;
         progress.total = total;
         env.metrics.gauge('vault.core.replication.build_progress', done);
         env.metrics.gauge('vault.core.replication.build_total', total);
-      });
-      await orAborted(work, signal);
-      this.#performance.reindexed();
+      };
+      await orAborted(progress.isDamaged ? this.#adopt(report) : barrier.ledger.repairIndex(report), signal);
+      await orAborted(this.#merkle.retry(), signal);
       this.#lastFinished = Math.floor(env.clock.now() / 1000);
       this.#dr.log.write('info', 'reindex finished', { entries: progress.total });
     } finally {
       this.#running = undefined;
+      this.#waiters.wake();
       env.metrics.gauge('vault.core.replication.reindex_stage', STAGE.done);
     }
   }
+
+  /** The first note covers a crash, and the second the writes made meanwhile. */
+  async #adopt(report: (done: number, total: number) => void): Promise<void> {
+    const { deps, log } = this.#dr;
+    const { barrier } = deps;
+    log.write('warn', 'adopting damaged data, as a forced reindex requested', {
+      entries: barrier.ledger.integrity.count,
+    });
+    await noteAdoption(barrier);
+    const keyring = await barrier.transact((tx) => keyringOf(barrier, tx));
+    const open = keyring && barrier.openerOf(keyring);
+    // A secret that does not decrypt could be neither written again nor deleted.
+    await barrier.ledger.reindex(
+      report,
+      ({ key, value }) => isOfEngine(key) && open !== undefined && open(key, value) === undefined,
+    );
+    this.#performance.reindexed();
+    await noteAdoption(barrier);
+  }
+}
+
+/** Any other entry stays unreadable: without a policy or a mount table, a restriction or more data would be lost. */
+function isOfEngine(key: string): boolean {
+  const uuid = /^\w+\/logical\/([^/]+)\//.exec(key)?.[1];
+  return uuid !== undefined && parseBuiltinUuid(uuid) === undefined;
 }

@@ -99,7 +99,7 @@ test('recover, reindex and merkle-check work without DR, and a secondary repairs
   b.disk.rows.set(key, utf8('damaged'));
   const checked = await regions.settle(b.write('sys/replication/merkle-check'));
   assert.match(checked.text('warnings'), /fetched from the primary/);
-  assert.equal((await performanceStatus(b))('corrupted_merkle_tree'), true);
+  assert.equal(checked.at('data.merkle_corruption_report.corrupted_root'), true);
   await clock.advance(3000);
   await regions.inStep(a, b);
   assert.equal((await b.read('sys/policy/kept')).at('data.rules'), '#');

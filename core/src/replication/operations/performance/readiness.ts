@@ -1,4 +1,5 @@
 /** The readiness of a performance secondary or primary, from its status. Pure. */
+
 import type { PerformanceCheck, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import { PERFORMANCE_CHECK_NAMES } from '@holdfast/api/performance-readiness';
 import type {
@@ -12,7 +13,7 @@ import type { DeviceState } from '../../../audit/broker.ts';
 import { durationText, timeOrNull } from '../../dr/facts/words.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { counted } from '../facts/words.ts';
-import { go, stop, warn, worstOf } from '../readiness/check.ts';
+import { DAMAGE_REMEDY, go, stop, warn, worstOf } from '../readiness/check.ts';
 
 export type ReadinessFacts = {
   readonly status: PerformanceStatus;
@@ -227,12 +228,7 @@ function hostChecks(
     ...(audit.length === 0 ? [go('audit', '', 'No audit device is enabled.')] : []),
     ...(conflicts.length === 0 ? [go('mounts', '', 'No local mount hides a shared one.')] : conflicts),
     status.corrupted_merkle_tree
-      ? warn(
-          'storage',
-          '',
-          'The last Merkle check found corruption.',
-          'Run merkle-check again: a secondary repairs its shared data from the primary.',
-        )
+      ? failure('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY)
       : go('storage', '', 'No Merkle check has found corruption.'),
   ];
 }

@@ -12,7 +12,7 @@ import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf, protectionText } from '../facts/protection.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { daysAgo, daysSince, nameOf } from '../facts/words.ts';
-import { go, stop, warn, worstOf } from './check.ts';
+import { DAMAGE_REMEDY, go, stop, warn, worstOf } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
 import { ownSealCheck, peerSealChecks } from './seal-checks.ts';
@@ -170,6 +170,7 @@ function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
 function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
   const { now, unverified, ledger } = snapshot;
   const remedy = 'Check the disk or database, and the server log.';
+  if (snapshot.isDamaged) return stop('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY);
   if (stored === undefined) return stop('storage', '', 'The storage cannot be read.', remedy);
   if (ledger.inbox?.failure !== undefined) {
     const reason = `A promotion must first apply ${walEntries(unappliedRecords(snapshot))}, and that fails: ${ledger.inbox.failure}.`;
@@ -178,7 +179,7 @@ function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
   if (probe?.commit === 'failed') return stop('storage', '', 'The storage failed a test write.', remedy);
   const checked = stored.check && utc(stored.check.time, now);
   if (stored.check?.corrupted) {
-    const again = 'Run merkle-check again: a DR secondary repairs itself from its primary.';
+    const again = 'The repair is being verified.';
     return warn('storage', '', `The Merkle check at ${checked} found corruption.`, again);
   }
   const ms = probe?.commit ?? 0;

@@ -61,7 +61,13 @@ export class StatusReader {
   async tree(): Promise<TreeStatus> {
     const { barrier } = this.#dr.deps;
     const reindex = this.#parts.reindexer.status();
-    return treeStatus({ ledger: barrier.ledger, lastCheck: await barrier.read(lastCheck), reindex });
+    const { ledger } = barrier;
+    return treeStatus({
+      ledger,
+      isDamaged: ledger.integrity.isDamaged,
+      lastCheck: await barrier.read(lastCheck),
+      reindex,
+    });
   }
 
   /** The fields that `sys/health` adds. On a DR secondary they describe the link to its primary. */

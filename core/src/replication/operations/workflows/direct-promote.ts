@@ -1,6 +1,6 @@
 /** Vault's `secondary/promote`: a promotion outside any workflow. It has Vault's few checks, and is journalled as a failover. */
 import { CHECKS_THAT_REFUSE_PROMOTE, type Check } from '@holdfast/api/failover';
-import { badRequest } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../logical/request.ts';
 import { type Preflight, promote } from '../../dr/commands/promote.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -28,6 +28,7 @@ export function promoteDirectly(
     const started = dr.deps.env.clock.now();
     const failure = auditFailure((await readiness.host.probeNow()).audit);
     if (failure !== undefined && !force) throw badRequest(TEXT.noAuditDevice(failure));
+    if (dr.deps.barrier.ledger.integrity.isDamaged && !force) throw new Refusal(503, TEXT.promoteDamaged);
     const { checks } = await readiness.current();
     const snapshot = snapshotOf(dr);
     const run = {

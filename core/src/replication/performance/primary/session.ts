@@ -16,6 +16,7 @@ import type { Json } from '../../../logical/request.ts';
 import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../mounts/mount-set.ts';
 import { StrandedRequests } from '../../dr/stranded/stranded-requests.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { VerificationRequests } from '../../sync/verification.ts';
 import { CallBodies } from '../call-bodies.ts';
 import type { LinkedCluster, PerformanceDeps } from '../deps.ts';
 import { mountsFor } from '../filters.ts';
@@ -60,6 +61,7 @@ export class Session {
   readonly #scope: Scope;
   readonly #shipper: Shipper;
   readonly #bodies: CallBodies;
+  readonly #verification: VerificationRequests;
   readonly #requests = new Mutex();
   #queued = 0;
   #calls = 0;
@@ -75,6 +77,7 @@ export class Session {
     this.#shipper = new Shipper(parts.deps, parts.source, channel, hello, this.#scope.signal);
     this.stranded = new StrandedRequests((frame) => this.#send(frame), parts.deps.env.timers, this.signal);
     this.#bodies = new CallBodies(parts.deps.env, (frame) => this.#send(frame));
+    this.#verification = new VerificationRequests(parts.deps.barrier.ledger.integrity);
     this.#lastHeard = parts.deps.env.clock.monotonic();
   }
 
@@ -140,6 +143,7 @@ export class Session {
           lastShared: source.lastShared.value,
           addresses: addresses(),
           successors: successors(),
+          verified: this.#verification.answer(frame.verifyRequest),
         };
         await this.#send({ kind: 'pong', sent: frame.sent, ...facts });
         await this.#members.offer(members(), (changed) => this.#send(changed));

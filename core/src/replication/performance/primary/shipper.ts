@@ -6,6 +6,7 @@
  *        committed with the mount, so the filter knows every mount that the data belongs to.
  *   -    A check, and the entries of a repair, follow all changes up to the moment at which they were read.
  *   -    Changes, and a restart of the stream, wait for DR (`dr-cover.ts`). All other data follows them.
+ *   -    Damaged data serves no repair. If its Merkle index is lost too, nothing is sent.
  */
 
 import { SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
@@ -20,6 +21,7 @@ import type { Head, Ledger, Position } from '../../../ledger/ledger.ts';
 import type { Selection } from '../../../ledger/partial-index.ts';
 import { decodeRecord } from '../../../ledger/record.ts';
 import { heldMounts, intersection, type MountSet, sameMounts } from '../../../mounts/mount-set.ts';
+import { TEXT } from '../../dr/texts.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';
 import { hashAt } from '../../sync/fork.ts';
@@ -109,6 +111,7 @@ export class Shipper {
 
   async serve(request: TrieRequest): Promise<void> {
     if (request.class !== 'shared') throw new MalformedFrame('only shared entries are replicated');
+    if (this.#ledger.integrity.isDamaged) throw new Fault(TEXT.primaryDamaged);
     const snapshot = await this.#snapshot(await this.#order.run(() => this.#currentOffer()));
     const source = {
       node: (_: unknown, path: string) => snapshot.node(path),
@@ -201,6 +204,7 @@ export class Shipper {
     // The feature may have come into use since the handshake, and the frame may hold its data.
     const lacking = unsupported(this.#ledger.features(), this.#hello.features);
     if (lacking.length > 0) return Promise.reject(new Fault(tooOldText('the secondary', lacking)));
+    if (this.#ledger.integrity.isIndexLost) return Promise.reject(new Fault(TEXT.primaryDamaged));
     return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
   }
 }

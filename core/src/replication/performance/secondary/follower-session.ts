@@ -4,17 +4,21 @@
  * A Merkle root that differs starts a repair. One that matches ends a partial state, and adds the mounts that the primary
  * sends to those that this cluster holds. So a mount appears only when all its data is here.
  */
+
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { type IndexSnapshot, PartialIndex, type Selection } from '../../../ledger/partial-index.ts';
 import type { Json } from '../../../logical/request.ts';
 import { complement, intersection, type MountSet, union } from '../../../mounts/mount-set.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { SyncRequests } from '../../sync/client.ts';
+import type { TrieRequest } from '../../sync/frames.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { CallBodies } from '../call-bodies.ts';
@@ -33,6 +37,9 @@ import { Repair } from './repair.ts';
 
 /** Pongs whose `lastShared` has not been reached. A secondary that is further behind keeps the oldest. */
 const AWAITED_PONGS_MAX = 600;
+
+/** Requests for damaged entries count from here, and those of a Merkle sync from 1. */
+const FIRST_HEAL_ID: number = 2 ** 30;
 
 const SILENT_MS = 3 * HEARTBEAT_MS;
 
@@ -63,6 +70,11 @@ export class FollowerSession {
   /** In the WAL of this connection's primary. It rises only while the data is in step. */
   readonly applied: RisingIndex = new RisingIndex(-1);
   readonly members: MemberExchange = new MemberExchange();
+  /** Fetches intact copies of damaged entries. */
+  readonly entries: SyncRequests<TrieRequest> = new SyncRequests(
+    (request) => this.#send(request),
+    FIRST_HEAL_ID,
+  );
   readonly #stranded: StrandedKeeper;
   readonly #parts: SessionParts;
   readonly #scope: Scope;
@@ -124,7 +136,7 @@ export class FollowerSession {
     this.#scope.signal.addEventListener('abort', () => channel.close(), { once: true });
     try {
       if (this.#scope.signal.aborted) return;
-      await this.#stranded.load();
+      await this.#stranded.load(this.connected.welcome.clusterId, applier.progress.position?.index ?? 0);
       const keyring = (await barrier.read((tx) => tx.get(SET_KEYRING_KEY))) ?? EMPTY;
       await this.#send({ kind: 'follow', position: applier.progress.position, keyring });
       this.#spawn((signal) => this.#pingRegularly(signal));
@@ -141,6 +153,7 @@ export class FollowerSession {
     } finally {
       channel.close();
       this.#calls.close();
+      this.entries.close(new Fault('the connection to the primary ended'));
       this.#offer?.index.close();
       await this.#scope.end();
       applier.reset();
@@ -177,9 +190,13 @@ export class FollowerSession {
         await this.#add(frame.writes);
         return this.#advance(frame);
       case 'nodes-answer':
-      case 'entries-answer':
+      case 'entries-answer': {
+        if (frame.id >= FIRST_HEAL_ID) return this.entries.deliver(frame);
         if (this.#repair === undefined) throw new MalformedFrame(`unsolicited ${frame.kind}`);
-        return this.#add(this.#repair.take(frame));
+        const writes = this.#repair.take(frame);
+        await this.#stranded.beforeRepair(writes, this.#replacedMounts());
+        return this.#add(writes);
+      }
       case 'restart':
         await this.#stranded.keepLost(frame.history, this.#replacedMounts(), this.signal);
         return applier.restart(frame.keyring);
@@ -245,7 +262,7 @@ export class FollowerSession {
     this.#matched = mine.root === check.root ? check : undefined;
     if (this.#matched === undefined) return this.#beginRepair(mine);
     this.#rounds = 0;
-    await this.#stranded.finish();
+    await this.#stranded.finish(check.position.index);
     applier.verified();
     applier.hold(union(applier.held, offer.mounts));
     await this.#flush();
@@ -275,7 +292,9 @@ export class FollowerSession {
     });
   }
 
-  async #takePong({ sent, time, lastShared, addresses, successors }: Pong): Promise<void> {
+  async #takePong({ sent, time, lastShared, addresses, successors, verified }: Pong): Promise<void> {
+    if (verified !== undefined)
+      this.#spawn(async (signal) => this.#stranded.quarantine?.verified(verified, signal));
     this.#successors = successors.flatMap((address) => dialAddress(address) ?? []);
     const { clock } = this.#parts.deps.env;
     const roundTripMs = Math.max(0, Math.round(clock.monotonic() - sent));
@@ -324,6 +343,7 @@ export class FollowerSession {
         lagMs,
         root: this.#matched?.root,
         encryptions: this.#parts.barrier.takeCipherUses(),
+        verifyRequest: this.#stranded.quarantine?.verifyRequest,
       });
       await timers.sleep(HEARTBEAT_MS, signal);
     }

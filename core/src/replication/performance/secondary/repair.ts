@@ -124,8 +124,10 @@ export class Repair {
       return;
     }
     // The primary's trie may be older than the stream, so a key is deleted only when a fetch does not find it.
-    const doubted =
-      work.kind === 'drop' ? (await ledger.fetch('shared', work.keys)).map(({ key }) => key) : [];
+    const doubted: string[] = [];
+    const doubt = (key: string | undefined) => void (key && doubted.push(key));
+    if (work.kind === 'drop')
+      for (const { key } of await ledger.fetch('shared', work.keys, doubt)) doubt(key);
     const keys =
       work.kind === 'fetch'
         ? work.keys

@@ -7,6 +7,7 @@ import {
   deleteReplaced,
   deleteStrandedRecord,
   findStranded,
+  listQuarantined,
   putStrandedRecord,
   putStrandedSet,
   type StrandedSet,
@@ -17,7 +18,8 @@ import { performanceSets } from './keeper.ts';
 
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {
   if (sameMounts(filter, ALL_MOUNTS)) return;
-  for (const set of await store.read(performanceSets))
+  const quarantined = (await store.read(listQuarantined)).filter(({ cause }) => cause === 'performance');
+  for (const set of [...(await store.read(performanceSets)), ...quarantined])
     if (!sameMounts(set.filter ?? ALL_MOUNTS, filter)) await filterSet(store, set, filter, pace);
 }
 
@@ -44,7 +46,7 @@ async function filterSet(store: Store, set: StrandedSet, filter: MountSet, pace:
   }
   await store.transact(async (tx) => {
     // An operator may have dropped it meanwhile.
-    if ((await findStranded(tx, id)) !== undefined)
-      putStrandedSet(tx, { ...set, ...left, filter }, undefined);
+    const current = await findStranded(tx, id);
+    if (current !== undefined) putStrandedSet(tx, { ...current, ...left, filter }, undefined);
   });
 }

@@ -4,6 +4,7 @@
  * The set has only entries of the replication set that pass the filter, and only the set keyring. So every cluster of the
  * replication set can open it, and reading it over the link moves nothing local.
  */
+
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import { joinKept } from '../../../barrier/kept-keyrings.ts';
@@ -18,9 +19,9 @@ import { encodeRecord } from '../../../ledger/record.ts';
 import type { MountSet } from '../../../mounts/mount-set.ts';
 import type { Entry } from '../../../storage/engine.ts';
 import { STRANDED_ROWS_MAX, type StrandedRequest } from '../../dr/protocol/stranded.ts';
+import { Quarantine } from '../../dr/stranded/quarantine.ts';
 import {
   findStranded,
-  hasReplaced,
   keepReplaced,
   listStranded,
   logStranded,
@@ -62,6 +63,10 @@ export async function strandedRows(barrier: BarrierControl, { prefix, after }: S
 
 /** Lasts for one connection. */
 export class StrandedKeeper {
+  /** Undefined during the initial sync, which replaces nothing. */
+  quarantine: Quarantine | undefined;
+  /** The primary's WAL index at which the data last matched. */
+  #matchedAt = 0;
   readonly #deps: Pick<PerformanceDeps, 'env' | 'recordEvent'>;
   readonly #barrier: BarrierControl;
   #unfinished: { readonly id: string; readonly open: Open } | undefined;
@@ -71,8 +76,23 @@ export class StrandedKeeper {
     this.#barrier = barrier;
   }
 
-  async load(): Promise<void> {
+  /** `primary` is its cluster ID, and `index` this cluster's position in its WAL. */
+  async load(primary: string, index: number): Promise<void> {
     const barrier = this.#barrier;
+    const { env, recordEvent } = this.#deps;
+    const role = await barrier.read(loadRole);
+    this.#matchedAt = index;
+    if (role.mode === 'secondary')
+      this.quarantine = new Quarantine({
+        ...{ env, barrier, primary, setId: role.setId, cause: 'performance' },
+        keyring: keptKeyring,
+        stranded: ({ id }) =>
+          recordEvent(
+            'stranded',
+            'warn',
+            `Entries that the primary may have lost were saved as the stranded set ${id}.`,
+          ),
+      });
     const set = await barrier.read(async (tx) => {
       const id = await getJson<string>(tx, UNFINISHED_KEY);
       return id === undefined ? undefined : findStranded(tx, id);
@@ -86,9 +106,8 @@ export class StrandedKeeper {
     const barrier = this.#barrier;
     const { env, recordEvent } = this.#deps;
     const role = await barrier.read(loadRole);
-    const setKeyring = await barrier.read((tx) => tx.get(SET_KEYRING_KEY));
-    if (role.mode !== 'secondary' || setKeyring === undefined) return;
-    const keyring = joinKept(EMPTY, setKeyring);
+    const keyring = await barrier.read(keptKeyring);
+    if (role.mode !== 'secondary' || keyring === undefined) return;
     const turn = paceOf(env);
     const pace: Pace = async () => {
       await turn();
@@ -140,20 +159,43 @@ export class StrandedKeeper {
   async beforeWrites(writes: readonly StoredWrite[], mounts: () => MountSet): Promise<void> {
     if (this.#unfinished === undefined) return;
     const { id, open } = this.#unfinished;
-    const barrier = this.#barrier;
-    const isKept = keptKeys(mounts());
-    const batch = new Batch((entries) => keepReplaced(barrier, id, entries));
-    for (const key of new Set(writes.map((write) => write.key).filter(isKept))) {
-      const value = await barrier.ledger.begin().get(key);
-      // A value that the kept keyring does not open is from the new primary.
-      if (value === undefined || open(key, value) === undefined) continue;
-      if (!(await barrier.read((tx) => hasReplaced(tx, id, key)))) await batch.add({ key, value });
+    await this.#keepOld(writes, mounts(), open, (entries) => keepReplaced(this.#barrier, id, entries));
+  }
+
+  /** The same for the writes of a Merkle sync, whose old values go into quarantine. */
+  async beforeRepair(writes: readonly StoredWrite[], mounts: MountSet): Promise<void> {
+    const { quarantine } = this;
+    if (quarantine === undefined || this.#unfinished !== undefined || writes.length === 0) return;
+    const keyring = await this.#barrier.read(keptKeyring);
+    if (keyring === undefined) return;
+    await this.#keepOld(writes, mounts, this.#openerOf(keyring), (entries) =>
+      quarantine.keep(entries, this.#matchedAt),
+    );
+  }
+
+  async #keepOld(
+    writes: readonly StoredWrite[],
+    mounts: MountSet,
+    open: Open,
+    keep: (entries: readonly Entry[]) => Promise<void>,
+  ): Promise<void> {
+    const { ledger } = this.#barrier;
+    const pace = paceOf(this.#deps.env);
+    const batch = new Batch(keep);
+    for (const key of new Set(writes.map((write) => write.key).filter(keptKeys(mounts)))) {
+      await pace();
+      if (ledger.integrity.has(key)) continue;
+      const value = await ledger.begin().get(key);
+      // A value that the kept keyring does not open is of another branch.
+      if (value !== undefined && open(key, value) !== undefined) await batch.add({ key, value });
     }
     await batch.flush();
   }
 
-  /** The Merkle roots have matched. */
-  async finish(): Promise<void> {
+  /** The Merkle roots have matched at `index` of the primary's WAL. */
+  async finish(index: number): Promise<void> {
+    this.#matchedAt = index;
+    await this.quarantine?.synced();
     if (this.#unfinished === undefined) return;
     await this.#barrier.transact(async (tx) => tx.delete(UNFINISHED_KEY));
     this.#unfinished = undefined;
@@ -200,6 +242,11 @@ export class StrandedKeeper {
     assert(open !== undefined, 'a set keyring that was kept alone needs no other');
     return open;
   }
+}
+
+async function keptKeyring(tx: ReadTx): Promise<Bytes | undefined> {
+  const setKeyring = await tx.get(SET_KEYRING_KEY);
+  return setKeyring && joinKept(EMPTY, setKeyring);
 }
 
 /** The keyring and the epochs change with every promotion, and are no client's writes. */

@@ -25,7 +25,7 @@ const GONE = 'What these writes changed no longer exists on this cluster.';
 const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path to repeat it';
 
 async function findSet(core: Core, given: string): Promise<KeptSet> {
-  const { sets } = await core.replication.surveyStranded();
+  const { sets } = await core.replication.surveyStranded(given.trim().toLowerCase());
   const id = wholeId(
     sets.map(({ set }) => set.id),
     given.trim().toLowerCase(),

@@ -6,7 +6,7 @@ import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
-import type { StrandedSet } from '../../../replication/dr/stranded/stranded.ts';
+import { listQuarantined, type StrandedSet } from '../../../replication/dr/stranded/stranded.ts';
 import { namesOf } from './stranded/names.ts';
 import { storedPlaces } from './stranded/stored-places.ts';
 
@@ -15,7 +15,8 @@ const CHANGES_MAX = 10_000;
 /** All sets, oldest first. */
 export async function listSets(core: Core): Promise<Response> {
   const sets = await core.replication.strandedSets();
-  return { data: { sets: sets.map(setJson) } };
+  const quarantined = (await core.store.read(listQuarantined)).map(setJson);
+  return { data: { sets: sets.map(setJson), ...(quarantined.length > 0 && { quarantined }) } };
 }
 
 export function setJson(set: StrandedSet): Json {

@@ -119,7 +119,7 @@ export function mountRules(core: Core): readonly LostRule[] {
     tunes,
     PATHS_FILTERS,
     bookkeeping(/^\w+\/core\/(?:mount-deletions|mount-migrations|synchronous)\//, 'mounts'),
-    bookkeeping(/^local\/core\/(?:mount-departures\/|held-mounts$|wal-purge$)/, 'mounts'),
+    bookkeeping(/^local\/core\/(?:mount-departures\/|held-mounts$|wal-purge$|adopted-damage$)/, 'mounts'),
   ];
 }
 

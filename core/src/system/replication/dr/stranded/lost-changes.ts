@@ -189,6 +189,8 @@ async function folded(
   for await (const entry of replacedIn(rows, set)) {
     // These came from the performance primary.
     if (followsSet && isSetKey(entry.key)) continue;
+    // A resync also replaces what is damaged, or what another branch's keys encrypted.
+    if (set.cause === 'damage' && open !== undefined && open(entry.key, entry.value) === undefined) continue;
     if (!changes.has(entry.key)) await take(entry, undefined);
   }
   return changes.values();

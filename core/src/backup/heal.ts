@@ -1,0 +1,49 @@
+/** Repairs damaged entries from the files of a backup. The ledger checks each value against its hash, so any file may be tried. */
+import { messageOf } from '@holdfast/api/values';
+import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../archive/archive.ts';
+import { readMessages } from '../archive/read.ts';
+import type { Signal } from '../base/env.ts';
+import { paceOf } from '../base/pace.ts';
+import { entriesOf } from '../ledger/record.ts';
+import type { Entry } from '../storage/engine.ts';
+import { type BackupDeps, edgeOf } from './deps.ts';
+import { lineageOf, listFiles } from './file-name.ts';
+import type { Settings } from './settings.ts';
+
+/** Reads from the newest file back to the first full backup that is intact. Returns how many entries were repaired. */
+export async function healFromBackup(deps: BackupDeps, settings: Settings, signal: Signal): Promise<number> {
+  const { env, barrier } = deps;
+  const { ledger } = barrier;
+  const pace = paceOf(env);
+  const destination = await edgeOf(deps).destination(settings, signal);
+  const own = lineageOf(barrier);
+  let healed = 0;
+  const take = async (entries: readonly Entry[]) => {
+    if (signal.aborted) throw signal.reason;
+    healed += await ledger.heal(entries);
+    await pace();
+  };
+  for (const file of (await listFiles(destination, settings.file_prefix, pace)).toReversed()) {
+    if (ledger.integrity.count === 0 || signal.aborted) break;
+    if (file.lineage !== own) continue;
+    const isFull = file.from === undefined;
+    const sink: StateSink = {
+      begin: isFull ? BEGIN_NAME : INCREMENT_NAME,
+      entries: take,
+      records: (records) => take(records.flatMap(entriesOf)),
+      end: async () => undefined,
+    };
+    try {
+      await edgeOf(deps)
+        .unpack(destination.get(file))
+        .read((state) => readMessages(state, (message) => env.crypto.sha256(message), sink));
+      if (isFull) break;
+    } catch (error) {
+      env.log.named('backup').write('warn', 'could not read a backup file for a repair', {
+        file: file.name,
+        reason: messageOf(error),
+      });
+    }
+  }
+  return healed;
+}

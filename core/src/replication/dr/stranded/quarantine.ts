@@ -1,0 +1,139 @@
+/**
+ * A Merkle sync deletes and replaces entries without a WAL entry that says why. Their old values stay in a quarantined set until
+ * the primary has verified its own data. The set is then dropped, or becomes a stranded set if the primary has adopted damage.
+ *
+ * It has the rows of a stranded set, and every command takes its ID. No list of lost writes includes it, because it usually
+ * holds only outdated values.
+ */
+import type { BarrierControl } from '../../../barrier/barrier.ts';
+import type { Tx } from '../../../barrier/store.ts';
+import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Env, Signal } from '../../../base/env.ts';
+import { Mutex } from '../../../base/mutex.ts';
+import type { Entry } from '../../../storage/engine.ts';
+import type { Verified } from '../../sync/verification.ts';
+import {
+  dropStranded,
+  findStranded,
+  keepReplaced,
+  listQuarantined,
+  putStrandedSet,
+  releaseQuarantined,
+  STRANDED_VERSION,
+  type StrandedSet,
+} from './stranded.ts';
+
+export type QuarantineDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  /** The cluster ID of the primary. No other cluster's verification counts. */
+  readonly primary: string;
+  readonly setId: string;
+  readonly cause: 'damage' | 'performance';
+  readonly keyring: (tx: Tx) => Promise<Bytes | undefined>;
+  /** A set has become a stranded set. */
+  readonly stranded: (set: StrandedSet) => void;
+};
+
+/** Lasts for one connection. */
+export class Quarantine {
+  readonly #deps: QuarantineDeps;
+  readonly #turn = new Mutex();
+  /** The set of the sync in progress. */
+  #filling: StrandedSet | undefined;
+  #requests = 0;
+  #awaited: { readonly request: number; readonly sets: readonly StrandedSet[] } | undefined;
+
+  constructor(deps: QuarantineDeps) {
+    this.#deps = deps;
+  }
+
+  /** For the next ping. */
+  get verifyRequest(): number | undefined {
+    return this.#awaited?.request;
+  }
+
+  /**
+   * Call it before `entries` are replaced. `index` is how far the data had the primary's WAL. If the two `differed` at one
+   * position, no missed write explains the change, and the set is a stranded set from the start.
+   */
+  keep(entries: readonly Entry[], index: number, differed = false): Promise<void> {
+    return this.#turn.run(async () => {
+      if (entries.length === 0) return;
+      this.#awaited = undefined;
+      this.#filling ??= await this.#open(index, differed);
+      await keepReplaced(this.#deps.barrier, this.#filling.id, entries);
+    });
+  }
+
+  /** The data matches the primary's. Sets of earlier connections are settled too. */
+  async synced(): Promise<void> {
+    const { barrier, primary } = this.#deps;
+    if (this.#filling === undefined && this.#requests > 0) return;
+    this.#filling = undefined;
+    const sets = (await barrier.read(listQuarantined)).filter((set) => set.awaits === primary);
+    this.#requests += 1;
+    this.#awaited = sets.length === 0 ? undefined : { request: this.#requests, sets };
+  }
+
+  verified({ request, adoptedAt }: Verified, signal: Signal): Promise<void> {
+    return this.#turn.run(async () => {
+      if (this.#awaited?.request !== request) return;
+      const { barrier } = this.#deps;
+      const { sets } = this.#awaited;
+      this.#awaited = undefined;
+      for (const { id, to } of sets) {
+        if (adoptedAt === 0 || adoptedAt < to) await dropStranded(barrier, id, signal);
+        else await this.#release(id);
+      }
+    });
+  }
+
+  async #open(index: number, differed: boolean): Promise<StrandedSet> {
+    const { env, barrier, primary, keyring } = this.#deps;
+    const set = { ...setOfEntries(this.#deps, primary), from: index + 1, to: index, awaits: primary };
+    await barrier.transact(async (tx) => {
+      if ((await findStranded(tx, set.id)) === undefined) putStrandedSet(tx, set, await keyring(tx));
+    });
+    if (differed) await this.#release(set.id);
+    else
+      env.log
+        .named('replication')
+        .write('info', 'quarantining replaced entries until the primary has verified its data', {
+          set: set.id,
+        });
+    return set;
+  }
+
+  async #release(id: string): Promise<void> {
+    const { env, barrier, stranded } = this.#deps;
+    const set = await barrier.transact((tx) => releaseQuarantined(tx, id));
+    if (set === undefined) return;
+    stranded(set);
+    env.log
+      .named('replication')
+      .write('warn', 'the primary may have lost entries to damage; they are kept as a stranded set', {
+        set: id,
+      });
+  }
+}
+
+/** The description of a set without WAL entries. Its ID is the same for one head and one `source`. */
+export function setOfEntries(
+  { env, barrier, setId, cause }: Pick<QuarantineDeps, 'env' | 'barrier' | 'setId' | 'cause'>,
+  source: string,
+): StrandedSet {
+  const { epoch, index, hash } = barrier.ledger.head();
+  return {
+    version: STRANDED_VERSION,
+    id: `${index}-${toHex(env.crypto.sha256(utf8(`${hash} ${source}`))).slice(0, 16)}`,
+    kept: env.clock.now(),
+    setId,
+    cause,
+    from: index + 1,
+    to: index,
+    head: { epoch, index, hash },
+    epoch: barrier.ledger.epochs().at(-1),
+    ...{ records: 0, operations: 0, firstTime: 0, lastTime: 0, complete: false },
+  };
+}

@@ -1,0 +1,130 @@
+/** Looks for intact copies of the known damaged entries, from the cheapest source to the most expensive. */
+import { messageOf } from '@holdfast/api/values';
+import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { entriesOf } from '../../../ledger/record.ts';
+import type { Entry } from '../../../storage/engine.ts';
+import type { Dr } from '../../dr/dr.ts';
+import { setOfEntries } from '../../dr/stranded/quarantine.ts';
+import { keepReplaced, keyringOf, putStrandedSet, type StrandedSet } from '../../dr/stranded/stranded.ts';
+import type { Performance } from '../../performance/performance.ts';
+import { healFrom, reportHealed } from '../../sync/intact-copies.ts';
+import type { OperationsDeps } from '../deps.ts';
+
+/** `heal` returns how many entries it has repaired. */
+type Source = readonly [name: string, heal: () => Promise<number> | undefined];
+
+export class Healer {
+  readonly #dr: Dr;
+  readonly #performance: Performance;
+  readonly #fromBackups: OperationsDeps['healFromBackups'];
+
+  constructor(dr: Dr, performance: Performance, { healFromBackups }: OperationsDeps) {
+    this.#dr = dr;
+    this.#performance = performance;
+    this.#fromBackups = healFromBackups;
+  }
+
+  get hasPrimary(): boolean {
+    return this.#dr.state.role() === 'secondary' || this.#performance.roles.running()?.kind === 'secondary';
+  }
+
+  /** Asks the connected clusters, which costs one round trip each. */
+  fromPeers(): Promise<number> {
+    return this.#from(this.#peers());
+  }
+
+  /** After a comparison of all data. It may read all data, the WAL and the backups. */
+  fromAnywhere(): Promise<number> {
+    return this.#from([
+      ['the storage', () => this.#fromStorage()],
+      ...this.#peers(),
+      ['the WAL', () => this.#fromWal()],
+      ['a backup', () => this.#fromBackups?.(this.#dr.state.signal())],
+    ]);
+  }
+
+  async #from(sources: readonly Source[]): Promise<number> {
+    const { deps, log, state, observer } = this.#dr;
+    const { integrity } = deps.barrier.ledger;
+    const signal = state.signal();
+    let total = 0;
+    for (const [source, heal] of sources) {
+      if (integrity.count === 0 || integrity.isIndexLost || signal.aborted) break;
+      try {
+        const healed = (await heal()) ?? 0;
+        reportHealed(deps.env, healed, source);
+        total += healed;
+      } catch (error) {
+        log.write('warn', 'could not fetch intact copies of damaged entries', {
+          source,
+          error: messageOf(error),
+        });
+      }
+    }
+    if (total > 0) observer.event('damage-repaired', 'warn', `Damaged entries were repaired: ${total}.`);
+    return total;
+  }
+
+  #peers(): readonly Source[] {
+    const { deps, roles, state } = this.#dr;
+    const { ledger } = deps.barrier;
+    const performance = this.#performance.roles.running();
+    const shared = performance?.kind === 'secondary' ? performance.follower?.session?.entries : undefined;
+    const primary = roles.secondary()?.entries();
+    return [
+      ...state
+        .sessions()
+        .map(({ id }): Source => [`the DR secondary ${id}`, () => roles.primary()?.healFrom(id)]),
+      ['the DR primary', () => primary && healFrom(ledger, primary)],
+      ['the performance primary', () => shared && healFrom(ledger, shared, ['shared'])],
+    ];
+  }
+
+  #fromStorage(): Promise<number> {
+    let set: StrandedSet | undefined;
+    return this.#dr.deps.barrier.ledger.salvage(async (strays) => {
+      set = await this.#keepStrays(strays, set);
+    });
+  }
+
+  /** An entry that the index lacks may be a deleted one that came back, or the only copy. One that does not decrypt is neither. */
+  async #keepStrays(
+    strays: readonly Entry[],
+    known: StrandedSet | undefined,
+  ): Promise<StrandedSet | undefined> {
+    const { deps, log, state, stranded } = this.#dr;
+    const { env, barrier } = deps;
+    const keyring = await barrier.transact((tx) => keyringOf(barrier, tx));
+    const open = keyring && barrier.openerOf(keyring);
+    const readable = strays.filter(({ key, value }) => open === undefined || open(key, value) !== undefined);
+    if (readable.length === 0) return known;
+    const row = state.row();
+    const set =
+      known ?? setOfEntries({ env, barrier, setId: 'setId' in row ? row.setId : '', cause: 'damage' }, '');
+    if (known === undefined) {
+      await barrier.transact(async (tx) => putStrandedSet(tx, set, keyring));
+      await stranded.recount();
+      log.write('warn', 'entries that the Merkle tree lacks were moved to a stranded set', { set: set.id });
+    }
+    await keepReplaced(barrier, set.id, readable);
+    return set;
+  }
+
+  async #fromWal(): Promise<number> {
+    const { env, barrier } = this.#dr.deps;
+    const { ledger } = barrier;
+    const pace = paceOf(env);
+    const last = ledger.head().index;
+    let healed = 0;
+    for (let next = ledger.oldest(); next <= last && ledger.integrity.count > 0; ) {
+      const records = await ledger.read(next, SHIP_BYTES_MAX);
+      for (const record of records) {
+        healed += await ledger.heal(entriesOf(record));
+        await pace();
+      }
+      next = Math.max(next + Math.max(1, records.length), ledger.oldest());
+    }
+    return healed;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * The scrub: checks all data against the Merkle index in the background, on the active node and in every role. Damage that it
+ * or anybody else finds starts a Merkle check, and repairs are retried for as long as damage remains.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '../../../base/env.ts';
+import { orAborted } from '../../../base/scope.ts';
+import type { CheckStep } from '../../../ledger/ledger.ts';
+import { DamagedData } from '../../../storage/engine.ts';
+import type { Dr } from '../../dr/dr.ts';
+import { lastCheck } from '../../dr/facts/last-check.ts';
+import { Waiters } from '../../dr/safety/waiters.ts';
+import { adoptedAt } from '../../sync/adopted-damage.ts';
+import { Tasks } from '../tasks.ts';
+import type { MerkleChecker } from './merkle-check.ts';
+
+/** After a node becomes active: nobody has checked its disk meanwhile. */
+const FIRST_SCRUB_MS = 10_000;
+/** The pause after a scrub is a multiple of the time that it worked, within these bounds. */
+const PAUSE_PER_WORK = 1000;
+const PAUSE_MS_MIN: number = 5 * 60 * 1000;
+const PAUSE_MS_MAX: number = 24 * 60 * 60 * 1000;
+const RETRY_MS = 10_000;
+/** After working this long it sleeps: 19 times as long, or only as long if somebody waits for the result. */
+const WORK_MS = 20;
+const SLEEP_PER_WORK = { routine: 19, awaited: 1 } as const;
+const SLEEP_MS_MAX = 1000;
+/** With more entries than this it sleeps first, so that a new secondary connects and catches up before. */
+const SMALL_ENTRIES_MAX = 2000;
+const FIRST_SLEEP_MS = 500;
+const GAUGE_MS = 5000;
+const PROGRESS_LOG_MS = 60_000;
+
+export class Scrubber {
+  readonly #dr: Dr;
+  readonly #merkle: MerkleChecker;
+  readonly #tasks: Tasks;
+  readonly #waiters: Waiters;
+  /** Monotonic ms: when a scrub last ended or this node became active, when the next is due, and when a result was stored. */
+  #endedAt = 0;
+  #dueAt = 0;
+  #recordedAt = 0;
+  #workedMs = 0;
+
+  constructor(dr: Dr, merkle: MerkleChecker) {
+    this.#dr = dr;
+    this.#merkle = merkle;
+    this.#tasks = new Tasks(dr.deps.env);
+    this.#waiters = new Waiters(dr.deps.env.timers);
+  }
+
+  /** Damage that was known before counts until a check says otherwise. */
+  async start(sealed: Signal): Promise<void> {
+    const { env, barrier } = this.#dr.deps;
+    const { integrity } = barrier.ledger;
+    this.#endedAt = env.clock.monotonic();
+    this.#recordedAt = this.#endedAt;
+    this.#dueAt = this.#endedAt + FIRST_SCRUB_MS;
+    if ((await barrier.read(lastCheck).catch(() => undefined))?.corrupted) integrity.report();
+    integrity.onChange = () => this.wake();
+    env.metrics.increment('vault.storage.repaired_entries', 0);
+    this.#publish();
+    this.#tasks.start(sealed);
+    this.#tasks.once({ failure: ['error', 'the scrub has stopped'], run: (signal) => this.#run(signal) });
+    this.#tasks.every(GAUGE_MS, {
+      failure: ['error', 'could not update the scrub metrics'],
+      run: async () => this.#publish(),
+    });
+  }
+
+  async stop(): Promise<void> {
+    const { env, barrier } = this.#dr.deps;
+    barrier.ledger.integrity.onChange = undefined;
+    await this.#tasks.stop();
+    env.metrics.gauge('vault.storage.damaged', -1);
+    env.metrics.gauge('vault.storage.scrub_age_seconds', -1);
+  }
+
+  wake(): void {
+    this.#publish();
+    this.#waiters.wake();
+  }
+
+  async #run(signal: Signal): Promise<void> {
+    const { deps, state, log } = this.#dr;
+    const { integrity } = deps.barrier.ledger;
+    signal.addEventListener('abort', () => this.#waiters.wake(), { once: true });
+    const isReplacing = () => state.role() === 'bootstrapping';
+    const isUrgent = () => !isReplacing() && (integrity.isNew || this.#isAwaited());
+    for (let failure = ''; ; ) {
+      await this.#waiters.until(() => signal.aborted || isUrgent(), RETRY_MS);
+      if (signal.aborted) return;
+      try {
+        // A repair waits for the command lock, which sealing holds while it waits for this task.
+        if (!isReplacing()) await orAborted(this.#work(signal), signal);
+        failure = '';
+        // Damage that is reported again and again must not keep the node busy.
+        if (integrity.isNew) await deps.env.timers.sleep(SLEEP_MS_MAX, signal);
+      } catch (error) {
+        if (signal.aborted) return;
+        // A restore or an outage of the storage ends a scan once.
+        log.write(
+          failure === messageOf(error) ? 'warn' : 'debug',
+          'could not check the stored data; retrying',
+          { error: messageOf(error) },
+        );
+        await deps.env.timers.sleep(failure === '' ? SLEEP_MS_MAX : RETRY_MS, signal);
+        failure = messageOf(error);
+      }
+    }
+  }
+
+  /** A file copy is unverified, or a secondary waits for this primary's check. */
+  #isAwaited(): boolean {
+    const { deps, copy } = this.#dr;
+    const { ledger } = deps.barrier;
+    if (ledger.integrity.isDamaged || ledger.repairing()) return false;
+    return ledger.integrity.isCheckRequested || copy.progress() !== undefined;
+  }
+
+  async #work(signal: Signal): Promise<void> {
+    const { env, barrier } = this.#dr.deps;
+    const { integrity } = barrier.ledger;
+    const isDue = env.clock.monotonic() >= this.#dueAt && !barrier.ledger.repairing();
+    if (integrity.isNew) await this.#merkle.repair();
+    else if (isDue || this.#isAwaited()) await this.#scrub(signal);
+    else await this.#merkle.retry();
+  }
+
+  async #scrub(signal: Signal): Promise<void> {
+    const { deps, log, copy } = this.#dr;
+    const { env, barrier } = deps;
+    const { ledger } = barrier;
+    const started = env.clock.monotonic();
+    const isCopy = copy.progress() !== undefined;
+    const passed = ledger.integrity.beginCheck();
+    this.#workedMs = 0;
+    if (!(await ledger.isIntact(this.#throttle(signal))) || ledger.integrity.isDamaged)
+      await this.#merkle.repair();
+    else if (isCopy || started - this.#recordedAt >= PAUSE_MS_MAX) {
+      await this.#merkle.record(false);
+      this.#recordedAt = started;
+    }
+    this.#endedAt = env.clock.monotonic();
+    if (this.#endedAt >= this.#dueAt)
+      this.#dueAt =
+        this.#endedAt + Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, PAUSE_PER_WORK * this.#workedMs));
+    if (ledger.integrity.isDamaged) return;
+    passed({ adoptedAt: await barrier.read(adoptedAt) });
+    const ms = Math.round(this.#endedAt - started);
+    if (isCopy) log.write('info', 'verified the copied data', { ms });
+    else log.write(ms < PROGRESS_LOG_MS ? 'debug' : 'info', 'scrub finished: the data is intact', { ms });
+  }
+
+  /** It also ends the scan when the node is sealed, or when known damage needs a repair first. */
+  #throttle(signal: Signal): CheckStep {
+    const { deps, log, copy } = this.#dr;
+    const { clock, timers } = deps.env;
+    let woken: number | undefined;
+    let logged = clock.monotonic();
+    return async (checked, total) => {
+      if (signal.aborted) throw signal.reason;
+      if (deps.barrier.ledger.integrity.isNew) throw new DamagedData('a read has found damage');
+      copy.report({ checked, total });
+      const now = clock.monotonic();
+      if (woken !== undefined && now - woken < WORK_MS) return;
+      if (now - logged >= PROGRESS_LOG_MS) {
+        logged = now;
+        log.write('info', 'scrubbing the stored data', { checked, total });
+      }
+      if (woken !== undefined) {
+        this.#workedMs += now - woken;
+        const factor = SLEEP_PER_WORK[this.#isAwaited() ? 'awaited' : 'routine'];
+        await timers.sleep(Math.min(SLEEP_MS_MAX, factor * (now - woken)), signal);
+      } else if (total > SMALL_ENTRIES_MAX) await timers.sleep(FIRST_SLEEP_MS, signal);
+      woken = clock.monotonic();
+    };
+  }
+
+  #publish(): void {
+    const { env, barrier } = this.#dr.deps;
+    env.metrics.gauge('vault.storage.damaged', Number(barrier.ledger.integrity.isDamaged));
+    env.metrics.gauge(
+      'vault.storage.scrub_age_seconds',
+      Math.floor((env.clock.monotonic() - this.#endedAt) / 1000),
+    );
+  }
+}

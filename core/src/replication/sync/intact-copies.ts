@@ -1,0 +1,51 @@
+/** Fetches intact copies of damaged entries from a peer. The ledger checks each against its hash, so the peer needs no trust. */
+import type { Env } from '../../base/env.ts';
+import type { Ledger } from '../../ledger/ledger.ts';
+import { REPLICATED_CLASSES } from '../../ledger/scan.ts';
+import type { Entry } from '../../storage/engine.ts';
+import type { SyncClient } from './client.ts';
+
+export type EntrySource = SyncClient<'fetch-request'>;
+
+/** The peer's reader is busy until it has sent them all. */
+const KEYS_PER_REQUEST = 64;
+
+/** Returns how many entries were repaired. */
+export async function healFrom(
+  ledger: Ledger,
+  peer: EntrySource,
+  classes = REPLICATED_CLASSES,
+): Promise<number> {
+  let healed = 0;
+  const take = async ({ entries }: { readonly entries: readonly Entry[] }) => {
+    healed += await ledger.heal(entries);
+  };
+  for (const keyClass of classes) {
+    const hashes = ledger.integrity
+      .findings()
+      .flatMap((one) => (one.keyClass === keyClass ? [one.keyHash] : []));
+    for (let at = 0; at < hashes.length; at += KEYS_PER_REQUEST) {
+      const keys = hashes.slice(at, at + KEYS_PER_REQUEST);
+      await take(await peer.ask({ kind: 'fetch-request', class: keyClass, keys }, take));
+    }
+  }
+  return healed;
+}
+
+/** A peer's view for such requests: an entry that is damaged here too is left out. */
+export function intactEntriesOf(ledger: Ledger): Pick<Ledger, 'node' | 'fetch'> {
+  return {
+    node: () => undefined,
+    fetch: (keyClass, keyHashes) => ledger.fetch(keyClass, keyHashes, () => undefined),
+  };
+}
+
+export function reportHealed(
+  { log, metrics }: Pick<Env, 'log' | 'metrics'>,
+  entries: number,
+  source: string,
+): void {
+  if (entries === 0) return;
+  metrics.increment('vault.storage.repaired_entries', entries);
+  log.named('storage').write('warn', 'repaired damaged entries; check the disk', { entries, source });
+}
