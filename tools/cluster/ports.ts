@@ -7,7 +7,7 @@ const PORT_FIRST = 12_000;
 const PORT_LAST = 31_999;
 const PORT_TRIES = 200;
 /** Cluster ports that are a part of stored data, which a test opens. */
-const PORTS_STORED: ReadonlySet<number> = new Set([28_201, 28_211]);
+const PORTS_STORED: ReadonlySet<number> = new Set([28_201, 28_211, 28_221, 28_231, 28_241]);
 
 /**
  * Where the same port is held for its owner: Linux takes every address of 127/8 for its own, and no server listens
