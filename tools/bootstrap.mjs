@@ -152,6 +152,7 @@ const scripts = {
   screenshots: [['tools/build.ts'], ['web/e2e/screenshots.ts', ...args]],
   sim: [['sim/src/main.ts', ...args]],
   chaos: [['tests/chaos/main.ts', ...args]],
+  lifecycle: [['tests/lifecycle/main.ts', ...args]],
   fuzz: [['tests/fuzz/main.ts', ...args]],
   crash: [['tests/crash/main.ts', ...args]],
   soak: [['tests/soak/main.ts', ...args]],

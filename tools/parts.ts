@@ -53,6 +53,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   packages: { kind: 'proof', places: ['packaging'], realTime: true, alone: 2 },
   worlds: { kind: 'proof', places: ['sim/src/worlds.test.ts'], behind: true },
   chaos: { kind: 'proof', places: ['tests/chaos'], realTime: true, alone: 1 },
+  lifecycle: { kind: 'proof', places: ['tests/lifecycle'], realTime: true, alone: 1 },
   crash: { kind: 'proof', places: ['tests/crash'], alone: 2 },
   databases: {
     kind: 'proof',

@@ -90,8 +90,8 @@ export type SiteOptions = Partial<NodeOptions> & {
 };
 
 /** A `static` seal with a new key. */
-export function staticSeal(): string {
-  return `seal "static" {\n  current_key_id = "one"\n  current_key    = "${randomBytes(32).toString('hex')}"\n}`;
+export function staticSeal(keyId = 'one'): string {
+  return `seal "static" {\n  current_key_id = "${keyId}"\n  current_key    = "${randomBytes(32).toString('hex')}"\n}`;
 }
 
 /** A started, initialised, unsealed site. */

@@ -20,6 +20,11 @@ export class Random {
     return low + Math.floor(this.next() * (high - low + 1));
   }
 
+  /** A source of its own for concurrent work, whose timing then changes no decision. */
+  fork(): Random {
+    return new Random(this.between(1, 0xffffffff));
+  }
+
   chance(probability: number): boolean {
     return this.next() < probability;
   }

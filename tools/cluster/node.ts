@@ -26,8 +26,8 @@ export type NodeOptions = {
   readonly apiPort?: number;
   /** Whether it serves the Web UI; true by default. */
   readonly ui?: boolean;
-  /** An address of PostgreSQL is a store that the node shares with the others of its cluster. */
-  readonly storage?: 'raft' | 'file' | 'inmem' | { readonly postgresql: string };
+  /** An address of PostgreSQL or etcd is a store that the node shares with the others of its cluster. */
+  readonly storage?: 'raft' | 'file' | 'inmem' | { readonly postgresql: string } | { readonly etcd: string };
   /** Address the node listens on; 127.0.0.1 by default. */
   readonly host?: string;
   /** `host:port` that others are told, when something stands between them and the node. */
@@ -254,6 +254,9 @@ function storageStanza(
   { name, dataFolder }: ClusterNode,
   lines: string | undefined,
 ): string {
+  if (typeof storage === 'object' && 'etcd' in storage) {
+    return `storage "etcd" {\n  address    = "${storage.etcd}"\n  sync       = false\n  ha_enabled = true\n}`;
+  }
   if (typeof storage === 'object') {
     return `storage "postgresql" {\n  connection_url = "${storage.postgresql}"\n  ha_enabled     = "true"\n}`;
   }

@@ -1,0 +1,46 @@
+/** Fixed seeds of the life-cycle campaign, about five minutes in all. The shapes of releases need more than a shallow clone. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ROOT } from '../../tools/layers.ts';
+import { formatMoves, mistakeIn, parseMoves } from './plan.ts';
+import { execute, type Run } from './run.ts';
+import { shapeNamed } from './shapes.ts';
+import { STEPS } from './steps.ts';
+
+/** The steps are written out, so that a new step changes no run. */
+const RUNS: readonly Run[] = [
+  run(
+    'raft-dr',
+    58,
+    1000,
+    'rotate:35,step-down:52,snapshot:6,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,follow:46',
+  ),
+  run(
+    'single',
+    2292,
+    300,
+    'failover:20,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,migrate-seal:65,switchover:48,rekey:40',
+  ),
+  run('postgresql', 6, 100, 'remove:82,kill:83,rotate:39,join:70'),
+  run('etcd', 347, 100, 'restart-one:67,remove:6,restart-all:4'),
+];
+
+function run(shape: string, seed: number, secrets: number, steps: string): Run {
+  return { shape: shapeNamed(shape), seed, secrets, build: ROOT, moves: parseMoves(steps) };
+}
+
+test('the fixed runs take every step', () => {
+  const taken = new Set(RUNS.flatMap(({ moves }) => moves.map(({ step }) => step)));
+  assert.deepEqual(
+    STEPS.filter((step) => !taken.has(step)).map(({ name }) => name),
+    [],
+  );
+});
+
+for (const fixed of RUNS) {
+  test(`${fixed.shape.name} loses nothing through ${formatMoves(fixed.moves)}`, async (t) => {
+    assert.equal(mistakeIn(fixed.shape, fixed.moves), false);
+    const { failure } = await execute(fixed, (line) => t.diagnostic(line));
+    assert.ok(failure === undefined, failure?.report ?? '');
+  });
+}

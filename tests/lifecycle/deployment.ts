@@ -1,0 +1,140 @@
+/** The clusters of a run in their present roles, and what their operator keeps: tokens, a snapshot and a backup. */
+import assert from 'node:assert/strict';
+import { operationToken } from '../acceptance/site.ts';
+import type { Random } from '../chaos/random.ts';
+import type { World } from '../chaos/world.ts';
+import type { Clients } from './clients.ts';
+import type { Cluster, Software } from './cluster.ts';
+import { ABSENT, type Checkpoint, type Holding } from './model.ts';
+import { eventually } from './server.ts';
+import type { Shape } from './shapes.ts';
+
+export const DR = 'sys/replication/dr';
+export const PERFORMANCE = 'sys/replication/performance';
+
+/** A snapshot or backup file, and what a restore of it brings back. */
+export type Saved = {
+  readonly file: string;
+  readonly checkpoint: Checkpoint;
+  readonly keys: readonly string[];
+  readonly movingPath: string;
+};
+
+type Parts = Pick<
+  Deployment,
+  'world' | 'shape' | 'folder' | 'software' | 'clients' | 'primary' | 'other' | 'performance'
+>;
+
+export class Deployment {
+  readonly world: World;
+  readonly shape: Shape;
+  readonly folder: string;
+  /** The build under test. */
+  readonly software: Software;
+  readonly clients: Clients;
+  primary: Cluster;
+  /** The DR secondary, or the former primary while it is down. */
+  other: Cluster;
+  readonly performance: Cluster | undefined;
+  batchToken = '';
+  /** The mounts that the paths filter keeps from the performance secondary. */
+  withheld: readonly string[] = [];
+  snapshot: Saved | undefined;
+  backup: Saved | undefined;
+
+  constructor(parts: Parts) {
+    this.world = parts.world;
+    this.shape = parts.shape;
+    this.folder = parts.folder;
+    this.software = parts.software;
+    this.clients = parts.clients;
+    this.primary = parts.primary;
+    this.other = parts.other;
+    this.performance = parts.performance;
+  }
+
+  get secondary(): Cluster | undefined {
+    return this.other.drToken === undefined ? undefined : this.other;
+  }
+
+  clusters(): readonly Cluster[] {
+    return [this.primary, this.other, this.performance].filter((cluster) => cluster !== undefined);
+  }
+
+  running(): readonly Cluster[] {
+    return [this.primary, this.secondary, this.performance].filter((cluster) => cluster !== undefined);
+  }
+
+  /** Always includes the primary, so that both steps of a pair meet on one cluster. Each secondary takes part by chance. */
+  async onSome(random: Random, action: (cluster: Cluster, random: Random) => Promise<void>): Promise<void> {
+    const chosen = this.running().filter((cluster) => cluster === this.primary || random.chance(0.3));
+    await Promise.all(chosen.map((cluster) => action(cluster, random.fork())));
+  }
+
+  /** Runs a failover command on the other cluster, authorized by its key shares. */
+  async workflow(name: 'switchover' | 'failover' | 'follow', body: object = {}): Promise<void> {
+    const server = await this.other.active();
+    const token = await operationToken(server);
+    // The same request continues a command that is waiting or was interrupted.
+    await eventually(async () => {
+      const { json, text } = await server.call('POST', `${DR}/${name}`, body, { token });
+      assert.ok(json.data?.state === 'done', `${server.node.name}: ${name}: ${text}`);
+    });
+  }
+
+  /** The other cluster has become the primary. */
+  swap(): void {
+    [this.primary, this.other] = [this.other, this.primary];
+    this.primary.drToken = undefined;
+  }
+
+  saved(file: string): Saved {
+    const { model, movingPath } = this.clients;
+    return { file, checkpoint: model.checkpoint(), keys: this.primary.keys, movingPath };
+  }
+
+  restored({ checkpoint, keys, movingPath }: Saved): void {
+    this.clients.model.rollBack(checkpoint);
+    this.clients.movingPath = movingPath;
+    this.primary.use(keys);
+  }
+
+  /** Waits until each secondary has the primary's data, and with it the primary's key shares. */
+  async inSync(): Promise<void> {
+    for (const cluster of this.running().slice(1)) {
+      const path = `${cluster === this.performance ? PERFORMANCE : DR}/status`;
+      await eventually(async () => {
+        const [ours, theirs] = await Promise.all(
+          [this.primary, cluster].map(
+            async (one) => (await (await one.active()).must('GET', path, undefined, { token: '' })).data,
+          ),
+        );
+        assert.ok(
+          theirs.state === 'stream-wals' &&
+            theirs.connection_state === 'ready' &&
+            theirs.merkle_root === ours.merkle_root,
+          `${cluster.name} does not follow ${this.primary.name}: ${JSON.stringify(theirs)}\n${JSON.stringify(ours)}`,
+        );
+      });
+      cluster.use(this.primary.keys);
+    }
+  }
+
+  /** The performance secondary has its own data, the shared secrets and keys among `holdings`, and no withheld secret. */
+  async verifyPerformance(holdings: readonly Holding[]): Promise<void> {
+    if (this.performance === undefined) return;
+    const server = await this.performance.active();
+    assert.equal((await server.must('GET', 'own/secret')).data.value, 'own');
+    const hidden = holdings.filter(
+      (one) => one.kind === 'secret' && ['local', ...this.withheld].includes(one.mount),
+    );
+    const shared = holdings.filter(
+      (one) => ['secret', 'ciphertext'].includes(one.kind) && !hidden.includes(one),
+    );
+    await this.clients.verify(server, shared);
+    for (const secret of hidden) {
+      const state = await this.clients.read(server, secret);
+      assert.ok(state === ABSENT, `${server.node.name}: withheld secret ${secret.name} is ${state}`);
+    }
+  }
+}

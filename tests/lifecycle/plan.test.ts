@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { coveredBy } from './coverage.ts';
+import { choose, formatMoves, impossiblePairs, mistakeIn, pairsIn, parseMoves, shrink } from './plan.ts';
+import { shapeNamed } from './shapes.ts';
+import { STEPS } from './steps.ts';
+
+const RAFT = shapeNamed('raft');
+
+test('a seed always chooses the same steps, and their printed form replays them', () => {
+  const moves = choose(RAFT, 7, 20);
+  assert.deepEqual(choose(RAFT, 7, 20), moves);
+  assert.notDeepEqual(choose(RAFT, 8, 20), moves);
+  assert.deepEqual(parseMoves(formatMoves(moves)), moves);
+  assert.throws(() => parseMoves('rotate,rotat'), /unknown step "rotat"/);
+});
+
+test('impossible pairs follow from the preconditions', () => {
+  assert.deepEqual(Object.fromEntries(impossiblePairs(RAFT)), {
+    'switchover > follow': 'no former primary is down',
+    'failover > switchover': 'there is no DR secondary',
+    'failover > failover': 'there is no DR secondary',
+    'failover > put-back': 'the cluster with the stranded writes is down',
+    'follow > follow': 'no former primary is down',
+    'put-back > put-back': 'no writes are stranded',
+  });
+});
+
+for (const shape of ['raft', 'single', 'format-1'].map(shapeNamed)) {
+  test(`runs that prefer uncovered pairs reach every possible pair on ${shape.name}`, () => {
+    const covered = new Set<string>();
+    for (let seed = 1; ; seed++) {
+      const moves = choose(shape, seed, 30, covered);
+      if (moves.length === 0) break;
+      assert.equal(mistakeIn(shape, moves), false);
+      for (const pair of pairsIn(moves.map(({ step }) => step.name))) covered.add(pair);
+    }
+    assert.equal(covered.size, STEPS.length ** 2 - impossiblePairs(shape).size);
+  });
+}
+
+test('shrinking keeps the steps that fail, and those that they need', async () => {
+  const moves = parseMoves('kill,snapshot:4,failover,rotate:9,follow,join,restore-snapshot:2,reindex');
+  const shortest = await shrink(RAFT, moves, async (fewer) =>
+    /rotate.*restore-snapshot/.test(formatMoves(fewer)),
+  );
+  assert.equal(formatMoves(shortest), 'snapshot:4,rotate:9,restore-snapshot:2');
+});
+
+test('the pairs of a failed run are not covered', () => {
+  const run = (steps: readonly string[], passed: boolean) => ({ shape: 'raft', seed: 1, steps, passed });
+  assert.deepEqual(
+    [...coveredBy([run(['kill', 'join'], true), run(['join', 'kill'], false)])],
+    ['kill > join'],
+  );
+});

@@ -1,0 +1,126 @@
+/** One node of a run. Every response and log line passes through here, so that no 500 or error goes unnoticed. */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { Agent } from 'node:https';
+import { setTimeout as pause } from 'node:timers/promises';
+import { messageOf } from '@holdfast/api/values';
+import type { Answer, AnyJson, ApiOptions } from '../../tools/cluster/api.ts';
+import { type ClusterNode, until } from '../../tools/cluster/node.ts';
+import { Site } from '../acceptance/site.ts';
+
+const WAIT_MS_MAX = 90_000;
+const POLL_MS = 125;
+/** No step damages a disk, so a warning of damage is a failure even if the server repairs it. */
+const ALARM = /\[ERROR\]|\[WARN\].*(?:damaged|corrupt|being rebuilt)/;
+
+/** Repeats `attempt` until it no longer throws, and fails with its last error. */
+export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
+  let last = '';
+  const once = async () => {
+    try {
+      return { value: await attempt() };
+    } catch (error) {
+      last = messageOf(error);
+      return pause(POLL_MS, undefined);
+    }
+  };
+  return (await until(() => last, once, WAIT_MS_MAX)).value;
+}
+
+export class Server extends Site {
+  /** Whether it runs a release. The faults of a release cannot be fixed, so its errors do not count. */
+  isReleased = false;
+  readonly #agent: Agent;
+  readonly #config: string;
+  readonly #errors: string[] = [];
+  #logBytes = 0;
+
+  constructor(node: ClusterNode) {
+    super(node);
+    this.#agent = new Agent({ ca: readFileSync(node.tls.caFile), keepAlive: true });
+    this.#config = readFileSync(node.configFile, 'utf8');
+  }
+
+  override async call(
+    method: string,
+    path: string,
+    body?: unknown,
+    options: Partial<ApiOptions> = {},
+  ): Promise<Answer> {
+    const answer = await super.call(method, path, body, { agent: this.#agent, ...options });
+    if (answer.status === 500 && !this.isReleased)
+      this.#errors.push(`${method} ${path}: 500 ${answer.text.trim()}`);
+    return answer;
+  }
+
+  /** Calls again while the response says that the request did nothing, as during an election on a busy machine. */
+  async insist(
+    method: string,
+    path: string,
+    body?: unknown,
+    options: Partial<ApiOptions> = {},
+  ): Promise<Answer> {
+    let last = '';
+    const once = async () => {
+      const answer = await this.call(method, path, body, options);
+      last = `${this.node.name}: ${method} ${path}: ${answer.status} ${answer.text}`;
+      const isPassing = answer.status === 503 || (answer.status === 502 && method === 'GET');
+      return isPassing ? pause(POLL_MS, undefined) : answer;
+    };
+    return until(() => last, once, WAIT_MS_MAX);
+  }
+
+  override async must(
+    method: string,
+    path: string,
+    body?: unknown,
+    options: Partial<ApiOptions> = {},
+  ): Promise<AnyJson> {
+    const { status, text, json } = await this.insist(method, path, body, options);
+    assert.ok(status < 300, `${this.node.name}: ${method} ${path}: ${status} ${text}`);
+    return json;
+  }
+
+  /** Runs a command that must succeed. */
+  async command(...words: readonly string[]): Promise<string> {
+    const { status, stdout, stderr } = await this.cli(words);
+    assert.ok(status === 0, `${this.node.name}: ${words.join(' ')}: ${stdout}${stderr}`);
+    return stdout;
+  }
+
+  /** Writes the configuration of the next start. */
+  configure(stanzas: string, raftSetting: string): void {
+    writeFileSync(
+      this.node.configFile,
+      this.#config.replace('storage "raft" {', `$&\n${raftSetting}`) + stanzas,
+    );
+  }
+
+  async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
+    assert.ok(this.node.running, `${this.node.name} has exited by itself`);
+    const hung = setTimeout(() => void this.node.retire(), WAIT_MS_MAX);
+    const code = await this.node.stop(signal);
+    clearTimeout(hung);
+    this.#agent.destroy();
+    this.#readLog();
+    assert.ok(
+      signal === 'SIGKILL' || code === 0,
+      `${this.node.name} did not stop cleanly: exit code ${code}`,
+    );
+  }
+
+  /** The 500s and alarming log lines since the last call. */
+  takeErrors(): readonly string[] {
+    this.#readLog();
+    return this.#errors.splice(0).map((error) => `${this.node.name}: ${error}`);
+  }
+
+  #readLog(): void {
+    if (!existsSync(this.node.logFile)) return;
+    const log = readFileSync(this.node.logFile);
+    const end = log.lastIndexOf('\n') + 1;
+    const lines = log.toString('utf8', this.#logBytes, end).split('\n');
+    this.#logBytes = end;
+    if (!this.isReleased) this.#errors.push(...lines.filter((line) => ALARM.test(line)));
+  }
+}

@@ -1,0 +1,157 @@
+/** Builds the deployment of a shape. The seed chooses the seals, the settings, and when the further nodes join. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
+import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
+import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
+import { ClusterNode, type NodeOptions } from '../../tools/cluster/node.ts';
+import { freePort } from '../../tools/cluster/ports.ts';
+import { needEtcd } from '../../tools/need.ts';
+import { follow, joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
+import { buildOf } from '../chaos/other-build.ts';
+import type { World } from '../chaos/world.ts';
+import { Clients } from './clients.ts';
+import { Cluster } from './cluster.ts';
+import { Deployment } from './deployment.ts';
+import { eventually, Server } from './server.ts';
+import type { Shape } from './shapes.ts';
+
+const ADMIN = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+/** Up to nine nodes share one machine. At the default timing they would start elections that no step has caused. */
+const PATIENT = 'performance_multiplier = 2';
+
+export type Start = {
+  readonly shape: Shape;
+  readonly secrets: number;
+  /** The build under test: a built checkout, or a commit. */
+  readonly build: string;
+};
+
+/** Starts the databases, and no node. */
+export async function prepare(
+  world: World,
+  folder: string,
+  { shape, secrets, build }: Start,
+): Promise<Deployment> {
+  const { authority } = await writeTlsFiles(folder);
+  const software = { program: buildOf(world, build).program, isReleased: false };
+  const first = shape.release
+    ? { program: buildOf(world, shape.release.commit).program, isReleased: true }
+    : software;
+  const env = {
+    HOLDFAST_ETCD: process.env['HOLDFAST_ETCD'] ?? needEtcd(),
+    HOLDFAST_REQUEST_WORKERS: world.seed % 4 === 0 ? '2' : '1',
+  };
+  const extraConfig = world.seed % 3 === 0 ? 'disable_performance_standby = false' : '';
+  const cluster = async (name: string, type: Shape['storage']): Promise<Cluster> => {
+    const storage = await startStorage(world, type);
+    const options = {
+      cluster: name,
+      authority,
+      storage,
+      storageConfig: PATIENT,
+      extraConfig,
+      ui: false,
+      launch: { env },
+    };
+    return new Cluster({
+      name,
+      isRaft: type === 'raft',
+      seal: (shape.seal ?? world.random.pick(['shamir', 'auto'])) === 'auto' ? staticSeal() : '',
+      software: first,
+      async create(id) {
+        const node = await ClusterNode.create({ ...options, name: id, folder: join(folder, id) });
+        world.after(() => node.retire());
+        return new Server(node);
+      },
+    });
+  };
+  return new Deployment({
+    world,
+    shape,
+    folder,
+    software,
+    clients: new Clients(shape, secrets),
+    primary: await cluster('a', shape.storage),
+    other: await cluster('b', shape.storage),
+    performance: shape.performance === undefined ? undefined : await cluster('p', 'raft'),
+  });
+}
+
+export async function setUp(deployment: Deployment): Promise<void> {
+  const { primary, performance, clients, shape, world } = deployment;
+  const onAll = (action: (cluster: Cluster) => Promise<void>) =>
+    Promise.all(deployment.clusters().map(action));
+  const grow = async (cluster: Cluster): Promise<void> => {
+    if (cluster === deployment.other && shape.smallSecondary) return;
+    const count = (cluster === performance && shape.performance) || shape.nodes.start;
+    if (count > 1 && world.random.chance(0.5)) await cluster.restart();
+    while (cluster.servers.length < count) await cluster.join();
+    await cluster.healthy();
+  };
+  // 0.2.0 fails most reads after it has converted a node with data.
+  const joinsAfter = shape.release ? 'init' : world.random.pick(['init', 'data', 'replication']);
+  await onAll((cluster) => cluster.initialize());
+  if (joinsAfter === 'init') await onAll(grow);
+  await clients.populate(await primary.active());
+  if (joinsAfter === 'data') await onAll(grow);
+  await replicate(deployment);
+  if (joinsAfter === 'replication') await onAll(grow);
+}
+
+async function replicate(deployment: Deployment): Promise<void> {
+  const { primary, other, performance } = deployment;
+  const server = await primary.active();
+  await server.must('PUT', 'sys/policies/acl/admin', { policy: ADMIN });
+  if (performance !== undefined) {
+    const login = { password: 'life-cycle' };
+    await server.must('POST', 'sys/auth/userpass', { type: 'userpass' });
+    await server.must('POST', 'auth/userpass/users/admin', { ...login, policies: 'admin' });
+    const door = await performance.active();
+    await joinPerformanceSet(server, door);
+    const { auth } = await door.must('POST', 'auth/userpass/login/admin', login, { token: '' });
+    performance.use(primary.keys, auth.client_token);
+    await unsealStandbys(performance, door);
+    await door.must('POST', 'sys/mounts/own', { type: 'kv', local: true });
+    await door.must('POST', 'own/secret', { value: 'own' });
+  }
+  const batch = { type: 'batch', policies: ['admin'], no_parent: true, ttl: '100h' };
+  deployment.batchToken = (await server.must('POST', 'auth/token/create', batch)).auth.client_token;
+  const door = await other.active();
+  await follow(server, door, other.name);
+  other.use(primary.keys, primary.token);
+  other.drToken = deployment.batchToken;
+  await unsealStandbys(other, door);
+}
+
+/** The standby nodes of a new secondary seal themselves, because its keys were replaced. */
+async function unsealStandbys(cluster: Cluster, active: Server): Promise<void> {
+  for (const server of cluster.servers.filter((other) => other !== active)) {
+    if (cluster.seal === '') {
+      await eventually(async () =>
+        assert.ok(
+          (await server.must('GET', 'sys/seal-status')).sealed,
+          `${server.node.name} keeps its old keys`,
+        ),
+      );
+    }
+    await cluster.unseal(server);
+  }
+  await cluster.healthy();
+}
+
+async function startStorage(
+  world: World,
+  type: Shape['storage'],
+): Promise<NonNullable<NodeOptions['storage']>> {
+  if (type === 'raft') return type;
+  if (type === 'postgresql') {
+    const database = await PostgresqlServer.start();
+    world.after(() => database[Symbol.asyncDispose]());
+    return { postgresql: database.url() };
+  }
+  const address = `http://127.0.0.1:${await freePort()}`;
+  const etcd = await startEtcd(needEtcd(), 1, [`--listen-client-urls=unix://client:0,${address}`]);
+  world.after(() => etcd.stop());
+  return { etcd: address };
+}

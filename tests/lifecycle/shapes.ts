@@ -1,0 +1,53 @@
+/** The deployments that a run can start from. Each has a primary and a DR secondary. */
+
+export type Shape = {
+  readonly name: string;
+  readonly about: string;
+  readonly storage: 'raft' | 'postgresql' | 'etcd';
+  /** Nodes in each cluster of the DR pair. */
+  readonly nodes: { readonly start: number; readonly min: number; readonly max: number };
+  /** The DR secondary stays a single node, and takes over only in the final check. */
+  readonly smallSecondary?: true;
+  /** The seal at the start. By default the seed chooses one for each cluster. */
+  readonly seal?: 'shamir' | 'auto';
+  /** Nodes of the performance secondary, if there is one. */
+  readonly performance?: number;
+  readonly namespaces?: true;
+  /** The release that creates the clusters, and runs them until they are upgraded. */
+  readonly release?: { readonly commit: string; readonly format: 1 | 2 | 3 };
+};
+
+const ONE = { start: 1, min: 1, max: 1 };
+const GROWING = { start: 1, min: 1, max: 3 };
+const THREE = { start: 3, min: 2, max: 4 };
+const TWO = { start: 2, min: 1, max: 3 };
+const FEATURES = { performance: 1, namespaces: true } as const;
+const FORMAT_1 = { release: { commit: 'bfbb7e1', format: 1 }, seal: 'shamir' } as const;
+const FORMAT_2 = { release: { commit: 'bb850ac', format: 2 }, seal: 'shamir' } as const;
+const FORMAT_3 = { release: { commit: 'de73b59', format: 3 } } as const;
+
+export const SHAPES: readonly Shape[] = [
+  { name: 'raft', about: 'three Raft nodes', storage: 'raft', nodes: THREE, ...FEATURES },
+  { name: 'raft-dr', about: 'three Raft nodes, only DR', storage: 'raft', nodes: THREE, seal: 'auto' },
+  {
+    name: 'raft-small',
+    about: 'three Raft nodes, and a DR secondary of one',
+    storage: 'raft',
+    nodes: THREE,
+    smallSecondary: true,
+  },
+  { name: 'single', about: 'one node', storage: 'raft', nodes: ONE, ...FEATURES },
+  { name: 'growing', about: 'one node that others join', storage: 'raft', nodes: GROWING, performance: 3 },
+  { name: 'postgresql', about: 'two nodes on PostgreSQL', storage: 'postgresql', nodes: TWO, ...FEATURES },
+  { name: 'etcd', about: 'two nodes on an external etcd', storage: 'etcd', nodes: TWO, ...FEATURES },
+  { name: 'format-1', about: 'one node of the first 0.1.0', storage: 'raft', nodes: GROWING, ...FORMAT_1 },
+  { name: 'format-2', about: 'one node of the second 0.1.0', storage: 'raft', nodes: GROWING, ...FORMAT_2 },
+  { name: 'format-3', about: 'one node of 0.2.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_3 },
+  { name: 'format-3-raft', about: 'three Raft nodes of 0.2.0', storage: 'raft', nodes: THREE, ...FORMAT_3 },
+];
+
+export function shapeNamed(name: string): Shape {
+  const shape = SHAPES.find((known) => known.name === name);
+  if (shape === undefined) throw new Error(`unknown shape "${name}"`);
+  return shape;
+}

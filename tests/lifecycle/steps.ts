@@ -1,0 +1,49 @@
+/** Every step that a run can take. */
+import type { Step } from './step.ts';
+import { backup } from './steps/backup.ts';
+import { changeFilter } from './steps/change-filter.ts';
+import { failover } from './steps/failover.ts';
+import { follow } from './steps/follow.ts';
+import { join } from './steps/join.ts';
+import { kill } from './steps/kill.ts';
+import { migrateSeal } from './steps/migrate-seal.ts';
+import { moveMount } from './steps/move-mount.ts';
+import { putBack } from './steps/put-back.ts';
+import { reindex } from './steps/reindex.ts';
+import { rekey } from './steps/rekey.ts';
+import { remove } from './steps/remove.ts';
+import { replaceDisk } from './steps/replace-disk.ts';
+import { restartAll } from './steps/restart-all.ts';
+import { restartOne } from './steps/restart-one.ts';
+import { restoreBackup } from './steps/restore-backup.ts';
+import { restoreSnapshot } from './steps/restore-snapshot.ts';
+import { rotate } from './steps/rotate.ts';
+import { snapshot } from './steps/snapshot.ts';
+import { stepDown } from './steps/step-down.ts';
+import { switchover } from './steps/switchover.ts';
+import { upgrade } from './steps/upgrade.ts';
+
+export const STEPS: readonly Step[] = [
+  join,
+  remove,
+  replaceDisk,
+  stepDown,
+  restartOne,
+  restartAll,
+  kill,
+  rotate,
+  rekey,
+  migrateSeal,
+  snapshot,
+  restoreSnapshot,
+  backup,
+  restoreBackup,
+  reindex,
+  changeFilter,
+  moveMount,
+  switchover,
+  failover,
+  follow,
+  putBack,
+  upgrade,
+];

@@ -1,0 +1,29 @@
+/** The primary dies, often with writes that the DR secondary lacks, and that one takes over. */
+import type { Step } from '../step.ts';
+import { obstacleToTakeover } from './switchover.ts';
+
+export const failover: Step = {
+  name: 'failover',
+  obstacle: obstacleToTakeover,
+  effect: ({ nodes, otherNodes }) => ({
+    nodes: otherNodes,
+    otherNodes: nodes,
+    hasSecondary: false,
+    stranded: 'unreachable',
+  }),
+  strands: true,
+  async run(deployment, random) {
+    const { primary, other, clients } = deployment;
+    const replicated = clients.model.checkpoint();
+    const isBehind = random.chance(0.6);
+    if (isBehind) {
+      await other.stop('SIGKILL');
+      await clients.work(await primary.active(), random);
+    }
+    await primary.stop('SIGKILL');
+    if (isBehind) await other.resume();
+    await deployment.workflow('failover');
+    deployment.swap();
+    clients.model.rollBack(replicated);
+  },
+};

@@ -1,0 +1,23 @@
+/** The former primary returns, is fenced, and becomes the DR secondary. */
+import assert from 'node:assert/strict';
+import { eventually } from '../server.ts';
+import type { Step } from '../step.ts';
+
+export const follow: Step = {
+  name: 'follow',
+  obstacle: ({ hasSecondary }) => hasSecondary && 'no former primary is down',
+  effect: ({ stranded }) => ({ hasSecondary: true, stranded: stranded === 'none' ? 'none' : 'reachable' }),
+  explains: ({ other }) => [
+    new RegExp(`^${other.name}-.* this cluster is fenced: another cluster .* was promoted`),
+  ],
+  async run(deployment) {
+    const { primary, other } = deployment;
+    await other.resume();
+    await eventually(async () => {
+      const { role } = await (await other.active()).drStatus();
+      assert.ok(role === 'fenced', `${other.name} is not fenced, but ${role}`);
+    });
+    await deployment.workflow('follow', { primary_token: primary.token });
+    other.drToken = deployment.batchToken;
+  },
+};

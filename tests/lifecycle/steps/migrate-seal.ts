@@ -1,0 +1,27 @@
+/** A cluster changes from Shamir to an auto seal, or from that to Shamir or another key, as docs/auto-unseal.md describes. */
+import assert from 'node:assert/strict';
+import { staticSeal } from '../../acceptance/site.ts';
+import { eventually } from '../server.ts';
+import type { Step } from '../step.ts';
+
+export const migrateSeal: Step = {
+  name: 'migrate-seal',
+  run: (deployment, random) =>
+    deployment.onSome(random, async (cluster, own) => {
+      const next =
+        cluster.seal === '' || own.chance(0.3) ? staticSeal(deployment.clients.newName('key')) : '';
+      cluster.seal = `${cluster.seal.replace('{', '{\n  disabled = "true"')}\n${next}`;
+      const former = await cluster.restartStandbys();
+      if (cluster.servers.length === 1) await cluster.restart();
+      else if ((await cluster.active()) === former) await cluster.stepDown();
+      await eventually(async () => {
+        const status = await (await cluster.active()).must('GET', 'sys/seal-status');
+        assert.ok(
+          !status.migration && status.recovery_seal === (next !== ''),
+          `${cluster.name} has not migrated: ${JSON.stringify(status)}`,
+        );
+      });
+      cluster.seal = next;
+      if (cluster.servers.length > 1) await cluster.restart([former]);
+    }),
+};

@@ -1,0 +1,34 @@
+/** Revokes revived credentials, puts back all stranded writes, and drops their sets. */
+import type { Cluster } from '../cluster.ts';
+import { DR } from '../deployment.ts';
+import type { Step } from '../step.ts';
+
+export const putBack: Step = {
+  name: 'put-back',
+  obstacle: ({ stranded }) =>
+    ({
+      none: 'no writes are stranded',
+      unreachable: 'the cluster with the stranded writes is down',
+      reachable: false as const,
+    })[stranded],
+  effect: () => ({ stranded: 'none' }),
+  async run({ primary, secondary, clients }, random) {
+    const server = random.pick(primary.servers);
+    const { sets } = (await server.must('GET', `${DR}/put-back`)).data;
+    await server.must('POST', `${DR}/revived/revoke`, { all: true });
+    let isComplete = true;
+    for (const { id } of sets) {
+      const { data } = await server.must('POST', `${DR}/put-back/${id}`, { all: true });
+      isComplete &&= data.complete;
+    }
+    clients.model.putBack(isComplete);
+    await clients.verify(server, clients.model.unread());
+    await dropSets(primary, `${DR}/stranded`);
+    if (secondary) await dropSets(secondary, `${DR}/secondary/stranded`);
+  },
+};
+
+async function dropSets(cluster: Cluster, path: string): Promise<void> {
+  for (const { id } of (await cluster.operate('GET', path)).data.sets)
+    await cluster.operate('DELETE', `${path}/${id}`);
+}

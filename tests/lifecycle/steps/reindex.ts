@@ -1,0 +1,15 @@
+/** Rebuilds the Merkle index, without `force`. */
+import { DR } from '../deployment.ts';
+import type { Step } from '../step.ts';
+
+export const reindex: Step = {
+  name: 'reindex',
+  run: (deployment, random) =>
+    deployment.onSome(random, async (cluster) => {
+      await cluster.operate(
+        'POST',
+        `${cluster === deployment.secondary ? `${DR}/secondary` : 'sys/replication'}/reindex`,
+        {},
+      );
+    }),
+};

@@ -1,0 +1,8 @@
+/** Any one node stops cleanly and starts again. */
+import type { Step } from '../step.ts';
+
+export const restartOne: Step = {
+  name: 'restart-one',
+  run: (deployment, random) =>
+    deployment.onSome(random, (cluster, own) => cluster.restart([own.pick(cluster.servers)])),
+};

@@ -1,0 +1,14 @@
+/** Saves a snapshot through any node of the primary. */
+import { join } from 'node:path';
+import type { Step } from '../step.ts';
+
+export const snapshot: Step = {
+  name: 'snapshot',
+  fromFormat: 1,
+  effect: () => ({ hasSnapshot: true }),
+  async run(deployment, random) {
+    const file = join(deployment.folder, deployment.clients.newName('snapshot'));
+    await random.pick(deployment.primary.servers).command('operator', 'raft', 'snapshot', 'save', file);
+    deployment.snapshot = deployment.saved(file);
+  },
+};

@@ -1,0 +1,34 @@
+/**
+ * A rolling upgrade, the active node last. From a release it moves one side of the DR pair to the build under test, secondaries
+ * first. Otherwise the program stays the same, and autopilot sees a higher version.
+ */
+import type { Cluster } from '../cluster.ts';
+import type { Deployment } from '../deployment.ts';
+import type { Step } from '../step.ts';
+
+export const upgrade: Step = {
+  name: 'upgrade',
+  fromFormat: 1,
+  effect: ({ released }) => ({ released: Math.max(0, released - 1) }),
+  // The first node of a Raft cluster of 0.2.0 stored no index rows.
+  explains: (deployment) =>
+    releasedNext(deployment)
+      .filter(({ servers }) => servers.length > 1)
+      .map(({ name }) => new RegExp(`^${name}-.* the Merkle tree is being rebuilt .* the data is intact`)),
+  async run(deployment, random) {
+    const roll = async (cluster: Cluster): Promise<void> => {
+      if (!cluster.software.isReleased) cluster.upgrades += 1;
+      cluster.software = deployment.software;
+      await cluster.restart([await cluster.restartStandbys()]);
+    };
+    const released = releasedNext(deployment);
+    if (released.length === 0) await deployment.onSome(random, roll);
+    else await Promise.all(released.map(roll));
+  },
+};
+
+function releasedNext(deployment: Deployment): readonly Cluster[] {
+  const released = deployment.running().filter(({ software }) => software.isReleased);
+  const secondaries = released.filter((cluster) => cluster !== deployment.primary);
+  return secondaries.length > 0 ? secondaries : released;
+}
