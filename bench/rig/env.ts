@@ -14,5 +14,10 @@ export const env: Env = {
   crypto: nodeCrypto(directLibraries),
   libraries: directLibraries,
   log: silent,
-  metrics: { increment: () => undefined, gauge: () => undefined, sample: () => undefined },
+  metrics: {
+    increment: () => undefined,
+    gauge: () => undefined,
+    sample: () => undefined,
+    withdraw: () => undefined,
+  },
 };

@@ -15,6 +15,7 @@ import { type OpenVault, openVault } from './compose.ts';
 import type { RegistrationConfig } from './config/registration-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { nodeCrypto } from './crypto/node-crypto.ts';
+import { reportDisk } from './disk-metrics.ts';
 import type { Edges } from './edges.ts';
 import { bodiesBytesMaxFor } from './http/body.ts';
 import { Budget, type SharedBudget, sharedBudget } from './http/budget.ts';
@@ -29,8 +30,7 @@ import { threadLibraries } from './libraries/threaded.ts';
 import { lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
-import { createMetrics, type MetricsRegistry } from './process/metrics.ts';
-import { reportRuntime } from './process/runtime-metrics.ts';
+import { openMetrics } from './process/open-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
@@ -68,7 +68,7 @@ export async function startServer(options: {
   const files: LogFile[] = [];
   const gate = gatedSink(options.logSink);
   const log = openLog(config, clock, gate, files);
-  const registry = openMetrics(config, clock);
+  const registry = openMetrics(config, clock, log.named('telemetry'));
   openThreadPrograms();
   const env: Env = {
     clock,
@@ -109,6 +109,16 @@ export async function startServer(options: {
     () => workers?.connections() ?? 0,
   );
   const listeners: Listener[] = [];
+  registry.onRead(() => {
+    for (const listener of listeners) {
+      const {
+        config: { address },
+        certificateEnd,
+      } = listener.settings();
+      if (certificateEnd !== undefined)
+        registry.gauge('holdfast.listener.certificate_expiry_time', certificateEnd / 1000, { address });
+    }
+  });
   const workers: RequestWorkers | undefined =
     plan.workersMax === 0
       ? undefined
@@ -123,6 +133,7 @@ export async function startServer(options: {
   let forwarded: ClusterListener | undefined;
   let registration: Registration | undefined;
   let stopPushing: (() => void) | undefined;
+  let stopMeasuring: (() => void) | undefined;
   const register = async (next: RegistrationConfig | undefined): Promise<void> => {
     if (next === undefined) {
       const previous = registration;
@@ -149,6 +160,7 @@ export async function startServer(options: {
     await forwarded?.close();
     await deregistered;
     stopPushing?.();
+    stopMeasuring?.();
     for (const file of files) file.close();
   };
   try {
@@ -182,6 +194,8 @@ export async function startServer(options: {
       },
       clustering: { port: clusterPort, forStandbys, askVersion: versions.ask },
     });
+    if (config.storage.kind === 'embedded')
+      stopMeasuring = reportDisk(registry, config.storage.path, () => handler?.core.raft !== undefined);
     if (config.unobeyed !== undefined && open.vault.core.nodeState() === 'uninitialized') {
       throw new Error(`a new node does not start with unsupported settings:\n${config.unobeyed.join('\n')}`);
     }
@@ -260,16 +274,6 @@ function openLog(config: ServerConfig, clock: Env['clock'], gate: LogSink, files
   const { file: path, rotateBytes, rotateMs, maxFiles, level, format } = config.log;
   if (path !== undefined) files.push(openLogFile({ path, rotateBytes, rotateMs, maxFiles, clock }));
   return createLog({ level, format, clock, sinks: [gate, ...files] });
-}
-
-function openMetrics(config: ServerConfig, clock: Env['clock']): MetricsRegistry {
-  const { prefix, filter, prometheusRetentionMs: retentionMs, hostnameLabel } = config.telemetry;
-  const labels = hostnameLabel ? { host: hostname() } : {};
-  const registry = createMetrics({ clock, prefix, retentionMs, filter, labels });
-  reportRuntime(registry);
-  // Prometheus sees a rise only of what was there before: the first loss must not bring the counter with it.
-  registry.onRead(() => registry.increment('vault.storage.lost_records', 0));
-  return registry;
 }
 
 type Budgets = { readonly requestsInFlight: SharedBudget; readonly bodyBytes: SharedBudget };

@@ -407,6 +407,7 @@ class Broker implements AuditBroker {
       } catch (error) {
         this.#dropUnreachable(opened, device, error);
         failures.push([opened, error]);
+        if (!(error instanceof DeviceGone)) metrics.increment('vault.audit.sink.failure');
       }
     });
     for (const write of writes) await write;

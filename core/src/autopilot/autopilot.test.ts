@@ -163,6 +163,21 @@ test('each problem makes a server unhealthy, in the state, the metrics and readi
   }
 });
 
+test('the last contact is that of the Raft member, not the heartbeat, and a removed server leaves no gauge', async (t) => {
+  const { raft, seconds, kill, env } = await cluster(t, [...THREE, candidate('d')], CLEANUP);
+  const lastContact = () => env.metrics.value('vault.raft.leader.lastContact');
+  const hasGauges = () => env.metrics.measurements.some(({ labels }) => Object.values(labels).includes('d'));
+  kill('d');
+  raft.down.delete('d');
+  await seconds(2);
+  assert.equal(lastContact(), 0);
+  kill('d');
+  await seconds(5);
+  assert.deepEqual([lastContact(), hasGauges()], [5000, true]);
+  await seconds(70);
+  assert.deepEqual([lastContact(), hasGauges()], [0, false]);
+});
+
 test('a dead voter is removed only when min_quorum voters remain', async (t) => {
   const { raft, seconds, kill, state } = await cluster(t, THREE, CLEANUP);
   kill('c');

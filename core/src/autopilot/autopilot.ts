@@ -11,7 +11,7 @@ import type { RaftCluster } from '../ha/raft.ts';
 import type { HaState } from '../ha/state.ts';
 import { assessHealth, type ServerHealth } from './health.ts';
 import { type Change, planChanges } from './plan.ts';
-import { logHealthChanges, raftCheck, reportMetrics } from './reports.ts';
+import { logHealthChanges, raftCheck, reportMetrics, withdrawRemoved } from './reports.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { type Migration, type Upgrade, upgradeOf } from './upgrade.ts';
 
@@ -40,6 +40,8 @@ type Survey = AutopilotState & {
   readonly stored: Migration | undefined;
   /** On the monotonic clock. */
   readonly time: number;
+  /** How long the Raft members took to answer. */
+  readonly askedMs: number;
 };
 
 const MIGRATION_KEY = 'own/core/raft/upgrade';
@@ -121,9 +123,9 @@ export class Autopilot {
 
   async #round(signal: Signal): Promise<void> {
     const { env, store, ha, intervals } = this.#deps;
-    const { servers, settings, upgrade, stored, time } = await this.#survey();
+    const { servers, settings, upgrade, stored, time, askedMs } = await this.#survey();
     if (signal.aborted) return;
-    reportMetrics(env.metrics, servers);
+    reportMetrics(env.metrics, servers, askedMs);
     if (time - this.#lastReconcile < (intervals?.reconcileIntervalMs ?? 0)) return;
     this.#lastReconcile = time;
     const migration = upgrade.kind === 'migrating' ? upgrade.migration : undefined;
@@ -143,8 +145,9 @@ export class Autopilot {
 
   async #survey(): Promise<Survey> {
     const { env, store, raft, ha } = this.#deps;
-    const [servers, heartbeats, settings, stored] = await Promise.all([
-      raft.servers(),
+    const begun = env.clock.monotonic();
+    const [{ servers, askedMs }, heartbeats, settings, stored] = await Promise.all([
+      raft.servers().then((found) => ({ servers: found, askedMs: env.clock.monotonic() - begun })),
       ha.members(),
       store.read(readSettings),
       store.read((tx) => getJson<Migration>(tx, MIGRATION_KEY)),
@@ -155,7 +158,15 @@ export class Autopilot {
     const seen = { leaderId: raft.nodeId, servers, heartbeats, elapsedMs, now: env.clock.now() };
     const health = assessHealth(previous, seen, settings);
     logHealthChanges(this.#log, previous, health);
-    this.#latest = { servers: health, settings, upgrade: upgradeOf(health, settings, stored), stored, time };
+    withdrawRemoved(env.metrics, previous, health);
+    this.#latest = {
+      servers: health,
+      settings,
+      upgrade: upgradeOf(health, settings, stored),
+      stored,
+      time,
+      askedMs,
+    };
     return this.#latest;
   }
 

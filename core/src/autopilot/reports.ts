@@ -5,8 +5,8 @@ import type { Log, Metrics } from '../base/env.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
 import { failureTolerance, isHealthy, type ServerHealth } from './health.ts';
 
-/** Vault's names. */
-export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[]): void {
+/** Vault's names. `askedMs` is how long the members took to answer: a contact is known to be no older than its question. */
+export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[], askedMs: number): void {
   metrics.gauge('vault.autopilot.healthy', Number(servers.every(isHealthy)));
   metrics.gauge('vault.autopilot.failure_tolerance', failureTolerance(servers));
   metrics.gauge('vault.raft.peers', servers.length);
@@ -15,19 +15,23 @@ export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[]
     const { id, leader, voter, lastContactMs, lastRaft } = server;
     const peer = { peer_id: id };
     metrics.gauge('vault.autopilot.node.healthy', Number(isHealthy(server)), { node_id: id });
-    if (!leader) {
-      metrics.gauge('vault.raft_storage.follower.last_heartbeat_ms', lastContactMs, peer);
-      if (voter) metrics.sample('vault.raft.leader.lastContact', lastContactMs);
-    }
+    if (leader) continue;
+    metrics.gauge('vault.raft_storage.follower.last_heartbeat_ms', lastContactMs, peer);
+    if (voter) metrics.sample('vault.raft.leader.lastContact', askedMs + server.raftSilentMs);
     if (own === undefined || lastRaft === undefined) continue;
-    if (leader) {
-      metrics.gauge('vault.raft_storage.stats.applied_index', own.appliedIndex, peer);
-      metrics.gauge('vault.raft_storage.stats.term', own.term, peer);
-    } else {
-      const delta = Math.max(0, own.appliedIndex - lastRaft.appliedIndex);
-      metrics.gauge('vault.raft_storage.follower.applied_index_delta', delta, peer);
-    }
+    const delta = Math.max(0, own.appliedIndex - lastRaft.appliedIndex);
+    metrics.gauge('vault.raft_storage.follower.applied_index_delta', delta, peer);
   }
+}
+
+/** A removed server would stay unhealthy for as long as its gauges are retained. */
+export function withdrawRemoved(
+  metrics: Metrics,
+  previous: readonly ServerHealth[],
+  servers: readonly ServerHealth[],
+): void {
+  if (previous.length === 0 || previous.some(({ id }) => !servers.some((server) => server.id === id)))
+    metrics.withdraw(/^vault\.(autopilot\.node|raft_storage\.follower)\./);
 }
 
 /** A new server is unhealthy until it has started, which is not worth a line. */

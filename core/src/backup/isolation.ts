@@ -37,7 +37,7 @@ export function isolationOf(
     blocked();
     throw new Fault('this server is an isolated copy: outbound connections are disabled');
   };
-  const metrics = { increment: ignore, gauge: ignore, sample: ignore };
+  const metrics = { increment: ignore, gauge: ignore, sample: ignore, withdraw: ignore };
   return {
     env: { clock, entropy, timers, crypto, libraries, log: SILENT, metrics },
     network: { connect: refuse, listen: async () => ({ close: done }) },

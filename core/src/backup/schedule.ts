@@ -96,6 +96,7 @@ export class Schedule {
     // An alert must not go on for a backup that has ended here.
     for (const gauge of GAUGES_OF_ALERTS)
       this.#deps.env.metrics.gauge(`holdfast.backup.${gauge}`, 0, { name: this.#name });
+    this.#deps.env.metrics.withdraw(/^holdfast\.backup\.(last_|bytes)/, { name: this.#name });
     return this.#scope.end();
   }
 

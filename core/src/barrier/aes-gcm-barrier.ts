@@ -557,6 +557,7 @@ class AesGcmBarrier implements BarrierControl {
       const begun = clock.monotonic();
       const { position } = await this.#cache.through(tx.writes, commit, tx.forms);
       if (tx.writes.size > 0) metrics.sample('vault.barrier.put', clock.monotonic() - begun);
+      if (tx.hasDeleted) metrics.sample('vault.barrier.delete', clock.monotonic() - begun);
       if (written !== undefined && next !== undefined) this.#follow(written, next, sealed);
       if (writtenSet !== undefined && set !== undefined && set.active >= (this.#keyring?.set?.active ?? 0))
         this.#installSet(set);

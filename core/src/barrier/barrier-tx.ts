@@ -32,7 +32,9 @@ export class BarrierTx implements Tx {
   forms: Map<Bytes, ParsedForm> | undefined;
   /** Reads so far: a single one is always of one moment and needs no validation. */
   reads = 0;
+  hasDeleted = false;
   readonly #parts: TxParts;
+  #cacheHits = 0;
   #ended = false;
 
   constructor(parts: TxParts) {
@@ -66,6 +68,7 @@ export class BarrierTx implements Tx {
     if (cached !== undefined) {
       this.reads += 1;
       ledgerTx.observe(key);
+      this.#cacheHits += 1;
     }
     return cached;
   }
@@ -79,6 +82,7 @@ export class BarrierTx implements Tx {
     if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
     if (ledgerTx.unchanged(key)) cache.set(key, value);
+    env.metrics.increment('vault.cache.miss');
     env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);
     return value;
   }
@@ -95,6 +99,7 @@ export class BarrierTx implements Tx {
 
   delete(key: string): void {
     this.#assertWritable(key);
+    this.hasDeleted = true;
     this.writes.set(key, undefined);
     this.#parts.ledgerTx.delete(key);
   }
@@ -125,6 +130,8 @@ export class BarrierTx implements Tx {
 
   /** No use of it counts from here on. */
   end(): void {
+    if (!this.#ended && this.#cacheHits > 0)
+      this.#parts.env.metrics.increment('vault.cache.hit', this.#cacheHits);
     this.#ended = true;
   }
 

@@ -46,6 +46,8 @@ export interface Metrics {
   gauge(name: string, value: number, labels?: Labels): void;
   /** A duration in milliseconds or a size: kept as a summary. */
   sample(name: string, value: number, labels?: Labels): void;
+  /** Removes the gauges that match `names` and have these labels: their last values must not pass for current. */
+  withdraw(names: RegExp, labels?: Labels): void;
 }
 
 export type Env = {

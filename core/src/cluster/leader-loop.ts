@@ -10,6 +10,7 @@ import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Log, Signal } from '../base/env.ts';
 import { NODE_ECHO_MS } from '../base/limits.ts';
 import { createScope, orAborted, type Scope } from '../base/scope.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import type { Lease } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import type { OwnMemory } from '../ledger/own-memory.ts';
@@ -123,13 +124,17 @@ export class LeaderLoop {
     const shutDown = () => leadership.end('resigning', SHUTTING_DOWN);
     if (signal.aborted) shutDown();
     signal.addEventListener('abort', shutDown, { once: true });
+    const setupFailed = stopwatch(this.#deps.env, 'vault.core.leadership_setup_failed');
+    const leadershipLost = stopwatch(this.#deps.env, 'vault.core.leadership_lost');
     try {
       await this.#takeOver(leading, own, signal);
     } catch (error) {
+      setupFailed();
       this.#deps.election.abstain(FAILED_TAKEOVER_PAUSE_MS);
       leadership.end('resigning', `the takeover failed: ${messageOf(error)}`);
     }
     const reason = await leadership.ended;
+    if (this.#state.kind === 'active') leadershipLost();
     signal.removeEventListener('abort', shutDown);
     this.#log.write(REQUESTED.has(reason) ? 'info' : 'warn', 'this node is no longer active', { reason });
   }

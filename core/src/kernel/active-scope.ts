@@ -13,6 +13,7 @@ import { createScope } from '../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
 import type { SecretLease } from '../leases/lease.ts';
 import { needsStorage } from '../leases/list.ts';
+import { gaugeMounts } from '../leases/mount-usage.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../leases/usage.ts';
 import type { Backend } from '../logical/backend.ts';
@@ -58,6 +59,8 @@ const DELETION_INTERVAL_MS = 1000;
 const USAGE_INTERVAL_MS_MIN = 10_000;
 const USAGE_INTERVAL_MS_MAX = 600_000;
 const USAGE_PAUSE_FACTOR = 20;
+/** Dashboards average them over all nodes, so a node that no longer counts must not report 0. */
+const GAUGES_OF_JOBS = /^vault\.(token|expire|identity|secrets?|core\.(locked_users|mount_table))(\.|$)/;
 /** Pause after a failed step, ms. */
 const RETRY_MS = 5000;
 
@@ -156,6 +159,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   counting('counting tokens and leases', gaugeUsage);
   // A round of many mounts takes minutes, and the other gauges do not wait for it.
   counting('counting secrets', gaugeSecrets);
+  counting('counting mounts', gaugeMounts);
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
     if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
@@ -170,6 +174,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
     async end() {
       await scope.end();
       gauges.reset();
+      env.metrics.withdraw(GAUGES_OF_JOBS);
     },
   };
 }

@@ -75,6 +75,8 @@ export type Pass = {
   operation: AuditRecord['operation'];
   asked: AuditRecord['asked'];
   allowed: boolean | undefined;
+  /** When the lookup of its token began, on the monotonic clock. */
+  checkBegun: number | undefined;
   validated: Validated | undefined;
   /** Input and result of the handler's call to the outside. */
   question: unknown;
@@ -123,6 +125,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     operation: undefined,
     asked: undefined,
     allowed: undefined,
+    checkBegun: undefined,
     validated: undefined,
     question: undefined,
     finding: undefined,

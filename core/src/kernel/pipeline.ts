@@ -2,6 +2,7 @@
 import type { OperationDeclaration } from '@holdfast/api';
 import type { Request } from '../logical/request.ts';
 import { mountRequestPath } from '../mounts/mount.ts';
+import { NoRoom } from '../storage/engine.ts';
 import { admit, admitUnderLease, routingFacts } from './admission.ts';
 import type { HttpAnswer } from './answer.ts';
 import { awaitRequiredState, hasConsistencyHeaders, withIndexHeader } from './consistency/headers.ts';
@@ -97,6 +98,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
       if (core.nodeState() === 'fenced') admit(core, { path, declaration: undefined }, routingFacts(core));
       return answer;
     } catch (failure) {
+      if (failure instanceof NoRoom) metrics.increment('vault.storage.writes_refused');
       return errorAnswer(refusalOf(core, request, failure));
     } finally {
       leave?.();
@@ -126,8 +128,10 @@ async function awaitSwitchover(core: Core, { work, stepAside }: Call, routed: Ro
 }
 
 export function sampleRequest({ env }: Core, pass: Pass | undefined, started: number): void {
-  const isLogin = pass?.target.declaration.access === 'login';
-  const name = isLogin ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
+  const { access, outsideTransaction } = pass?.target.declaration ?? {};
+  // Health probes and scrapes would hide the latency of clients. Vault leaves them out too.
+  if (access === 'unauthenticated' && outsideTransaction && !pass?.request.token) return;
+  const name = access === 'login' ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
   env.metrics.sample(name, env.clock.monotonic() - started);
 }
 

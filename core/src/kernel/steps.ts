@@ -9,6 +9,7 @@ import { inRanges } from '../base/cidr.ts';
 import { isWithin, relativeTo } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, deniedByPolicy, invalidToken, permissionDenied, Refusal } from '../base/refusal.ts';
+import { countEntity, countLease } from '../leases/creation-metrics.ts';
 import { confirmLease, registerLease } from '../leases/register.ts';
 import { authBlock, noteFirstLogin } from '../logical/auth-block.ts';
 import { callerOf } from '../logical/caller.ts';
@@ -60,10 +61,21 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const { token, remoteAddress } = pass.request;
   if (token === undefined) return undefined;
   const tx = txOf(pass);
+  const { clock, metrics } = pass.core.env;
+  const begun = clock.monotonic();
+  pass.checkBegun = begun;
   const entry = await lookupToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
+  const found = clock.monotonic();
+  metrics.sample('vault.token.lookup', found - begun);
   if (entry === undefined) return undefined;
   if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return undefined;
-  return await callerOf(tx, pass.core.memory, entry, token, paceOf(pass.core.env));
+  const caller = await callerOf(tx, pass.core.memory, entry, token, paceOf(pass.core.env));
+  const loaded = clock.monotonic();
+  // Policies are loaded together, so each gets an equal share of the time.
+  const { length } = caller.policies;
+  for (let i = 0; i < length; i++) metrics.sample('vault.policy.get_policy', (loaded - found) / length);
+  metrics.sample('vault.core.fetch_acl_and_token', loaded - begun);
+  return caller;
 }
 
 /** Whether a write finds an entry already, which decides between `create` and `update`. */
@@ -126,6 +138,9 @@ async function authorize(pass: Pass): Promise<void> {
     pass.request.operation === 'update'
   )
     decide(pass, caller, operation === 'create' ? 'update' : 'create');
+  const { clock, metrics } = pass.core.env;
+  if (pass.checkBegun !== undefined)
+    metrics.sample('vault.core.check_token', clock.monotonic() - pass.checkBegun);
   if (!pass.allowed) throw deniedByPolicy();
 }
 
@@ -242,7 +257,10 @@ async function grantToken(pass: Pass): Promise<void> {
   pass.newTokens.push(entry);
   countCreation(tx, core.env.metrics, entry, mount.type);
   pass.auth = authBlock(text, entry, entity?.policies ?? [], now);
-  if (entity?.isNew) noteFirstLogin(pass.auth);
+  if (entity?.isNew) {
+    noteFirstLogin(pass.auth);
+    countEntity(tx, core.env.metrics, mount);
+  }
   pass.warnings.push(...granted.warnings);
 }
 
@@ -284,6 +302,7 @@ async function registerSecretLease(pass: Pass): Promise<void> {
     return;
   }
   const deps = tokenDeps(core);
+  countLease(txOf(pass), core.env, pass.target.mount, response.lease.ttlMs);
   const lease =
     intent === undefined
       ? await registerLease(txOf(pass), deps, { ...leaseOrigin(pass), ...response.lease })

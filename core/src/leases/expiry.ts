@@ -6,11 +6,13 @@
 import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../barrier/store.ts';
 import { REVOCATION_OF_MANY_ROWS_MAX, REVOCATION_ROWS_MAX } from '../base/limits.ts';
+import { namespaceLabel } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
-import { LEASE_EXPIRES_PREFIX, leaseKey, OF_TOKEN } from '../tokens/keys.ts';
+import { LEASE_EXPIRES_PREFIX, leaseKey, OF_TOKEN, tokenKey } from '../tokens/keys.ts';
 import { cleanRevoked, closeRevoked, revokedTokens, revokeTree } from '../tokens/revoke.ts';
+import type { TokenEntry } from '../tokens/token.ts';
 import { graceEndOf } from './grace.ts';
 import type { LeaseRow } from './lease.ts';
 import { revokeLeasesOfToken } from './revoke.ts';
@@ -166,9 +168,12 @@ async function endTokens(store: Store, deps: TokenDeps, due: readonly DueLease[]
       // Renewed meanwhile: its row has moved.
       if ((await tx.get(lease.key)) === undefined) continue;
       const row = await getJson<LeaseRow>(tx, leaseKey(lease.id));
-      const ended =
-        row?.kind === 'auth' && (await revokeTree(tx, deps, row.tokenId, REVOCATION_OF_MANY_ROWS_MAX));
-      if (ended) continue;
+      const token = row?.kind === 'auth' && (await getJson<TokenEntry>(tx, tokenKey(row.tokenId)));
+      if (token && (await revokeTree(tx, deps, token.id, REVOCATION_OF_MANY_ROWS_MAX))) {
+        const labels = { namespace: namespaceLabel(token.namespace) };
+        tx.afterCommit(() => deps.env.metrics.increment('vault.expire.lease_expiration', 1, labels));
+        continue;
+      }
       if (row !== undefined) tx.delete(leaseKey(lease.id));
       tx.delete(lease.key);
     }

@@ -4,6 +4,7 @@ import { putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
 import { badRequest } from '../base/refusal.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { authLeaseId, leaseExpiryKey, tokenKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
@@ -32,6 +33,7 @@ export async function renewToken(
   renewal: TokenRenewal,
 ): Promise<{ readonly entry: TokenEntry; readonly warnings: readonly string[] }> {
   if (entry.type === 'batch') throw badRequest('batch tokens cannot be renewed');
+  tx.afterCommit(stopwatch(deps.env, 'vault.expire.renew-token'));
   const now = deps.env.clock.now();
   const stored = await lookupTokenById(tx, deps, entry.id);
   if (stored === undefined) throw badRequest('token not found');
@@ -115,6 +117,7 @@ export async function renewLease(
   renewal: SecretRenewal,
   knownUntil: number = Number.POSITIVE_INFINITY,
 ): Promise<{ readonly lease: SecretLease; readonly warnings: readonly string[] }> {
+  tx.afterCommit(stopwatch(deps.env, 'vault.expire.renew'));
   const { lease, before, warnings } = await renewedLease(tx, deps, id, renewal);
   const { renewingUntil: _told, ...rest } = lease;
   const renewed: SecretLease = { ...rest, expireTime: Math.min(lease.expireTime, knownUntil) };

@@ -3,6 +3,7 @@ import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
 import { REVOCATION_LEASES_INLINE_MAX } from '../base/limits.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
 import { addRevokedPrefix, dropRevokedPrefix } from '../tokens/revoked-prefixes.ts';
@@ -40,6 +41,7 @@ export async function revokePrefix(
   prefix: string,
   { force, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
 ): Promise<{ readonly revoked: number; readonly more: boolean }> {
+  const revoked = stopwatch(deps.env, force ? 'vault.expire.revoke-force' : 'vault.expire.revoke-prefix');
   if (!prefix.endsWith('/')) {
     const one = await revokeLease(tx, deps, prefix, force);
     if (one !== undefined) return { revoked: 1, more: one === 'due' };
@@ -49,6 +51,7 @@ export async function revokePrefix(
   const keys = await tx.scan(LEASE_PREFIX + folder, limit);
   const done: Revoked[] = [];
   for (const key of keys) done.push(await revokeLease(tx, deps, key.slice(LEASE_PREFIX.length), force));
+  if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
   if (beyond) {
     const before = deps.env.clock.now();

@@ -7,6 +7,8 @@ import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { LEASE_REVOKE_ATTEMPTS_MAX } from '../base/limits.ts';
+import { namespaceLabel } from '../base/namespace.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import { leaseKey } from '../tokens/keys.ts';
 import type { DueLease } from './expiry.ts';
 import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
@@ -98,7 +100,12 @@ async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): P
       return await store.transact((tx) => keepUntil(tx, due, until));
     }
     if (ended()) return;
+    const revoked = stopwatch(deps.env, 'vault.expire.revoke');
     await deps.revokeSecret(lease);
+    revoked();
+    deps.env.metrics.increment('vault.expire.lease_expiration', 1, {
+      namespace: namespaceLabel(lease.namespace),
+    });
   } catch (failure) {
     // The next active node begins anew; this one had no full attempt.
     if (!ended()) await store.transact((tx) => noteFailure(tx, deps, due, failure));
@@ -166,6 +173,9 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
     );
   }
   tx.afterCommit(() => {
+    env.metrics.increment('vault.expire.lease_expiration.error', 1, {
+      namespace: namespaceLabel(lease.namespace),
+    });
     const said = lease.forced ? REMOVED_BY_FORCE : gaveUp ? 'lease is irrevocable' : 'failed to revoke lease';
     env.log
       .named('expiration')

@@ -33,6 +33,7 @@ test('the gauges say how many tokens and leases there are, by TTL, policy and me
     'vault.token.count.by_policy root root': 1,
     'vault.token.count.by_auth root token': 4,
     'vault.identity.entity.count root': 0,
+    'vault.identity.num_entities': 0,
   });
   await clock.advance(3_600_000);
   await measure();

@@ -25,9 +25,11 @@ const PAUSE_MS = 200;
 const OPENED_PAGE_ROWS = 50;
 const OPENED_PAUSE_MS = 40;
 /** After 20 mounts. Each takes a read of the disk, and a gauge is worth a fiftieth of a core. */
-const MOUNTS_PAUSE_MS = 1000;
+export const MOUNTS_PAUSE_MS = 1000;
 /** Most values of one label (Vault's `maximum_gauge_cardinality`); the most frequent ones are shown. */
-const LABEL_VALUES_MAX = 500;
+export const LABEL_VALUES_MAX = 500;
+
+export type Counted = { readonly labels: Labels; readonly count: number };
 
 type Reads = Pick<Store, 'read'>;
 type Timers = Pick<Env, 'timers'>;
@@ -89,6 +91,10 @@ export async function gaugeUsage(
     entities.set(series(label, label), await countRows(store, env, storedKey(namespace, ENTITIES), signal));
   }
   gauges.set('vault.identity.entity.count', 'namespace', entities);
+  metrics.gauge(
+    'vault.identity.num_entities',
+    [...entities.values()].reduce((sum, count) => sum + count),
+  );
 }
 
 /** Sets the gauge of secrets for the fullest key-value mounts. */
@@ -199,26 +205,30 @@ function greatest(counts: ReadonlyMap<string, number>): Map<string, number> {
 /** Gauges with one series for each namespace and value of a label. A series whose value no longer occurs is set to 0, not left stale. */
 export class LabelledGauges {
   readonly #metrics: Metrics;
-  readonly #last = new Map<string, { readonly label: string; readonly values: readonly string[] }>();
+  readonly #last = new Map<string, ReadonlyMap<string, Labels>>();
 
   constructor(metrics: Metrics) {
     this.#metrics = metrics;
   }
 
   set(name: string, label: string, counts: ReadonlyMap<string, number>): void {
-    const current = greatest(counts);
-    const labels = (one: string): Labels => {
+    const counted = [...greatest(counts)].map(([one, count]) => {
       const end = one.indexOf(' ');
-      return { namespace: one.slice(0, end), [label]: one.slice(end + 1) };
-    };
-    for (const value of this.#last.get(name)?.values ?? [])
-      if (!current.has(value)) this.#metrics.gauge(name, 0, labels(value));
-    for (const [value, count] of current) this.#metrics.gauge(name, count, labels(value));
-    this.#last.set(name, { label, values: [...current.keys()] });
+      return { labels: { namespace: one.slice(0, end), [label]: one.slice(end + 1) }, count };
+    });
+    this.replace(name, counted);
   }
 
-  /** Sets every series to 0. The metrics outlive the role, and the next role does not know these series. */
+  replace(name: string, counted: readonly Counted[]): void {
+    const current = new Map(counted.map(({ labels }) => [JSON.stringify(labels), labels]));
+    for (const [id, labels] of this.#last.get(name) ?? [])
+      if (!current.has(id)) this.#metrics.gauge(name, 0, labels);
+    for (const { labels, count } of counted) this.#metrics.gauge(name, count, labels);
+    this.#last.set(name, current);
+  }
+
+  /** Sets every series to 0. A statsd collector keeps the last values, and the next role does not know these series. */
   reset(): void {
-    for (const [name, { label }] of this.#last) this.set(name, label, new Map());
+    for (const name of this.#last.keys()) this.replace(name, []);
   }
 }

@@ -11,6 +11,8 @@ import { EVERY_MOUNT, type Selection } from './orders.ts';
 import { type MountTable, mountByUuid, mountsBehind, mountsInCluster } from './table.ts';
 
 type Reads = Pick<Store, 'read'>;
+/** Without a type, the whole table. */
+type MountKind = { readonly table: MountTable; readonly type?: string };
 
 const SHARED_ENGINES = { table: 'mounts', local: false } as const;
 
@@ -70,9 +72,14 @@ async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
 async function* mountsOfType(
   store: Reads,
   pace: Pace,
-  { table, type }: Pick<MountEntry, 'table' | 'type'>,
+  { table, type }: MountKind,
 ): AsyncGenerator<MountEntry> {
-  yield* eachMountInCluster(store, pace, table, { order: 'type', value: type });
+  yield* eachMountInCluster(
+    store,
+    pace,
+    table,
+    type === undefined ? EVERY_MOUNT : { order: 'type', value: type },
+  );
   if (type === 'identity') yield* identityMountsInUse(store);
 }
 
@@ -80,7 +87,7 @@ async function* mountsOfType(
 export async function* mountsForJob(
   store: Reads,
   env: Pick<Env, 'timers' | 'clock'>,
-  kind: Pick<MountEntry, 'table' | 'type'>,
+  kind: MountKind,
   signal?: Signal,
   pauseMs: number = JOB_PAUSE_MS,
 ): AsyncGenerator<MountEntry> {

@@ -11,6 +11,7 @@ import type { Log } from '../base/env.ts';
 import { REQUESTS_DRAIN_MS_MAX } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import { type Core, roleState } from '../kernel/core.ts';
 import type { Gate } from '../kernel/gate.ts';
 import type { HandlerTable } from '../kernel/handler-table.ts';
@@ -62,7 +63,12 @@ export class Node {
 
   #become(next: State): void {
     assertTransition(this.#state.kind, next.kind);
+    const before = this.cluster()?.identity?.clusterName;
     this.#state = next;
+    // The metrics keep the name for the time when this node is sealed.
+    const cluster = this.cluster()?.identity?.clusterName;
+    if (cluster !== undefined && cluster !== before)
+      this.#core.env.metrics.gauge('vault.core.unsealed', 1, { cluster });
   }
 
   // Role changes.
@@ -177,6 +183,7 @@ export class Node {
 
   /** Waits for the requests in flight and for a role change in progress, then stops everything. */
   async sealing(next: 'sealed' | 'retired'): Promise<void> {
+    const stopped = stopwatch(this.#core.env, 'vault.core.pre_seal');
     try {
       await this.#deps.gate.exclusively(async () => {
         const state = this.#state;
@@ -189,6 +196,7 @@ export class Node {
       await this.#deps.replication.stop().finally(() => {
         this.#cancelCeremonies();
         this.#become({ kind: next });
+        stopped();
       });
     }
   }
@@ -213,6 +221,7 @@ export class Node {
 
   async #start(continues: boolean): Promise<void> {
     const { gate, replication } = this.#deps;
+    const started = stopwatch(this.#core.env, 'vault.core.post_unseal');
     const cluster = await this.#storeClusterInfo();
     this.#become({ kind: 'starting', cluster });
     try {
@@ -222,6 +231,7 @@ export class Node {
         await this.#core.replication.settled();
         await this.#serve(cluster, this.#core.env.clock.now());
       });
+      started();
     } catch (failure) {
       this.#become({ kind: 'stopped', cluster });
       await replication.stop();

@@ -3,7 +3,7 @@ import type { Env } from '../base/env.ts';
 import type { SealHealth } from './seal-health.ts';
 
 export class SealGauges {
-  /** A gauge cannot be withdrawn, so a seal that was removed reports no problem from then on. */
+  /** A statsd collector keeps a gauge's last value, so a seal that was removed reports no problem from then on. */
   readonly #names = new Set<string>();
   /** A process that has only had a Shamir seal reports none of these metrics. */
   #hasReported = false;

@@ -16,6 +16,7 @@ import type { Env, Log, Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope, ScopeEnded } from '../base/scope.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { Entry } from '../storage/engine.ts';
 import { AutoSeal } from './auto-seal.ts';
@@ -355,11 +356,13 @@ export class Seal implements SealControl {
   /** The caller holds the mutex. False if the node is already unsealed, or stopping. */
   async #open(rootKey: Bytes): Promise<boolean> {
     if (!this.#isSealed() || this.#scope.signal.aborted) return false;
+    const unsealed = stopwatch(this.#env, 'vault.core.unseal');
     await this.#barrier.unseal(rootKey);
     this.#opener.reset();
     this.#memory.sealedByOperator = false;
     await this.#startNode();
     this.#env.metrics.gauge('vault.core.unsealed', 1);
+    unsealed();
     this.#log.write('info', 'vault is unsealed');
     this.wake();
     return true;

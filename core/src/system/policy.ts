@@ -2,6 +2,7 @@
 import { sysPolicy, sysPolicyName } from '@holdfast/api/endpoints/sys-policies';
 import type { Tx } from '../barrier/store.ts';
 import { paceOf } from '../base/pace.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import { systemRoute } from '../kernel/core.ts';
 import { refuseAmbiguous } from '../kernel/strict-parsing.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
@@ -24,12 +25,14 @@ export const policyNameRoute = systemRoute(sysPolicyName, {
     const name = checkedName(fields.name);
     const old = (fields.policy ?? '') === '' && fields.rules !== undefined;
     const text = policyText(old ? fields.rules : fields.policy);
+    tx.afterCommit(stopwatch(env, 'vault.policy.set_policy'));
     const warnings = await putPolicy(tx, name, text, paceOf(env), core.memory);
     refuseAmbiguous(core.config, warnings);
     const deprecated = old ? ["'rules' is deprecated, please use 'policy' instead"] : [];
     return written(fields.name, name, [...deprecated, ...warnings]);
   },
-  delete: async ({ tx, fields }) => {
+  delete: async ({ tx, fields, env }) => {
+    tx.afterCommit(stopwatch(env, 'vault.policy.delete_policy'));
     await deletePolicy(tx, checkedName(fields.name));
     return NO_CONTENT;
   },

@@ -1,16 +1,44 @@
 /** The state of this node as gauges, for a scrape or a push. */
 import type { Core } from '../kernel/core.ts';
 import { standingOf } from './standing.ts';
+import { thisNode } from './storage/raft/this-node.ts';
+
+/** Gauges that only an unsealed node knows, and only the active node. */
+const OF_UNSEALED = /^vault\.core\.replication\./;
+const OF_ACTIVE =
+  /^vault\.(autopilot|raft\.peers|raft_storage\.follower|logshipper|wal\.gc|replication\.(wal|merkle|fsm|rpc))(\.|$)/;
 
 /** Set at each reading: a gauge that is set when the state changes is not there before the first change. */
 export function gaugeState(core: Core): void {
   const { metrics } = core.env;
-  const { state, sealed, performanceStandby } = standingOf(core);
+  const { state, sealed, standby, performanceStandby } = standingOf(core);
   const name = core.identity()?.clusterName ?? core.config.clusterName;
   const labels = name === undefined ? {} : { cluster: name };
   metrics.gauge('vault.core.unsealed', sealed ? 0 : 1, labels);
   // A DR secondary is the active node of its own cluster, as in Vault: being one is no alarm.
-  metrics.gauge('vault.core.active', sealed || state === 'fenced' || state === 'standby' ? 0 : 1, labels);
+  metrics.gauge('vault.core.active', sealed || state === 'fenced' || standby ? 0 : 1, labels);
   metrics.gauge('vault.core.fenced', state === 'fenced' ? 1 : 0, labels);
   metrics.gauge('vault.core.performance_standby', performanceStandby ? 1 : 0, labels);
+  metrics.gauge('vault.storage.reachable', Number(!core.ha.database.isUnreachable()));
+  if (sealed) metrics.withdraw(OF_UNSEALED);
+  else gaugeRoles(core);
+  if (sealed || standby) metrics.withdraw(OF_ACTIVE);
+  else if (core.config.storageType === 'raft' && core.raft === undefined) gaugeLoneNode(core);
+}
+
+function gaugeRoles({ env, replication }: Core): void {
+  const modes = { dr: replication.drMode(), performance: replication.performance.reportedMode() };
+  for (const [kind, mode] of Object.entries(modes)) {
+    for (const role of ['primary', 'secondary'])
+      env.metrics.gauge(`vault.core.replication.${kind}.${role}`, Number(mode === role));
+  }
+}
+
+/** A single Raft node runs no autopilot. It is a cluster of one voter, which is healthy while it is active. */
+function gaugeLoneNode(core: Core): void {
+  const { metrics } = core.env;
+  metrics.gauge('vault.autopilot.healthy', 1);
+  metrics.gauge('vault.autopilot.node.healthy', 1, { node_id: thisNode(core).id });
+  metrics.gauge('vault.autopilot.failure_tolerance', 0);
+  metrics.gauge('vault.raft.peers', 1);
 }

@@ -1,4 +1,5 @@
 import { sysStepDown } from '@holdfast/api/endpoints/sys-seal';
+import { stopwatch } from '../base/stopwatch.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 import { NO_CONTENT } from '../logical/request.ts';
 
@@ -6,7 +7,9 @@ import { NO_CONTENT } from '../logical/request.ts';
 const NODE_HEADER = 'x-holdfast-node';
 
 const update: SystemHandler<typeof sysStepDown> = async ({ core }) => {
+  const steppedDown = stopwatch(core.env, 'vault.core.step_down');
   await core.stepDown();
+  steppedDown();
   const { apiAddress } = core.config;
   return apiAddress === '' ? NO_CONTENT : { ...NO_CONTENT, headers: { [NODE_HEADER]: apiAddress } };
 };

@@ -140,6 +140,9 @@ export async function createToken(
   tx.afterCommit(() => {
     metrics.sample('vault.token.create', took);
     metrics.sample('vault.token.store', took);
+    if (entry.expireTime !== undefined)
+      metrics.sample('vault.expire.register-auth', clock.monotonic() - begun);
+    if (entry.policies.includes('root')) metrics.increment('vault.token.create_root');
   });
   return { text, entry };
 }

@@ -6,6 +6,7 @@
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { REVOCATION_INLINE_ROWS_MAX } from '../base/limits.ts';
+import { stopwatch } from '../base/stopwatch.ts';
 import type { TokenDeps } from './deps.ts';
 import {
   accessorKey,
@@ -31,20 +32,22 @@ const ROWS_OF_A_TOKEN = 6;
  */
 export async function revokeTree(
   tx: Tx,
-  _deps: TokenDeps,
+  deps: TokenDeps,
   id: string,
   inlineRowsMax: number = REVOCATION_INLINE_ROWS_MAX,
 ): Promise<boolean> {
   const entry = await getJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined) return false;
+  timeRevocation(tx, deps, 'vault.token.revoke-tree');
   await end(tx, entry, 'die', inlineRowsMax);
   return true;
 }
 
 /** Revokes the token alone; its children become orphans. False when there was no such token. */
-export async function revokeOrphan(tx: Tx, _deps: TokenDeps, id: string): Promise<boolean> {
+export async function revokeOrphan(tx: Tx, deps: TokenDeps, id: string): Promise<boolean> {
   const entry = await getJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined) return false;
+  timeRevocation(tx, deps, 'vault.token.revoke');
   await end(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);
   return true;
 }
@@ -90,6 +93,11 @@ export async function closeRevoked(tx: Tx, id: string): Promise<boolean> {
   if (await hasLeases(tx, id)) return false;
   tx.delete(revokedKey(id));
   return true;
+}
+
+function timeRevocation(tx: Tx, { env }: TokenDeps, name: string): void {
+  tx.afterCommit(stopwatch(env, name));
+  tx.afterCommit(stopwatch(env, 'vault.expire.revoke'));
 }
 
 async function hasLeases(tx: ReadTx, id: string): Promise<boolean> {

@@ -16,6 +16,7 @@ import {
 import { BodyAborted } from './body.ts';
 import type { Budget } from './budget.ts';
 import { decideCors } from './cors.ts';
+import { measuredForwarder, statusCounter } from './edge-metrics.ts';
 import { createForwarder, relay } from './forward.ts';
 import type { Rules, Way } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
@@ -78,11 +79,12 @@ export function createFront(deps: FrontDeps): Front {
     pace: deps.pace,
     requestMsMax: deps.requestMsMax,
     budget: deps.bodyBytes,
-    forwarder: createForwarder(deps.log),
+    forwarder: measuredForwarder(createForwarder(deps.log), deps.metrics),
     toSuccessor: createForwarder(deps.log),
     forwards: deps.forwards ?? true,
     isOnWorker: deps.worker !== undefined,
   });
+  const countStatus = statusCounter(deps.metrics);
   let closing = false;
   /** Answers that never come to their end by themselves. */
   const following = new Set<HttpResponse>();
@@ -94,6 +96,7 @@ export function createFront(deps: FrontDeps): Front {
     context: AnswerContext,
   ): Promise<void> => {
     const file = await packSnapshot(archive, deps.scratchFolder);
+    countStatus(answer.status);
     if (response.destroyed) await file.discard();
     else await writeFileAnswer(response, answer, file, context);
   };
@@ -111,6 +114,9 @@ export function createFront(deps: FrontDeps): Front {
     };
     const send = (answer: HttpAnswer | Relayed | Declined): Promise<void> | void => {
       if ('declined' in answer) return handOver(answer);
+      // A snapshot can still fail, and is counted once it is packed.
+      if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
+      else if (answer.archive === undefined) countStatus(answer.status);
       if (response.destroyed) return;
       // An unread rest of the body would be taken for the next request's head, so such a connection ends.
       // A standby goes on until this node is no longer the active one.

@@ -27,6 +27,9 @@ import { refusalAnswer } from './write-answer.ts';
 
 /** Only the main thread reads files, so all threads serve the same certificate. */
 export type HttpSettings = {
+  /** When the certificate expires, ms since 1970. */
+  readonly certificateEnd?: number | undefined;
+
   readonly config: ListenerConfig;
   readonly tls: LoadedTls['options'] | undefined;
 };

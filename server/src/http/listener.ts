@@ -51,7 +51,7 @@ export async function openListener(
 function loadSettings(config: ListenerConfig, { clock, log }: HttpServerDeps): HttpSettings {
   const loaded = config.tls && loadTls(config.tls, clock.now());
   for (const warning of loaded?.warnings ?? []) log.write('warn', warning);
-  return { config, tls: loaded?.options };
+  return { config, tls: loaded?.options, certificateEnd: loaded?.ends };
 }
 
 function bind(server: Server, config: ListenerConfig): Promise<void> {

@@ -12,6 +12,8 @@ export type LoadedTls = {
     readonly requestCert: boolean;
     readonly rejectUnauthorized: boolean;
   };
+  /** When the certificate expires, ms since 1970. */
+  readonly ends: number;
   /** What an operator should know: open key file, certificate that runs out. */
   readonly warnings: readonly string[];
 };
@@ -80,6 +82,7 @@ export function loadTls(config: TlsConfig, now: number): LoadedTls {
       requestCert: config.asksClients || ca !== undefined,
       rejectUnauthorized: ca !== undefined,
     },
+    ends,
     warnings,
   };
 }

@@ -1,5 +1,5 @@
 /** How the descriptors that this process may open are shared out. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { HANDSHAKES_MAX, HTTP_CONNECTIONS_MAX, LINKS_MAX } from '@holdfast/core/base/limits';
 
 export type Shares = {
@@ -30,6 +30,15 @@ export function descriptorLimit(): number {
     return found === null ? Number.POSITIVE_INFINITY : Number(found[1]);
   } catch {
     return Number.POSITIVE_INFINITY;
+  }
+}
+
+/** How many are open; NaN where that cannot be read. Since Linux 6.2 it needs no listing. */
+export function openDescriptors(): number {
+  try {
+    return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
+  } catch {
+    return Number.NaN;
   }
 }
 

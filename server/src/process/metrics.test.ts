@@ -188,3 +188,37 @@ test('the running process is measured when metrics are read', () => {
   assert.ok(reading('process_resident_memory_bytes') > 1_000_000);
   assert.equal(reading('process_start_time_seconds'), performance.timeOrigin / 1000);
 });
+
+test('a declared counter starts at 0, and outlasts the retention time', async () => {
+  const { clock } = testEnv();
+  const metrics = createMetrics({ clock, retentionMs: 30_000 });
+  metrics.declare('counter', 'vault.failures');
+  assert.match(prometheusText(metrics), /^vault_failures 0$/m);
+  metrics.increment('vault.failures');
+  await clock.advance(60_000);
+  assert.match(prometheusText(metrics), /^vault_failures 1$/m);
+});
+
+test('a withdrawn gauge is absent until it is set again, under any prefix', () => {
+  const metrics = createMetrics({ clock: testEnv().clock, prefix: 'x' });
+  const shown = () => prometheusText(metrics).match(/^x.*/gm);
+  const one = Object.freeze({ id: '1' });
+  metrics.gauge('vault.a', 1, one);
+  metrics.gauge('vault.a', 2, { id: '2' });
+  metrics.gauge('vault.b', 3);
+  metrics.increment('vault.c');
+  metrics.withdraw(/^vault\./, one);
+  assert.deepEqual(shown(), ['x_a{id="2"} 2', 'x_b 3', 'x_c 1']);
+  metrics.withdraw(/^vault\./);
+  metrics.gauge('vault.a', 4, one);
+  metrics.gauge('vault.b', 5);
+  assert.deepEqual(shown(), ['x_a{id="1"} 4', 'x_b 5', 'x_c 1']);
+});
+
+test('a step of the wall clock expires no series', () => {
+  const { clock } = testEnv();
+  const metrics = createMetrics({ clock, retentionMs: 30_000 });
+  metrics.increment('vault.failures');
+  clock.setNow(clock.now() + 86_400_000);
+  assert.match(prometheusText(metrics), /^vault_failures 1$/m);
+});

@@ -26,7 +26,9 @@ export type Series = {
   readonly kind: 'counter' | 'gauge' | 'sample';
   readonly name: string;
   readonly labels: Labels;
-  /** ms since 1970 of the last report. */
+  /** The name under which it is reported, whatever the prefix is. */
+  readonly source: string;
+  /** No report is later than this, on the monotonic clock: a step of the wall clock must not expire a series. */
   updated: number;
   /** Gauges: the last value. */
   value: number;
@@ -54,6 +56,10 @@ export type MetricsRegistry = Metrics & {
   series(): readonly Series[];
   /** Number of the running interval since 1970. */
   interval(): number;
+  /** Shows a series from now on, before its first report and however long it has none. */
+  declare(kind: 'counter' | 'sample', name: string, labels?: Labels): void;
+  /** Gives `follow` each sample of `name`. */
+  onSample(name: string, follow: (value: number) => void): void;
   /** Runs before every reading, to report gauges that cost something to measure. */
   onRead(collect: () => void): void;
   /** Runs those functions without a reading. */
@@ -64,7 +70,7 @@ export type MetricsRegistry = Metrics & {
 
 /** Metrics that Vault labels with the cluster's name: dashboards list clusters by them. */
 const OF_CLUSTER =
-  /^vault\.(core\.(unsealed|active|performance_standby|in_flight_requests)|token\.(count|creation)|identity\.entity\.count|secret\.kv\.count)(\.|$)/;
+  /^vault\.(core\.(unsealed|active|fenced|performance_standby|in_flight_requests|mount_table|replication)|token\.(count|creation)|identity\.entity|secret|expire\.lease_expiration|raft_storage\.stats)(\.|$)/;
 
 /** Gauges outlive shorter retention times: some are set every ten minutes, and a usual retention is 30 s. */
 const GAUGE_RETENTION_MS_MIN = 1_200_000;
@@ -83,14 +89,26 @@ export function createMetrics(options: {
   readonly retentionMs?: number;
   readonly filter?: MetricsFilter | undefined;
   readonly labels?: Labels;
+  /** The cluster's name until one is reported, and who is told of a new one. */
+  readonly cluster?: { readonly name: string; changed(name: string): void };
 }): MetricsRegistry {
   const { clock, prefix = 'vault', retentionMs = 0, filter, labels: common = {} } = options;
   const all = new Map<string, Series>();
-  /** The series of `all` without labels, by name alone: each request reports seven. */
+  /** The series of `all` without labels, by name alone: each request reports several. */
   const plain = new Map<string, Series>();
   const ofCluster = new WeakSet<Series>();
-  let cluster = '';
+  /** The same for frozen labels, by their identity. */
+  let labelled = new WeakMap<Labels, Series>();
+  const declared = new Set<Series | undefined>();
+  const followers = new Map<string, (value: number) => void>();
+  const forget = (id: string): void => {
+    all.delete(id);
+    plain.clear();
+    labelled = new WeakMap();
+  };
+  let cluster = options.cluster?.name ?? '';
   const withoutCluster = ({ cluster: named = '', ...others }: Labels): Labels => {
+    if (named !== cluster) options.cluster?.changed(named);
     cluster = named;
     return others;
   };
@@ -109,7 +127,7 @@ export function createMetrics(options: {
     if (series === undefined) {
       if (all.size >= (name.startsWith('vault.route.') ? ROUTE_SERIES_MAX : METRICS_SERIES_MAX))
         return undefined;
-      series = newSeries(kind, shown(name), { ...labels, ...common }, interval());
+      series = newSeries(kind, name, shown(name), { ...labels, ...common }, interval());
       if (OF_CLUSTER.test(name)) ofCluster.add(series);
       all.set(id, series);
     }
@@ -122,13 +140,20 @@ export function createMetrics(options: {
     if (series !== undefined) plain.set(name, series);
     return series;
   };
+  const findLabelled = (kind: Series['kind'], name: string, labels: Labels): Series | undefined => {
+    const known = labelled.get(labels);
+    if (known?.source === name && known.kind === kind) return known;
+    const series = find(kind, name, labels);
+    if (series !== undefined && Object.isFrozen(labels)) labelled.set(labels, series);
+    return series;
+  };
   const record = (kind: Series['kind'], name: string, value: number, given?: Labels): void => {
     if (!Number.isFinite(value) || keeps?.(shown(name)) === false) return;
     const labels = given && 'cluster' in given && OF_CLUSTER.test(name) ? withoutCluster(given) : given;
-    const series = labels === undefined ? findPlain(kind, name) : find(kind, name, labels);
+    const series = labels === undefined ? findPlain(kind, name) : findLabelled(kind, name, labels);
     if (series === undefined) return;
-    series.updated = clock.now();
-    moveOn(series, Math.floor(series.updated / METRICS_INTERVAL_MS));
+    moveOn(series, interval());
+    if (series.current.count === 0) series.updated = clock.monotonic() + METRICS_INTERVAL_MS;
     series.value = value;
     add(series.total, value);
     add(series.current, value);
@@ -141,7 +166,23 @@ export function createMetrics(options: {
   return {
     increment: (name, by = 1, labels) => record('counter', name, by, labels),
     gauge: (name, value, labels) => record('gauge', name, value, labels),
-    sample: (name, value, labels) => record('sample', name, value, labels),
+    sample(name, value, labels) {
+      record('sample', name, value, labels);
+      followers.get(name)?.(value);
+    },
+    withdraw(names, labels = {}) {
+      const wanted = Object.entries(labels);
+      for (const [id, series] of all) {
+        const isNamed = series.kind === 'gauge' && names.test(series.source);
+        if (isNamed && wanted.every(([label, value]) => series.labels[label] === value)) forget(id);
+      }
+    },
+    declare(kind, name, labels = {}) {
+      if (keeps?.(shown(name)) !== false) declared.add(find(kind, name, labels));
+    },
+    onSample: (name, follow) => {
+      followers.set(name, follow);
+    },
     interval,
     onRead: (collector) => {
       collectors.push(collector);
@@ -152,11 +193,10 @@ export function createMetrics(options: {
     },
     series() {
       collect();
-      const now = clock.now();
-      plain.clear();
+      const now = clock.monotonic();
       for (const [id, series] of all) {
         const kept = series.kind === 'gauge' ? Math.max(retentionMs, GAUGE_RETENTION_MS_MIN) : retentionMs;
-        if (retentionMs > 0 && now - series.updated > kept) all.delete(id);
+        if (retentionMs > 0 && now - series.updated >= kept && !declared.has(series)) forget(id);
         else moveOn(series, interval());
       }
       const sorted = [...all.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, series]) => series);
@@ -179,11 +219,18 @@ function seriesId(kind: Series['kind'], name: string, labels: Labels): string {
   return JSON.stringify([name, kind, ...names.map((label) => [label, labels[label]])]);
 }
 
-function newSeries(kind: Series['kind'], name: string, labels: Labels, interval: number): Series {
+function newSeries(
+  kind: Series['kind'],
+  source: string,
+  name: string,
+  labels: Labels,
+  interval: number,
+): Series {
   return {
     kind,
     name,
     labels,
+    source,
     updated: 0,
     value: 0,
     total: emptyAggregate(),

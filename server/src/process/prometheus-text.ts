@@ -13,6 +13,9 @@ const TYPE: Readonly<Record<Series['kind'], string>> = {
   sample: 'summary',
 };
 
+/** A counter of the operating system, which the registry holds as a gauge. */
+const CPU_SECONDS = 'process_cpu_seconds_total';
+
 /** All series. Quantiles cover the running and the last interval; NaN when nothing was reported in them. */
 export function prometheusText(registry: MetricsRegistry): string {
   const families = new Map<string, Series[]>();
@@ -25,7 +28,7 @@ export function prometheusText(registry: MetricsRegistry): string {
   }
   let text = '';
   for (const [name, family] of families) {
-    const kind = family[0]?.kind ?? 'gauge';
+    const kind = name === CPU_SECONDS ? 'counter' : (family[0]?.kind ?? 'gauge');
     text += `# HELP ${name} ${name}\n# TYPE ${name} ${TYPE[kind]}\n`;
     for (const series of family) text += seriesText(name, series);
   }

@@ -1,6 +1,7 @@
 /** Gauges of the running process, under the names Vault gives to Go's. */
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
+import { descriptorLimit, openDescriptors } from './descriptors.ts';
 import type { MetricsRegistry } from './metrics.ts';
 
 const NS_PER_MS = 1_000_000;
@@ -27,6 +28,8 @@ export function reportRuntime(registry: MetricsRegistry): void {
     const { user, system } = process.cpuUsage();
     registry.gauge('process.cpu_seconds_total', (user + system) / 1_000_000);
     registry.gauge('process.resident_memory_bytes', memory.rss);
+    registry.gauge('process.open_fds', openDescriptors());
+    registry.gauge('process.max_fds', descriptorLimit());
     registry.gauge('process.start_time_seconds', startedMs / 1000);
   });
   new PerformanceObserver((list) => {

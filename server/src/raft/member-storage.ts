@@ -6,6 +6,7 @@ import { etcdLeaser } from '../storage/etcd/leaser.ts';
 import { startMaintenance } from '../storage/etcd/maintenance.ts';
 import { openEtcdEngine } from '../storage/etcd/open.ts';
 import type { RaftMember } from './member/options.ts';
+import { memberReporter } from './member-metrics.ts';
 
 /** An election takes a second. A read that waits much longer has no quorum behind it. */
 const QUORUM_READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
@@ -21,6 +22,7 @@ export function withStorage(env: Env, member: RaftMember, lost: (reason: string)
     env,
     quotaBytes: OWN_QUOTA_BYTES,
     hasDiskRoom: (nodeId, bytes) => member.hasDiskRoom(nodeId, bytes),
+    onLocalStatus: memberReporter(env.metrics, cluster.nodeId),
   });
   return {
     cluster,

@@ -101,6 +101,10 @@ export class MetricsWriter implements Metrics {
     // A gauge describes the whole process, so only the main thread sets it.
   }
 
+  withdraw(): void {
+    // It has set no gauge.
+  }
+
   #record(kind: Series['kind'], name: string, value: number, labels: Labels | undefined): void {
     const { ring, positions, port } = this.#channel;
     const key = labels === undefined ? name : name + JSON.stringify(labels);

@@ -324,7 +324,12 @@ export class Machine {
       }),
       libraries: directLibraries,
       log: log(''),
-      metrics: { increment: () => undefined, gauge: () => undefined, sample: () => undefined },
+      metrics: {
+        increment: () => undefined,
+        gauge: () => undefined,
+        sample: () => undefined,
+        withdraw: () => undefined,
+      },
     };
   }
 

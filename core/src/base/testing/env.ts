@@ -185,6 +185,13 @@ function recordingMetrics(): TestEnv['metrics'] {
     increment: (name, by = 1, labels) => record('counter', name, by, labels),
     gauge: (name, value, labels) => record('gauge', name, value, labels),
     sample: (name, value, labels) => record('sample', name, value, labels),
+    withdraw(names, labels = {}) {
+      const wanted = Object.entries(labels);
+      for (const one of measurements.splice(0)) {
+        const isNamed = one.kind === 'gauge' && names.test(one.name);
+        if (!isNamed || wanted.some(([label, value]) => one.labels[label] !== value)) measurements.push(one);
+      }
+    },
     value: (name) => {
       const found = measurements.filter((measurement) => measurement.name === name);
       const last = found.at(-1);

@@ -12,19 +12,11 @@ function value(cluster: Cluster, name: string): number | undefined {
   return (cluster.env.metrics as TestEnv['metrics']).value(`vault.${name}`);
 }
 
-function roles(cluster: Cluster): readonly unknown[] {
-  return ['dr.primary', 'dr.secondary', 'performance.primary', 'performance.secondary'].map((mode) =>
-    value(cluster, `core.replication.${mode}`),
-  );
-}
-
-test('both sides say what they are and how far they are', async () => {
+test('both sides say how far they are', async () => {
   const { world, a, b } = await pairInSync();
   await a.write('x', 'y');
   await world.until('b has it', () => b.inSync(a));
   await world.env.clock.advance(2 * HOUSEKEEPING_MS);
-  assert.deepEqual(roles(a), [1, 0, 0, 0]);
-  assert.deepEqual(roles(b), [0, 1, 0, 0]);
   const { index } = a.ledger.head();
   for (const cluster of [a, b]) {
     assert.equal(value(cluster, 'replication.wal.last_wal'), index, cluster.name);
@@ -40,14 +32,6 @@ test('both sides say what they are and how far they are', async () => {
   assert.equal(value(b, 'replication.fsm.last_remote_wal'), index);
   const heard = value(a, 'replication.rpc.server.last_heartbeat') ?? 0;
   assert.ok(Math.abs(heard - a.env.clock.now() / 1000) < 5, `last heartbeat at ${heard}`);
-  await world.close();
-});
-
-test('the gauges of the role follow a promotion', async () => {
-  const { world, b } = await pairInSync();
-  await promote(b);
-  await world.env.clock.advance(2 * HOUSEKEEPING_MS);
-  assert.deepEqual(roles(b), [1, 0, 0, 0]);
   await world.close();
 });
 

@@ -7,6 +7,7 @@ import {
   sysRevokeId,
 } from '@holdfast/api/endpoints/sys-leases';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
+import { stopwatch } from '../../base/stopwatch.ts';
 import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { REACH_MS_MAX } from '../../kernel/reach.ts';
@@ -51,7 +52,9 @@ async function reach(
   if (secret === undefined) return undefined;
   await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, REACH_MS_MAX));
   try {
+    const revoked = stopwatch(core.env, 'vault.expire.revoke');
     await revokeSecret(core.backends, core.mounts, secret);
+    revoked();
   } catch (failure) {
     // The expiry job goes on trying.
     await world.writeAll(async (tx) => {

@@ -4,6 +4,7 @@ import { textOf, withoutMark } from '@holdfast/api/text';
 import { fromBase64 } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { stopwatch } from '../../base/stopwatch.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { refuseAmbiguous } from '../../kernel/strict-parsing.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
@@ -20,11 +21,13 @@ export const policiesAclNameRoute = systemRoute(sysPoliciesAclName, {
   },
   update: async ({ tx, fields, env, core }) => {
     const name = checkedName(fields.name);
+    tx.afterCommit(stopwatch(env, 'vault.policy.set_policy'));
     const warnings = await putPolicy(tx, name, policyText(fields.policy), paceOf(env), core.memory);
     refuseAmbiguous(core.config, warnings);
     return written(fields.name, name, warnings);
   },
-  delete: async ({ tx, fields }) => {
+  delete: async ({ tx, fields, env }) => {
+    tx.afterCommit(stopwatch(env, 'vault.policy.delete_policy'));
     await deletePolicy(tx, checkedName(fields.name));
     return NO_CONTENT;
   },

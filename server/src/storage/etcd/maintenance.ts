@@ -42,6 +42,8 @@ export type MaintenanceOptions = {
   readonly isActive?: () => boolean;
   /** Whether the disk of a member has room for a second copy of its data. */
   readonly hasDiskRoom?: (endpoint: string, bytes: number) => boolean;
+  /** Told the status of the local member in each round; undefined if there is none, and at the end. */
+  readonly onLocalStatus?: (status: EtcdStatus | undefined) => void;
 };
 
 type Measured = EtcdStatus & { readonly endpoint: string; readonly local: boolean };
@@ -91,12 +93,14 @@ class Maintainer {
   close(): void {
     this.#closed.abort();
     this.#stopTimer();
+    this.#options.onLocalStatus?.(undefined);
   }
 
   async #round(): Promise<void> {
     const survey = await this.#survey();
     if (this.#closed.signal.aborted) return;
     this.#stopTimer = this.#client.time.after(MEASURE_MS, () => void this.#round());
+    this.#options.onLocalStatus?.(survey?.members.find(({ local }) => local));
     if (survey === undefined) return;
     this.#publish(survey);
     this.#compacted.inUse = Math.min(this.#compacted.inUse, survey.inUse);

@@ -16,8 +16,6 @@ export function publishGauges(
   const secondary = status.mode === 'secondary' ? status : undefined;
   const member = primary ?? secondary;
   const connected = primary?.secondaries.filter(({ connection_status }) => connection_status === 'connected');
-  metrics.gauge('vault.core.replication.performance.primary', Number(primary !== undefined));
-  metrics.gauge('vault.core.replication.performance.secondary', Number(secondary !== undefined));
   metrics.gauge('vault.replication.wal.last_performance_wal', primary?.last_performance_wal ?? 0);
   if (secondary !== undefined)
     metrics.gauge('vault.replication.fsm.last_remote_wal', secondary.last_remote_wal);

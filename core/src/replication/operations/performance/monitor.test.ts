@@ -37,10 +37,7 @@ test('readiness, history and gauges follow an outage, a filter and a promotion',
   await regions.settle(a.vault.close());
   await clock.advance(5000);
   const gauge = (name: string) => regions.env.metrics.value(`vault.${name}`);
-  assert.deepEqual(
-    [gauge('core.replication.performance.secondary'), gauge('replication.performance.connected')],
-    [1, 0],
-  );
+  assert.equal(gauge('replication.performance.connected'), 0);
   assert.ok(Number(gauge('replication.performance.lag_seconds')) >= 12);
   assert.equal((await verdict(b)).at('data.can_take_over'), false);
   const promoted = await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`, { force: true }));

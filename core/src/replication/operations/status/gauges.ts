@@ -51,7 +51,12 @@ export class Gauges {
   async stop(): Promise<void> {
     await this.#tasks.stop();
     this.#publish({ ...NOT_A_SECONDARY, ...ofPrimary(undefined), ...ofPromotion(undefined) });
-    this.#publish({ write_lease_held: undefined, durability_following: undefined });
+    this.#publish({
+      write_lease_held: undefined,
+      durability_required: undefined,
+      durability_following: undefined,
+      safety_suspended: undefined,
+    });
     this.#publishReadiness(undefined);
   }
 
@@ -102,11 +107,10 @@ export class Gauges {
 
 function publishVaultGauges(metrics: Metrics, { row, ledger }: Snapshot): void {
   const { index } = ledger.head();
-  metrics.gauge('vault.core.replication.dr.primary', Number(row.mode === 'primary'));
-  metrics.gauge('vault.core.replication.dr.secondary', Number(row.mode === 'secondary'));
   metrics.gauge('vault.replication.wal.last_wal', index);
   metrics.gauge('vault.replication.wal.last_dr_wal', index);
   metrics.gauge('vault.replication.merkle.commit_index', index);
+  if (row.mode === 'secondary') metrics.gauge('vault.replication.fsm.last_remote_wal', index);
 }
 
 async function ofSafety(guard: WriteGuard, isPrimary: boolean): Promise<Values> {

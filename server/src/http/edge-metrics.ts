@@ -1,0 +1,31 @@
+/** Vault's metrics of responses and of forwarded requests. */
+import type { Labels, Metrics } from '@holdfast/core/base/env';
+import type { Forwarder } from './forward.ts';
+
+/** Returns the function that counts one response. */
+export function statusCounter(metrics: Metrics): (status: number) => void {
+  const known: Labels[] = [];
+  return (status) => {
+    // The registry finds frozen labels without reading them.
+    known[status] ??= Object.freeze({ code: String(status), type: `${Math.floor(status / 100)}xx` });
+    metrics.increment('vault.core.response_status_code', 1, known[status]);
+  };
+}
+
+export function measuredForwarder(forwarder: Forwarder, metrics: Metrics): Forwarder {
+  return {
+    ...forwarder,
+    async send(place, outgoing) {
+      const begun = performance.now();
+      let isAnswered = false;
+      try {
+        const answer = await forwarder.send(place, outgoing);
+        isAnswered = answer !== undefined;
+        return answer;
+      } finally {
+        metrics.sample('vault.ha.rpc.client.forward', performance.now() - begun);
+        if (!isAnswered) metrics.increment('vault.ha.rpc.client.forward.errors');
+      }
+    },
+  };
+}

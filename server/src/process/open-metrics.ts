@@ -1,0 +1,72 @@
+/** The metrics registry of a server, with the series that it has from its start. */
+import { hostname } from 'node:os';
+import type { Clock, Log } from '@holdfast/core/base/env';
+import type { ServerConfig } from '../config/server-config.ts';
+import { keptClusterName } from './cluster-name.ts';
+import { createMetrics, type MetricsRegistry } from './metrics.ts';
+import { reportRuntime } from './runtime-metrics.ts';
+
+/** Prometheus sees the rise only of a series that was there before, so these must not begin with their first event. */
+const COUNTERS = [
+  'holdfast.aws.upkeep_failures',
+  'holdfast.database.upkeep_failures',
+  'holdfast.ldap.upkeep_failures',
+  'vault.audit.log_request_failure',
+  'vault.audit.log_response_failure',
+  'vault.audit.sink.failure',
+  'vault.core.requests_shed',
+  'vault.ha.rpc.client.forward.errors',
+  'vault.replication.dr.key_uses_refused',
+  'vault.replication.dr.writes_refused',
+  'vault.replication.dr.writes_unconfirmed',
+  'vault.storage.repaired_entries',
+  'vault.storage.writes_refused',
+  'vault.token.create_root',
+];
+const RAFT_COUNTERS = ['vault.raft.etcd.restarts', 'vault.raft.state.follower', 'vault.raft.state.leader'];
+const SUMMARIES = [
+  'vault.core.handle_login_request',
+  'vault.core.handle_request',
+  'vault.core.leadership_lost',
+  'vault.core.leadership_setup_failed',
+  'vault.core.step_down',
+];
+
+/** What Vault's metrics call each type of storage. */
+const STORAGE_NAMES: Readonly<Record<string, string>> = {
+  raft: 'raft-storage',
+  postgresql: 'postgres',
+  etcd: 'etcd',
+};
+
+export function openMetrics(config: ServerConfig, clock: Clock, log: Log): MetricsRegistry {
+  const { prefix, filter, prometheusRetentionMs: retentionMs, hostnameLabel } = config.telemetry;
+  const labels = hostnameLabel ? { host: hostname() } : {};
+  const cluster = keptClusterName(config, log);
+  const registry = createMetrics({ clock, prefix, retentionMs, filter, labels, cluster });
+  reportRuntime(registry);
+  for (const name of COUNTERS) registry.declare('counter', name);
+  for (const name of SUMMARIES) registry.declare('sample', name);
+  for (const code of ['500', '503'])
+    registry.declare('counter', 'vault.core.response_status_code', { code, type: '5xx' });
+  // Unlike a declared counter, this one is also in the JSON form and is pushed while it is 0.
+  registry.onRead(() => registry.increment('vault.storage.lost_records', 0));
+  reportStorage(registry, config.storage.type);
+  return registry;
+}
+
+/** The barrier's cache is above what it times, so its samples are those of the storage. */
+function reportStorage(registry: MetricsRegistry, type: string): void {
+  const storage = STORAGE_NAMES[type];
+  if (storage === undefined) return;
+  for (const operation of ['get', 'put', 'list', 'delete']) {
+    const name = `vault.${storage}.${operation}`;
+    registry.onSample(`vault.barrier.${operation}`, (ms) => registry.sample(name, ms));
+  }
+  if (type !== 'raft') return;
+  for (const name of RAFT_COUNTERS) registry.declare('counter', name);
+  registry.onSample('vault.wal.persistWALs', (ms) => {
+    registry.increment('vault.raft.apply');
+    registry.sample('vault.raft.commitTime', ms);
+  });
+}
