@@ -1,5 +1,5 @@
 # Prometheus rules for Holdfast. Load this file with "rule_files:"; the thresholds are starting points.
-# Every metric named here is compared with those of a running pair by the tests.
+# Each rule has a row in runbook.md. Scrape every node, and give each cluster its own cluster_name.
 groups:
   - name: holdfast
     rules:
@@ -9,12 +9,35 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is down"
+      - alert: HoldfastNotScraped
+        expr: absent(up{job="holdfast"})
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "Prometheus has no target in the job holdfast, so no other rule can fire"
       - alert: HoldfastSealed
         expr: vault_core_unsealed == 0
         for: 1m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is sealed: 'holdfast status' says what it needs"
+      - alert: HoldfastNoActiveNode
+        expr: max by (job, cluster, exported_cluster) (vault_core_active + vault_core_fenced) == 0 and max by (job, cluster, exported_cluster) (vault_core_unsealed) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "No node of the cluster {{ or $labels.exported_cluster $labels.cluster }} is active"
+      - alert: HoldfastLeadershipUnstable
+        expr: increase(vault_core_leadership_lost_count[15m]) > 3 or increase(vault_core_leadership_setup_failed_count[15m]) > 3
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} keeps losing the active role, or failing to take it"
+      - alert: HoldfastRequestsFailing
+        expr: sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) vault_core_unsealed == 1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of its requests with a server error"
       - alert: HoldfastCannotUnseal
         expr: vault_seal_can_unseal == 0
         for: 5m
@@ -62,6 +85,12 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} has had no contact with its primary for {{ $value }} s"
+      - alert: HoldfastLinkDown
+        expr: vault_replication_dr_connected == 0
+        for: 2m
+        labels: { severity: warn }
+        annotations:
+          summary: "The DR secondary {{ $labels.instance }} is not connected to a primary: run 'holdfast operator dr doctor'"
       - alert: HoldfastStandbyBehind
         expr: vault_replication_dr_lag_seconds > 30
         for: 2m
@@ -69,11 +98,23 @@ groups:
         annotations:
           summary: "The replication lag (RPO) of {{ $labels.instance }} is {{ $value }} s"
       - alert: HoldfastStandbyCannotTakeOver
-        expr: vault_replication_dr_checks_stop > 0
+        expr: vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0
         for: 5m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} fails a failover readiness check: see 'holdfast operator dr status'"
+      - alert: HoldfastWritesBlocked
+        expr: (vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes: its write lease or synchronous mode lacks a DR secondary"
+      - alert: HoldfastSafetySuspended
+        expr: vault_replication_dr_safety_suspended == 1
+        for: 1h
+        labels: { severity: warn }
+        annotations:
+          summary: "Synchronous mode and the write lease of {{ $labels.instance }} are still suspended"
       - alert: HoldfastSecondaryTooOld
         expr: vault_replication_dr_check{check="version"} == 2
         for: 5m
@@ -115,6 +156,12 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "A local mount of {{ $labels.instance }} hides a shared one: see 'holdfast read sys/replication/performance/verdict'"
+      - alert: HoldfastRaftNoQuorum
+        expr: vault_raft_quorum == 0
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach a quorum of its Raft cluster"
       - alert: HoldfastRaftNoFailureTolerance
         expr: vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1
         for: 10m
@@ -127,17 +174,96 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "A node in the Raft cluster of {{ $labels.instance }} is unhealthy: see 'holdfast operator raft autopilot state'"
+      - alert: HoldfastProcessCrashing
+        expr: increase(vault_raft_etcd_restarts[15m]) > 0 or increase(vault_core_worker_failures[15m]) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "The etcd or a request worker of {{ $labels.instance }} has crashed: see its log"
       - alert: HoldfastAuditFailing
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: { severity: page }
         annotations:
-          summary: "An audit device of {{ $labels.instance }} is failing to log requests"
+          summary: "Requests to {{ $labels.instance }} fail because no audit device logs them"
+      - alert: HoldfastAuditDeviceFailing
+        expr: increase(vault_audit_sink_failure[5m]) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "An audit device of {{ $labels.instance }} is missing entries: the log names it"
       - alert: HoldfastManyLeases
         expr: vault_expire_num_leases > 100000
         for: 10m
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} leases: look for a client that logs in for every request"
+      - alert: HoldfastUpkeepFailing
+        expr: vault_expire_num_irrevocable_leases > 0 or increase(holdfast_database_upkeep_failures[15m]) > 0 or increase(holdfast_ldap_upkeep_failures[15m]) > 0 or increase(holdfast_aws_upkeep_failures[15m]) > 0
+        for: 20m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} cannot revoke or rotate credentials in an external system"
+      - alert: HoldfastCertificateExpiring
+        expr: holdfast_listener_certificate_expiry_time - time() < 86400
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "The TLS certificate of the listener {{ $labels.address }} of {{ $labels.instance }} expires within a day, or has expired"
+      - alert: HoldfastRegistrationFailing
+        expr: holdfast_service_registration_healthy == 0
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "Kubernetes or Consul does not accept the state of {{ $labels.instance }}: clients may reach the wrong node"
+      - alert: HoldfastFewFileDescriptors
+        expr: process_open_fds{job="holdfast"} / process_max_fds > 0.8
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} is near its limit of open files"
+      - alert: HoldfastStorageUnreachable
+        expr: vault_storage_reachable == 0 unless vault_raft_quorum == 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read its storage: see 'holdfast status'"
+      - alert: HoldfastDiskFilling
+        expr: vault_storage_disk_free_bytes < 5e9 and vault_storage_disk_free_bytes / vault_storage_disk_size_bytes < 0.15
+        for: 10m
+        labels: { severity: warn }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
+      - alert: HoldfastDiskFull
+        expr: vault_storage_disk_full == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has no room for writes"
+      - alert: HoldfastStorageReadOnly
+        expr: increase(vault_storage_writes_refused[5m]) > 0
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes because its storage is full or read-only"
+      - alert: HoldfastDataDamaged
+        expr: vault_storage_damaged == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data that no copy has repaired"
+      - alert: HoldfastDataRepaired
+        expr: increase(vault_storage_repaired_entries[1h]) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged entries: its disk is suspect"
+      - alert: HoldfastScrubOverdue
+        expr: vault_storage_scrub_age_seconds > 172800
+        for: 1h
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} has not completed a scrub for two days"
+      - alert: HoldfastWritesLost
+        expr: vault_storage_lost_records > 0
+        labels: { severity: page }
+        annotations:
+          summary: "The storage of {{ $labels.instance }} has lost {{ $value }} acknowledged writes"
       - alert: HoldfastStorageNearLimit
         expr: vault_etcd_used_bytes / vault_etcd_limit_bytes > 0.8 or vault_etcd_nospace_alarm == 1
         for: 10m
@@ -145,7 +271,7 @@ groups:
         annotations:
           summary: "The storage of {{ $labels.instance }} is near its size limit: delete data, or retain less WAL"
       - alert: HoldfastBackupFailing
-        expr: holdfast_backup_failing == 1
+        expr: holdfast_backup_failing == 1 or holdfast_backup_destination_unknown == 1
         for: 15m
         labels: { severity: warn }
         annotations:

@@ -1,6 +1,6 @@
 /** docs/operating.md, docs/monitoring.md, docs/alerts.yml and docs/grafana.json name what a running pair really answers. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
@@ -53,9 +53,9 @@ test('every metric of the alert rules and of the page for operators is there, on
     /^### Replication metrics$(.*?)^#/ms.exec(read('docs/monitoring.md')) ?? [];
   assert.match(replicationMetrics, /vault_replication_dr_lag_seconds/);
   const pages = [read('docs/alerts.yml'), replicationMetrics];
-  // A lone node runs neither autopilot nor etcd: nodes/raft-operator.test.ts looks for those metrics.
+  // A lone node runs no etcd, and an idle one no workers: nodes/alerts.test.ts looks for those metrics.
   const named = new Set(
-    pages.flatMap((page) => page.match(/\bvault_(?!autopilot_|raft_|etcd_)[a-z_A-Z]+/g) ?? []),
+    pages.flatMap((page) => page.match(/\bvault_(?!autopilot_|raft_|etcd_|core_worker_)[a-z_A-Z]+/g) ?? []),
   );
   assert.ok(named.size >= 12);
   const namesAt = async (port: number): Promise<readonly string[]> => {
@@ -133,4 +133,22 @@ test('the log is followed through a change of role, up to the line that says tha
   assert.equal(status, 200);
   assert.match(text, /^\S+ \[INFO\] {2}core: this node is changing its role.*\n/);
   assert.match(text, /\n\S+ \[INFO\] {2}core: vault is sealed\n$/);
+});
+
+test('a node without cluster_name reports its cluster while it is sealed, and probes do not count as requests', async (t) => {
+  const site = await startSite(t, 'east', {
+    listenerConfig: 'telemetry { unauthenticated_metrics_access = true }',
+  });
+  const { node } = site;
+  const scrapeAfterRestart = async () => {
+    await node.stop();
+    await node.start();
+    return (await node.call('GET', 'sys/metrics?format=prometheus')).text;
+  };
+  writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(/^cluster_name.*/m, ''));
+  assert.match(await scrapeAfterRestart(), /^vault_core_unsealed\{cluster="unknown"\} 0$/m);
+  await site.unseal();
+  const text = await scrapeAfterRestart();
+  assert.match(text, /^vault_core_unsealed\{cluster="east"\} 0$/m);
+  assert.match(text, /^vault_core_handle_request_count 0$/m);
 });
