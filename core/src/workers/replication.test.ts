@@ -154,11 +154,18 @@ test('workers go on when a lone Raft node becomes a member', async () => {
   const first = await nodes.startLone('n1');
   await nodes.write(first, 'sys/mounts/kv', { type: 'kv' });
   await nodes.write(first, 'kv/x', { n: 1 });
+  // The workers now read the Merkle index from pages, which the conversion closes.
+  await nodes.settle(first.vault.core.barrier.ledger.compact());
   assert.deepEqual(await servedValue(nodes, first), { n: 1 });
-  await nodes.startJoined('n2', first);
+  const second = await nodes.startJoined('n2', first);
   await nodes.until('active', () => nodes.active() === first);
   await nodes.pass(GRANT_RENEW_MS);
   await nodes.write(first, 'kv/x', { n: 2 });
   assert.deepEqual(await servedValue(nodes, first), { n: 2 });
+  await nodes.until('both vote', () => nodes.machine('n2').member?.raft.voters().length === 2);
+  nodes.kill(first);
+  await nodes.until('the other node is active', () => nodes.active() === second);
+  await nodes.pass(GRANT_RENEW_MS);
+  assert.deepEqual(await servedValue(nodes, second), { n: 2 });
   await nodes.close();
 });

@@ -54,6 +54,10 @@ async function serve(storage: Opened, entries: number): Promise<Head> {
   }
   const head = ledger.head();
   assert.deepEqual((await ledger.verify()).corrupted, []);
+  assert.deepEqual(
+    env.log.lines.filter(({ message }) => /does not match/.test(message)),
+    [],
+  );
   await ledger.close();
   await engine.close();
   return head;
@@ -146,6 +150,21 @@ test('the data of a stopped Raft member goes to a folder', async (t) => {
   await assert.rejects(run(text), /in use by another process/).finally(() => own.close());
   await run(text);
   assert.deepEqual(await serve(embedded('lone'), 0), head);
+});
+
+test('a Raft member of 0.2.0, whose index rows are stale, goes to a folder and to a database', async () => {
+  process.env['HOLDFAST_ETCD'] = needEtcd();
+  execFileSync('tar', [
+    'xzf',
+    join(ROOT, 'tests/acceptance/stored/raft-0.2.0-shamir.tar.gz'),
+    '-C',
+    folder,
+    './n1',
+  ]);
+  const { root } = await run(`${raft('source', 'n1')}${raft('destination', 'from-n1')}`);
+  await run(`${raft('source', 'n1')}${database('destination', 'from_n1')}`);
+  for (const storage of [embedded('from-n1'), databaseConfig(server.url(), { table: 'from_n1' })])
+    assert.equal((await serve(storage, 0)).root, root);
 });
 
 test('the files of an interrupted conversion are not the source', async () => {

@@ -12,6 +12,7 @@ import { MemoryLeases } from '../../ha/testing/memory-leases.ts';
 import { MemoryRaft } from '../../ha/testing/memory-raft.ts';
 import { HANDLERS } from '../../handlers.ts';
 import { openFolderEngine } from '../../ledger/folder/testing/store.ts';
+import { followLedger } from '../../ledger/open.ts';
 import type { Json } from '../../logical/request.ts';
 import type { UnwrapAtPrimary } from '../../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../../replication/link/network.ts';
@@ -185,6 +186,17 @@ export class RaftNodes extends SeveralNodes {
   async pass(ms: number): Promise<void> {
     const end = this.env.clock.monotonic() + ms;
     await this.until('the time has passed', () => this.env.clock.monotonic() >= end);
+  }
+
+  /** Every test ends as a new node would begin: from the stored rows alone, which must need no repair. */
+  override async close(): Promise<void> {
+    const members = new Set(this.nodes.flatMap(({ name }) => this.machine(name).member ?? []));
+    await super.close();
+    for (const { disk } of members) {
+      const ledger = await followLedger(memoryEngine('raft', disk), this.env);
+      assert.equal(ledger.seen().staleIndex, false, 'the stored Merkle index does not match the data');
+      await ledger.close();
+    }
   }
 
   async #step<T>(node: Node, step: string, change: () => T | Promise<T>): Promise<T> {
