@@ -65,7 +65,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
     realTime: true,
   },
-  members: { kind: 'proof', places: ['server/src/raft/member/member.test.ts'], realTime: true, alone: 1 },
+  members: {
+    kind: 'proof',
+    places: ['server/src/raft/member/member.test.ts', 'server/src/raft/member/copies.test.ts'],
+    realTime: true,
+    alone: 1,
+  },
   browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 3 },
 };
 

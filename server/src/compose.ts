@@ -34,6 +34,8 @@ export type VaultEdges = Pick<
 
 export type OpenVault = {
   readonly vault: Vault;
+  /** Whether this is a copy of a Raft node, which clients must not be sent to. */
+  isIsolated?(): boolean;
   /** Seals, then closes ledger and engine. */
   close(): Promise<void>;
 };

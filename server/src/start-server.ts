@@ -142,7 +142,9 @@ export async function startServer(options: {
     }
     const { startRegistration } = await import('./registration/registration.ts');
     if (registration !== undefined) return registration.reload(next);
-    registration = startRegistration(next, env, options.release.apiLevel, () => handler?.core);
+    registration = startRegistration(next, env, options.release.apiLevel, () =>
+      open?.isIsolated?.() ? undefined : handler?.core,
+    );
   };
   const closeAll = async (): Promise<void> => {
     start.resolve();

@@ -101,6 +101,8 @@ export interface Crypto {
   createLeaf(
     authority: Certificate,
     options: {
+      /** The key to certify, PKCS #8. A new one by default. */
+      privateKey?: Bytes;
       commonName: string;
       dnsNames: readonly string[];
       notBefore: number;

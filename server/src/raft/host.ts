@@ -9,11 +9,13 @@ import { badRequest } from '@holdfast/core/base/refusal';
 import type { ClusterNode, ClusterNodeDeps } from '@holdfast/core/cluster/cluster-node';
 import type { RaftCandidate } from '@holdfast/core/ha/raft';
 import type { Member, RaftHost } from '@holdfast/core/raft/host';
+import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
 import type { ClusterPort, Service } from '../cluster/port.ts';
 import type { RaftConfig } from '../config/storage-stanza.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
-import { deleteMember, hasMember } from './member/directory.ts';
+import { isolatedDeps, warnOfIsolation } from './isolation.ts';
+import { deleteMember, hasMember, isIsolated } from './member/directory.ts';
 import type { EtcdProgram } from './member/find-etcd.ts';
 import type { MemberOptions, RaftMember } from './member/options.ts';
 import type { NodeId } from './node-id.ts';
@@ -45,6 +47,7 @@ export class MachineHost implements RaftHost {
   readonly #folder: string;
   #etcd: { readonly program: Promise<EtcdProgram>; until: number } | undefined;
   #node: ClusterNode | undefined;
+  #isIsolated = false;
 
   constructor(options: HostOptions) {
     this.compactEmbedded = options.compactEmbedded;
@@ -60,6 +63,21 @@ export class MachineHost implements RaftHost {
   checkTarget: RaftHost['checkTarget'] = async (target) => (await calls()).checkTarget(target);
   addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
   call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);
+
+  get isIsolated(): boolean {
+    return this.#isIsolated;
+  }
+
+  /** A process that is isolated stays so, even if the file is deleted. */
+  async readIsolation(): Promise<void> {
+    if (this.#isIsolated || !(await isIsolated(this.#folder))) return;
+    this.#isIsolated = true;
+    warnOfIsolation(this.#options.env, this.#folder);
+  }
+
+  permitted(deps: LocalVaultDeps): LocalVaultDeps {
+    return this.#isIsolated ? isolatedDeps(this.#options.env, deps) : deps;
+  }
 
   /** A file system that does not know its size reports no blocks at all. */
   async freeBytes(): Promise<number> {
@@ -82,7 +100,11 @@ export class MachineHost implements RaftHost {
 
   async createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
     const { createClusterNode } = await import('@holdfast/core/cluster/cluster-node');
-    this.#node = await createClusterNode({ ...deps, askVersion: this.#options.askVersion });
+    this.#node = await createClusterNode({
+      ...deps,
+      vault: this.permitted(deps.vault),
+      askVersion: this.#options.askVersion,
+    });
     return this.#node;
   }
 
@@ -96,7 +118,13 @@ export class MachineHost implements RaftHost {
     const listener = await port.serve(forStandbys);
     try {
       const started = await start({ ...options, performanceMultiplier });
-      const member = withStorage(env, started, (reason) => this.#node?.storeWentBack(reason));
+      await this.readIsolation();
+      const member = withStorage(
+        env,
+        started,
+        (reason) => this.#node?.storeWentBack(reason),
+        this.#isIsolated,
+      );
       // The listener last: until another node is active, standbys are told that their requests did nothing here.
       return { ...member, close: () => member.close().finally(() => listener.close()) };
     } catch (error) {

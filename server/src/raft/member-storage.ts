@@ -1,5 +1,6 @@
 /** The storage of a Raft member: the etcd engine, its maintenance and the leader lease, over the member's client. */
 import type { Env } from '@holdfast/core/base/env';
+import type { NodeInfo } from '@holdfast/core/ha/lease';
 import type { Member } from '@holdfast/core/raft/host';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { etcdLeaser } from '../storage/etcd/leaser.ts';
@@ -13,7 +14,12 @@ const QUORUM_READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as
 const ANY_KEY = Buffer.from('quorum');
 
 /** Owns `member` from then on. `lost` is told when the storage shows an older state than this node wrote. */
-export function withStorage(env: Env, member: RaftMember, lost: (reason: string) => void): Member {
+export function withStorage(
+  env: Env,
+  member: RaftMember,
+  lost: (reason: string) => void,
+  isIsolated: boolean,
+): Member {
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
   const engine = openEtcdEngine(client, { type: 'raft', log, lost, noRoom: (need) => member.noRoom(need) });
@@ -24,11 +30,14 @@ export function withStorage(env: Env, member: RaftMember, lost: (reason: string)
     hasDiskRoom: (nodeId, bytes) => member.hasDiskRoom(nodeId, bytes),
     onLocalStatus: memberReporter(env.metrics, cluster.nodeId),
   });
+  // The lease in a copy's data names the original's active node, which would take the requests that it forwards.
+  const isKnown = ({ id, clusterAddress }: NodeInfo) =>
+    !isIsolated || member.hasNode(id, clusterAddress.replace(/^https:\/\//, ''));
   return {
     cluster,
     removed,
     engine,
-    leaser: etcdLeaser(client, { clock: env.clock }),
+    leaser: etcdLeaser(client, { clock: env.clock, isKnown }),
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),
     async confirmQuorum() {

@@ -8,7 +8,7 @@ import { watchEngine } from '../watch-engine.ts';
 import { type HostOptions, MachineHost } from './host.ts';
 import { NodeId } from './node-id.ts';
 
-export type OpenRaftNode = { readonly vault: RaftNode; close(): Promise<void> };
+export type OpenRaftNode = { readonly vault: RaftNode; isIsolated(): boolean; close(): Promise<void> };
 
 export async function openRaftNode(
   options: Pick<HostOptions, 'port' | 'forStandbys' | 'askVersion'> & {
@@ -26,15 +26,21 @@ export async function openRaftNode(
   const embedded = await openEmbeddedStore(storage.path, { type: 'raft', log, waiting: options.waiting });
   try {
     const nodeId = await NodeId.read(storage);
+    const host = new MachineHost({ ...options, nodeId, compactEmbedded: () => embedded.compact() });
+    await host.readIsolation();
     const node: RaftNode = await createRaftNode({
       env,
-      host: new MachineHost({ ...options, nodeId, compactEmbedded: () => embedded.compact() }),
+      host,
       engine: watchEngine(embedded, failed),
       settings: storage.raft,
-      vault: options.vault({ id: () => nodeId.value ?? '', isMember: () => node.isMember() }),
+      vault: host.permitted(options.vault({ id: () => nodeId.value ?? '', isMember: () => node.isMember() })),
       failed,
     });
-    return { vault: node, close: () => node.close().finally(() => embedded.close()) };
+    return {
+      vault: node,
+      isIsolated: () => host.isIsolated,
+      close: () => node.close().finally(() => embedded.close()),
+    };
   } catch (error) {
     await embedded.close();
     throw error;

@@ -1,18 +1,23 @@
 /** The files of a member in `<path>/raft` (docs/formats/raft-directory.md). */
-import { chmod, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { chmod, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isObject, messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { makeFolder } from '../../process/make-folder.ts';
+import type { Sighting } from './claim.ts';
 import type { Credentials } from './identity.ts';
+import type { Place } from './place.ts';
 import { asRegistry, type Registry } from './registry.ts';
 
 const STATE_FILE = 'member.json';
 const DATA_FOLDER = 'etcd';
 const OLD_DATA_FOLDER = 'etcd.old';
 
+/** Version 0.2.0 would not keep a copy isolated, and refuses this format. */
+export const ISOLATED_FORMAT = 2;
+
 export type MemberState = Credentials & {
-  readonly format: 1;
+  readonly format: 1 | typeof ISOLATED_FORMAT;
   /** The newest registry that this node has seen. */
   readonly registry: Registry;
   /** After a removal, the last registry with this node: `peers.json` can still make a cluster of its data. */
@@ -21,6 +26,9 @@ export type MemberState = Credentials & {
   readonly recovery?: { readonly listed: readonly string[]; readonly generation: number } | undefined;
   /** The etcd member to which the data folder belongs, and whether it has ever served. */
   readonly data?: { readonly memberId: string; readonly served: boolean } | undefined;
+  readonly place?: Place | undefined;
+  /** By pin. */
+  readonly seen?: Readonly<Record<string, Sighting>> | undefined;
 };
 
 export async function hasMember(folder: string): Promise<boolean> {
@@ -51,7 +59,7 @@ export function parseState(text: string): MemberState {
     // The parser's message quotes the text, which holds private keys.
     throw new Fault('it is not valid JSON');
   }
-  if (!isObject(document) || document['format'] !== 1)
+  if (!isObject(document) || (document['format'] !== 1 && document['format'] !== ISOLATED_FORMAT))
     throw new Fault('its format is unknown to this version');
   asRegistry(document['registry']);
   // Only nodes of the cluster write this format.
@@ -85,6 +93,20 @@ export async function writeState(folder: string, state: MemberState): Promise<vo
 
 export function peersFile(folder: string): string {
   return join(folder, 'peers.json');
+}
+
+export function isolationFile(folder: string): string {
+  return join(folder, 'isolated');
+}
+
+export function isIsolated(folder: string): Promise<boolean> {
+  return exists(isolationFile(folder));
+}
+
+/** Only an operator deletes the file. */
+export async function isolate(folder: string, reason: string): Promise<void> {
+  await writeFile(isolationFile(folder), `${reason}\n`, { mode: 0o600, flush: true });
+  await syncFolder(folder);
 }
 
 export function dataFolder(folder: string): string {

@@ -12,37 +12,44 @@ export type StoredCertificate = { readonly certificate: string; readonly private
 
 export type Credentials = { readonly authority: StoredCertificate; readonly identity: StoredCertificate };
 
+/** The other end of a connection: its node, and its process. All processes of a node of version 0.2.0 look alike. */
+export type Remote = { readonly pin: string; readonly instance: string };
+
 /** The end is RFC 5280's date for "no well-defined expiration" (4.1.2.5). */
 const PROFILE = {
   notBefore: Date.UTC(1970, 0, 2),
   notAfter: Date.UTC(9999, 11, 31, 23, 59, 59),
   curve: 'P-256',
 } as const;
+const NODE_NAME = 'node.raft.holdfast.internal';
+const LEAF = { ...PROFILE, commonName: NODE_NAME, dnsNames: [NODE_NAME] };
 
 export async function newAuthority(crypto: Crypto): Promise<StoredCertificate> {
   return stored(await crypto.createAuthority({ ...PROFILE, commonName: 'Holdfast Raft CA' }));
 }
 
 export async function newCredentials(crypto: Crypto, authority: StoredCertificate): Promise<Credentials> {
-  const name = 'node.raft.holdfast.internal';
-  const identity = await crypto.createLeaf(loaded(authority), {
-    ...PROFILE,
-    commonName: name,
-    dnsNames: [name],
-  });
-  return { authority, identity: stored(identity) };
+  return { authority, identity: stored(await crypto.createLeaf(loaded(authority), LEAF)) };
 }
 
-export function materialOf({ authority, identity }: Credentials): TlsMaterial {
-  return { identity: loaded(identity), authority: loaded(authority).certificate };
+/** Each process certifies the node's key anew, so every TLS handshake tells a node from a copy of it. */
+export async function newInstance(
+  crypto: Crypto,
+  { authority, identity }: Credentials,
+): Promise<TlsMaterial> {
+  const { privateKey } = loaded(identity);
+  return {
+    identity: await crypto.createLeaf(loaded(authority), { ...LEAF, privateKey }),
+    authority: loaded(authority).certificate,
+  };
 }
 
-export function pinOf(crypto: Crypto, certificate: Bytes): string {
-  return toHex(crypto.spkiFingerprint(certificate));
+export function remoteOf(crypto: Crypto, certificate: Bytes): Remote {
+  return { pin: toHex(crypto.spkiFingerprint(certificate)), instance: toHex(crypto.sha256(certificate)) };
 }
 
 export function ownPin(crypto: Crypto, { identity }: Credentials): string {
-  return pinOf(crypto, loaded(identity).certificate);
+  return remoteOf(crypto, loaded(identity).certificate).pin;
 }
 
 function stored({ certificate, privateKey }: Certificate): StoredCertificate {

@@ -7,22 +7,12 @@ import { shareOf } from '../../../../tools/campaign.ts';
 import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
 import { findEtcd } from './find-etcd.ts';
 import { openStoppedMember } from './offline.ts';
-import { eventually, type TestNode, testNodes } from './testing/nodes.ts';
+import { eventually, form, isRecovered, testNodes } from './testing/nodes.ts';
 
 const [debian, bundled] = await Promise.all([
   findEtcd({ HOLDFAST_ETCD: needEtcd() }),
   findEtcd({ HOLDFAST_ETCD: needBundledEtcd() }),
 ]);
-
-async function form(first: TestNode, ...others: readonly TestNode[]): Promise<void> {
-  await first.found();
-  await Promise.all(others.map((node) => node.join(first)));
-  await first.sees([first, ...others].map(({ id }) => `${id}:voter`).join(' '));
-}
-
-function isRecovered(node: TestNode): boolean {
-  return !existsSync(join(node.folder, 'peers.json'));
-}
 
 describe('Raft members', { concurrency: 2 }, () => {
   for (const etcd of [...shareOf("repeats of the member tests on Debian's etcd", [debian], 3), bundled]) {

@@ -1,17 +1,32 @@
 /** The three ways in which a node becomes a running member of a Raft cluster. Each rejects with Fault. */
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, text } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { makeFolder } from '../../process/make-folder.ts';
-import { discardMember, type MemberState, parseState, readState, writeState } from './directory.ts';
+import { Dialler } from './dialler.ts';
+import {
+  dataFolder,
+  discardMember,
+  ISOLATED_FORMAT,
+  isIsolated,
+  isolate,
+  type MemberState,
+  parseState,
+  readState,
+  writeState,
+} from './directory.ts';
 import { endLeftover } from './etcd-process.ts';
-import { newAuthority, newCredentials, ownPin } from './identity.ts';
+import { findOriginal } from './find-original.ts';
+import { type Credentials, newAuthority, newCredentials, newInstance, ownPin } from './identity.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
+import { movedTo, placeOf } from './place.ts';
 import { type RecoveryRequest, readRecoveryRequest } from './recovery.ts';
 import { firstRegistry, nodeWithPin, withNode } from './registry.ts';
 import { RunningMember } from './running-member.ts';
 import { createSocketFolder, removeSocketFolders } from './sockets.ts';
 import { versionProblem } from './versions.ts';
+import { logEnd } from './wal.ts';
 
 export type { MemberOptions, RaftMember };
 
@@ -23,7 +38,8 @@ export async function foundCluster(options: MemberOptions): Promise<RaftMember> 
   const credentials = await newCredentials(env.crypto, await newAuthority(env.crypto));
   const pin = ownPin(env.crypto, credentials);
   const registry = firstRegistry({ ...self, etcdVersion: etcd.version }, pin);
-  return started(options, { format: 1, ...credentials, registry }, async (member) => {
+  const state = await placed(options, { format: await formatOf(folder), ...credentials, registry });
+  return started(options, state, await diallerOf(options, state), async (member) => {
     // Nothing is saved before the end, so a crash leaves a folder without a member.
     const memberId = await member.local.startAlone('found');
     await member.store.update((first) =>
@@ -43,8 +59,12 @@ export async function joinCluster(options: MemberOptions, grant: Bytes): Promise
     throw new Fault(`cannot read the cluster's answer to the join: ${messageOf(error)}`);
   }
   await claim(options.folder);
+  if (state.format === ISOLATED_FORMAT) await isolate(options.folder, 'it joined an isolated copy');
+  else if (await isIsolated(options.folder))
+    throw new Fault('this node is an isolated copy: empty its storage directory to join this cluster');
   await discardMember(options.folder);
-  return started(options, state, async (member) => {
+  state = await placed(options, state);
+  return started(options, state, await diallerOf(options, state), async (member) => {
     await writeState(options.folder, state);
     member.run();
   });
@@ -56,18 +76,51 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   await claim(folder);
   const saved = await readState(folder);
   const recovering = { ...saved, registry: saved.former ?? saved.registry, former: undefined };
-  const request = await readRecoveryRequest(options, recovering);
-  const state = request === undefined ? { ...saved, recovery: undefined } : recovering;
-  const node = nodeWithPin(state.registry, ownPin(env.crypto, state));
-  if (node !== undefined && node.id !== self.id) {
+  const dialler = await diallerOf(options, saved);
+  const request = await readRecoveryRequest(options, recovering, dialler);
+  const state = await placed(
+    options,
+    request === undefined ? { ...saved, recovery: undefined } : { ...recovering, seen: undefined },
+  );
+  const pin = ownPin(env.crypto, state);
+  const node = nodeWithPin(state.registry, pin);
+  if (node !== undefined && node.id !== self.id && request === undefined) {
     throw new Fault(
-      `node_id is "${self.id}", but the Raft data in ${folder} belongs to node "${node.id}": set node_id back`,
+      `node_id is "${self.id}", but the Raft data in ${folder} belongs to node "${node.id}": set node_id back, or list the new ID in peers.json to recover`,
     );
   }
-  const problem = node && versionProblem({ id: self.id, etcdVersion: etcd.version }, state.registry);
+  const problem = node && versionProblem({ id: node.id, etcdVersion: etcd.version }, state.registry);
   if (problem !== undefined) throw new Fault(problem);
-  if (request === undefined && saved.recovery !== undefined) await writeState(folder, state);
-  return started(options, state, async (member) => member.run(), request);
+  const evidence = (await isIsolated(folder))
+    ? undefined
+    : await findOriginal({ dialler, state, pin }, request?.listed);
+  if (evidence !== undefined) {
+    await isolate(folder, evidence);
+    env.log.named('storage.raft').write('warn', `the storage directory is a copy: ${evidence}`);
+  }
+  const next = { ...state, format: await formatOf(folder) };
+  // A start that changes none of this works on a full disk.
+  const durable = (one: MemberState) => [one.format, one.recovery, placeOf(one, pin)];
+  if (!isDeepStrictEqual(durable(next), durable(saved))) await writeState(folder, next);
+  return started(options, next, dialler, async (member) => member.run(), request);
+}
+
+async function placed({ env, folder, self }: MemberOptions, state: MemberState): Promise<MemberState> {
+  const pin = ownPin(env.crypto, state);
+  const place = placeOf(state, pin);
+  if (place === undefined) return state;
+  if (place.address === self.address) return { ...state, place };
+  // A damaged log is found and replaced when etcd starts.
+  const end = await logEnd(dataFolder(folder)).catch(() => undefined);
+  return movedTo(state, pin, self.address, end?.index || undefined);
+}
+
+async function formatOf(folder: string): Promise<MemberState['format']> {
+  return (await isIsolated(folder)) ? ISOLATED_FORMAT : 1;
+}
+
+async function diallerOf({ env }: MemberOptions, credentials: Credentials): Promise<Dialler> {
+  return new Dialler(env.crypto, await newInstance(env.crypto, credentials));
 }
 
 async function claim(folder: string): Promise<void> {
@@ -78,6 +131,7 @@ async function claim(folder: string): Promise<void> {
 async function started(
   options: MemberOptions,
   state: MemberState,
+  dialler: Dialler,
   begin: (member: RunningMember) => Promise<void>,
   request?: RecoveryRequest,
 ): Promise<RaftMember> {
@@ -86,6 +140,7 @@ async function started(
   const member = new RunningMember(
     { ...options, env },
     state,
+    dialler,
     await createSocketFolder(options.folder),
     request,
   );

@@ -5,7 +5,7 @@ import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/ha/r
 import type { MemberState } from './directory.ts';
 import { newCredentials, ownPin } from './identity.ts';
 import type { MemberOptions } from './options.ts';
-import type { Peers, Report } from './peers.ts';
+import type { Peers } from './peers.ts';
 import {
   admitted,
   type Live,
@@ -18,6 +18,7 @@ import {
 } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
+import type { Report } from './status.ts';
 
 /** How long `remove` waits for the reconciler, which finishes the removal in any case. */
 const REMOVAL_MS_MAX = 5000;
@@ -78,7 +79,11 @@ export class Membership implements RaftCluster {
       address: candidate.address,
     });
     return utf8(
-      JSON.stringify({ format: 1, ...credentials, registry: roster.registry } satisfies MemberState),
+      JSON.stringify({
+        format: roster.state.format,
+        ...credentials,
+        registry: roster.registry,
+      } satisfies MemberState),
     );
   }
 

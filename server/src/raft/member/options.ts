@@ -25,6 +25,8 @@ export interface RaftMember {
   readonly cluster: RaftCluster;
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
+  /** Whether this `node_id`, at this host and port, is this process or one that it has accepted. */
+  hasNode(id: string, address: string): boolean;
   /** etcd's leadership follows the active node. */
   setActive(active: boolean): void;
   /** Why the cluster should take no writes now: too few voters have disk space. */

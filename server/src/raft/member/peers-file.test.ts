@@ -20,7 +20,7 @@ test('a file means the same however it was saved', () => {
     '[{"id":"a","address":"a:8201"}]',
     '\ufeff[\r\n{"id": "a", "address": "https://a:8201", "non_voter": "false"}\r\n]\r\n',
   ]) {
-    assert.deepEqual(parsePeers(text, five, 'a'), listed('a'));
+    assert.deepEqual(parsePeers(text, 'a'), listed('a'));
   }
 });
 
@@ -36,11 +36,10 @@ test('each mistake in the file is named', () => {
     ['[{"id":"a","address":"a:1","non_voter":true}]', /lists no voter/],
     [`[${a},${a}]`, /"a" is listed twice/],
     [`[${a},{"id":"b","address":"a:1"}]`, /a:1 is listed twice/],
-    [`[${a},{"id":"z","address":"z:1"}]`, /"z" is not a node of this cluster, whose nodes are a, b/],
     ['[{"id":"b","address":"b:1"}]', /does not list this node/],
     ['[]', /does not list this node/],
   ] as const) {
-    assert.throws(() => parsePeers(text, five, 'a'), message);
+    assert.throws(() => parsePeers(text, 'a'), message);
   }
 });
 

@@ -1,16 +1,22 @@
 /** Vault's `raft/peers.json`: the nodes that the cluster consists of after a recovery, and what that means for the registry. */
 import { isObject, parseBool } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
-import { keepsVote, quorumOf, type Registry, votes, withoutNodes } from './registry.ts';
+import { keepsVote, type NodeRecord, quorumOf, type Registry, votes, withoutNodes } from './registry.ts';
 import type { LogEnd } from './wal.ts';
 
-export type Listed = { readonly id: string; readonly address: string; readonly nonVoter: boolean };
+export type Listed = {
+  readonly id: string;
+  readonly address: string;
+  readonly nonVoter: boolean;
+  /** Set where the registry knows the node by another ID. */
+  readonly pin?: string;
+};
 
 const EXAMPLE = '[{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]';
 const FIELDS: readonly string[] = ['id', 'address', 'non_voter'];
 
 /** Throws a Fault that names the mistake. */
-export function parsePeers(text: string, registry: Registry, ownId: string): readonly Listed[] {
+export function parsePeers(text: string, ownId: string): readonly Listed[] {
   let document: unknown;
   try {
     document = JSON.parse(text.trim());
@@ -19,13 +25,7 @@ export function parsePeers(text: string, registry: Registry, ownId: string): rea
   }
   if (!Array.isArray(document)) throw new Fault(`expected a list such as ${EXAMPLE}`);
   const listed = document.map(parseEntry);
-  const known = registry.nodes.map(({ id }) => id);
   for (const [at, { id, address }] of listed.entries()) {
-    if (!known.includes(id)) {
-      throw new Fault(
-        `"${id}" is not a node of this cluster, whose nodes are ${known.join(', ')}. New nodes join after the recovery`,
-      );
-    }
     const twin = listed.slice(0, at).find((other) => other.id === id || other.address === address);
     if (twin !== undefined) throw new Fault(`${twin.id === id ? `"${id}"` : address} is listed twice`);
   }
@@ -34,13 +34,25 @@ export function parsePeers(text: string, registry: Registry, ownId: string): rea
   return listed;
 }
 
+export function entryOf(listed: readonly Listed[], node: Pick<NodeRecord, 'id' | 'pin'>): Listed | undefined {
+  return (
+    listed.find(({ pin }) => pin === node.pin) ??
+    listed.find(({ id, pin }) => pin === undefined && id === node.id)
+  );
+}
+
+/** The entries that stand for no node of the registry. */
+export function unknownAmong(listed: readonly Listed[], registry: Registry): readonly Listed[] {
+  return listed.filter((entry) => !registry.nodes.some((node) => entryOf(listed, node) === entry));
+}
+
 /**
  * Whether the listed nodes are too few to change the membership through Raft. A single node does not rely on its copy of
  * the registry, which may have missed the last promotion.
  */
 export function needsForce(registry: Registry, listed: readonly Listed[]): boolean {
   const voters = registry.nodes.filter(votes);
-  const left = voters.filter((node) => listed.some(({ id }) => id === node.id));
+  const left = voters.filter((node) => entryOf(listed, node) !== undefined);
   return listed.length === 1 || left.length < quorumOf(voters.length);
 }
 
@@ -53,15 +65,15 @@ export function mostRecent(ends: ReadonlyMap<string, LogEnd>): string | undefine
 }
 
 export function withListedOnly(registry: Registry, listed: readonly Listed[]): Registry {
-  const entryOf = (id: string) => listed.find((entry) => entry.id === id);
   const rest = withoutNodes(
     registry,
-    registry.nodes.filter(({ id }) => entryOf(id) === undefined),
+    registry.nodes.filter((node) => entryOf(listed, node) === undefined),
   );
   const nodes = rest.nodes.map((node) => {
-    const nonVoter = entryOf(node.id)?.nonVoter === true;
+    // The former address of a listed node may be that of its original.
+    const { id, address, nonVoter } = entryOf(listed, node) ?? node;
     const serial = nonVoter && keepsVote(node) ? node.serial + 1 : node.serial;
-    return { ...node, nonVoter, wantsVote: !nonVoter, leaving: false, serial };
+    return { ...node, id, address, nonVoter, wantsVote: !nonVoter, leaving: false, serial };
   });
   return { ...rest, nodes };
 }

@@ -1,72 +1,97 @@
 /**
  * The status exchange between nodes. It needs no quorum, and tells who can be reached, how far each member is, and where a
  * node has moved. Whoever has the newer registry passes it on, which is also how a node learns that it was removed.
+ *
+ * Invariants
+ *   -    A process counts as a node only after this node has dialled it and accepted its claim. A caller only suggests an address.
+ *   -    A process at the expected address takes precedence over any other.
+ *   -    A registry is taken only from an accepted process, and given to none that is refused.
  */
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
-import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
+import { text } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { FrameSocket } from '../../cluster/frame-socket.ts';
+import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
-import type { Disk } from './disk-room.ts';
+import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './claim.ts';
+import type { Dialler } from './dialler.ts';
+import type { Remote } from './identity.ts';
 import type { MemberOptions } from './options.ts';
 import { asRegistry, type Edition, isNewer, type Live, type Registry } from './registry.ts';
 import type { Roster } from './roster.ts';
+import {
+  type Answer,
+  answerTo,
+  claimOf,
+  editionOf,
+  isRemoval,
+  type Question,
+  type Report,
+  SILENCE_MS,
+  send,
+  statusConnection,
+  within,
+} from './status.ts';
 import type { Tunnels } from './tunnels.ts';
-import type { LogEnd } from './wal.ts';
 
-/** After how long without an answer a node's connections count as half-open, ms. */
-const SILENCE_MS = 3000;
 /** How long a caller waits for fresh reports before it uses the last ones, ms. */
 const FRESH_MS_MAX = 700;
 /** How long a node that answered still counts as live, ms: a restart should not cost it the learner slot. */
 const LIVE_MS = 2000;
-const MESSAGE_BYTES_MAX = 1024 * 1024;
+/** Between two warnings about copies of one node, ms. */
+const REMINDER_MS = 60_000;
 
-export type Report = {
-  readonly active: boolean;
-  readonly disk: Disk;
-  /** Undefined while its etcd does not answer. */
-  readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
-  readonly hasLeader: boolean;
-  /** Set while it recovers with `peers.json`. */
-  readonly recovery?: { readonly listed: readonly string[]; readonly end: LogEnd } | undefined;
+type Parts = {
+  readonly options: MemberOptions;
+  readonly roster: Roster;
+  readonly tunnels: Tunnels;
+  readonly dialler: Dialler;
+  report(): Promise<Report>;
 };
 
-type Question = {
+type Session = {
+  readonly connection: FrameSocket;
+  readonly remote: Remote;
   readonly address: string;
-  readonly edition: Edition;
-  readonly registry?: Registry | undefined;
-};
-type Answer = {
-  readonly edition: Edition;
-  readonly report?: Report;
-  readonly registry?: Registry | undefined;
+  /** The expected address that was tried before, or is `address`. Undefined when it is worth another try. */
+  tried: string | undefined;
+  /** That of its registry, once it is accepted. */
+  edition?: Edition;
 };
 
 type Link = {
-  connection?: FrameSocket | undefined;
+  session?: Session | undefined;
   asking?: Promise<void> | undefined;
-  /** That of its registry. */
-  edition?: Edition;
+  /** Where the node may have moved. */
+  hint?: string | undefined;
+  /** The `cluster_addr` of the process that was accepted last. */
+  address?: string;
   answeredAt?: number;
+  warnedAt?: number;
   /** Undefined after a failed exchange. */
   report?: Report | undefined;
   problem?: string | undefined;
+  refusal?: string | undefined;
 };
 
+/** A node of this cluster does not accept this process. */
+class Refused extends Fault {}
+
 export class Peers {
+  readonly #parts: Parts;
   readonly #options: MemberOptions;
   readonly #roster: Roster;
-  readonly #tunnels: Tunnels;
-  readonly #report: () => Promise<Report>;
   readonly #links = new Map<string, Link>();
 
-  constructor(options: MemberOptions, roster: Roster, tunnels: Tunnels, report: () => Promise<Report>) {
-    this.#options = options;
-    this.#roster = roster;
-    this.#tunnels = tunnels;
-    this.#report = report;
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#options = parts.options;
+    this.#roster = parts.roster;
+  }
+
+  /** Why one of the other nodes does not accept this process. */
+  get refusal(): string | undefined {
+    return this.#roster.peers.map(({ pin }) => this.#links.get(pin)?.refusal).find(Boolean);
   }
 
   /** The latest report of each other node that answers, by pin. */
@@ -81,6 +106,11 @@ export class Peers {
 
   reportOf(pin: string): Report | undefined {
     return this.#links.get(pin)?.report;
+  }
+
+  /** Whether an accepted process has this `cluster_addr`. */
+  hasNodeAt(address: string): boolean {
+    return [...this.#links.values()].some((link) => link.address === address);
   }
 
   hasAnswered(pin: string): boolean {
@@ -103,7 +133,7 @@ export class Peers {
 
   /** Asks every node, and waits a short time for those that answered last time. */
   async refresh(): Promise<void> {
-    for (const pin of this.#links.keys()) if (this.#roster.peer(pin) === undefined) this.#links.delete(pin);
+    this.dropUntrusted();
     const awaited = this.#roster.peers.flatMap(({ pin }) => {
       const asking = this.ask(pin);
       return this.#links.get(pin)?.problem === undefined ? [asking] : [];
@@ -111,14 +141,21 @@ export class Peers {
     await within(Promise.all(awaited), FRESH_MS_MAX);
   }
 
+  dropUntrusted(): void {
+    for (const [pin, link] of this.#links) {
+      if (this.#roster.peer(pin) !== undefined) continue;
+      link.session?.connection.close();
+      this.#links.delete(pin);
+    }
+  }
+
   /** One exchange with a node. Never rejects. */
   ask(pin: string): Promise<void> {
-    const link = this.#links.get(pin) ?? {};
-    this.#links.set(pin, link);
+    const link = this.#link(pin);
     link.asking ??= this.#exchange(pin, link)
       .then(
         (report) => this.#answered(pin, link, report),
-        (error: unknown) => this.#failed(pin, link, messageOf(error)),
+        (error: unknown) => this.#failed(pin, link, error),
       )
       .finally(() => {
         link.asking = undefined;
@@ -134,80 +171,172 @@ export class Peers {
     );
     await Promise.allSettled(
       addresses.map(async (address) => {
-        const { socket, pin } = await this.#tunnels.dial(address, 'status');
-        socket.destroy();
-        if (this.#roster.peer(pin) !== undefined && !this.reports.has(pin)) this.#tunnels.moved(pin, address);
+        const pin = (await this.#parts.dialler.identify(address))?.pin;
+        if (pin !== undefined && !this.reports.has(pin)) this.#suggest(pin, address);
       }),
     );
   }
 
-  accept(socket: TLSSocket, pin: string): void {
-    const connection = new FrameSocket(socket, '', EMPTY, MESSAGE_BYTES_MAX);
+  accept(socket: TLSSocket, caller: Remote): void {
+    const connection = statusConnection(socket);
     socket.setTimeout(10 * SILENCE_MS, () => connection.close());
     // The caller reports the failure.
-    this.#serve(connection, pin).catch(() => connection.close());
+    this.#serve(connection, caller).catch(() => connection.close());
   }
 
-  async #serve(connection: FrameSocket, pin: string): Promise<void> {
+  async #serve(connection: FrameSocket, caller: Remote): Promise<void> {
     const roster = this.#roster;
     for (let frame = await connection.receive(); frame !== undefined; frame = await connection.receive()) {
-      if (roster.peer(pin) === undefined) {
-        if (!roster.registry.removed.includes(pin)) break;
-        // A removed node learns this and nothing else.
-        const registry = { ...roster.registry, nodes: [], removed: [pin] };
-        await connection.send(encoded({ edition: editionOf(registry), registry }));
-        continue;
-      }
-      const question: Question = JSON.parse(text(frame));
-      if (question.registry !== undefined) roster.learn(asRegistry(question.registry));
-      if (!this.reports.has(pin)) {
-        this.#tunnels.moved(pin, question.address);
-        void this.ask(pin);
-      }
-      const report = await this.#report();
-      await connection.send(
-        encoded({ edition: editionOf(roster.registry), report, registry: this.#newerThan(question.edition) }),
-      );
+      if (roster.peer(caller.pin) === undefined && !roster.registry.removed.includes(caller.pin)) break;
+      const answer = await this.#answer(JSON.parse(text(frame)), caller);
+      await send(connection, { ...answer, edition: editionOf(roster.registry), claim: this.#claim() });
     }
     connection.close();
   }
 
+  async #answer(question: Question, caller: Remote): Promise<Omit<Answer, 'edition'>> {
+    const { roster, tunnels, report } = this.#parts;
+    const { pin } = caller;
+    const claim = claimOf(question, question.address);
+    if (roster.peer(pin) === undefined) {
+      if (this.#claim().isolated && !claim.isolated)
+        return { objection: { kind: 'isolated', hasLeader: false } };
+      // A removed node learns this and nothing else.
+      return { registry: { ...roster.registry, nodes: [], removed: [pin] } };
+    }
+    const kind = tunnels.isBound(caller) ? undefined : await this.#objectionTo(caller, claim);
+    if (kind !== undefined) {
+      if (kind !== 'isolated') this.#warn(pin, claim.address, kind);
+      return { objection: { kind, hasLeader: (await report()).hasLeader } };
+    }
+    if (question.registry !== undefined && tunnels.isBound(caller))
+      roster.learn(asRegistry(question.registry));
+    if (!this.reports.has(pin)) {
+      this.#suggest(pin, claim.address);
+      void this.ask(pin);
+    }
+    return { report: await report(), registry: this.#newerThan(question.edition) };
+  }
+
+  /** For a caller that is not the accepted process of its node. */
+  async #objectionTo(caller: Remote, claim: Claim): Promise<Objection | undefined> {
+    const { roster, tunnels } = this.#parts;
+    const { pin } = caller;
+    const isExpected = claim.address === roster.addressOf(pin);
+    const objection = objectionTo(claim, this.#claim(), isExpected, roster.sightingOf(pin));
+    if (objection !== undefined || !this.reports.has(pin)) return objection;
+    const { session } = this.#link(pin);
+    if (isExpected && session !== undefined) session.tried = undefined;
+    // The accepted process may just have ended.
+    const isLate = (await within(this.ask(pin), FRESH_MS_MAX)) === 'late';
+    return !isLate && this.reports.has(pin) && !tunnels.isBound(caller) ? 'duplicate' : undefined;
+  }
+
   async #exchange(pin: string, link: Link): Promise<Report> {
-    link.connection ??= new FrameSocket(await this.#connect(pin), 'the node', EMPTY, MESSAGE_BYTES_MAX);
-    const { connection } = link;
-    const registry = link.edition && this.#newerThan(link.edition);
-    const question = {
-      address: this.#options.self.address,
-      edition: editionOf(this.#roster.registry),
-      registry,
-    };
-    const frame = await within(
-      connection.send(encoded(question)).then(() => connection.receive()),
-      SILENCE_MS,
-    );
-    if (frame === 'late') {
-      this.#tunnels.cut(pin);
+    const expected = this.#roster.addressOf(pin);
+    if (expected === undefined) throw new Fault('the node is not in the Raft configuration');
+    const { session } = link;
+    if (session !== undefined && (session.address === expected || session.tried === expected))
+      return this.#converse(session);
+    try {
+      const report = await this.#converse(await this.#connect(pin, link, expected));
+      link.hint = undefined;
+      return report;
+    } catch (error) {
+      const address = session?.address ?? link.hint ?? expected;
+      if (error instanceof Refused || address === expected) throw error;
+      link.hint = address;
+      return this.#converse(await this.#connect(pin, link, address));
+    }
+  }
+
+  async #connect(pin: string, link: Link, address: string): Promise<Session> {
+    link.session?.connection.close();
+    const tried = this.#roster.addressOf(pin);
+    const { socket, ...remote } = await this.#parts.dialler.dial(address, 'status');
+    if (remote.pin !== pin || this.#roster.peer(pin) === undefined) {
+      socket.destroy();
+      throw new Fault(`dial ${address}: another node answers there`);
+    }
+    link.session = { connection: statusConnection(socket), remote, address, tried };
+    return link.session;
+  }
+
+  async #converse(session: Session): Promise<Report> {
+    const { options, roster, tunnels } = this.#parts;
+    const { remote, address } = session;
+    const answer = await answerTo(session.connection, {
+      address: options.self.address,
+      edition: editionOf(roster.registry),
+      claim: this.#claim(),
+      registry: session.edition && this.#newerThan(session.edition),
+    });
+    if (answer === 'late') {
+      tunnels.cut(remote.pin);
       throw new Fault('no answer');
     }
-    if (frame === undefined) throw new Fault('connection closed');
-    const answer: Answer = JSON.parse(text(frame));
-    link.edition = answer.edition;
-    if (answer.registry !== undefined) this.#roster.learn(asRegistry(answer.registry));
+    const claim = claimOf(answer, address);
+    if (!tunnels.isBound(remote) || answer.claim === undefined)
+      await this.#checkClaim(session, claim, answer);
+    if (answer.objection !== undefined) {
+      const reason = `refused by the node at ${address}: ${OBJECTIONS[answer.objection.kind]}`;
+      // A node with an older registry may be the outdated one itself.
+      throw isNewer(roster.registry, answer.edition) ? new Fault(reason) : new Refused(reason);
+    }
+    session.edition = answer.edition;
+    if (answer.registry !== undefined) roster.learn(asRegistry(answer.registry));
     if (answer.report === undefined) throw new Fault('it has removed this node');
+    tunnels.bind(remote, address);
+    this.#link(remote.pin).address = claim.address;
+    const index = answer.report.raft?.appliedIndex;
+    if (index !== undefined) roster.sight(remote.pin, { address: claim.address, index });
     return answer.report;
   }
 
-  /** An address that was learned outside the registry is dropped once the registry's own works again. */
-  async #connect(pin: string): Promise<TLSSocket> {
-    try {
-      return await this.#tunnels.open(pin, 'status');
-    } catch (error) {
-      const recorded = this.#roster.peer(pin)?.address;
-      if (recorded === this.#tunnels.addressOf(pin)) throw error;
-      const socket = await this.#tunnels.open(pin, 'status', recorded).catch(() => Promise.reject(error));
-      this.#tunnels.moved(pin, undefined);
-      return socket;
+  /** Rejects with Fault if the process that answered is not of this cluster. */
+  async #checkClaim({ remote: { pin }, address }: Session, claim: Claim, answer: Answer): Promise<void> {
+    const { roster, report } = this.#parts;
+    const last = roster.sightingOf(pin);
+    let objection = objectionTo(claim, this.#claim(), address === roster.addressOf(pin), last);
+    if (
+      objection === undefined &&
+      isRemoval(answer) &&
+      isFork(claim, this.#claim(), (await report()).hasLeader, last)
+    ) {
+      roster.sight(pin, { address, index: 0, ...last, forked: true });
+      roster.keepSightings();
+      objection = 'recovered';
     }
+    if (objection === undefined) return;
+    if (!this.#claim().isolated) this.#warn(pin, address, objection);
+    throw new Fault(`refused the node at ${address}: ${OBJECTIONS[objection]}`);
+  }
+
+  #link(pin: string): Link {
+    const link = this.#links.get(pin) ?? {};
+    this.#links.set(pin, link);
+    return link;
+  }
+
+  #suggest(pin: string, address: string): void {
+    const expected = this.#roster.addressOf(pin);
+    if (expected !== undefined && address !== expected) this.#link(pin).hint = address;
+  }
+
+  #claim(): Claim {
+    return this.#roster.claimAt(this.#options.self.address);
+  }
+
+  #warn(pin: string, address: string, objection: Objection): void {
+    const { clock, log } = this.#options.env;
+    const link = this.#link(pin);
+    if (link.warnedAt !== undefined && clock.monotonic() - link.warnedAt < REMINDER_MS) return;
+    link.warnedAt = clock.monotonic();
+    log.write('warn', 'refused a copy of a Raft peer', {
+      ...this.#named(pin),
+      address,
+      reason: OBJECTIONS[objection],
+    });
   }
 
   #newerThan(edition: Edition): Registry | undefined {
@@ -218,34 +347,25 @@ export class Peers {
     const { clock, log } = this.#options.env;
     if (link.report === undefined) log.write('info', 'connected to Raft peer', this.#named(pin));
     [link.report, link.problem, link.answeredAt] = [report, undefined, clock.monotonic()];
+    link.refusal = undefined;
   }
 
-  #failed(pin: string, link: Link, problem: string): void {
+  #failed(pin: string, link: Link, error: unknown): void {
+    const problem = messageOf(error);
     if (this.#roster.peer(pin) !== undefined && problem !== link.problem) {
       const level = link.report === undefined ? 'debug' : 'warn';
       this.#options.env.log.write(level, 'cannot reach Raft peer', { ...this.#named(pin), reason: problem });
     }
-    link.connection?.close();
-    [link.connection, link.report, link.problem] = [undefined, undefined, problem];
+    if (link.report !== undefined) this.#roster.keepSightings();
+    // A connection that broke says nothing about the next one.
+    else this.#parts.tunnels.setUnreachable(pin);
+    link.session?.connection.close();
+    [link.session, link.report, link.problem] = [undefined, undefined, problem];
+    link.refusal = error instanceof Refused ? problem : undefined;
   }
 
   #named(pin: string): Record<string, string> {
-    return { node_id: this.#roster.peer(pin)?.id ?? '', address: this.#tunnels.addressOf(pin) ?? '' };
+    const address = this.#links.get(pin)?.session?.address ?? this.#roster.addressOf(pin) ?? '';
+    return { node_id: this.#roster.peer(pin)?.id ?? '', address };
   }
-}
-
-function editionOf({ generation, version }: Edition): Edition {
-  return { generation, version };
-}
-
-function encoded(message: Question | Answer): Uint8Array {
-  return utf8(JSON.stringify(message));
-}
-
-/** Late only after pending I/O was read: when this process was busy, the answer may be there already. */
-function within<T>(promise: Promise<T>, ms: number): Promise<T | 'late'> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => setImmediate(resolve, 'late'), ms);
-    promise.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
 }

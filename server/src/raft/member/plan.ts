@@ -4,7 +4,6 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EtcdMember } from '../../storage/etcd/api.ts';
-import type { Report } from './peers.ts';
 import {
   keepsVote,
   type Live,
@@ -16,6 +15,7 @@ import {
   withNode,
   withoutNodes,
 } from './registry.ts';
+import type { Report } from './status.ts';
 
 /** etcd 3.4 and 3.5 allow one learner. */
 export const LEARNERS_MAX = 32;

@@ -12,23 +12,27 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { Dialler } from './dialler.ts';
 import { dataFolder, exists, type MemberState, peersFile, setDataAside, syncFolder } from './directory.ts';
+import { ownPin } from './identity.ts';
 import type { LocalMember } from './local-member.ts';
 import type { MemberOptions } from './options.ts';
-import type { Peers, Report } from './peers.ts';
+import type { Peers } from './peers.ts';
 import {
+  entryOf,
   type Listed,
   mostRecent,
   needsForce,
   parsePeers,
   recovered,
+  unknownAmong,
   withListedOnly,
   withOnlyMember,
 } from './peers-file.ts';
-import { nodeWithId } from './registry.ts';
+import { nodeWithPin, type Registry } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
-import type { Tunnels } from './tunnels.ts';
+import type { Report } from './status.ts';
 import { commitLog, type LogEnd, logEnd } from './wal.ts';
 
 const POLL_MS = 100;
@@ -43,20 +47,35 @@ type Parts = {
   readonly store: RegistryStore;
   readonly local: LocalMember;
   readonly peers: Peers;
-  readonly tunnels: Tunnels;
+  readonly dialler: Dialler;
 };
 
 /** Undefined without a `peers.json`. Rejects with Fault, before anything has changed, if it cannot be obeyed. */
 export async function readRecoveryRequest(
-  { folder, self }: MemberOptions,
-  { registry, data }: MemberState,
+  { env, folder, self }: MemberOptions,
+  state: MemberState,
+  dialler: Dialler,
 ): Promise<RecoveryRequest | undefined> {
   const path = peersFile(folder);
   if (!(await exists(path))) return undefined;
   try {
-    const listed = parsePeers(await readFile(path, 'utf8'), registry, self.id);
+    const { registry, data } = state;
+    const pin = ownPin(env.crypto, state);
+    const node = nodeWithPin(registry, pin);
+    const isRenamed = node?.id !== self.id;
+    const entries = parsePeers(await readFile(path, 'utf8'), self.id).map((entry) =>
+      entry.id === self.id ? { ...entry, pin } : entry,
+    );
+    const listed = await identified(entries, registry, dialler);
+    const [unknown] = unknownAmong(listed, registry);
+    // Beside a node with a new ID, another new ID is no typo: the recovery waits for that node.
+    if (unknown !== undefined && !isRenamed) {
+      throw new Fault(
+        `"${unknown.id}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join after the recovery. If it is a survivor with a new node_id, start it first`,
+      );
+    }
     // The files of a member that was removed are of no use: etcd never takes its ID back.
-    const hasCopy = data !== undefined && nodeWithId(registry, self.id).member?.id === data.memberId;
+    const hasCopy = data !== undefined && node?.member?.id === data.memberId;
     const end = hasCopy ? await logEnd(dataFolder(folder)) : { term: 0, index: 0 };
     if (listed.length === 1 && end.index === 0) throw new Fault('this node has no copy of the data');
     return { listed, end };
@@ -71,12 +90,14 @@ export class Recovery {
   readonly #ids: readonly string[];
   /** That of the registry before this recovery. */
   readonly #generation: number;
+  #listed: readonly Listed[];
   #isDone: boolean;
 
   constructor(parts: Parts, request: RecoveryRequest) {
-    const { options, roster, tunnels } = parts;
+    const { options, roster } = parts;
     this.#parts = parts;
     this.#request = request;
+    this.#listed = request.listed;
     this.#ids = request.listed.map(({ id }) => id).sort();
     const { recovery, registry } = roster.state;
     this.#generation =
@@ -85,9 +106,7 @@ export class Recovery {
         : registry.generation;
     this.#isDone = registry.generation > this.#generation;
     if (this.#isDone) return;
-    roster.trustOnly(new Set(this.#ids));
-    for (const { pin, id } of roster.peers)
-      tunnels.moved(pin, request.listed.find((entry) => entry.id === id)?.address);
+    roster.trustOnly(this.#listed);
     options.env.log.write('info', 'raft recovery initiated', {
       recovery_file: 'peers.json',
       nodes: this.#ids.join(', '),
@@ -100,13 +119,18 @@ export class Recovery {
 
   /** Resolves when the listed nodes can have a quorum. Until then etcd must not be started otherwise. */
   async prepare(signal: Signal): Promise<void> {
-    const { options, roster } = this.#parts;
+    const { options, roster, dialler } = this.#parts;
     const { log, timers } = options.env;
     await roster.setRecovery({ listed: this.#ids, generation: this.#generation });
-    for (let waited = 0; this.#needsForce(); waited += POLL_MS) {
+    for (let waited = 0; this.#hasUnknown() || this.#needsForce(); waited += POLL_MS) {
+      if (this.#hasUnknown()) {
+        this.#listed = await identified(this.#listed, roster.registry, dialler);
+        roster.trustOnly(this.#listed);
+      }
       const ends = this.#ends();
       const missing = this.#ids.filter((id) => !ends.has(id));
-      if (missing.length === 0 && mostRecent(ends) === options.self.id) return this.#force(signal);
+      if (missing.length === 0 && this.#needsForce() && mostRecent(ends) === options.self.id)
+        return this.#force(signal);
       if (missing.length > 0 && waited % REMINDER_MS === 10 * POLL_MS) {
         log.write(
           'warn',
@@ -125,8 +149,7 @@ export class Recovery {
   /** Needs the quorum. */
   async finish(): Promise<void> {
     const { options, roster, store } = this.#parts;
-    if (!this.#isDone)
-      await store.update((registry) => recovered(registry, this.#request.listed, this.#generation));
+    if (!this.#isDone) await store.update((registry) => recovered(registry, this.#listed, this.#generation));
     await roster.save();
     this.#isDone = true;
     roster.trustOnly(undefined);
@@ -145,13 +168,19 @@ export class Recovery {
     log.write('info', 'raft recovery deleted peers.json');
   }
 
+  #hasUnknown(): boolean {
+    const { self, registry } = this.#parts.roster;
+    const isRenamed = self !== undefined && self.id !== this.#parts.options.self.id;
+    return (
+      isRenamed && registry.generation <= this.#generation && unknownAmong(this.#listed, registry).length > 0
+    );
+  }
+
   /** Not once a listed node has passed on a registry that is recovered, or that lacks this node. */
   #needsForce(): boolean {
     const { self, registry } = this.#parts.roster;
     return (
-      self !== undefined &&
-      registry.generation <= this.#generation &&
-      needsForce(registry, this.#request.listed)
+      self !== undefined && registry.generation <= this.#generation && needsForce(registry, this.#listed)
     );
   }
 
@@ -159,8 +188,9 @@ export class Recovery {
   #ends(): ReadonlyMap<string, LogEnd> {
     const { options, roster, peers } = this.#parts;
     const ends = new Map([[options.self.id, this.#request.end]]);
-    for (const { id, pin } of roster.peers) {
-      const recovery = peers.reportOf(pin)?.recovery;
+    for (const node of roster.peers) {
+      const { id } = entryOf(this.#listed, node) ?? node;
+      const recovery = peers.reportOf(node.pin)?.recovery;
       if (recovery !== undefined && isDeepStrictEqual(recovery.listed, this.#ids)) ends.set(id, recovery.end);
     }
     return ends;
@@ -176,10 +206,26 @@ export class Recovery {
     await local.startAlone('force', signal);
     const generation = roster.registry.generation + 1;
     await store.update((registry) =>
-      withListedOnly(withOnlyMember(registry, roster.pin, generation), this.#request.listed),
+      withListedOnly(withOnlyMember(registry, roster.pin, generation), this.#listed),
     );
     options.env.log.write('info', 'raft recovery continues from the log of this node', {
       index: this.#request.end.index,
     });
   }
+}
+
+/** An ID that the registry lacks stands for the node that answers at its address, unless that node is listed already. */
+async function identified(
+  listed: readonly Listed[],
+  registry: Registry,
+  dialler: Dialler,
+): Promise<readonly Listed[]> {
+  const unknown = unknownAmong(listed, registry);
+  return Promise.all(
+    listed.map(async (entry) => {
+      const remote = unknown.includes(entry) ? await dialler.identify(entry.address) : undefined;
+      const node = remote && nodeWithPin(registry, remote.pin);
+      return node !== undefined && entryOf(listed, node) === undefined ? { ...entry, pin: node.pin } : entry;
+    }),
+  );
 }

@@ -2,8 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Mutex } from '@holdfast/core/base/mutex';
-import { type MemberState, writeState } from './directory.ts';
+import type { Claim, Sighting } from './claim.ts';
+import { ISOLATED_FORMAT, type MemberState, writeState } from './directory.ts';
 import { ownPin } from './identity.ts';
+import { entryOf, type Listed } from './peers-file.ts';
+import { type Standing, standingOf } from './place.ts';
 import { isNewer, type NodeRecord, nodeWithPin, type Registry } from './registry.ts';
 
 export class Roster {
@@ -13,14 +16,17 @@ export class Roster {
   readonly #listeners: (() => void)[] = [];
   #state: MemberState;
   #saved: MemberState;
-  /** During a recovery, the IDs that `peers.json` lists. */
-  #listed: ReadonlySet<string> | undefined;
+  /** During a recovery, what `peers.json` lists. */
+  #listed: readonly Listed[] | undefined;
+  /** They change with every exchange, so `keepSightings` decides when they are saved. */
+  readonly #sightings: Map<string, Sighting>;
 
   constructor(folder: string, state: MemberState, crypto: Crypto) {
     this.pin = ownPin(crypto, state);
     this.#folder = folder;
     this.#state = state;
     this.#saved = state;
+    this.#sightings = new Map(Object.entries(state.seen ?? {}));
   }
 
   get state(): MemberState {
@@ -39,11 +45,58 @@ export class Roster {
   /** The other nodes that this one trusts. */
   get peers(): readonly NodeRecord[] {
     if (this.self === undefined) return [];
-    return this.registry.nodes.filter(({ pin, id }) => pin !== this.pin && this.#listed?.has(id) !== false);
+    return this.registry.nodes.filter(
+      (node) =>
+        node.pin !== this.pin && (this.#listed === undefined || entryOf(this.#listed, node) !== undefined),
+    );
   }
 
   peer(pin: string): NodeRecord | undefined {
     return this.peers.find((node) => node.pin === pin);
+  }
+
+  /** Where another node is expected. */
+  addressOf(pin: string): string | undefined {
+    const node = this.peer(pin);
+    return node && (entryOf(this.#listed ?? [], node) ?? node).address;
+  }
+
+  get standing(): Standing {
+    return standingOf(this.#state, this.pin);
+  }
+
+  claimAt(address: string): Claim {
+    const { format, place, recovery, registry } = this.#state;
+    return {
+      address,
+      generation: Math.max(registry.generation, recovery === undefined ? 0 : recovery.generation + 1),
+      isolated: format === ISOLATED_FORMAT,
+      move: place?.move,
+      inTransit: recovery !== undefined || this.standing === 'moving',
+    };
+  }
+
+  /** Notes that the present registry has this node's address. */
+  settle(): void {
+    const { place, registry } = this.#state;
+    if (place !== undefined && place.generation !== registry.generation && this.standing === 'settled')
+      this.#state = { ...this.#state, place: { ...place, generation: registry.generation } };
+  }
+
+  sightingOf(pin: string): Sighting | undefined {
+    return this.#sightings.get(pin);
+  }
+
+  sight(pin: string, sighting: Sighting): void {
+    this.#sightings.set(pin, sighting);
+  }
+
+  /** The next `save` writes them. */
+  keepSightings(): void {
+    for (const pin of this.#sightings.keys())
+      if (nodeWithPin(this.registry, pin) === undefined) this.#sightings.delete(pin);
+    const seen = Object.fromEntries(this.#sightings);
+    if (!isDeepStrictEqual(seen, this.#state.seen ?? {})) this.#state = { ...this.#state, seen };
   }
 
   onChange(listener: () => void): void {
@@ -58,8 +111,8 @@ export class Roster {
     for (const listener of this.#listeners) listener();
   }
 
-  trustOnly(ids: ReadonlySet<string> | undefined): void {
-    this.#listed = ids;
+  trustOnly(listed: readonly Listed[] | undefined): void {
+    this.#listed = listed;
     for (const listener of this.#listeners) listener();
   }
 
@@ -73,12 +126,19 @@ export class Roster {
     await this.save();
   }
 
-  /** Writes what has changed. */
+  /** Writes what has changed. A full disk does not stop a node for its sightings alone: they are written with the next change. */
   save(): Promise<void> {
     return this.#writing.run(async () => {
       const state = this.#state;
-      if (state !== this.#saved) await writeState(this.#folder, state);
+      if (state === this.#saved) return;
+      await writeState(this.#folder, state).catch((error: unknown) => {
+        if (!isDeepStrictEqual(withoutSightings(state), withoutSightings(this.#saved))) throw error;
+      });
       this.#saved = state;
     });
   }
+}
+
+function withoutSightings(state: MemberState): MemberState {
+  return { ...state, seen: undefined };
 }

@@ -5,25 +5,30 @@ import type { Listener } from '@holdfast/core/replication/link/network';
 import type { Need } from '@holdfast/core/storage/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
+import type { Dialler } from './dialler.ts';
 import { type MemberState, peersFile } from './directory.ts';
 import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
 import { EtcdRunner, leads } from './etcd-process.ts';
 import { LocalMember } from './local-member.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
-import { Peers, type Report } from './peers.ts';
+import { Participation } from './participation.ts';
+import { Peers } from './peers.ts';
 import { isSettled, progressOf, successor, type View } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
 import { Recovery, type RecoveryRequest } from './recovery.ts';
-import { described, keepsVote, votes } from './registry.ts';
+import { keepsVote, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
+import type { Report } from './status.ts';
 import { BUSY_MS, CALM_MS, Tasks } from './tasks.ts';
 import { Tunnels } from './tunnels.ts';
 
 const SEARCH_MS = 5000;
+/** Sightings are also saved when a node goes silent, and at a stop. This is for a crash of all nodes, ms. */
+const SIGHTINGS_MS = 10_000;
 const TOUCH_MS = 3_600_000;
 /** Lets the answer to a `remove-peer` of this node get out, ms. */
 const REMOVED_AFTER_MS = 1000;
@@ -41,6 +46,7 @@ export class RunningMember implements RaftMember {
   readonly #sockets: string;
   readonly #runner: EtcdRunner;
   readonly #recovery: Recovery | undefined;
+  readonly #participation: Participation;
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
   readonly #tasks: Tasks;
@@ -53,7 +59,13 @@ export class RunningMember implements RaftMember {
   #active = false;
 
   /** Owns the folder `sockets` from then on. */
-  constructor(options: MemberOptions, state: MemberState, sockets: string, request?: RecoveryRequest) {
+  constructor(
+    options: MemberOptions,
+    state: MemberState,
+    dialler: Dialler,
+    sockets: string,
+    request?: RecoveryRequest,
+  ) {
     const { env, folder } = options;
     const { client } = this;
     const report = () => this.#report();
@@ -66,12 +78,19 @@ export class RunningMember implements RaftMember {
     this.roster = roster;
     this.store = store;
     this.removed = this.#removal.promise;
-    this.tunnels = new Tunnels(env.crypto, roster, sockets);
-    this.peers = new Peers(options, roster, this.tunnels, report);
+    this.tunnels = new Tunnels({
+      crypto: env.crypto,
+      roster,
+      dialler,
+      sockets,
+      ask: (pin) => this.peers.ask(pin),
+    });
+    this.peers = new Peers({ options, roster, dialler, tunnels: this.tunnels, report });
     this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });
     this.cluster = new Membership({ options, roster, store, peers: this.peers, report });
     const { local, peers, tunnels } = this;
-    this.#recovery = request && new Recovery({ options, roster, store, local, peers, tunnels }, request);
+    this.#recovery = request && new Recovery({ options, roster, store, local, peers, dialler }, request);
+    this.#participation = new Participation({ options, roster, store, peers, tunnels });
     this.#setEndpoints();
     roster.onChange(() => {
       this.#setEndpoints();
@@ -83,7 +102,7 @@ export class RunningMember implements RaftMember {
     this.#listener = await this.#options.port.serve(
       this.tunnels.services(
         (channel) => this.local.open(channel),
-        (socket, pin) => this.peers.accept(socket, pin),
+        (socket, caller) => this.peers.accept(socket, caller),
       ),
     );
   }
@@ -99,11 +118,18 @@ export class RunningMember implements RaftMember {
     });
     this.#tasks.keep('start Raft storage', async (signal) => {
       await recovery?.prepare(signal);
+      await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
         this.#tasks.keep('finish the recovery', () => recovery.finish().then(() => 'done'));
       this.#tasks.keep('run etcd', () => this.#tend(quorum));
       this.#tasks.keep('change the Raft membership', (ending) => this.#lead(ending));
-      this.#tasks.keep('record this node in the Raft configuration', () => this.#describe());
+      this.#tasks.keep('record this node in the Raft configuration', () =>
+        this.#participation.record().then(() => CALM_MS),
+      );
+      this.#tasks.keep('remember the Raft peers', async () => {
+        this.roster.keepSightings();
+        return SIGHTINGS_MS;
+      });
       this.#tasks.keep('look for Raft peers', (ending) => this.#search(ending));
       this.#tasks.keep('keep the sockets of etcd', () =>
         touchSockets(this.#sockets, new Date(env.clock.now())).then(() => TOUCH_MS),
@@ -115,6 +141,11 @@ export class RunningMember implements RaftMember {
   isVoter(): boolean {
     const { self } = this.roster;
     return self !== undefined && keepsVote(self);
+  }
+
+  hasNode(id: string, address: string): boolean {
+    const { self } = this.#options;
+    return id === self.id ? address === self.address : this.peers.hasNodeAt(address);
   }
 
   setActive(active: boolean): void {
@@ -146,7 +177,9 @@ export class RunningMember implements RaftMember {
     await this.#handOver().catch(() => undefined);
     this.client.close();
     await this.local.stop();
-    this.roster.trustOnly(new Set());
+    this.roster.trustOnly([]);
+    this.roster.keepSightings();
+    this.peers.dropUntrusted();
     this.tunnels.close();
     await this.#listener?.close();
     await this.#runner.close();
@@ -179,13 +212,14 @@ export class RunningMember implements RaftMember {
       env.log.write('warn', 'the disk of Raft storage is nearly full', { path: folder });
     this.#disk = disk;
     const reports = [await this.#report(), ...peers.reports.values()];
+    const mayRun = this.#participation.review();
     quorum.observe(
       reports.some(({ hasLeader }) => hasLeader),
       roster.registry,
       peers.live,
     );
     await this.tunnels.converge();
-    await local.converge(this.#status);
+    await (mayRun ? local.converge(this.#status) : local.stop());
     await roster.save();
     return this.#pause();
   }
@@ -197,14 +231,6 @@ export class RunningMember implements RaftMember {
     if (!(await reconcile(parts, this.#seen(), signal))) return this.#pause();
     await this.#report();
     return 0;
-  }
-
-  async #describe(): Promise<'done'> {
-    const { self, etcd } = this.#options;
-    await this.store.update((registry) =>
-      described(registry, this.roster.pin, { ...self, etcdVersion: etcd.version }),
-    );
-    return 'done';
   }
 
   /** Nodes that moved find those that did not. This is for when all of them have moved. */

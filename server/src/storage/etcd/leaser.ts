@@ -26,6 +26,8 @@ export type LeaserOptions = {
   readonly clock: Clock;
   /** That of a Raft cluster by default. */
   readonly prefix?: string;
+  /** Any other holder is not reported. Its lease still has to expire. */
+  readonly isKnown?: (node: NodeInfo) => boolean;
 };
 
 type Stored = { readonly holder: string; readonly node: NodeInfo };
@@ -42,6 +44,7 @@ class EtcdLeaser implements Leaser {
   readonly #client: EtcdClient;
   readonly #clock: Clock;
   readonly #key: Buffer;
+  readonly #isKnown: (node: NodeInfo) => boolean;
   readonly #heartbeats: Heartbeats;
   readonly #process = `${randomBytes(16).toString('hex')}/`;
   #leases = 0;
@@ -50,10 +53,11 @@ class EtcdLeaser implements Leaser {
   #storeRevision = 0;
   #term = { number: 0, since: Number.NEGATIVE_INFINITY };
 
-  constructor(client: EtcdClient, { clock, prefix = RAFT_PREFIX }: LeaserOptions) {
+  constructor(client: EtcdClient, { clock, prefix = RAFT_PREFIX, isKnown = () => true }: LeaserOptions) {
     const layout = new Layout(prefix);
     this.#client = client;
     this.#clock = clock;
+    this.#isKnown = isKnown;
     this.#key = layout.lease;
     this.#heartbeats = new Heartbeats(client, layout, clock);
   }
@@ -86,7 +90,8 @@ class EtcdLeaser implements Leaser {
   async holder(): Promise<NodeInfo | undefined> {
     const response = await this.#client.range({ key: this.#key, serializable: true }, ASK);
     this.#note(response, response.kvs[0]);
-    return this.#liveHolder();
+    const holder = this.#liveHolder();
+    return holder !== undefined && this.#isKnown(holder) ? holder : undefined;
   }
 
   echo: Leaser['echo'] = (info) => this.#heartbeats.send(info);

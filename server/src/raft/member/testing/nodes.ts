@@ -1,5 +1,7 @@
 /** Members with real etcd processes, all in the process of the test. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -21,6 +23,8 @@ export class TestNode {
   host = '127.0.0.1';
   port: number;
   seeds: readonly string[] = [];
+  /** Its `cluster_addr`, where that is not the address at which it listens. */
+  advertised: string | undefined;
   #member: RaftMember | undefined;
 
   constructor(id: string, folder: string, etcd: EtcdProgram, port: number) {
@@ -36,7 +40,7 @@ export class TestNode {
   }
 
   get address(): string {
-    return `${this.host}:${this.port}`;
+    return this.advertised ?? `${this.host}:${this.port}`;
   }
 
   get etcdPid(): number {
@@ -67,6 +71,14 @@ export class TestNode {
   async stop(): Promise<void> {
     await this.#member?.close();
     this.#member = undefined;
+  }
+
+  /** Replaces its folder with a copy of that of a stopped node. */
+  copyFrom(other: TestNode): this {
+    rmSync(this.folder, { recursive: true, force: true });
+    // etcd reserves 128 MB for its log.
+    execFileSync('cp', ['-a', '--sparse=always', other.folder, this.folder]);
+    return this;
   }
 
   async put(key: string): Promise<void> {
@@ -130,6 +142,16 @@ export function testNodes(
     nodes.push(node);
     return node;
   };
+}
+
+export async function form(first: TestNode, ...others: readonly TestNode[]): Promise<void> {
+  await first.found();
+  await Promise.all(others.map((node) => node.join(first)));
+  await first.sees([first, ...others].map(({ id }) => `${id}:voter`).join(' '));
+}
+
+export function isRecovered(node: TestNode): boolean {
+  return !existsSync(join(node.folder, 'peers.json'));
 }
 
 export async function eventually(

@@ -1,0 +1,22 @@
+/** What an isolated copy of a node may not reach: whatever its data shares with the original cluster. */
+import { isolationOf } from '@holdfast/core/backup/isolation';
+import type { Env } from '@holdfast/core/base/env';
+import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
+import { isolationFile } from './member/directory.ts';
+
+/** Replication, external systems and backups are cut off as in a drill. The seal and the audit devices stay. */
+export function isolatedDeps(env: Env, deps: LocalVaultDeps): LocalVaultDeps {
+  const { network, unwrapAtPrimary, outside } = isolationOf(env, () => undefined);
+  const { backupEdge: _backupEdge, prober: _prober, ...kept } = deps;
+  return { ...kept, network, unwrapAtPrimary, outside };
+}
+
+export function warnOfIsolation(env: Env, folder: string): void {
+  env.log
+    .named('storage.raft')
+    .write(
+      'warn',
+      'this node is an isolated copy: it does not join its original cluster, and replication, backups and calls to external systems are disabled (docs/raft-copies.md)',
+      { file: isolationFile(folder) },
+    );
+}

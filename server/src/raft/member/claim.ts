@@ -1,0 +1,62 @@
+/**
+ * A copy of a node's disk has the node's key, so the key alone does not identify the node. In each status exchange both
+ * processes make a claim, and each decides from it whether the other belongs to its cluster. Pure.
+ */
+import type { Move } from './place.ts';
+
+export type Claim = {
+  /** Its `cluster_addr`. */
+  readonly address: string;
+  /** That of its registry, or the one that its `peers.json` leads to. */
+  readonly generation: number;
+  readonly isolated?: boolean;
+  /** Its latest change of address. */
+  readonly move?: Move | undefined;
+  /** It is moving or recovering, so it expects the other nodes at new addresses too. */
+  readonly inTransit?: boolean;
+};
+
+/** What this node last saw of another. */
+export type Sighting = {
+  readonly address: string;
+  /** The Raft index that it had applied. */
+  readonly index: number;
+  /** It was then recovered into a cluster of its own, while this cluster had a leader. */
+  readonly forked?: boolean;
+};
+
+export type Objection = 'isolated' | 'recovered' | 'outdated' | 'duplicate';
+
+export const OBJECTIONS: { readonly [objection in Objection]: string } = {
+  isolated: 'only one of the two nodes is an isolated copy',
+  recovered: 'only one of the two nodes took part in a recovery with peers.json',
+  outdated:
+    'its storage directory is an outdated copy: the node ran at its former address after the copy was taken',
+  duplicate: 'the same node is running in another process',
+};
+
+/** `isExpected`: the other process is at the address that the registry, or `peers.json`, has for its node. */
+export function objectionTo(
+  other: Claim,
+  own: Claim,
+  isExpected: boolean,
+  last: Sighting | undefined,
+): Objection | undefined {
+  if ((other.isolated === true) !== (own.isolated === true)) return 'isolated';
+  if (isExpected) return undefined;
+  const earlier = other.generation < own.generation ? other : own;
+  if (other.generation !== own.generation && earlier.inTransit !== true) return 'recovered';
+  const { move } = other;
+  if (last === undefined || move?.index === undefined) return undefined;
+  return move.from.includes(last.address) && move.index < last.index ? 'outdated' : undefined;
+}
+
+/**
+ * Whether a removal that `other` reports is that of another cluster. A current copy of a stopped node passes for the node after
+ * a move. If it is then recovered alone, it must not remove the nodes that never lost their quorum.
+ */
+export function isFork(other: Claim, own: Claim, hasLeader: boolean, last: Sighting | undefined): boolean {
+  return (
+    other.generation > own.generation && other.move !== undefined && (hasLeader || last?.forked === true)
+  );
+}

@@ -1,0 +1,68 @@
+/** Opens TLS connections to the cluster ports of other nodes, and tells who answered. */
+import { once } from 'node:events';
+import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import type { Crypto } from '@holdfast/core/base/crypto';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { TlsMaterial } from '@holdfast/core/replication/link/network';
+import { credentials, reasonOf } from '../../cluster/credentials.ts';
+import { splitAddress } from '../../cluster/tls-network.ts';
+import { type Remote, remoteOf } from './identity.ts';
+import type { SOCKETS } from './sockets.ts';
+
+export const ALPN = 'holdfast-raft-1';
+const DIAL_MS_MAX = 3000;
+
+export type Channel = keyof typeof SOCKETS | 'status';
+
+export type Dialled = Remote & { readonly socket: TLSSocket };
+
+export class Dialler {
+  readonly material: TlsMaterial;
+  readonly #crypto: Crypto;
+  readonly #context: SecureContext;
+
+  constructor(crypto: Crypto, material: TlsMaterial) {
+    this.material = material;
+    this.#crypto = crypto;
+    this.#context = createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' });
+  }
+
+  /** A connection to whichever node has a certificate of this cluster's CA. The caller checks the pin. */
+  async dial(address: string, channel: Channel, msMax: number = DIAL_MS_MAX): Promise<Dialled> {
+    const socket = connect({
+      ...splitAddress(address),
+      secureContext: this.#context,
+      servername: serverName(channel),
+      ALPNProtocols: [ALPN],
+      rejectUnauthorized: true,
+      checkServerIdentity: () => undefined,
+    });
+    socket.on('error', () => socket.destroy());
+    // A dial must not delay the end of the process.
+    socket.unref();
+    const signal = AbortSignal.timeout(msMax);
+    try {
+      await once(socket, 'secureConnect', { signal });
+      const certificate = socket.getPeerX509Certificate();
+      if (certificate === undefined || socket.alpnProtocol !== ALPN)
+        throw new Error(`it does not speak ${ALPN}`);
+      return { socket, ...remoteOf(this.#crypto, certificate.raw) };
+    } catch (error) {
+      socket.destroy();
+      throw new Fault(
+        `dial ${address}: ${signal.aborted || !(error instanceof Error) ? 'timed out' : reasonOf(error)}`,
+      );
+    }
+  }
+
+  /** Undefined unless a node of this cluster answers. */
+  async identify(address: string, msMax?: number): Promise<Remote | undefined> {
+    const dialled = await this.dial(address, 'status', msMax).catch(() => undefined);
+    dialled?.socket.destroy();
+    return dialled;
+  }
+}
+
+export function serverName(channel: Channel): string {
+  return `${channel}.raft.holdfast.internal`;
+}

@@ -1,0 +1,83 @@
+/**
+ * Looks for evidence that a starting node is a copy: its original answers, or the cluster that its `peers.json` leaves is still
+ * running. This runs before the node listens, so it cannot reach itself. Silence is no evidence: a real move or loss looks the same.
+ */
+import type { Dialler } from './dialler.ts';
+import type { MemberState } from './directory.ts';
+import { entryOf, type Listed } from './peers-file.ts';
+import { type Place, placeOf, standingOf } from './place.ts';
+import { type NodeRecord, nodeWithPin, quorumOf, votes } from './registry.ts';
+import { answerTo, editionOf, isRemoval, type Question, statusConnection } from './status.ts';
+
+/** Every start dials the node's own address, which may drop packets until the node listens, ms. */
+const OWN_ADDRESS_MS_MAX = 500;
+
+type Search = { readonly dialler: Dialler; readonly state: MemberState; readonly pin: string };
+
+/** The evidence, for the operator. */
+export async function findOriginal(
+  search: Search,
+  listed: readonly Listed[] | undefined,
+): Promise<string | undefined> {
+  const place = placeOf(search.state, search.pin);
+  if (place === undefined) return undefined;
+  const found = await Promise.all([findNode(search, place), listed && findCluster(search, listed)]);
+  return found.find((evidence) => evidence !== undefined);
+}
+
+async function findNode({ dialler, state, pin }: Search, place: Place): Promise<string | undefined> {
+  const former = standingOf(state, pin) === 'moving' ? (place.move?.from ?? []) : [];
+  const addresses = [place.address, ...former];
+  const found = await Promise.all(
+    addresses.map((address, at) => dialler.identify(address, at === 0 ? OWN_ADDRESS_MS_MAX : undefined)),
+  );
+  const address = addresses.find((_, at) => found[at]?.pin === pin);
+  return address && `the original node is running at ${address}`;
+}
+
+async function findCluster(search: Search, listed: readonly Listed[]): Promise<string | undefined> {
+  const { state, pin } = search;
+  const others = state.registry.nodes.filter((node) => node.pin !== pin);
+  const found = await Promise.all(others.map((node) => outsiderAt(search, node, listed)));
+  const voters = found.filter((one) => one === 'voter').length;
+  if (!found.includes('cluster') && voters < quorumOf(state.registry.nodes.filter(votes).length))
+    return undefined;
+  const addresses = others.filter((_, at) => found[at] !== undefined).map(({ address }) => address);
+  return `the original cluster is running at ${addresses.join(', ')}`;
+}
+
+/** What runs at the recorded address of `node`, outside of the recovery: a voter that has a leader, or enough to show a cluster. */
+async function outsiderAt(
+  search: Search,
+  node: NodeRecord,
+  listed: readonly Listed[],
+): Promise<'voter' | 'cluster' | undefined> {
+  const { dialler, state, pin } = search;
+  if (listed.some(({ address }) => address === node.address)) return undefined;
+  const asked = await ask(search, node.address).catch(() => undefined);
+  if (asked === undefined || asked.answer === 'late') return undefined;
+  const { answer, remote } = asked;
+  const known = nodeWithPin(state.registry, remote.pin);
+  const entry = known && entryOf(listed, known);
+  const isMoving = standingOf(state, pin) === 'moving';
+  if (entry !== undefined) {
+    // The file may have another name for the same machine.
+    const isTwice = isMoving && (await dialler.identify(entry.address))?.instance !== remote.instance;
+    return isTwice ? 'cluster' : undefined;
+  }
+  const isAlone = listed.length === 1;
+  if (isRemoval(answer)) return isAlone || isMoving ? 'cluster' : undefined;
+  // A survivor that starts late meets the nodes that have joined since the recovery.
+  if (!isAlone && answer.edition.generation > state.registry.generation) return undefined;
+  return votes(known ?? node) && (answer.report ?? answer.objection)?.hasLeader ? 'voter' : undefined;
+}
+
+/** As an isolated copy at the recorded address, which changes nothing on a node of any version. */
+async function ask({ dialler, state: { registry }, pin }: Search, at: string) {
+  const address = nodeWithPin(registry, pin)?.address ?? '';
+  const claim = { address, generation: registry.generation, isolated: true };
+  const question: Question = { address, edition: editionOf(registry), claim };
+  const remote = await dialler.dial(at, 'status');
+  const connection = statusConnection(remote.socket);
+  return { remote, answer: await answerTo(connection, question).finally(() => connection.close()) };
+}

@@ -1,0 +1,74 @@
+/** The messages of the status exchange (docs/formats/raft-directory.md). Version 0.2.0 sends no claim and no objection. */
+import type { TLSSocket } from 'node:tls';
+import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
+import { FrameSocket } from '../../cluster/frame-socket.ts';
+import type { Claim, Objection } from './claim.ts';
+import type { Disk } from './disk-room.ts';
+import type { Edition, Registry } from './registry.ts';
+import type { LogEnd } from './wal.ts';
+
+/** After how long without an answer a node's connections count as half-open, ms. */
+export const SILENCE_MS = 3000;
+const MESSAGE_BYTES_MAX = 1024 * 1024;
+
+export type Report = {
+  readonly active: boolean;
+  readonly disk: Disk;
+  /** Undefined while its etcd does not answer. */
+  readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
+  readonly hasLeader: boolean;
+  /** Set while it recovers with `peers.json`. */
+  readonly recovery?: { readonly listed: readonly string[]; readonly end: LogEnd } | undefined;
+};
+
+type Message = {
+  readonly edition: Edition;
+  readonly claim?: Claim;
+  readonly registry?: Registry | undefined;
+};
+
+export type Question = Message & { readonly address: string };
+
+/** One with an objection has no report and no registry, so a caller of version 0.2.0 takes nothing from it. */
+export type Answer = Message & {
+  readonly report?: Report;
+  readonly objection?: { readonly kind: Objection; readonly hasLeader: boolean };
+};
+
+export function statusConnection(socket: TLSSocket): FrameSocket {
+  return new FrameSocket(socket, 'the node', EMPTY, MESSAGE_BYTES_MAX);
+}
+
+export function send(connection: FrameSocket, message: Question | Answer): Promise<void> {
+  return connection.send(utf8(JSON.stringify(message)));
+}
+
+export async function answerTo(connection: FrameSocket, question: Question): Promise<Answer | 'late'> {
+  const frame = await within(
+    send(connection, question).then(() => connection.receive()),
+    SILENCE_MS,
+  );
+  if (frame === undefined) throw new Fault('connection closed');
+  return frame === 'late' ? frame : JSON.parse(text(frame));
+}
+
+export function claimOf({ claim, edition }: Message, address: string): Claim {
+  return claim ?? { address, generation: edition.generation };
+}
+
+export function isRemoval({ report, objection }: Answer): boolean {
+  return report === undefined && objection === undefined;
+}
+
+export function editionOf({ generation, version }: Edition): Edition {
+  return { generation, version };
+}
+
+/** Late only after pending I/O was read: when this process was busy, the answer may be there already. */
+export function within<T>(promise: Promise<T>, ms: number): Promise<T | 'late'> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => setImmediate(resolve, 'late'), ms);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
