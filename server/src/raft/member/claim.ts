@@ -48,7 +48,9 @@ export function objectionTo(
   if (other.generation !== own.generation && earlier.inTransit !== true) return 'recovered';
   const { move } = other;
   if (last === undefined || move?.index === undefined) return undefined;
-  return move.from.includes(last.address) && move.index < last.index ? 'outdated' : undefined;
+  // A move that ended long ago says nothing about a sighting at a third address, which may have been that of a copy.
+  const isComparable = other.inTransit ? last.address !== other.address : move.from.includes(last.address);
+  return isComparable && move.index < last.index ? 'outdated' : undefined;
 }
 
 /**
