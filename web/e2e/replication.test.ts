@@ -1,10 +1,11 @@
 /** What the replication pages do beyond the guide's five steps: tokens, repairs, ceremonies, commands for a terminal. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { operationToken, type Site } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { violations, violationsEverywhere } from './accessibility.ts';
-import { logIn } from './pair.ts';
+import { givePrepared, logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import { runLine } from './terminal.ts';
 import type { Visitor } from './visitor.ts';
@@ -263,6 +264,11 @@ describe('replication', () => {
     );
     const [first, second, third] = holders;
     assert.ok(first && second && third);
+    for (const holder of [first, third]) {
+      await holder.go('/dr/drills');
+      await givePrepared(holder, 'hvb.of-an-earlier-drill');
+      await holder.follow('Operation Token');
+    }
     await first.press('Generate OTP');
     await first.press('Generate Operation Token');
     for (const [at, holder] of holders.entries()) {
@@ -274,6 +280,7 @@ describe('replication', () => {
     await second.see(/The last key was entered/);
     await first.see('The last key was entered in another browser');
     await first.fill('Encoded Operation Token', encoded);
+    for (const { page } of [first, third]) assert.equal(await page.getByText('Use it to promote').count(), 0);
     const commands: string[] = [];
     for (const program of ['holdfast', 'vault'] as const) {
       await first.press(program);
@@ -292,6 +299,12 @@ describe('replication', () => {
       { token: '' },
     );
     assert.ok(looked.status < 300, looked.text);
+    await second.press('Generate OTP');
+    await second.press('Generate Operation Token');
+    await third.see('The token below is from an earlier attempt.');
+    await pair.b.call('DELETE', 'sys/replication/dr/secondary/generate-operation-token/attempt', undefined, {
+      token: '',
+    });
     for (const holder of holders) await holder.close();
   });
 

@@ -148,4 +148,16 @@ describe('transit', () => {
     await visitor.see('Reads old data');
     assert.deepEqual(visitor.complaints, []);
   });
+
+  test('a result does not stay on the page of another key', async () => {
+    for (const name of ['one', 'two']) await createKey(name, 'aes256-gcm96');
+    await visitor.go('/secrets/transit/transit/use/one/datakey');
+    await visitor.page.locator('main button[type=submit]').click();
+    const results = visitor.page.locator('.secret-value');
+    await results.first().waitFor();
+    await visitor.page.evaluate(
+      "history.pushState({ at: history.state.at + 1 }, '', '../two/datakey'); dispatchEvent(new PopStateEvent('popstate', { state: history.state }))",
+    );
+    await results.first().waitFor({ state: 'detached' });
+  });
 });

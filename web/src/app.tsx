@@ -39,7 +39,10 @@ function Pages() {
     <Fault place={path}>
       <Switch>
         {ROUTES.map((route) => (
-          <Route key={route.path} path={route.path} component={route.page} />
+          <Route key={route.path} path={route.path}>
+            {/* Nothing that was read or typed for one item lives on for another. The tabs of an item share their page. */}
+            {() => <route.page key={route.path.endsWith(':tab') ? path.replace(/[^/]*$/, '') : path} />}
+          </Route>
         ))}
         <Route>
           <NotFound />

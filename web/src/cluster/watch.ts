@@ -199,6 +199,7 @@ function roleChanged(before: Cluster, next: Cluster): boolean {
 
 /** After login and logout the screen follows without waiting for the next round. */
 function settle(): void {
+  if (sessionStore.get().ended === 'logout') saidStore.set([]);
   const cluster = clusterStore.get();
   clusterStore.set({ ...cluster, screen: screenFor(cluster, sessionStore.get().session !== undefined) });
 }

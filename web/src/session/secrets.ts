@@ -12,6 +12,9 @@ export type SecretName =
   | 'encoded-token'
   /** Of the attempt that was last seen to run, wherever it was started. */
   | 'seen-nonce'
+  /** What the attempt has produced, once it is decoded or decrypted. */
+  | 'attempt-token'
+  /** The one that operations use. It may also have been pasted. */
   | 'operation-token';
 
 export const secretsStore: Store<Readonly<Partial<Record<SecretName, string>>>> = createStore({});

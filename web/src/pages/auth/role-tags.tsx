@@ -33,6 +33,7 @@ export function RoleTags({
         help={{ policies: 'Some of the policies of the role. All of them when empty.' }}
         submit="Generate role tag"
         why={whyNot(request, 'update')}
+        before={async () => setMade(undefined)}
         onDone={setMade}
       />
       <Warnings lines={made?.warnings ?? []} />

@@ -2,6 +2,7 @@
  * Gets a DR operation token into this browser: from key holders, or a prepared one. The one-time password and the decoding
  * stay out of sight.
  */
+
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
 import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
@@ -25,6 +26,7 @@ import {
 } from '../../session/secrets.ts';
 import { useSecret, useStore } from '../../session/use-store.ts';
 import { type Attempt, parseAttempt } from '../secondary/attempt.ts';
+import { dropAttempt, usesAttemptToken } from '../secondary/attempt-secrets.ts';
 import { KeyForm, useAttempt } from './key-form.tsx';
 
 export function Authorise() {
@@ -36,7 +38,10 @@ export function Authorise() {
         <p role="status">This page holds an operation token.</p>
         <span className="with-action">
           <CopyButton kind="quiet" text={token} label="Copy the token" copied="Copied!" secret />
-          <Button kind="quiet" onClick={() => dropSecrets('operation-token')}>
+          <Button
+            kind="quiet"
+            onClick={() => (usesAttemptToken() ? dropAttempt() : dropSecrets('operation-token'))}
+          >
             Use another
           </Button>
         </span>
@@ -113,7 +118,7 @@ function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: ()
     if (started) await call(sysGenerateOperationTokenAttempt, 'delete', { nonce }, { token: null });
     const otp = newOtp(attempt.otpLength, (bytes) => crypto.getRandomValues(bytes));
     const { data } = await call(sysGenerateOperationTokenAttempt, 'update', { otp }, { token: null });
-    dropSecrets('encoded-token', 'pgp-fingerprint');
+    dropAttempt();
     keepSecret('otp', otp);
     keepSecret('otp-nonce', parseAttempt(data).nonce);
     again();
@@ -140,7 +145,7 @@ function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: ()
 
 function finish(encoded: string, otp: string): void {
   keepSecret('operation-token', decodeToken(encoded, otp));
-  dropSecrets('otp', 'otp-nonce', 'encoded-token');
+  dropSecrets('otp', 'otp-nonce', 'encoded-token', 'attempt-token');
 }
 
 function Collect({ delivered, otp }: { readonly delivered: string; readonly otp: string }) {

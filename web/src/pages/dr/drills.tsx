@@ -53,7 +53,7 @@ const STEPS: Readonly<Record<DrillStep, string>> = {
 };
 
 export default function Drills() {
-  const { dr } = useCluster();
+  const { dr, screen } = useCluster();
   const hasToken = useSecret('operation-token') !== undefined;
   const [primary] = otherClusters(dr);
   return (
@@ -62,7 +62,7 @@ export default function Drills() {
         A drill promotes an isolated copy of a DR secondary, runs your checks against it, and discards it.
         Replication continues meanwhile.
       </p>
-      {dr?.mode !== 'secondary' && <PrepareDrill />}
+      {dr?.mode !== 'secondary' && <PrepareDrill key={screen} />}
       {dr?.mode === 'secondary' && !hasToken && primary && (
         <Notice title="A drill needs a token.">
           <p>

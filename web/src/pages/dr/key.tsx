@@ -55,7 +55,7 @@ function Request() {
     <Card title={`Enter your ${keyName(seal)}`}>
       <WhichCluster here={here} />
       {dr?.mode === 'secondary' && <p>{contactTitle(dr, contactOf(dr, now), here.label)}</p>}
-      <KeyForm attempt={attempt} again={again} />
+      <KeyForm key={attempt.nonce} attempt={attempt} again={again} />
     </Card>
   );
 }

@@ -56,7 +56,10 @@ export default function Manage() {
                 why={whyNotCheck ?? mayNot('sys/replication/merkle-check')}
                 title="Check the index?"
                 confirm="Check"
-                act={async () => setAnswer(await call(sysReplicationMerkleCheck, 'update'))}
+                act={async () => {
+                  setAnswer(undefined);
+                  setAnswer(await call(sysReplicationMerkleCheck, 'update'));
+                }}
               >
                 <p>It reads all stored data and changes none.</p>
               </ActionButton>

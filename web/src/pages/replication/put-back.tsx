@@ -113,6 +113,7 @@ function OneSet({
       (one, other) => Number(one.state !== 'ready') - Number(other.state !== 'ready'),
     );
     const cas = Object.fromEntries(last.map((write) => [write.path, write.cas]));
+    setOutcome(undefined);
     setOutcome(
       outcomeOf(
         dataOf(

@@ -19,7 +19,7 @@ export function RepairCard({
   children,
 }: {
   readonly type: ReplicationType;
-  readonly onAnswer: (answer: Answer) => void;
+  readonly onAnswer: (answer: Answer | undefined) => void;
   readonly children?: ReactNode;
 }) {
   const reindex = `sys/replication/${type}/reindex`;
@@ -42,6 +42,7 @@ export function RepairCard({
             title="Begin recovery?"
             confirm="Recover"
             act={async () => {
+              onAnswer(undefined);
               onAnswer(await call(sysReplicationRecover, 'update'));
               await refresh();
             }}
@@ -59,6 +60,7 @@ export function RepairCard({
             title="Begin reindex?"
             confirm="Reindex"
             act={async () => {
+              onAnswer(undefined);
               onAnswer(await call(TYPES[type].reindex, 'update'));
               await refresh();
             }}

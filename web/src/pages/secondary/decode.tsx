@@ -8,8 +8,8 @@ import { TextField, TokenField } from '../../components/field.tsx';
 import { ErrorNotice } from '../../components/page.tsx';
 import { tokenText } from '../../components/pasted.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { keepSecret } from '../../session/secrets.ts';
 import { useSecret } from '../../session/use-store.ts';
+import { keepAttemptToken } from './attempt-secrets.ts';
 import { tokenUses } from './token-uses.ts';
 
 export function Decode({
@@ -24,10 +24,10 @@ export function Decode({
   const [encoded, setEncoded] = useState(given);
   const [otp, setOtp] = useState(givenOtp);
   const [error, setError] = useState<unknown>();
-  const token = useSecret('operation-token');
+  const token = useSecret('attempt-token');
   const decode = (): void => {
     try {
-      keepSecret('operation-token', decodeToken(encoded, otp));
+      keepAttemptToken(decodeToken(encoded, otp));
       setError(undefined);
     } catch (failure) {
       setError(failure);

@@ -7,8 +7,8 @@ import { TextField, TokenField } from '../../components/field.tsx';
 import { Rows } from '../../components/page.tsx';
 import { tokenText } from '../../components/pasted.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { keepSecret } from '../../session/secrets.ts';
 import { useSecret } from '../../session/use-store.ts';
+import { keepAttemptToken } from './attempt-secrets.ts';
 import { tokenUses } from './token-uses.ts';
 
 export function Decrypt({
@@ -21,7 +21,7 @@ export function Decrypt({
   const go = useGo();
   const { uses } = tokenUses(useCluster().screen);
   const [encoded, setEncoded] = useState(given);
-  const token = useSecret('operation-token') ?? '';
+  const token = useSecret('attempt-token') ?? '';
   const missing = token === '' ? 'Paste the decrypted token first.' : undefined;
   return (
     <div className="stack">
@@ -50,7 +50,7 @@ export function Decrypt({
       <TokenField
         label="Decrypted operation token"
         value={token}
-        onChange={(value) => keepSecret('operation-token', value)}
+        onChange={keepAttemptToken}
         help="The output of gpg. This browser discards it when the cluster changes its role."
       />
       <div className="form-actions">

@@ -17,6 +17,7 @@ import { Card, Warnings } from '../../components/page.tsx';
 import { dropSecrets } from '../../session/secrets.ts';
 import { parseCheckReport } from '../replication/check-report.ts';
 import { MerkleReport } from '../replication/merkle-report.tsx';
+import { dropAttempt } from './attempt-secrets.ts';
 import { DisableSecondary } from './disable-secondary.tsx';
 import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
 
@@ -81,9 +82,11 @@ export function ManageSecondary() {
   const [answer, setAnswer] = useState<Answer | undefined>();
   const run = async (action: Action): Promise<void> => {
     const body = { dr_operation_token: token };
+    setAnswer(undefined);
     setAnswer(await call(action.endpoint, 'update', body, { token: null }));
     if (action.endpoint === sysReplicationDrSecondaryOperationTokenDelete) {
-      dropSecrets('operation-token', 'otp', 'otp-nonce', 'encoded-token');
+      dropAttempt();
+      dropSecrets('operation-token');
       setToken('');
     }
     await refresh();

@@ -2,6 +2,7 @@
  * Generating a DR operation token. The attempt lives on the server: each key holder may use another browser, and
  * all of them see how far it is. The one-time password exists only in the browser that started.
  */
+
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
 import { pgpKeyFromText } from '@holdfast/api/pgp-key';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
@@ -20,16 +21,10 @@ import { Card, ErrorNotice, Loading, Notice, Progress, Rows } from '../../compon
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
 import { ask, type Loss } from '../../leaving/guards.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
-import {
-  copiedStore,
-  dropSecrets,
-  holdsTheOnly,
-  keepSecret,
-  type SecretName,
-  secretsStore,
-} from '../../session/secrets.ts';
+import { copiedStore, dropSecrets, holdsTheOnly, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { useSecret, useStore } from '../../session/use-store.ts';
 import { type Attempt, attemptStage, parseAttempt } from './attempt.ts';
+import { dropAttempt } from './attempt-secrets.ts';
 import { Decode } from './decode.tsx';
 import { Decrypt } from './decrypt.tsx';
 import { tokenUses } from './token-uses.ts';
@@ -73,16 +68,26 @@ export function OperationToken() {
   };
   switch (attemptStage(attempt, { otp, nonce, encoded })) {
     case 'finished':
-      return <Finished />;
+      return (
+        <>
+          <Superseded attempt={attempt} />
+          <Finished />
+        </>
+      );
     case 'finished-elsewhere':
-      return <FinishedElsewhere />;
+      return (
+        <>
+          <Superseded attempt={attempt} />
+          <FinishedElsewhere />
+        </>
+      );
     case 'running':
-      return <Running attempt={attempt} again={reading.again} />;
+      return <Running key={attempt.nonce} attempt={attempt} again={reading.again} />;
     case 'replaced':
       return (
         <>
           <Ended outcome="cancelled">It was cancelled, and another one was started in another browser.</Ended>
-          <Running attempt={attempt} again={reading.again} />
+          <Running key={attempt.nonce} attempt={attempt} again={reading.again} />
         </>
       );
     case 'cancelled':
@@ -160,6 +165,7 @@ function Start({
       const answer = await call(sysGenerateOperationTokenAttempt, 'update', body, { token: null });
       const started = parseAttempt(answer.data);
       onStarted(started);
+      dropSecrets('operation-token', 'attempt-token');
       keepSecret('otp-nonce', started.nonce);
       keepSecret('pgp-fingerprint', started.pgpFingerprint);
       if (pgp) dropSecrets('otp');
@@ -280,7 +286,7 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
             act={async () => {
               const { nonce } = attempt;
               await call(sysGenerateOperationTokenAttempt, 'delete', { nonce }, { token: null });
-              dropSecrets(...OF_AN_ATTEMPT);
+              dropAttempt();
               again();
             }}
           >
@@ -292,14 +298,19 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
   );
 }
 
-/** What this browser keeps of an attempt. */
-const OF_AN_ATTEMPT: readonly SecretName[] = [
-  'otp',
-  'otp-nonce',
-  'pgp-fingerprint',
-  'encoded-token',
-  'seen-nonce',
-];
+/** The result on this page stays until it is cleared, because it may be the only copy. */
+function Superseded({ attempt: { started, nonce, last } }: { readonly attempt: Attempt }) {
+  const seen = useSecret('seen-nonce');
+  const newest = started ? nonce : last?.outcome === 'completed' ? last.nonce : seen;
+  if (seen === undefined || newest === seen) return null;
+  return (
+    <Notice tone="warning" live title="The token below is from an earlier attempt.">
+      {started
+        ? 'Clear it to enter a key for the attempt that is running now.'
+        : 'Another one has been generated since.'}
+    </Notice>
+  );
+}
 
 function Finished() {
   const encoded = useSecret('encoded-token') ?? '';
@@ -353,10 +364,9 @@ const UNCOPIED: Loss = {
 
 function ClearButton() {
   const uncopied = holdsTheOnly(useStore(secretsStore), useStore(copiedStore));
-  const clear = (): void => dropSecrets(...OF_AN_ATTEMPT);
   return (
     <div className="form-actions">
-      <Button onClick={() => (uncopied ? ask(UNCOPIED, clear) : clear())}>Clear Token</Button>
+      <Button onClick={() => (uncopied ? ask(UNCOPIED, dropAttempt) : dropAttempt())}>Clear Token</Button>
     </div>
   );
 }

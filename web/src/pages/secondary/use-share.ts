@@ -2,7 +2,7 @@
 import { sysGenerateOperationTokenUpdate } from '@holdfast/api/endpoints/sys-generate-root';
 import { type FormEvent, useRef, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { keepSecret } from '../../session/secrets.ts';
+import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { type Attempt, parseAttempt } from './attempt.ts';
 
 /** @param deliver only where the holder knows who started the attempt: that browser then fetches the token by itself. */
@@ -32,6 +32,9 @@ export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
       setTaken(true);
       const now = parseAttempt(answer.data);
       if (now.complete && deliver === undefined) {
+        // Those of an earlier attempt would decode this token into nonsense.
+        if (secretsStore.get()['otp-nonce'] !== attempt.nonce)
+          dropSecrets('otp', 'otp-nonce', 'attempt-token');
         keepSecret('pgp-fingerprint', now.pgpFingerprint);
         keepSecret('encoded-token', now.encodedToken);
       }

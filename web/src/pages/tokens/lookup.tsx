@@ -37,9 +37,15 @@ export default function LookUp() {
     event.preventDefault();
     if (!busy && why === undefined) void ask();
   };
+  // The buttons of a result act on its token, so it does not stay below another one.
+  const retype = (text: string): void => {
+    setTyped(text);
+    setFound(undefined);
+    setRevoked(false);
+  };
   const choose = (value: string): void => {
     setBy(value === 'token' ? 'token' : value === 'accessor' ? 'accessor' : 'self');
-    setTyped('');
+    retype('');
   };
   return (
     <TokenTabs>
@@ -59,9 +65,9 @@ export default function LookUp() {
               },
             ]}
           />
-          {by === 'token' && <TokenField label="Token" value={typed} onChange={setTyped} />}
+          {by === 'token' && <TokenField label="Token" value={typed} onChange={retype} />}
           {by === 'accessor' && (
-            <TextField label="Accessor" value={typed} onChange={(text) => setTyped(tokenText(text))} />
+            <TextField label="Accessor" value={typed} onChange={(text) => retype(tokenText(text))} />
           )}
           <ErrorNotice error={error} title="It cannot be looked up" />
           <div className="form-actions">
