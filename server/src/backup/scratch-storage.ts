@@ -24,7 +24,10 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
     if (storage.kind !== 'embedded') return tmpdir();
     const parent = join(storage.path, SCRATCH_FOLDER);
     // A crash may have left a copy behind.
-    clearing ??= remove(parent);
+    clearing ??= remove(parent).catch((error: unknown) => {
+      clearing = undefined;
+      throw error;
+    });
     await clearing;
     await makeFolder(parent, 0o700);
     return parent;

@@ -43,6 +43,8 @@ export function openLogFile(options: LogFileOptions): LogFile {
   let file: number | undefined;
   let size = 0;
   let opened = 0;
+  /** A rotation has renamed the file, and could not open the next one. */
+  let isRenamed = false;
   let complained = false;
 
   const complain = (error: unknown): void => {
@@ -55,12 +57,14 @@ export function openLogFile(options: LogFileOptions): LogFile {
     const next = openSync(path, 'a', 0o600);
     if (file !== undefined) closeSync(file);
     file = next;
+    isRenamed = false;
     size = fstatSync(file).size;
     opened = clock.now();
   };
   const rotate = (): void => {
     try {
-      renameSync(path, rotatedName(path, clock.now()));
+      if (!isRenamed) renameSync(path, rotatedName(path, clock.now()));
+      isRenamed = true;
       open();
       prune(path, options.maxFiles);
     } catch (error) {
@@ -70,7 +74,7 @@ export function openLogFile(options: LogFileOptions): LogFile {
   const append = (line: string): void => {
     const bytes = Buffer.from(`${line}\n`);
     const full = options.rotateBytes > 0 && size > 0 && size + bytes.length > options.rotateBytes;
-    const old = options.rotateMs > 0 && clock.now() - opened >= options.rotateMs;
+    const old = options.rotateMs > 0 && Math.abs(clock.now() - opened) >= options.rotateMs;
     if (full || old) rotate();
     if (file === undefined) throw new Error('the log file is closed');
     writeSync(file, bytes);

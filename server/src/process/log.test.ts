@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import {
+import fs, {
   closeSync,
   existsSync,
   mkdtempDisposableSync,
@@ -10,6 +10,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
@@ -306,4 +307,19 @@ test('lines can be watched at a level and in a form of their own', () => {
     ['three', 'four'],
   );
   assert.equal(sink.lines.length, 2);
+});
+
+test('a rotation that could not open the next file is completed later', (t) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
+  const path = join(folder.path, 'a.log');
+  const file = openLogFile({ path, rotateBytes: 10, rotateMs: 0, maxFiles: 0, clock: testEnv().clock });
+  file.write('123456789');
+  const opening = t.mock.method(fs, 'openSync', () => assert.fail('EMFILE'));
+  syncBuiltinESMExports();
+  file.write('during');
+  opening.mock.restore();
+  syncBuiltinESMExports();
+  file.write('after');
+  file.close();
+  assert.equal(readFileSync(path, 'utf8'), 'after\n');
 });

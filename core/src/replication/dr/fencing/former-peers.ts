@@ -43,7 +43,9 @@ export class FormerPeers {
     this.#scope.run(
       async (signal) => {
         for (;;) {
-          await this.askSiblings();
+          await this.askSiblings().catch(
+            this.#logs('warn', 'could not act on the promotion of another secondary; retrying'),
+          );
           await this.#parts.deps.env.timers.sleep(RECONNECT_MS_MAX, signal);
         }
       },

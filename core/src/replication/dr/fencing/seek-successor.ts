@@ -38,7 +38,8 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   };
   try {
     for (;;) {
-      const asked = (await deps.open()) ? deps.addresses() : [];
+      // While the storage cannot tell, asking is the safe side.
+      const asked = (await deps.open().catch(() => true)) ? deps.addresses() : [];
       for (const address of asked) {
         // Nearly every call fails: nobody has taken the place of this cluster.
         if (!underWay.has(address))
