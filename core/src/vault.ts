@@ -68,8 +68,8 @@ const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatu
 /** Builds a sealed vault over an open ledger. */
 export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const { ledger, config, outside, workers, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
-  // TTLs are measured on this clock, so setting the system time back cannot extend them (R26).
-  const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock) };
+  // TTLs are measured on this clock, which notices when the system time is set back (R26).
+  const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock, deps.env.log.named('core')) };
   const handlers = createHandlerTable(PROBES, deps.handlers);
   const gate = new Gate();
   const rateLimits = new RateLimits(env.clock);

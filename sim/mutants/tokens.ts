@@ -19,7 +19,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'ttl-by-the-system-clock',
     file: 'vault.ts',
-    find: 'clock: steadyClock(deps.env.clock)',
+    find: "clock: steadyClock(deps.env.clock, deps.env.log.named('core'))",
     replace: 'clock: (void steadyClock, deps.env.clock)',
     breaks: 'setting the clock back extends token lifetimes',
     profile: 'short-lives',

@@ -19,6 +19,8 @@ export type Plan = {
 export const AT_ONCE: Plan = { time: 0 };
 
 const PLANS = 'plan/';
+/** No task has this name, which lacks a slash. */
+export const LAST_CLAIM: string = `${PLANS}last-claim`;
 const DUE = 'due/';
 const TIME_DIGITS = 15;
 

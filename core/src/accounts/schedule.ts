@@ -1,7 +1,9 @@
 /** When a password is rotated: after a period, or on the dates of a cron schedule. */
+
 import type { Slot } from '../base/memory.ts';
 import { RecentlyUsed } from '../base/recently-used.ts';
 import { badRequest } from '../base/refusal.ts';
+import { isAhead } from '../base/steady-clock.ts';
 import type { World } from '../logical/reach.ts';
 
 export type Schedule = {
@@ -55,8 +57,11 @@ export async function nextRotation(
   { periodMs, cron, windowMs, since }: Schedule,
   last: number,
 ): Promise<number | undefined> {
-  if (cron === '') return periodMs === 0 ? undefined : last + periodMs;
-  return nextDate(at, cron, Math.max(last, since, windowMs === 0 ? 0 : at.env.clock.now() - windowMs));
+  const now = at.env.clock.now();
+  // After a wrong clock the age of the password is unknown. A period is then over, and a schedule keeps to its dates.
+  const past = (time: number) => (isAhead(time, now) ? now - (periodMs || WINDOW_MS_MIN) : time);
+  if (cron === '') return periodMs === 0 ? undefined : past(last) + periodMs;
+  return nextDate(at, cron, Math.max(past(last), past(since), windowMs === 0 ? 0 : now - windowMs));
 }
 
 export function seconds(ms: number): number {

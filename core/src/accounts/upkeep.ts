@@ -1,16 +1,19 @@
 /**
- * The job of an engine that manages accounts: works off the agenda of each mount. A new epoch puts every task on it. A
- * performance secondary rotates nothing, and searches only for the users that its own DR failovers have lost.
+ * The job of an engine that manages accounts: works off the agenda of each mount. A new epoch puts every task on it, and so
+ * does a clock that was set back. A performance secondary rotates nothing, and searches only for the users that its own DR
+ * failovers have lost.
  */
 
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
+import type { StepBack } from '../base/env.ts';
 import type { Slot } from '../base/memory.ts';
+import { isAhead } from '../base/steady-clock.ts';
 import type { BackendJob } from '../logical/backend.ts';
 import type { JobContext } from '../logical/instance.ts';
 import { type World, writesMount } from '../logical/reach.ts';
 import type { MountEntry } from '../mounts/mount.ts';
-import { AT_ONCE, agendaOf, dueTasks, getPlan, type Plan, setPlan, type Task } from './agenda.ts';
+import { AT_ONCE, agendaOf, dueTasks, getPlan, LAST_CLAIM, type Plan, setPlan, type Task } from './agenda.ts';
 import { reasonOf } from './failure.ts';
 import { currentEpoch } from './seed.ts';
 
@@ -47,6 +50,8 @@ const PLANS_PER_RECORD_MAX = 100;
 const EPOCH_KEY = 'planned-epoch';
 
 const RUNNING: Slot<{ count: number }> = { create: () => ({ count: 0 }) };
+/** The step of the clock after which the agenda was last planned anew. */
+const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
 
 export function upkeepJob(upkeep: Upkeep): BackendJob {
   return {
@@ -82,8 +87,14 @@ async function claimDue(
   if (!isWritable && world.epochs().length <= 1) return [];
   const duties = Object.entries(upkeep.duties).filter(([, duty]) => isWritable || duty.runsOnSecondary);
   const occasion = isWritable ? currentEpoch(world) : await occasionOfSecondary(world, duties);
-  if ((await world.read((view) => getJson(agendaOf(view, isWritable), EPOCH_KEY))) !== occasion)
-    await planEverything(world, duties, isWritable, occasion);
+  const [planned, step] = [world.instance.memory(PLANNED), world.env.clock.stepBack?.()];
+  const isStale = await world.read(async (view) => {
+    const agenda = agendaOf(view, isWritable);
+    const { time = 0 } = (await getJson<Plan>(agenda, LAST_CLAIM)) ?? {};
+    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isAhead(time, world.env.clock.now());
+  });
+  if (isStale || planned.after !== step) await planEverything(world, duties, isWritable, occasion);
+  planned.after = step;
   const now = world.env.clock.now();
   if (limit === 0 || (await world.read((view) => dueTasks(agendaOf(view, isWritable), now, 1))).length === 0)
     return [];
@@ -95,6 +106,7 @@ async function claimDue(
       await setPlan(agenda, task, claim);
       claimed.push([task, claim]);
     }
+    putJson(agenda, LAST_CLAIM, { time: now } satisfies Plan);
     return claimed;
   });
 }
@@ -124,7 +136,11 @@ async function planEverything(
       });
     }
   }
-  await world.write(async (view) => putJson(agendaOf(view, isWritable), EPOCH_KEY, occasion));
+  await world.write(async (view) => {
+    const agenda = agendaOf(view, isWritable);
+    putJson(agenda, EPOCH_KEY, occasion);
+    putJson(agenda, LAST_CLAIM, { time: world.env.clock.now() } satisfies Plan);
+  });
 }
 
 async function carryOut(

@@ -4,7 +4,9 @@
  * A file names the root at its end alone. So the records behind the moment are applied too, the root is compared, and then
  * they are taken back: the state at the moment is one that leads to the root which the cluster had.
  */
+
 import type { Bytes } from '../base/bytes.ts';
+import { isAhead } from '../base/steady-clock.ts';
 import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/record.ts';
 import type { Key } from '../storage/engine.ts';
@@ -16,11 +18,16 @@ export class Replay implements StateSink {
   readonly begin: string = INCREMENT_NAME;
   readonly #ledger: Ledger;
   readonly #moment: number;
+  readonly #storedAt: number;
   /** Known from the first record behind the moment on. */
   #headThen: Head | undefined;
+  /** Whether all records since are dated after the last file, so that their times say nothing. */
+  #isPostdated = false;
   readonly #valuesThen = new Map<Key, Bytes | undefined>();
 
-  constructor(ledger: Ledger, moment: number) {
+  /** `storedAt` is the time of the last increment. */
+  constructor(ledger: Ledger, moment: number, storedAt: number) {
+    this.#storedAt = storedAt;
     this.#ledger = ledger;
     this.#moment = moment;
   }
@@ -32,7 +39,7 @@ export class Replay implements StateSink {
   async records(records: readonly EncodedRecord[]): Promise<void> {
     const ledger = this.#ledger;
     const decoded = records.map(({ bytes }) => decodeRecord(bytes));
-    const late = this.#headThen === undefined ? decoded.findIndex(({ time }) => time > this.#moment) : 0;
+    const late = this.#firstLate(decoded);
     if (late === -1) return ledger.apply(records);
     await ledger.apply(records.slice(0, late));
     this.#headThen ??= ledger.head();
@@ -41,6 +48,23 @@ export class Replay implements StateSink {
       if (!this.#valuesThen.has(key)) this.#valuesThen.set(key, await reading.get(key));
     }
     await ledger.apply(records.slice(late));
+  }
+
+  /** Where the records behind the moment begin; -1 if not here. Postdated ones are before it if a later record is. */
+  #firstLate(records: readonly { readonly time: number }[]): number {
+    let late = this.#headThen === undefined ? -1 : 0;
+    for (const [at, { time }] of records.entries()) {
+      if (late !== -1 && !this.#isPostdated) break;
+      if (time > this.#moment) {
+        this.#isPostdated = isAhead(time, this.#storedAt);
+        if (late === -1) late = at;
+      } else if (late !== -1) {
+        late = -1;
+        this.#headThen = undefined;
+        this.#valuesThen.clear();
+      }
+    }
+    return late;
   }
 
   async end(head: Head): Promise<void> {

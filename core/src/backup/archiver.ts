@@ -14,6 +14,7 @@ import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
+import { isAhead } from '../base/steady-clock.ts';
 import type { Head } from '../ledger/ledger.ts';
 import { adoptedAt } from '../replication/sync/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
@@ -107,7 +108,12 @@ export class Archiver {
   async #read(): Promise<void> {
     const { env, barrier } = this.#deps;
     const pace = paceOf(env);
-    const listed = await listFiles(await this.destination(), this.#settings.file_prefix, pace);
+    const listed = await listFiles(
+      await this.destination(),
+      this.#settings.file_prefix,
+      pace,
+      env.clock.now(),
+    );
     const own = lineageOf(barrier);
     const sizes = new Map<string, number>();
     const files = await mapInTurns(
@@ -126,7 +132,9 @@ export class Archiver {
     if (tip?.to !== this.tip?.to) this.tip = tip && { to: tip.to, time: Math.min(tip.time, env.clock.now()) };
     this.catalog = catalog;
     this.#sizes = sizes;
-    this.lastFull = catalog.fulls(this.isIncremental ? tip?.to : undefined)[0];
+    this.lastFull = catalog
+      .fulls(this.isIncremental ? tip?.to : undefined)
+      .find(({ time }) => !isAhead(time, env.clock.now()));
     const gap = catalog.openGap();
     const isOpen = gap !== undefined && gap.last.name !== this.#closedGap;
     this.shortfall = isOpen ? gapText(gap) : this.#missing ? missingText(this.#missing) : '';

@@ -114,7 +114,7 @@ export class Catalog {
     if (open !== undefined && (newest === undefined || (moment ?? Number.POSITIVE_INFINITY) > newest.time))
       throw gapRefusal(open);
     if (newest === undefined) throw badRequest('the destination holds no full backup');
-    if (moment === undefined) return this.planTo(newest);
+    if (moment === undefined) return this.planTo(this.#endBehind(newest));
     // Across a failover the earlier file is that of the cluster which served at the moment.
     const last = restorable.find(({ time, to }) => time >= moment && this.#reaches(to, moment));
     const [cutOff] = this.#byTime((file) => file.time >= moment && !this.isRestorable(file));
@@ -190,6 +190,13 @@ export class Catalog {
         ? !kept.has(file)
         : !after.isRestorable(file) && file.time <= oldest,
     );
+  }
+
+  /** The incremental backups that continue `file` are newer, whatever the clock showed. */
+  #endBehind(file: BackupFile): Tip {
+    let { to } = file;
+    for (const next of this.files) if (next.from === to && !next.isDamaged) to = next.to;
+    return { to, time: file.time };
   }
 
   #spans(tip?: Tip): readonly { readonly from: number; readonly to: number }[] {

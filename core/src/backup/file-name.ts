@@ -1,7 +1,9 @@
 /** The name of a backup file says all that a restore needs to choose it (docs/formats/backup.md). */
+
 import type { BarrierControl } from '../barrier/barrier.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
 import { mapInTurns, type Pace } from '../base/pace.ts';
+import { isAhead } from '../base/steady-clock.ts';
 import type { Destination, StoredFile } from './deps.ts';
 import { momentOfStamp, stampOf } from './moment.ts';
 
@@ -44,12 +46,38 @@ export function fileName(prefix: string, { time, lineage, from, to }: FileFacts)
 }
 
 /** The backup files at a destination, oldest first. Files with other names are left out. */
-export async function listFiles(destination: Destination, prefix: string, pace: Pace): Promise<BackupFile[]> {
+export async function listFiles(
+  destination: Destination,
+  prefix: string,
+  pace: Pace,
+  now: number,
+): Promise<BackupFile[]> {
   const form = new RegExp(BEHIND_PREFIX);
   const files = await mapInTurns(await destination.list(`${prefix}-`), pace, (stored) => {
     const [, stamp = '', lineage = '', at = '', from, to = at] =
       form.exec(stored.name.slice(prefix.length)) ?? [];
     return { ...stored, time: momentOfStamp(stamp), lineage, from, to, isDamaged: stored.bytes === 0 };
   });
-  return files.filter(({ time }) => !Number.isNaN(time)).sort((a, b) => a.time - b.time);
+  return redated(
+    files.filter(({ time }) => !Number.isNaN(time)),
+    now,
+  ).sort((a, b) => a.time - b.time);
+}
+
+/**
+ * A file that was named under a clock which was ahead would count as the newest, in restores and in retention. It gets a time
+ * just before the file that follows it in the WAL, if that one has a credible time.
+ */
+function redated(files: BackupFile[], now: number): BackupFile[] {
+  if (!files.some(({ time }) => isAhead(time, now))) return files;
+  const rankOf = ({ to, time }: BackupFile) => 2 * indexOf(to) + Number(!isAhead(time, now));
+  const following = new Map<string, number>();
+  return files
+    .sort((a, b) => rankOf(b) - rankOf(a) || b.time - a.time)
+    .map((file) => {
+      const next = following.get(file.lineage);
+      const time = isAhead(file.time, now) && next !== undefined ? next - 1 : file.time;
+      if (!isAhead(time, now)) following.set(file.lineage, time);
+      return { ...file, time };
+    });
 }

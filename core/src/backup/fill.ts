@@ -58,7 +58,7 @@ export async function fill(
   }
 
   let last = await read(plan.full, (state) => readState(ledger, sha256, state));
-  const replay = new Replay(ledger, plan.moment);
+  const replay = new Replay(ledger, plan.moment, (plan.increments.at(-1) ?? plan.full).time);
   let unseen = plan.bypasses?.point === plan.full.to ? undefined : plan.bypasses;
   const sink: StateSink = {
     begin: replay.begin,

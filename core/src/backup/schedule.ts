@@ -2,6 +2,7 @@
  * Decides when one backup does what, for as long as this cluster is active. Full backups and proofs take turns, and
  * increments go on beside them.
  */
+
 import type { BackupRow, BackupTask, DestinationState } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
 import { putJson } from '../barrier/json-entry.ts';
@@ -9,6 +10,7 @@ import type { Log } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
+import { hasElapsed, isAhead } from '../base/steady-clock.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Json } from '../logical/request.ts';
 import { Archiver, type Progress } from './archiver.ts';
@@ -64,7 +66,8 @@ export class Schedule {
   #damaged: string | undefined;
   /** The operator's requests that are not done, by kind. A backup settles those that came before it began. */
   readonly #ordered = { full: 0, increment: 0 };
-  #nextLook: number;
+  /** Undefined during a scheduled look. */
+  #nextLook: { readonly from: number; readonly pauseMs: number } | undefined;
   #lookMs = 0;
   /** Whether the history has the present shortfall of the destination. */
   #isShortfallNoted = false;
@@ -77,7 +80,7 @@ export class Schedule {
     this.#begun = deps.env.clock.now();
     this.#proofs = proofs;
     this.#ordered.full = Number(isFullOrdered);
-    this.#nextLook = this.#begun + this.#lookEveryMs();
+    this.#nextLook = { from: this.#begun, pauseMs: this.#lookEveryMs() };
     this.#log = deps.env.log.named('backup');
   }
 
@@ -118,7 +121,7 @@ export class Schedule {
   /** Reads the destination, so that `row` tells what it holds now. A failure shows there. */
   async refresh(): Promise<void> {
     const isPolled = [...this.#running].some(({ task }) => task !== 'increment');
-    const ageMs = this.#deps.env.clock.now() - (this.archiver.looked ?? 0);
+    const ageMs = Math.abs(this.#deps.env.clock.now() - (this.archiver.looked ?? 0));
     if (isPolled && ageMs < Math.min(POLLED_LOOK_MS_MAX, LOOK_PAUSE_FACTOR * this.#lookMs)) return;
     await this.#look();
   }
@@ -200,13 +203,16 @@ export class Schedule {
   #tick(): void {
     const { archiver } = this;
     const { interval, increment_interval, verify_interval } = this.settings;
-    if (this.#deps.env.clock.now() >= this.#nextLook) {
-      this.#nextLook = Number.POSITIVE_INFINITY;
+    if (
+      this.#nextLook &&
+      hasElapsed(this.#nextLook.from, this.#nextLook.pauseMs, this.#deps.env.clock.now())
+    ) {
+      this.#nextLook = undefined;
       this.#inScope(() => this.#look());
     }
     this.#noteShortfall();
     if (archiver.tip) {
-      const due = this.#isIncrementOwed() ? 0 : archiver.tip.time + increment_interval;
+      const due = this.#isIncrementOwed() ? 0 : this.#past(archiver.tip.time) + increment_interval;
       if (this.#isDue('increment', due, increment_interval)) this.#beginIncrement();
     }
     if (archiver.lastFull && this.#isDue('verify', this.#nextProof(), verify_interval)) {
@@ -235,7 +241,7 @@ export class Schedule {
             LOOK_PAUSE_MS_PER_FILE * archiver.catalog.files.length,
           )
         : RETRY_MS_MIN;
-    this.#nextLook = clock.now() + pauseMs;
+    this.#nextLook = { from: clock.now(), pauseMs };
     this.#noteShortfall();
     if (!this.#scope.signal.aborted) this.#gauge();
   }
@@ -270,7 +276,7 @@ export class Schedule {
     const { interval, verify_interval } = this.settings;
     const { newest, isOwed, verified = 0 } = this.#proofs;
     if (isOwed || newest?.passed !== true) return 0;
-    const [due, full] = [verified + verify_interval, this.#nextFull()];
+    const [due, full] = [this.#past(verified) + verify_interval, this.#nextFull()];
     const isRightBehind = due > full && due - full < Math.min(interval, verify_interval) / 2;
     return this.archiver.isIncremental && isRightBehind ? full : due;
   }
@@ -280,14 +286,22 @@ export class Schedule {
     const now = this.#deps.env.clock.now();
     const last = this.#last[task];
     if (last === undefined || last.failures === 0) return now >= at;
-    return now >= last.ended + Math.min(interval, RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (last.failures - 1));
+    return (
+      now >=
+      this.#past(last.ended) + Math.min(interval, RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (last.failures - 1))
+    );
   }
 
   #nextFull(): number {
     const { lastFull, tip, isIncremental, shortfall } = this.archiver;
     if (lastFull === undefined || lastFull.name === this.#damaged || this.#ordered.full > 0) return 0;
     if (isIncremental ? tip === undefined : shortfall !== '') return 0;
-    return lastFull.time + this.settings.interval;
+    return this.#past(lastFull.time) + this.settings.interval;
+  }
+
+  /** What a wrong clock has dated in the future counts as long ago. */
+  #past(time: number): number {
+    return isAhead(time, this.#deps.env.clock.now()) ? 0 : time;
   }
 
   #isIncrementOwed(): boolean {

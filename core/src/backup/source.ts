@@ -42,7 +42,7 @@ export function openSource(deps: BackupDeps, settings: Settings): Promise<Source
   return atDestination(deps, settings, async (destination) => ({
     settings,
     destination,
-    files: await listFiles(destination, settings.file_prefix, paceOf(deps.env)),
+    files: await listFiles(destination, settings.file_prefix, paceOf(deps.env), deps.env.clock.now()),
   }));
 }
 

@@ -9,7 +9,12 @@ export interface Clock {
   now(): number;
   /** Never goes back, milliseconds with fraction; only differences mean something. */
   monotonic(): number;
+  /** Of a steady clock that has gone back. Another object after each such step. */
+  stepBack?(): StepBack | undefined;
 }
+
+/** The monotonic time plus `offsetMs` is what the clock would show had it never gone back. */
+export type StepBack = { readonly offsetMs: number };
 
 export interface Entropy {
   /** `length` unpredictable bytes. */

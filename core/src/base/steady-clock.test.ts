@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { steadyClock } from './steady-clock.ts';
+import { nowFor, steadyClock } from './steady-clock.ts';
+import { testEnv } from './testing/env.ts';
 
 function settable() {
   const time = { wall: 1_000_000, monotonic: 500 };
-  const clock = steadyClock({ now: () => time.wall, monotonic: () => time.monotonic });
+  const clock = steadyClock({ now: () => time.wall, monotonic: () => time.monotonic }, testEnv().log);
   return { time, clock };
 }
 
@@ -18,7 +19,7 @@ test('it is the wall clock while that goes forward', () => {
   assert.equal(clock.now(), 4_600_010, 'a jump forward is taken');
 });
 
-test('when the wall clock is set back, time goes on at its pace until the wall has caught up', () => {
+test('when the wall clock is set back a little, time goes on at its pace until the wall has caught up', () => {
   const { time, clock } = settable();
   clock.now();
   time.wall -= 5000;
@@ -34,7 +35,7 @@ test('when the wall clock is set back, time goes on at its pace until the wall h
   assert.equal(clock.now(), time.wall);
 });
 
-test('it never goes back, whatever the wall does', () => {
+test('it follows no brief step back', () => {
   const { time, clock } = settable();
   let last = clock.now();
   for (const step of [5, -1000, 7, 3_600_000, -3_600_000, 1, -1, 3, 1e9, -2e9]) {
@@ -44,4 +45,15 @@ test('it never goes back, whatever the wall does', () => {
     assert.ok(now >= last, `${now} after ${last}`);
     last = now;
   }
+});
+
+test('it follows a correction that lasts, and what began before runs on', () => {
+  const { time, clock } = settable();
+  const begun = clock.now();
+  time.wall -= 600_000;
+  assert.equal(clock.now(), begun);
+  time.wall += 3000;
+  time.monotonic += 3000;
+  assert.equal(clock.now(), time.wall);
+  assert.deepEqual([nowFor(clock, begun), nowFor(clock, time.wall)], [begun + 3000, time.wall]);
 });

@@ -14,6 +14,7 @@ import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
 import type { SecretLease } from '../leases/lease.ts';
 import { needsStorage } from '../leases/list.ts';
 import { gaugeMounts } from '../leases/mount-usage.ts';
+import { createPostdatedExpiry } from '../leases/postdated.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../leases/usage.ts';
 import type { Backend } from '../logical/backend.ts';
@@ -133,6 +134,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   });
   const expire = createExpiry(store, tokens, revoker);
   leasedJob('lease expiry', async () => (await expire()).pauseMs);
+  leasedJob('expiry of postdated leases', createPostdatedExpiry(store, tokens, revoker));
   job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   job('migration of cluster-local data', async (signal) =>
     (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,

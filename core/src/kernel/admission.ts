@@ -42,7 +42,7 @@ export async function admitUnderLease(
   facts: RoutingFacts,
 ): Promise<void> {
   const { clock, timers } = core.env;
-  const isNew = () => clock.now() - (core.activeSince() ?? 0) < FIRST_GRANT_MS_MAX;
+  const isNew = () => Math.abs(clock.now() - (core.activeSince() ?? 0)) < FIRST_GRANT_MS_MAX;
   while (core.replication.isOutOfService() && isNew()) await timers.sleep(POLL_MS);
   admit(core, request, { ...facts, leaseLapsed: core.replication.isOutOfService() });
 }

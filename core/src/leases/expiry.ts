@@ -21,7 +21,7 @@ import type { SecretRevoker } from './secret-revoker.ts';
 import { stepTidy, tidyPending } from './tidy.ts';
 
 /** An expired token touches at most about 20 rows. */
-const LEASES_PER_STEP_MAX = Math.floor(REVOCATION_ROWS_MAX / 20);
+export const LEASES_PER_STEP_MAX: number = Math.floor(REVOCATION_ROWS_MAX / 20);
 const REVOKED_TOKENS_PER_STEP_MAX = 64;
 /** How far a step looks behind secrets whose engines do not answer. */
 const PAGES_PER_STEP_MAX = 25;
@@ -162,7 +162,7 @@ async function cleanStep(tx: Tx, deps: TokenDeps): Promise<number> {
 }
 
 /** Ends tokens whose time has come. */
-async function endTokens(store: Store, deps: TokenDeps, due: readonly DueLease[]): Promise<void> {
+export async function endTokens(store: Store, deps: TokenDeps, due: readonly DueLease[]): Promise<void> {
   await store.transact(async (tx) => {
     for (const lease of due) {
       // Renewed meanwhile: its row has moved.

@@ -4,6 +4,7 @@ import { putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
 import { badRequest } from '../base/refusal.ts';
+import { nowFor } from '../base/steady-clock.ts';
 import { stopwatch } from '../base/stopwatch.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { authLeaseId, leaseExpiryKey, tokenKey } from '../tokens/keys.ts';
@@ -48,7 +49,7 @@ export async function renewToken(
       backendMaxTtlMs: renewal.maxTtlMs ?? stored.maxTtlMs ?? 0,
       explicitMaxTtlMs: renewal.explicitMaxTtlMs ?? stored.explicitMaxTtlMs,
       periodMs: renewal.periodMs ?? stored.periodMs,
-      startTime: stored.creationTime,
+      startTime: startOf(deps, stored.creationTime, now),
     },
     now,
   );
@@ -89,7 +90,7 @@ export async function renewedLease(
       backendMaxTtlMs: maxTtlMs ?? lease.maxTtlMs,
       explicitMaxTtlMs: 0,
       periodMs: 0,
-      startTime: lease.issueTime,
+      startTime: startOf(deps, lease.issueTime, now),
     },
     now,
   );
@@ -128,4 +129,9 @@ export async function renewLease(
 /** How long the last renewal gave; `made`, the TTL of the making, before there was one. */
 function lastTtl(made: number, lastRenewal: number | undefined, expireTime: number): number {
   return lastRenewal === undefined ? made : expireTime - lastRenewal;
+}
+
+/** A start that the clock has gone behind counts by its age, or the maximum TTL would grow by that step. */
+function startOf({ env }: TokenDeps, time: number, now: number): number {
+  return time <= now || env.clock.stepBack?.() === undefined ? time : now - (nowFor(env.clock, time) - time);
 }

@@ -16,7 +16,7 @@ import { loggedCause, revokeErrorOf } from './revoke.ts';
 
 /** First wait after a failed revocation, doubled each time (Vault: 10 s, six attempts). */
 const RETRY_FIRST_MS = 10_000;
-const RETRY_MS_MAX = 600_000;
+export const RETRY_MS_MAX = 600_000;
 /** Until a secret that was never confirmed is revoked for the second time. */
 const SECOND_LOOK_MS = 600_000;
 /** Most revocations under way, and most of them of one role. One that has none under way may begin one in any case. */

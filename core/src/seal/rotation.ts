@@ -1,8 +1,10 @@
 /** When the active node rotates the encryption key by itself. */
+
 import type { BarrierControl } from '../barrier/barrier.ts';
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
+import { hasElapsed } from '../base/steady-clock.ts';
 
 export type RotationConfig = {
   readonly maxOperations: number;
@@ -35,7 +37,7 @@ export async function rotateWhenDue(barrier: BarrierControl, env: Env): Promise<
   return barrier.transact(async (tx) => {
     const config = await readRotationConfig(tx);
     const { encryptions, installTime } = barrier.keyStatus();
-    const old = config.intervalMs > 0 && env.clock.now() - installTime >= config.intervalMs;
+    const old = config.intervalMs > 0 && hasElapsed(installTime, config.intervalMs, env.clock.now());
     if (!config.enabled || !(old || encryptions >= config.maxOperations)) return false;
     await barrier.rotate(tx);
     tx.afterCommit(() => {

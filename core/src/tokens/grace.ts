@@ -2,8 +2,10 @@
  * The window of grace after a crash failover: one row, whatever the number of leases. Tokens have a part in it only where the
  * configuration asks for that, because a token that had expired works again meanwhile (R26).
  */
+
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
+import { isAhead } from '../base/steady-clock.ts';
 import { findMountInCluster } from '../mounts/table.ts';
 import type { TokenEntry } from './token.ts';
 
@@ -30,7 +32,7 @@ export async function beginGrace(
   tokenMaxTtlMs: number | undefined,
 ): Promise<void> {
   if (graceMsMax === 0 || from >= now) return;
-  const earlier = await graceAt(tx, from);
+  const earlier = await graceAt(tx, from, now);
   const outageMs = now - from + (earlier?.outageMs ?? 0);
   const grace: Grace = {
     from: earlier?.from ?? from,
@@ -46,10 +48,10 @@ export function endGrace(tx: Tx): void {
   tx.delete(GRACE_KEY);
 }
 
-/** The grace that runs at `now`. */
-export async function graceAt(tx: ReadTx, now: number): Promise<Grace | undefined> {
+/** The grace that runs at `time`. One that began under a clock which was ahead would last for that much longer. */
+export async function graceAt(tx: ReadTx, time: number, now: number = time): Promise<Grace | undefined> {
   const grace = await getFrozenJson<Grace>(tx, GRACE_KEY);
-  return grace !== undefined && now < grace.until ? grace : undefined;
+  return grace !== undefined && time < grace.until && !isAhead(grace.to, now) ? grace : undefined;
 }
 
 /** When the grace of a life ends; undefined when it has none any more. No renewal could have gone beyond `limit`. */

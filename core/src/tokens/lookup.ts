@@ -4,6 +4,7 @@ import { getFrozenJson } from '../barrier/json-entry.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../base/limits.ts';
 import { isWithin } from '../base/namespace.ts';
+import { nowFor } from '../base/steady-clock.ts';
 import { liveChain } from '../namespaces/registry.ts';
 import { openBatch } from './batch.ts';
 import type { TokenDeps } from './deps.ts';
@@ -46,7 +47,7 @@ export async function lookupTokenById(
   id: string,
 ): Promise<TokenEntry | undefined> {
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
-  const now = deps.env.clock.now();
+  const now = tokenNow(deps, entry);
   if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now))))
     return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
@@ -73,6 +74,11 @@ export function listAccessors(
   return tx.list(accessorPrefix(tx.namespace?.id), page);
 }
 
+/** The present, on the clock by which the token got its end. */
+export function tokenNow({ env }: Pick<TokenDeps, 'env'>, entry: TokenEntry | undefined): number {
+  return nowFor(env.clock, entry?.lastRenewalTime ?? entry?.creationTime ?? 0);
+}
+
 /** Whether a token's time is over. A token is dead at its very expiry time. */
 export function isExpired(entry: TokenEntry, now: number): boolean {
   return entry.expireTime !== undefined && entry.expireTime <= now;
@@ -88,7 +94,6 @@ export async function ancestors(
   parent: string,
 ): Promise<{ readonly alive: boolean; readonly depth: number }> {
   if (parent === '') return { alive: true, depth: 0 };
-  const now = deps.env.clock.now();
   const prefixes = await revokedPrefixes(tx);
   let id = parent;
   let depth = 0;
@@ -98,6 +103,7 @@ export async function ancestors(
       const revoked = await getFrozenJson<RevokedToken>(tx, revokedKey(id));
       return { alive: revoked?.children === 'orphan', depth };
     }
+    const now = tokenNow(deps, entry);
     const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now));
     if (ended || belowRevoked(prefixes, entry)) return { alive: false, depth };
     id = entry.parent;
@@ -107,7 +113,7 @@ export async function ancestors(
 
 async function lookupBatch(tx: ReadTx, deps: TokenDeps, text: string): Promise<TokenEntry | undefined> {
   const entry = openBatch(deps, text);
-  if (entry === undefined || isExpired(entry, deps.env.clock.now())) return undefined;
+  if (entry === undefined || isExpired(entry, tokenNow(deps, entry))) return undefined;
   if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   // A batch token cannot be made an orphan later, since its parent is written inside it: its parent itself
   // must be there, as in Vault.

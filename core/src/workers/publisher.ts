@@ -83,6 +83,7 @@ export class Publisher {
     const [wall, monotonic] = [clock.now(), clock.monotonic()];
     const ms = this.#grantMs();
     this.publish();
+    state.set('stepBackOffset', clock.stepBack?.()?.offsetMs ?? 0);
     state.set('clockOffset', wall - monotonic);
     state.set('grantedUntilWall', wall + ms);
     state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);

@@ -7,8 +7,10 @@ const SLOTS = {
   grantedUntil: 0,
   /** The same on the wall clock, because the monotonic clock stops while the machine is suspended. */
   grantedUntilWall: 4,
-  /** The writer's wall clock, which never goes back, minus the monotonic clock. */
+  /** The writer's steady clock minus the monotonic clock. */
   clockOffset: 5,
+  /** Its `StepBack`; 0 while it has none. */
+  stepBackOffset: 6,
   /** Raised whenever the keys or the facts of a session may have changed. */
   session: 1,
   /** 1 while there is key material that the DR secondaries have not confirmed. */

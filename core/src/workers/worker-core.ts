@@ -11,7 +11,6 @@ import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, Log } from '../base/env.ts';
 import { Memory } from '../base/memory.ts';
-import { steadyClock } from '../base/steady-clock.ts';
 import { NotActive } from '../ha/state.ts';
 import type { Core } from '../kernel/core.ts';
 import type { Ledger } from '../ledger/ledger.ts';
@@ -98,7 +97,11 @@ function envOf({ env, facts, state }: WorkerCoreDeps): Env {
   const now = () => Math.max(clock.now(), Math.floor(clock.monotonic() + state.get('clockOffset')));
   return {
     ...env,
-    clock: steadyClock({ now, monotonic: () => clock.monotonic() }),
+    clock: {
+      now,
+      monotonic: () => clock.monotonic(),
+      stepBack: () => ({ offsetMs: state.get('stepBackOffset') }),
+    },
     ...(entryBytesMax !== undefined && { entryBytesMax }),
   };
 }

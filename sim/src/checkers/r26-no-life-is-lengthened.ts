@@ -18,8 +18,12 @@ export const R26: Invariant = {
         highest = Math.max(highest, clock.offset);
       }
     };
+    const setBack = new Set<string>();
     return {
       committed: look,
+      logged({ name }, _level, message) {
+        if (message.includes('system time was set back')) setBack.add(name);
+      },
       answered(machine, request, reply) {
         look();
         const operation = world.operations.of(request);
@@ -31,9 +35,12 @@ export const R26: Invariant = {
         );
         if (made === undefined) return;
         const freezes = world.injected.get('clock-freeze') ?? 0;
-        // A process that has seen a moment never goes behind it, whatever becomes of the clock.
+        // A process that has seen a moment goes behind it only after saying so.
         const same =
-          made.machine === machine && made.start === machine.starts && operation.start === made.start;
+          !setBack.has(machine.name) &&
+          made.machine === machine &&
+          made.start === machine.starts &&
+          operation.start === made.start;
         const skew = same ? 0 : highest - lowest + FREEZE_MS_MAX * freezes;
         const age = operation.invoked - (made.answered ?? made.invoked);
         const life = Number(made.value) * 1000;

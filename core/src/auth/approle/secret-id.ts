@@ -16,6 +16,7 @@ import { EMPTY } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { lowerUuid } from '../../base/ids.ts';
 import { mustSpendHere } from '../../base/single-use.ts';
+import { nowFor } from '../../base/steady-clock.ts';
 import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../logical/subject.ts';
 import { localPrefix, type MountEntry } from '../../mounts/mount.ts';
 import { keyedHash, type Role } from './role.ts';
@@ -90,7 +91,10 @@ export async function findByHash(
   hash: string,
 ): Promise<FoundSecretId | undefined> {
   const secretId = await getJson<SecretId>(ids, idKey(role.uuid, hash));
-  if (secretId === undefined || (secretId.expirationTime ?? Number.POSITIVE_INFINITY) <= env.clock.now()) {
+  if (
+    secretId === undefined ||
+    (secretId.expirationTime ?? Number.POSITIVE_INFINITY) <= nowFor(env.clock, secretId.creationTime)
+  ) {
     return undefined;
   }
   return { hash, secretId };

@@ -50,7 +50,7 @@ function knownVerdict(
 ): Verdict | undefined {
   const now = env.clock.now();
   const found = verdicts.get(key);
-  if (found === undefined || (found.nextUpdate ?? 0) < now || now - found.askedAt > VERDICT_MS_MAX)
+  if (found === undefined || (found.nextUpdate ?? 0) < now || Math.abs(now - found.askedAt) > VERDICT_MS_MAX)
     return undefined;
   return ageMsMax > 0 && now - found.thisUpdate > ageMsMax ? undefined : found;
 }

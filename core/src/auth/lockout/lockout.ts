@@ -10,7 +10,8 @@ import { messageOf } from '@holdfast/api/values';
 import type { Store, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { LOCKOUT_NAMES_MAX } from '../../base/limits.ts';
-import { dropLock, type Lock, lockedUntil, putLock } from './locks.ts';
+import { nowFor } from '../../base/steady-clock.ts';
+import { dropLock, getLock, type Lock, putLock } from './locks.ts';
 import type { LockoutSettings } from './settings.ts';
 
 /** Who wants to log in where. */
@@ -67,9 +68,10 @@ export function createLockout(env: Env): Lockout {
 
   return {
     async isLocked(tx, { accessor, user }) {
-      const now = env.clock.now();
-      if ((failures.get(keyOf(accessor, user))?.lockedUntil ?? 0) > now) return true;
-      return ((await lockedUntil(tx, env, accessor, user)) ?? 0) > now;
+      const { lockedUntil = 0, last = 0 } = failures.get(keyOf(accessor, user)) ?? {};
+      if (lockedUntil > nowFor(env.clock, last)) return true;
+      const { until = 0, since = 0 } = (await getLock(tx, env, accessor, user)) ?? {};
+      return until > nowFor(env.clock, since);
     },
 
     hasFailures: ({ accessor, user }) => failures.has(keyOf(accessor, user)),
@@ -78,8 +80,9 @@ export function createLockout(env: Env): Lockout {
       const key = keyOf(accessor, user);
       const now = env.clock.now();
       const before = failures.get(key);
-      if (before !== undefined && before.lockedUntil > now) return false;
-      const again = before !== undefined && now - before.last <= settings.counterResetMs;
+      if (before !== undefined && before.lockedUntil > nowFor(env.clock, before.last)) return false;
+      const again =
+        before !== undefined && nowFor(env.clock, before.last) - before.last <= settings.counterResetMs;
       const count = (again ? before.count : 0) + 1;
       const locks = count >= settings.threshold;
       const until = locks ? now + settings.durationMs : 0;
@@ -89,12 +92,12 @@ export function createLockout(env: Env): Lockout {
         mount_accessor: accessor,
         seconds: settings.durationMs / 1000,
       });
-      if (known) await storeLock(store, accessor, { user, until });
+      if (known) await storeLock(store, accessor, { user, since: now, until });
       return true;
     },
 
     async succeeded(tx, { accessor, user }) {
-      if ((await lockedUntil(tx, env, accessor, user)) !== undefined) dropLock(tx, env, accessor, user);
+      if ((await getLock(tx, env, accessor, user)) !== undefined) dropLock(tx, env, accessor, user);
       tx.afterCommit(() => failures.delete(keyOf(accessor, user)));
     },
 

@@ -4,14 +4,18 @@
  *
  * DR followers have the entries too, so a lock outlives a promotion.
  */
+
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { isAhead, nowFor } from '../../base/steady-clock.ts';
 
 export type Lock = {
   /** As identity knows the user. */
   readonly user: string;
+  /** Absent in locks of older versions. */
+  readonly since?: number;
   /** When it ends, ms since 1970. */
   readonly until: number;
 };
@@ -20,14 +24,9 @@ export const LOCKS = 'local/core/locked-users/';
 /** Locks read at once. */
 const PAGE = 500;
 
-/** When the lock of a user ends; undefined when there is none. It may be over. */
-export async function lockedUntil(
-  tx: ReadTx,
-  env: Env,
-  accessor: string,
-  user: string,
-): Promise<number | undefined> {
-  return (await getJson<Lock>(tx, lockKey(env, accessor, user)))?.until;
+/** It may be over. */
+export function getLock(tx: ReadTx, env: Env, accessor: string, user: string): Promise<Lock | undefined> {
+  return getJson<Lock>(tx, lockKey(env, accessor, user));
 }
 
 export function putLock(tx: Tx, env: Env, accessor: string, lock: Lock): void {
@@ -54,7 +53,7 @@ export async function lockedUsers(
   return found;
 }
 
-/** Clears locks away that are over, a page at most, and reports how many users are locked out. Returns how many it did. */
+/** Clears locks away that are over and redates those of the future, a page at most. Reports how many users are locked out. Returns how many it did. */
 export async function endLocks(store: Store, env: Env): Promise<number> {
   const now = env.clock.now();
   const { locked, over } = await store.read((tx) => sortedLocks(tx, now));
@@ -65,6 +64,10 @@ export async function endLocks(store: Store, env: Env): Promise<number> {
       const lock = await getJson<Lock>(tx, key);
       // Locked out again meanwhile.
       if (lock !== undefined && lock.until <= now) tx.delete(key);
+      else if (lock?.since !== undefined && isAhead(lock.since, now)) {
+        const leftMs = lock.until - Math.max(lock.since, nowFor(env.clock, lock.since));
+        putJson(tx, key, { ...lock, since: now, until: now + leftMs } satisfies Lock);
+      }
     }
   });
   return over.length;
@@ -78,7 +81,7 @@ async function sortedLocks(
   let locked = 0;
   for await (const { key, lock } of allLocks(tx, LOCKS)) {
     if (lock.until > now) locked += 1;
-    else if (over.length < PAGE) over.push(key);
+    if (over.length < PAGE && (lock.until <= now || isAhead(lock.since ?? 0, now))) over.push(key);
   }
   return { locked, over };
 }

@@ -11,7 +11,7 @@ import { entityOfToken, identityOf } from '../../identity/entity.ts';
 import { type Context, route } from '../../logical/context.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import { tokenGraceEnd } from '../../tokens/grace.ts';
-import { lookupByAccessor, lookupToken, lookupTokenById } from '../../tokens/lookup.ts';
+import { lookupByAccessor, lookupToken, lookupTokenById, tokenNow } from '../../tokens/lookup.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
 import { callerOf, depsOf } from './deps.ts';
 
@@ -45,7 +45,7 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
 
 /** The parent is left out: who knew it could climb. */
 async function tokenJson(call: Context, entry: TokenEntry, text: string): Promise<Json> {
-  const now = call.env.clock.now();
+  const now = tokenNow(call, entry);
   // Clients take a ttl of 0 for a token that never ends.
   const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
   return {

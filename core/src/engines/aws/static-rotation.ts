@@ -13,6 +13,7 @@ import { currentEpoch } from '../../accounts/seed.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import { textAt } from '../../base/parsed.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { hasElapsed } from '../../base/steady-clock.ts';
 import type { AwsClient } from '../../logical/aws-client.ts';
 import type { World } from '../../logical/reach.ts';
 import { getAccount } from './account.ts';
@@ -71,7 +72,9 @@ export async function attendStatic(world: World, name: string): Promise<number |
     expireTime = Math.max(expireTime, lost.createTime + role.periodMs);
     await storeKey(world, name, role, { ...key, expireTime, epoch: currentEpoch(world) });
   }
-  return expireTime > world.env.clock.now() ? expireTime : rotateStatic(world, name, role, user, listed.id);
+  return hasElapsed(expireTime - role.periodMs, role.periodMs, world.env.clock.now())
+    ? rotateStatic(world, name, role, user, listed.id)
+    : expireTime;
 }
 
 /** `storedId` is the key that the role gives out, while AWS has it. Gives the time of the next rotation. */

@@ -182,3 +182,28 @@ test('a static role that gets its first password again repeats none of the later
   await write('rotate-role/app');
   assert.deepEqual([server.letsIn(former), server.letsIn(await read('static-creds/app'))], [false, true]);
 });
+
+test('passwords rotate and users expire on time after a clock that was ahead', async () => {
+  const { server, env, write, read, pass } = await databaseWorld();
+  await pass(1000 * HOUR);
+  await write('static-roles/app', { ...APP, rotation_period: HOUR });
+  await write('roles/reader', { default_ttl: 20 });
+  const accounts = [await read('static-creds/app'), await read('creds/reader')];
+  const valid = () => accounts.map((account) => server.letsIn(account));
+  env.clock.setNow(env.clock.now() - 1000 * HOUR * 1000);
+  await env.clock.advance(15_000);
+  assert.deepEqual(valid(), [false, true]);
+  await env.clock.advance(15_000);
+  assert.deepEqual(valid(), [false, false]);
+});
+
+test('a start finds the rotations that were planned under a clock that was ahead', async () => {
+  const { server, env, disk, write, read, pass, restart } = await databaseWorld();
+  await pass(1000 * HOUR);
+  await write('static-roles/app', { ...APP, rotation_period: HOUR });
+  await pass(100);
+  const account = await read('static-creds/app');
+  env.clock.setNow(env.clock.now() - 1000 * HOUR * 1000);
+  await (await restart(disk.clone())).pass(6);
+  assert.equal(server.letsIn(account), false);
+});

@@ -2,7 +2,9 @@
  * Counts by keys: a counter in storage would make all issues of a mount conflict. A million keys take seconds, so readers share
  * one count, and a large one is kept for a while.
  */
+
 import type { Slot } from '../../base/memory.ts';
+import { nowFor } from '../../base/steady-clock.ts';
 import type { World } from '../../logical/reach.ts';
 import { keyPages } from './stored.ts';
 
@@ -21,7 +23,8 @@ export async function keyCount(source: Source, prefix: string, since = 0): Promi
   const { env } = source;
   const counts = source.instance.memory(COUNTS_BY_PREFIX);
   const known = counts.get(prefix);
-  if (known !== undefined && known.begun >= since && env.clock.now() < known.keptUntil) return known.total;
+  if (known !== undefined && known.begun >= since && nowFor(env.clock, known.begun) < known.keptUntil)
+    return known.total;
   const count = { total: scan(source, prefix), begun: env.clock.now(), keptUntil: Number.POSITIVE_INFINITY };
   counts.set(prefix, count);
   const total = await count.total.catch(() => 0);

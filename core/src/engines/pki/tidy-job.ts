@@ -3,6 +3,7 @@
 import { AUTO_TIDY_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
 import { getJson } from '../../barrier/json-entry.ts';
 import { utf8 } from '../../base/bytes.ts';
+import { isAhead } from '../../base/steady-clock.ts';
 import type { BackendJob } from '../../logical/backend.ts';
 import type { Context } from '../../logical/context.ts';
 import type { JobContext } from '../../logical/instance.ts';
@@ -80,13 +81,14 @@ async function dueTime(
   mount: MountEntry,
   activeSince: number,
 ): Promise<number> {
+  const past = (time = 0) => (isAhead(time, env.clock.now()) ? 0 : time);
   if (run?.state === 'Running')
-    return run.settings.pause_duration > 0 ? run.time + run.settings.pause_duration : 0;
+    return run.settings.pause_duration > 0 ? past(run.time) + run.settings.pause_duration : 0;
   const config = await autoTidyConfig.get(view);
   if (!config.enabled) return Number.POSITIVE_INFINITY;
-  const last = Math.max(run?.time ?? 0, (await getJson<number>(view, ENABLED_TIME)) ?? 0);
+  const last = Math.max(past(run?.time), past(await getJson<number>(view, ENABLED_TIME)));
   const due = last + Math.max(config.interval_duration, INTERVAL_MS_MIN);
-  if (last >= activeSince) return due;
+  if (last >= past(activeSince)) return due;
   // Each mount has its own place in the window, so that they do not all begin together.
   const share = (env.crypto.sha256(utf8(mount.uuid))[0] ?? 0) / 255;
   return Math.max(

@@ -1,4 +1,5 @@
 /** Rotation by time: keys with an auto_rotate_period get a new version when their latest is that old. */
+import { hasElapsed } from '../../base/steady-clock.ts';
 import type { BackendJob } from '../../logical/backend.ts';
 import type { JobContext } from '../../logical/instance.ts';
 import { ItemFailure } from './failure.ts';
@@ -11,12 +12,12 @@ const KEYS_PER_STEP_MAX = 256;
 /** Rotations come one at a time, and wait behind no request of their mount. */
 const TURN = 'rotation of transit keys';
 
-/** When the latest version of `key` has to be replaced; undefined is never. */
-async function dueTime(view: Parameters<typeof getKey>[0], key: Key): Promise<number | undefined> {
+/** Whether the latest version of `key` has to be replaced. */
+async function isDue(view: Parameters<typeof getKey>[0], key: Key, now: number): Promise<boolean> {
   if (key.softDeleted || key.autoRotatePeriodMs === 0 || (key.imported && !key.allowImportedRotation))
-    return undefined;
+    return false;
   const latest = (await getVersions(view, key.name, [key.latestVersion])).get(key.latestVersion);
-  return latest && latest.creationTime + key.autoRotatePeriodMs;
+  return latest !== undefined && hasElapsed(latest.creationTime, key.autoRotatePeriodMs, now);
 }
 
 export const autoRotation: BackendJob = {
@@ -42,8 +43,7 @@ async function rotateIfDue({ instance, env, signal }: JobContext, name: string):
   const found = await store.read(async (tx) => {
     const view = await instance.view(tx);
     const key = await getKey(view, name);
-    const due = key && (await dueTime(view, key));
-    return due !== undefined && due <= env.clock.now() ? key : undefined;
+    return key && (await isDue(view, key, env.clock.now())) ? key : undefined;
   });
   if (found === undefined) return;
   try {

@@ -147,7 +147,8 @@ export class Forwarding {
   }
 
   #sinceMs({ time }: HandedOver): number {
-    return this.#deps.env.clock.now() - time;
+    // A clock that was set back must not keep this cluster in the load balancer.
+    return Math.abs(this.#deps.env.clock.now() - time);
   }
 
   #forwards(connectedMs: number): boolean {

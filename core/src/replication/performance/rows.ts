@@ -2,12 +2,14 @@
  * What performance replication stores (docs/formats/performance-replication.md). The role is below `local/`, so a promoted DR
  * secondary takes it over. Epochs and filters are below `shared/`, so a promoted performance secondary has them.
  */
+
 import { SET_KEYRING_KEY } from '../../barrier/barrier.ts';
 import { getFrozenJson, getJson, putJson } from '../../barrier/json-entry.ts';
 import { PROGRESS_KEY } from '../../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { isAhead } from '../../base/steady-clock.ts';
 import { type Feature, featureKey } from '../../ledger/features.ts';
 import type { Position } from '../../ledger/ledger.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
@@ -143,7 +145,9 @@ export function storeProgress(tx: Tx, progress: Progress | undefined): void {
 
 /** How old the shared data is at most, ms; undefined when that is unknown. */
 export function stalenessOf({ completeAt }: Progress, now: number): number | undefined {
-  return completeAt === undefined ? undefined : Math.max(0, Math.round(now - completeAt));
+  return completeAt === undefined || isAhead(completeAt, now)
+    ? undefined
+    : Math.max(0, Math.round(now - completeAt));
 }
 
 /** Oldest first. */

@@ -38,7 +38,11 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
   cleanup.defer(() => rmSync(folder, { recursive: true, force: true }));
   t.after(() => cleanup.disposeAsync());
   let origin = Date.UTC(2026, 2, 1);
-  const clock = { now: () => origin + Math.floor(performance.now()), monotonic: () => performance.now() };
+  let skippedMs = 0;
+  const clock = {
+    now: () => origin + Math.floor(performance.now()),
+    monotonic: () => skippedMs + performance.now(),
+  };
   const env = { ...testEnv(), clock, timers: systemTimers(), entropy: systemEntropy() };
   const network = new MemoryNetwork(env.timers);
   const edge: BackupEdge = {
@@ -138,6 +142,13 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
       readdirSync(folder)
         .filter((name) => name.endsWith(ending))
         .sort(),
+    /** Sets the system time back, and skips the seconds that `site` takes to follow it. */
+    setBack(site: Awaited<ReturnType<typeof start>>, ms: number): void {
+      origin -= ms;
+      site.vault.core.env.clock.now();
+      origin += 4000;
+      skippedMs += 4000;
+    },
     /** Lets time pass, and gives the moment in its middle. */
     pass(ms = 1000): string {
       origin += ms;

@@ -71,6 +71,17 @@ test('wrong passcodes are counted for both flows together, also concurrent ones,
   assert.ok(hasToken(await validate(id, { phone: [code(ann.url)] })));
 });
 
+test('wrong passcodes under a clock that was ahead lock nobody out after its correction', async () => {
+  const { code, addUser, enforce, logIn, clock } = await world();
+  const ann = await addUser('ann');
+  await enforce('all');
+  clock.setNow(clock.now() + 86_400_000);
+  for (const guess of '12345') await logIn('ann', `phone:${guess}`);
+  clock.setNow(clock.now() - 86_400_000);
+  await clock.advance(6000);
+  assert.ok(hasToken(await logIn('ann', `phone:${code(ann.url)}`)));
+});
+
 test('an enforcement applies by accessor, type, entity, and nested or external group', async () => {
   const { sites, a, accessor, addUser, enforce, logIn, validate } = await world();
   const ann = await addUser('ann');

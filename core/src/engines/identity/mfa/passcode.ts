@@ -3,10 +3,12 @@
  * result: concurrent guesses then conflict, so each is counted. DR secondaries have these entries too. As in Vault, each cluster
  * of a performance replication set has its own.
  */
+
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { Tx } from '../../../barrier/store.ts';
 import type { Env } from '../../../base/env.ts';
 import { mustSpendHere } from '../../../base/single-use.ts';
+import { isAhead } from '../../../base/steady-clock.ts';
 import { LOCAL_ROOT } from '../../../identity/keys.ts';
 import type { MfaMethod } from '../../../identity/mfa/methods.ts';
 import type { MfaSecret } from '../../../identity/mfa/secrets.ts';
@@ -49,7 +51,7 @@ export async function checkPasscode(
   const now = env.clock.now();
   const periodMs = secret.periodSeconds * 1000;
   const use = (await getJson<Use>(tx, USES + secret.id)) ?? UNUSED;
-  const failures = now < use.failuresUntil ? use.failures : 0;
+  const failures = now < use.failuresUntil && !isAhead(use.failuresUntil - periodMs, now) ? use.failures : 0;
   if (failures >= attemptsMax) {
     // Vault's text, in which its web interface finds the time to wait.
     const counts = `${failures + 1} exceeded the allowed attempts ${attemptsMax}`;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { Refusal } from '../../../base/refusal.ts';
@@ -13,7 +14,7 @@ import {
   sealActivation,
 } from './activation.ts';
 import { dialAddress } from './address.ts';
-import { createSecondaryLeaf, createSetCa } from './ca.ts';
+import { createNodeCa, createSecondaryLeaf, createSetCa } from './ca.ts';
 import { generateKeyPair, loadKeyPair, parsePublicKey } from './public-key.ts';
 import { checkSecondaryId, SecondaryRegistry } from './registry.ts';
 import { openBox, sealTo } from './sealed-box.ts';
@@ -131,4 +132,18 @@ test('a new key pair replaces the last, and its public half is recognised', asyn
   const second = await generateKeyPair(store, PAIR_KEY, crypto);
   assert.deepEqual(parsePublicKey(second), (await store.read((tx) => loadKeyPair(tx, PAIR_KEY)))?.publicKey);
   for (const bad of ['', 'AAAA', `A${second}`, '!!']) assert.throws(() => parsePublicKey(bad), isBad, bad);
+});
+
+test('the validity of the certificates of links and nodes does not depend on the clock', async () => {
+  const { authority, server } = await createSetCa(env, 'set');
+  const all = [
+    authority,
+    server,
+    await createSecondaryLeaf(env, authority, 'b'),
+    (await createNodeCa(env)).identity,
+  ];
+  for (const { certificate } of all) {
+    const { validFrom, validTo } = new X509Certificate(certificate);
+    assert.match(`${validFrom} ${validTo}`, /1970.*9999/);
+  }
 });

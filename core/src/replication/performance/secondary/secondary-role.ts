@@ -154,7 +154,8 @@ export class SecondaryRole {
     const reply = await session.call(name, body);
     const { index } = reply;
     const answered = clock.now();
-    const hasArrived = () => session.applied.value >= index || completeAt() > answered;
+    const hasArrived = () =>
+      session.applied.value >= index || (completeAt() > answered && completeAt() <= clock.now());
     // A refusal waits too: after a check-and-set conflict the client reads the newer version.
     const isApplied = await session.applied.reachedWithin(index, waitMs, timers, session.signal);
     const refusal = refusalIn(reply);
