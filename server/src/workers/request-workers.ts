@@ -14,6 +14,7 @@ import type { Front } from '../http/front.ts';
 import type { Listener } from '../http/listener.ts';
 import type { Duplicate } from '../process/duplicate.ts';
 import type { MetricsRegistry } from '../process/metrics.ts';
+import { passingProblem } from '../storage/room.ts';
 import { CONNECTIONS_PER_THREAD_MIN, type Loads, movesOf, placeOf, workersFor } from './balance.ts';
 import { LoadMeter, TICK_MS } from './load-meter.ts';
 import type { Plan } from './plan.ts';
@@ -235,6 +236,11 @@ export class RequestWorkers {
       this.#state = { kind: 'running', duplicate };
       this.#watch();
     } catch (error) {
+      if (this.#state === loading && passingProblem(error) !== undefined) {
+        // The next tick tries again.
+        this.#state = { kind: 'waiting' };
+        return this.#watch();
+      }
       this.#state = { kind: 'off' };
       clearInterval(this.#timer);
       this.#log.write('warn', 'request workers are not available; one thread serves all requests', {
