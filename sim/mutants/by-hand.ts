@@ -140,8 +140,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-part-is-called-complete',
     file: 'replication/dr/stranded/stranded.ts',
-    find: 'complete: facts.fork !== undefined && from === wanted,',
-    replace: 'complete: facts.fork !== undefined,',
+    find: 'complete: facts.fork !== undefined && from === wanted &&',
+    replace: 'complete: facts.fork !== undefined &&',
     breaks: 'a stranded set without its first WAL entries is marked complete',
   },
   {

@@ -141,7 +141,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'oldest-is-not-read',
-    file: 'ledger/open.ts',
+    file: 'ledger/stored-log.ts',
     find: 'if (index < oldest || index > head.index) return [];',
     replace: 'if (index <= oldest || index > head.index) return [];',
     breaks: 'the oldest retained WAL entry cannot be read',
