@@ -159,5 +159,6 @@ describe('transit', () => {
       "history.pushState({ at: history.state.at + 1 }, '', '../two/datakey'); dispatchEvent(new PopStateEvent('popstate', { state: history.state }))",
     );
     await results.first().waitFor({ state: 'detached' });
+    assert.match(visitor.page.url(), /two\/datakey$/);
   });
 });

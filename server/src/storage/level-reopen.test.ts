@@ -13,9 +13,11 @@ test('a folder that cannot be opened again over a quota is opened once the quota
   const engine = await openLevelEngine(join(folder.path, 'db'), { type: 'file' });
   const fence = await engine.acquire();
   const put = (value: string) => engine.commit([{ key: 'a', value: utf8(value) }], fence);
+  const batches = t.mock.method(ClassicLevel.prototype, 'batch');
   await put('before');
   const refuse = () => assert.fail('IO error: Disk quota exceeded');
-  t.mock.method(ClassicLevel.prototype, 'batch', refuse);
+  // The engine reuses its batch for as long as the database stays open.
+  Object.assign(batches.mock.calls[0]?.result ?? {}, { _write: refuse });
   t.mock.method(ClassicLevel.prototype, 'open', async () => refuse());
   for (let attempt = 0; attempt < 3; attempt++) await assert.rejects(put('refused'), NoRoom);
   t.mock.restoreAll();
