@@ -36,7 +36,7 @@ const CORE_BANS: readonly (readonly [RegExp, string])[] = [
   [/\bprocess\./, 'core has no process: take it as an argument'],
   [/\bconsole\./, 'log with env.log'],
   // Not a method of that name, called or declared.
-  [/(?<!\.)\bfetch\((?!\w+: )/, 'core opens no connection: take it as a dependency'],
+  [/(?<!\.)\bfetch\((?!\s*\w+: )/, 'core opens no connection: take it as a dependency'],
   [/\bBuffer\b/, 'use Uint8Array and base/bytes.ts'],
 ];
 

@@ -1,7 +1,7 @@
 /** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
 import { type Bytes, equalConstantTime, fromHex, text, toHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
-import { type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
+import { DamagedData, type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
 import { DamagedEntry, type SettledPage } from './ledger.ts';
@@ -72,9 +72,8 @@ async function fetchEntry(
   const hash = fromHex(keyHash);
   if (hash?.length !== 32) return undefined;
   const read = async (): Promise<{ readonly entry: Entry | undefined; readonly exact: boolean }> => {
-    const { rows } = journal.content;
     const key = await keyOfHash(journal, keyClass, hash);
-    const value = key === undefined ? undefined : await journal.engine.get(rows.dataRow(key));
+    const value = key === undefined ? undefined : await readableValue(journal, key);
     const expected = await find(journal.content[keyClass], hash);
     if (key === undefined || value === undefined) return { entry: undefined, exact: expected === undefined };
     const exact = expected !== undefined && equalConstantTime(journal.sha256(value), expected);
@@ -90,6 +89,14 @@ async function fetchEntry(
   if (onDamaged === undefined) throw new DamagedEntry(keyHash);
   onDamaged(key);
   return undefined;
+}
+
+/** Undefined also if the engine finds the row damaged. */
+export function readableValue({ engine, content }: Journal, key: Key): Promise<Bytes | undefined> {
+  return engine.get(content.rows.dataRow(key)).catch((error: unknown) => {
+    if (error instanceof DamagedData) return undefined;
+    throw error;
+  });
 }
 
 /** Undefined if the index lacks the entry, or its row is damaged. */

@@ -2,9 +2,11 @@
  * Repairs single entries. A value is written only if it has the hash that the Merkle index holds for its key, so its source
  * needs no trust. The Merkle root does not change, and no WAL entry is written.
  */
+
 import { type Bytes, equalConstantTime, fromHex, toHex, utf8 } from '../base/bytes.ts';
 import { paceOf } from '../base/pace.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
+import { readableValue } from './fetch.ts';
 import type { Journal } from './journal.ts';
 import { pagesOf, REPLICATED_CLASSES } from './scan.ts';
 import { lookup } from './trie.ts';
@@ -43,6 +45,7 @@ export async function salvage(
   const { engine, integrity, sha256 } = journal;
   const { rows } = journal.content;
   const pace = paceOf(journal.env);
+  const read: Write[] = [];
   const owners = new Map<string, Key>();
   let healed = 0;
   for (const { keyClass, keyHash, key } of integrity.findings()) {
@@ -50,10 +53,12 @@ export async function salvage(
     const valueHash = hash && lookup(journal.content[keyClass], hash);
     if (valueHash !== undefined && key !== undefined) {
       owners.set(toHex(valueHash), key);
-      healed += await heal(journal, [{ key, value: await engine.get(rows.dataRow(key)) }]);
+      read.push({ key, value: await readableValue(journal, key) });
+      if (read.length === BATCH_ENTRIES_MAX) healed += await heal(journal, read.splice(0));
     }
     await pace();
   }
+  healed += await heal(journal, read);
   if (integrity.isUnlocated || integrity.isIndexLost) return healed;
   for (const keyClass of REPLICATED_CLASSES) {
     for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {

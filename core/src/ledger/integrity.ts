@@ -12,6 +12,8 @@ export type Finding = {
   /** Hex. */
   readonly keyHash: string;
   readonly key: Key | undefined;
+  /** A scan has missed it, or has found it although the index lacks it. */
+  readonly isMisplaced?: boolean;
 };
 
 /** A check of all data has passed. `adoptedAt` is the WAL index at which an operator last adopted damage; 0 for never. */

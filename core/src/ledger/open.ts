@@ -145,6 +145,10 @@ class EngineLedger implements FollowingLedger {
       await this.#reader.follow();
       const { content } = journal;
       const { generation } = content.rows;
+      if (content.damaged && this.#reader.takeoversToDecline > 0) {
+        this.#reader.takeoversToDecline -= 1;
+        throw new Fault('the data of this node is damaged, so another node should become active');
+      }
       this.#generations.begin(fence);
       if (generation > 0 && !content.repairing && !content.damaged) {
         await this.#generations.resume(generation);
@@ -167,7 +171,8 @@ class EngineLedger implements FollowingLedger {
 
   seen(): Seen {
     const { content, tail, own } = this.#journal;
-    return { content, tail, own, missing: this.#reader.missing, staleIndex: this.#reader.staleIndex };
+    const { missing, staleIndex, takeoversToDecline } = this.#reader;
+    return { content, tail, own, missing, staleIndex, takeoversToDecline };
   }
 
   repairIndexRows(): Promise<void> {

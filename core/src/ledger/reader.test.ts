@@ -9,7 +9,7 @@ import type { FollowingLedger } from './ledger.ts';
 import { Conflict } from './ledger.ts';
 import { followLedger } from './open.ts';
 import type { Seen } from './reader.ts';
-import { contents, damageRecord, open, valueAt, write } from './testing/world.ts';
+import { contents, damageRecord, open, tamper, valueAt, write } from './testing/world.ts';
 
 async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<FollowingLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);
@@ -36,6 +36,38 @@ describe('a ledger that another node writes', () => {
     assert.deepEqual(told.sort(), ['local/b', 'shared/a']);
     assert.deepEqual(await reader.verify(), await ledger.verify());
     assert.deepEqual(reader.epochs(), ledger.epochs());
+  });
+
+  it('notices a resync that ends at the same position', async () => {
+    const { ledger, disk } = await open();
+    await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
+    const reader = await follower(disk);
+    await ledger.beginRepair();
+    await ledger.patch([{ key: 'shared/a', value: undefined }]);
+    await ledger.settle(ledger.head());
+    await takeOver(reader, disk);
+    assert.deepEqual([reader.head(), (await reader.verify()).corrupted], [ledger.head(), []]);
+  });
+
+  it('leaves the takeover to others for a while when its data and its index are both damaged', async () => {
+    const { ledger, disk } = await open();
+    await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
+    await ledger.truncateBefore(ledger.head().index + 1);
+    const rows = [
+      'g/1/data/shared/a',
+      ...[...disk.rows.entries('g/1/index/', 'g/1/index0')].map(([key]) => key),
+    ];
+    await tamper(
+      disk,
+      rows.map((key) => ({ key, value: undefined })),
+    );
+    let reader = await follower(disk);
+    for (let attempt = 0; attempt < 30; attempt++) {
+      await assert.rejects(takeOver(reader, disk), /another node should become active/);
+      reader = await follower(disk, reader.seen());
+    }
+    await takeOver(reader, disk);
+    assert.deepEqual([await valueAt(reader, 'shared/b'), reader.integrity.isIndexLost], ['1', true]);
   });
 
   it('starts, follows and takes over across damaged WAL entries', async () => {

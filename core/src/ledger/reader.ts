@@ -27,6 +27,8 @@ const STEP_ROWS_MAX = 512;
 const STEP_BYTES_MAX: number = 4 * 1024 * 1024;
 /** Loads that a writer who replaces all data again and again can make useless, until the caller hears of it. */
 const ATTEMPTS_MAX = 16;
+/** About one a second. After these, damaged data is better than none. */
+const DECLINED_TAKEOVERS_MAX = 30;
 
 /** What a ledger knew of its store when it was closed: the next one over the same store begins with it. */
 export type Seen = {
@@ -36,6 +38,7 @@ export type Seen = {
   /** What the ledger wrote last below own/. */
   readonly own: OwnMemory;
   readonly staleIndex: boolean;
+  readonly takeoversToDecline: number;
 };
 
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
@@ -46,6 +49,8 @@ type Next = readonly { readonly record: LogRecord; readonly sealed: EncodedRecor
 export class Reader {
   /** The index rows were found wrong. Only a writer can repair them. */
   staleIndex: boolean;
+  /** As the writer, this node would replace the stored Merkle root with that of its damaged copy. Another may have an intact one. */
+  takeoversToDecline: number;
   readonly #journal: Journal;
   /** Records that were durable once and that the store lacks now, in order. */
   #missing: readonly EncodedRecord[];
@@ -56,6 +61,7 @@ export class Reader {
     this.#journal = journal;
     this.#missing = seen?.missing ?? [];
     this.staleIndex = seen?.staleIndex ?? false;
+    this.takeoversToDecline = seen?.takeoversToDecline ?? 0;
   }
 
   /** Whether records were lost for good, and no epoch has begun since by which secondaries could notice it. */
@@ -79,7 +85,7 @@ export class Reader {
       const { content } = journal;
       const { head, repairing } = stored.document;
       const known = content.rows.generation === stored.rows.generation && content.repairing === repairing;
-      if (known && (repairing || isAt(content.head, head))) {
+      if (known && (repairing || describes(stored.document, content))) {
         const { oldest } = stored.document;
         if (oldest !== content.oldest) journal.trimmed(oldest);
         return;
@@ -106,7 +112,7 @@ export class Reader {
     const seen = { get: async (row: Key) => found[wanted.indexOf(row)] };
     const generation = await readCurrent(seen, sha256);
     const document = generation === rows.generation ? await readHead(seen, rows, sha256) : undefined;
-    const isCurrent = document?.repairing === content.repairing && isAt(content.head, document.head);
+    const isCurrent = document?.repairing === content.repairing && describes(document, content);
     return { isCurrent, values: found.slice(2) };
   }
 
@@ -145,7 +151,7 @@ export class Reader {
       journal.follow(draft, {
         ...content,
         oldest: document.oldest,
-        damaged: content.damaged || document.damaged,
+        damaged: document.damaged || (content.damaged && content.head.root !== document.head.root),
       });
     }
     const { head, damaged } = journal.content;
@@ -292,6 +298,7 @@ export class Reader {
     const whole = roots.root === after.document.head.root;
     // Both tries did fit a moment ago, so the writer has rebuilt its index since.
     if (!whole && shared.kind !== 'damaged' && local.kind !== 'damaged') return undefined;
+    this.takeoversToDecline = whole ? 0 : DECLINED_TAKEOVERS_MAX;
     this.staleIndex = shared.kind !== 'current' || local.kind !== 'current';
     return {
       ...content,
@@ -383,6 +390,13 @@ function* extend(draft: Draft, next: NonNullable<Next>): Steps<void> {
     draft.append(record, sealed.bytes, sealed.hash);
   }
   yield* draft.digest();
+}
+
+/** A resync or a forced reindex changes the data at one position. A damaged ledger has no root to compare. */
+function describes({ head }: HeadDocument, content: Content): boolean {
+  return (
+    isAt(content.head, head) && (content.damaged || content.repairing || content.head.root === head.root)
+  );
 }
 
 function isAt(ours: Position, theirs: Position): boolean {

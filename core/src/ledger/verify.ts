@@ -3,7 +3,7 @@ import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
 import { paceOf } from '../base/pace.ts';
 import { DamagedData, type Key } from '../storage/engine.ts';
 import { Draft, rootsOf } from './content.ts';
-import { keyOfHash } from './fetch.ts';
+import { fetchEntries, keyOfHash, readableValue } from './fetch.ts';
 import { isRight } from './heal.ts';
 import { FINDINGS_MAX, type Finding } from './integrity.ts';
 import type { Journal } from './journal.ts';
@@ -37,6 +37,8 @@ export async function verify(journal: Journal): Promise<Verdict> {
     integrity.compared(integrity.findings(), true);
     return { ...journal.content.head, corrupted: [EVERYWHERE] };
   });
+  if (pages !== undefined && (integrity.isUnlocated || integrity.findings().some((one) => one.isMisplaced)))
+    await readEach(journal);
   const index = await (pages?.damagedPaths(paceOf(journal.env)) ??
     scanOnline(
       journal,
@@ -74,7 +76,7 @@ function scanData<T>(journal: Journal, conclude: (tries: Tries) => Promise<T>): 
 
 async function verifyData(journal: Journal): Promise<Verdict> {
   const [found, expected] = await scanData(journal, async (tries) => [tries, journal.content] as const);
-  const { integrity, engine } = journal;
+  const { integrity } = journal;
   const written: Key[] = [];
   const stop = journal.onChange((keys) => written.push(...keys));
   try {
@@ -85,8 +87,7 @@ async function verifyData(journal: Journal): Promise<Verdict> {
     for (const finding of integrity.isIndexLost ? [] : integrity.findings()) {
       const { key, keyClass, keyHash } = finding;
       if (key === undefined || known.has(keyHash)) continue;
-      const reads = async () =>
-        isRight(journal, { key, value: await engine.get(expected.rows.dataRow(key)) });
+      const reads = async () => isRight(journal, { key, value: await readableValue(journal, key) });
       if (await journal.exclusive(reads)) continue;
       findings.push(finding);
       corrupted.push(`${keyClass}/${keyHash.slice(0, 4)}`);
@@ -97,6 +98,24 @@ async function verifyData(journal: Journal): Promise<Verdict> {
   } finally {
     stop();
   }
+}
+
+/** In a table of the embedded store, a damaged key or block also fails direct reads of entries that a scan finds or never reaches. */
+async function readEach(journal: Journal): Promise<void> {
+  const { integrity, sha256 } = journal;
+  const pace = paceOf(journal.env);
+  try {
+    for (const keyClass of REPLICATED_CLASSES) {
+      for (const [keyHash] of hashesBelow(journal.content[keyClass], '', sha256)) {
+        await fetchEntries(journal, keyClass, [keyHash], () => undefined);
+        await pace();
+      }
+    }
+  } catch (error) {
+    // A damaged page is reported by its own check.
+    if (!(error instanceof DamagedData)) throw error;
+  }
+  integrity.compared(integrity.findings(), integrity.isUnlocated);
 }
 
 /** The entries in which the two differ at these places. */
@@ -117,7 +136,12 @@ async function findingsAt(
     for (const keyHash of new Set([...stored.keys(), ...indexed.keys()])) {
       const hash = stored.get(keyHash) === indexed.get(keyHash) ? undefined : fromHex(keyHash);
       if (hash !== undefined)
-        findings.push({ keyClass, keyHash, key: await keyOfHash(journal, keyClass, hash) });
+        findings.push({
+          keyClass,
+          keyHash,
+          key: await keyOfHash(journal, keyClass, hash),
+          isMisplaced: stored.has(keyHash) !== indexed.has(keyHash),
+        });
       await pace();
     }
   }

@@ -42,6 +42,8 @@ export async function rangeOf(database: Database, range: Range): Promise<readonl
       if (step.length === 0) break;
       for (const [key, stored] of step) {
         if (bytes >= bytesMax) break;
+        // A damaged key that is not UTF-8 could never be read or deleted by this name.
+        if (key.includes('\ufffd') && (await database.get(key)) === undefined) continue;
         const value = range.keysOnly === true || stored === undefined ? EMPTY : plain(stored);
         entries.push({ key, value });
         bytes += value.length;

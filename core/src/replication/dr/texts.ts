@@ -109,7 +109,7 @@ export const TEXT = {
   outdated:
     'that cluster is not the latest primary of this replication set: another one was promoted after it',
   reindexDamaged:
-    'the stored data is damaged, and no intact copy was found: connect a DR secondary, fail over to one, or restore a backup. A reindex with force=true adopts the damage',
+    'the stored data is damaged, and no intact copy was found: on Raft, step down, because the other nodes may be intact; otherwise connect a DR secondary, fail over to one, or restore a backup. A reindex with force=true adopts the damage',
   promoteDamaged:
     'the stored data of this secondary is damaged: wait for its repair, choose another secondary, or promote with force=true',
   reindexRuns: 'A reindex is already running; the replication status shows its progress.',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { writeState } from '../../archive/write.ts';
 import { storedEntry } from '../../testing/damage.ts';
-import { Regions } from '../../testing/regions.ts';
+import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, type Site, Sites } from '../../testing/sites.ts';
 import { LAYOUTS, type Layout } from '../../testing/stores.ts';
 import { listQuarantined } from '../dr/stranded/stranded.ts';
@@ -228,4 +228,32 @@ test('what a forced reindex takes from a performance secondary can be put back',
   await regions.until('it is stranded', async () => (await stranded(b)).length === 1);
   await putBack(regions, a, (await stranded(b))[0]?.id, 's/victim');
   assert.equal(await secret(a, 'victim'), 'victim');
+});
+
+test('a damaged primary leaves a performance secondary that is behind its WAL in service', async () => {
+  const { regions, a, b } = await Regions.joined(fill);
+  regions.network.cut(a.address, b.address);
+  await a.write('s/later', { name: 'later' });
+  (await entryOf(a, 'later')).flip();
+  await regions.until('the scrub finds it', () => isDamaged(a));
+  regions.network.heal(a.address, b.address);
+  await regions.until('it is refused', async () => {
+    await a.write('s/victim', { name: 'changed' });
+    return /damaged/.test(String((await performanceStatus(b))('problem')));
+  });
+  assert.equal(await secret(b, 'victim'), 'victim');
+});
+
+test('damage that a secondary adopted before its promotion does not cost the former primary its copy', async () => {
+  const { sites, a, b } = await pair('rows');
+  await sites.part(a, b);
+  await a.write('s/later', { name: 'later' });
+  (await entryOf(b, 'victim')).remove();
+  await sites.settle(b.operate('reindex', { force: true }));
+  await repaired(sites, b);
+  await sites.settle(b.operate('promote'));
+  await sites.rejoin(b, a);
+  await sites.env.clock.advance(5000);
+  await putBack(sites, b, (await stranded(a)).find(({ cause }) => cause === 'damage')?.id, 's/victim');
+  assert.equal(await secret(b, 'victim'), 'victim');
 });

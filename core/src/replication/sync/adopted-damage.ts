@@ -4,9 +4,11 @@
  */
 import type { BarrierControl } from '../../barrier/barrier.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx } from '../../barrier/store.ts';
+import type { ReadTx, Tx } from '../../barrier/store.ts';
 
 const KEY = 'local/core/adopted-damage';
+/** In its place on a cluster that writes no WAL, until it is promoted. */
+const PENDING_KEY = 'own/core/adopted-damage';
 
 /** States up to this WAL index may have entries that were lost since. 0 if no damage was ever adopted. */
 export async function adoptedAt(tx: ReadTx): Promise<number> {
@@ -15,6 +17,14 @@ export async function adoptedAt(tx: ReadTx): Promise<number> {
 
 export async function noteAdoption(barrier: BarrierControl): Promise<void> {
   const { ledger } = barrier;
-  if (!ledger.frozen())
-    await barrier.transact(async (tx) => putJson(tx, KEY, { index: ledger.head().index }));
+  await barrier.transact(async (tx) =>
+    putJson(tx, ledger.frozen() ? PENDING_KEY : KEY, { index: ledger.head().index }),
+  );
+}
+
+/** In the commit of a promotion that follows `index`. Partially synced data may lack entries just as adopted damage does. */
+export async function carryAdoption(tx: Tx, index: number, isPartialSync: boolean): Promise<void> {
+  if (!isPartialSync && (await tx.get(PENDING_KEY)) === undefined) return;
+  putJson(tx, KEY, { index });
+  tx.delete(PENDING_KEY);
 }

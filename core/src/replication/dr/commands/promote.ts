@@ -1,4 +1,5 @@
 /** promote: the only way from secondary to primary, and always on an operator's command (R12). */
+
 import { putJson } from '../../../barrier/json-entry.ts';
 import type { Tx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
@@ -7,6 +8,7 @@ import type { Epoch, Head, Ledger } from '../../../ledger/ledger.ts';
 import type { Response } from '../../../logical/request.ts';
 import { beginGrace } from '../../../tokens/grace.ts';
 import { versionOf } from '../../link/program.ts';
+import { carryAdoption } from '../../sync/adopted-damage.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
 import { lastCheck } from '../facts/last-check.ts';
@@ -145,6 +147,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     await deleteAll(tx, SECONDARIES_PREFIX);
     if (enrolled !== undefined) saveSecondary(tx, enrolled);
     await prepared.record(tx, promotion, contact);
+    await carryAdoption(tx, head.index, prepared.isPartialSync);
     putJson(tx, PROMOTION_KEY, promotion);
     for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, AGREEMENT_KEY]) tx.delete(key);
     if (!planned && contact !== undefined) {

@@ -1,6 +1,9 @@
 /** recover, and the repair of a secondary whose stored data is damaged. Both restart the role that the cluster has. */
+import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
+import type { Ledger } from '../../../ledger/ledger.ts';
 import type { Response } from '../../../logical/request.ts';
+import { DamagedData } from '../../../storage/engine.ts';
 import type { Dr } from '../dr.ts';
 import { WARNING } from '../texts.ts';
 import { accepted } from './answer.ts';
@@ -13,10 +16,12 @@ export async function recover(dr: Dr): Promise<Response> {
 
 /**
  * Rebuilds the Merkle index from the data as it is, so that the next sync finds every damaged, missing or surplus entry.
- * Until that sync has ended the data counts as a partial sync. False when there is no primary to repair from.
+ * Until that sync has ended the data counts as a partial sync. False when there is no primary to repair from, and
+ * when no index could be built.
  */
-export function repairFromPrimary(dr: Dr): Promise<boolean> {
+export async function repairFromPrimary(dr: Dr): Promise<boolean> {
   const { ledger } = dr.deps.barrier;
+  if (!(await isReadable(ledger))) return false;
   return dr.roles.command(async (change) => {
     const row = dr.state.row();
     if (row.mode !== 'secondary' || row.link === undefined) return false;
@@ -32,4 +37,15 @@ export function repairFromPrimary(dr: Dr): Promise<boolean> {
     });
     return true;
   });
+}
+
+async function isReadable(ledger: Ledger): Promise<boolean> {
+  try {
+    for (let after: string | undefined = ''; after !== undefined; )
+      after = (await ledger.scan(after, SHIP_BYTES_MAX)).at(-1)?.key;
+    return true;
+  } catch (error) {
+    if (error instanceof DamagedData) return false;
+    throw error;
+  }
 }

@@ -5,7 +5,9 @@
  * It has the rows of a stranded set, and every command takes its ID. No list of lost writes includes it, because it usually
  * holds only outdated values.
  */
+
 import type { BarrierControl } from '../../../barrier/barrier.ts';
+import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { Tx } from '../../../barrier/store.ts';
 import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
@@ -34,6 +36,9 @@ export type QuarantineDeps = {
   /** A set has become a stranded set. */
   readonly stranded: (set: StrandedSet) => void;
 };
+
+/** For each cause: the primary's last adoption of damage, as of the last verification. */
+const SETTLED_PREFIX = 'own/replication/settled-adoption/';
 
 /** Lasts for one connection. */
 export class Quarantine {
@@ -82,10 +87,14 @@ export class Quarantine {
       const { barrier } = this.#deps;
       const { sets } = this.#awaited;
       this.#awaited = undefined;
+      const key = `${SETTLED_PREFIX}${this.#deps.cause}`;
+      // The data may have streamed past an adoption before its effect was noticed, so a new one always counts.
+      const isNew = adoptedAt !== ((await barrier.read((tx) => getJson<number>(tx, key))) ?? 0);
       for (const { id, to } of sets) {
-        if (adoptedAt === 0 || adoptedAt < to) await dropStranded(barrier, id, signal);
-        else await this.#release(id);
+        if (adoptedAt > 0 && (isNew || adoptedAt >= to)) await this.#release(id);
+        else await dropStranded(barrier, id, signal);
       }
+      if (isNew) await barrier.transact(async (tx) => putJson(tx, key, adoptedAt));
     });
   }
 

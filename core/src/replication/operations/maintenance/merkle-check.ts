@@ -15,6 +15,9 @@ import { isCorrupted, merkleReport } from './merkle-report.ts';
 
 /** Each round compares all data. Another follows only one that has repaired something. */
 const ROUNDS_MAX = 8;
+/** The pause before all sources are tried again doubles from the first to the second. */
+const SEARCH_PAUSE_MS_MIN = 30_000;
+const SEARCH_PAUSE_MS_MAX = 3_600_000;
 const NAMED_ENTRIES_MAX = 100;
 
 export class MerkleChecker {
@@ -23,6 +26,7 @@ export class MerkleChecker {
   readonly #turn = new Mutex();
   /** The last result that this node stored. */
   #wasCorrupted = false;
+  #lastSearch = { monotonic: 0, pauseMs: SEARCH_PAUSE_MS_MIN };
 
   constructor(dr: Dr, healer: Healer) {
     this.#dr = dr;
@@ -64,11 +68,15 @@ export class MerkleChecker {
     return this.#turn.run(() => this.#repairData());
   }
 
-  /** Asks the peers again for what is still damaged, and checks all data once nothing is. */
+  /** Searches again for what is still damaged, and checks all data once nothing is. */
   async retry(): Promise<void> {
     const { ledger } = this.#dr.deps.barrier;
     if (!this.#wasCorrupted) return;
-    await this.#turn.run(() => this.#healer.fromPeers());
+    const monotonic = this.#dr.deps.env.clock.monotonic();
+    const { pauseMs } = this.#lastSearch;
+    const isDue = monotonic - this.#lastSearch.monotonic >= pauseMs;
+    if (isDue) this.#lastSearch = { monotonic, pauseMs: Math.min(2 * pauseMs, SEARCH_PAUSE_MS_MAX) };
+    await this.#turn.run(() => (isDue ? this.#healer.fromAnywhere() : this.#healer.fromPeers()));
     if (!ledger.integrity.isDamaged && !ledger.repairing()) await this.repair();
   }
 
@@ -102,6 +110,7 @@ export class MerkleChecker {
       }
       if (round === ROUNDS_MAX || (await this.#healer.fromAnywhere()) === 0) break;
     }
+    this.#lastSearch = { monotonic: deps.env.clock.monotonic(), pauseMs: SEARCH_PAUSE_MS_MIN };
     if (integrity.isDamaged)
       log.write('error', 'found no intact copy of the damaged data; retrying', { entries: integrity.count });
   }

@@ -111,7 +111,7 @@ export class Shipper {
 
   async serve(request: TrieRequest): Promise<void> {
     if (request.class !== 'shared') throw new MalformedFrame('only shared entries are replicated');
-    if (this.#ledger.integrity.isDamaged) throw new Fault(TEXT.primaryDamaged);
+    if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
     const snapshot = await this.#snapshot(await this.#order.run(() => this.#currentOffer()));
     const source = {
       node: (_: unknown, path: string) => snapshot.node(path),
@@ -130,7 +130,17 @@ export class Shipper {
     });
   }
 
+  async #refuseDamaged(): Promise<never> {
+    await this.#channel.sendWithin(
+      { kind: 'refuse', isFinal: false, reason: TEXT.primaryDamaged },
+      LINK_SILENCE_MS_MAX,
+    );
+    throw new Fault(TEXT.primaryDamaged);
+  }
+
   async #restartAt(head: Position): Promise<void> {
+    // Changes after a restart leave the secondary partially synced until its repair.
+    if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
     const keyring = await this.#ledger.begin().get(SET_KEYRING_KEY);
     assert(keyring !== undefined, 'a performance primary has a set keyring');
     await awaitDrCover(this.#deps, undefined, this.#ledger.head(), this.#signal);
@@ -204,7 +214,7 @@ export class Shipper {
     // The feature may have come into use since the handshake, and the frame may hold its data.
     const lacking = unsupported(this.#ledger.features(), this.#hello.features);
     if (lacking.length > 0) return Promise.reject(new Fault(tooOldText('the secondary', lacking)));
-    if (this.#ledger.integrity.isIndexLost) return Promise.reject(new Fault(TEXT.primaryDamaged));
+    if (this.#ledger.integrity.isIndexLost) return this.#refuseDamaged();
     return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
   }
 }

@@ -32,7 +32,7 @@ import { filterStrandedSets } from '../stranded/apply-filter.ts';
 import { StrandedKeeper, strandedRows } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
-import { type Connected, PrimaryStopped } from './connect.ts';
+import { type Connected, PrimaryStopped, RefusedByPrimary } from './connect.ts';
 import { Repair } from './repair.ts';
 
 /** Pongs whose `lastShared` has not been reached. A secondary that is further behind keeps the oldest. */
@@ -203,6 +203,9 @@ export class FollowerSession {
       case 'epoch-report':
         await this.#flush();
         throw new PrimaryStopped(frame, this.connected.welcome.epoch);
+      case 'refuse':
+        await this.#flush();
+        throw new RefusedByPrimary(frame.reason, frame.isFinal);
       case 'members':
         return this.members.take(frame);
       case 'stranded-request':
