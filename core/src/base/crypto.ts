@@ -101,8 +101,6 @@ export interface Crypto {
   createLeaf(
     authority: Certificate,
     options: {
-      /** The key to certify, PKCS #8. A new one by default. */
-      privateKey?: Bytes;
       commonName: string;
       dnsNames: readonly string[];
       notBefore: number;

@@ -1,6 +1,6 @@
 /** X.509 certificates of a replication set: its own authority and the leaves that nodes show each other. */
 
-import { createPrivateKey, createPublicKey, randomBytes, webcrypto } from 'node:crypto';
+import { randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Certificate, CertificateCurve } from '@holdfast/core/base/crypto';
@@ -52,7 +52,6 @@ export async function createAuthority(options: {
 export async function createLeaf(
   authority: Certificate,
   options: {
-    privateKey?: Bytes;
     commonName: string;
     dnsNames: readonly string[];
     notBefore: number;
@@ -70,9 +69,7 @@ export async function createLeaf(
     false,
     ['sign'],
   );
-  const keys = options.privateKey
-    ? imported(options.privateKey, key)
-    : await webcrypto.subtle.generateKey(key, true, ['sign', 'verify']);
+  const keys = await webcrypto.subtle.generateKey(key, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.create(
     {
       serialNumber: serial(),
@@ -103,14 +100,6 @@ export async function createLeaf(
     webcrypto,
   );
   return { certificate: new Uint8Array(certificate.rawData), privateKey: await exported(keys.privateKey) };
-}
-
-function imported(pkcs8: Bytes, algorithm: webcrypto.EcKeyImportParams): webcrypto.CryptoKeyPair {
-  const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
-  return {
-    privateKey: key.toCryptoKey(algorithm, true, ['sign']),
-    publicKey: createPublicKey(key).toCryptoKey(algorithm, true, ['verify']),
-  };
 }
 
 async function exported(key: webcrypto.CryptoKey): Promise<Bytes> {

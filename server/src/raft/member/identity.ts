@@ -3,8 +3,11 @@
  * key, to admit others. What makes a node trusted is its pin in the registry, so a removed node gains nothing from the key.
  * For the same reason the certificates do not expire, and no clock has to be right.
  */
+import { randomBytes, sign } from 'node:crypto';
 import { type Bytes, toBase64, toHex } from '@holdfast/core/base/bytes';
 import type { Certificate, Crypto } from '@holdfast/core/base/crypto';
+import { BIT_STRING, element, elementsIn, INTEGER, readElement, SEQUENCE } from '@holdfast/core/base/der';
+import { Fault } from '@holdfast/core/base/refusal';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 
 /** DER, in base64. */
@@ -21,6 +24,7 @@ const PROFILE = {
   notAfter: Date.UTC(9999, 11, 31, 23, 59, 59),
   curve: 'P-256',
 } as const;
+const SERIAL_RANDOM_BYTES = 15;
 const NODE_NAME = 'node.raft.holdfast.internal';
 const LEAF = { ...PROFILE, commonName: NODE_NAME, dnsNames: [NODE_NAME] };
 
@@ -32,16 +36,32 @@ export async function newCredentials(crypto: Crypto, authority: StoredCertificat
   return { authority, identity: stored(await crypto.createLeaf(loaded(authority), LEAF)) };
 }
 
-/** Each process certifies the node's key anew, so every TLS handshake tells a node from a copy of it. */
-export async function newInstance(
-  crypto: Crypto,
-  { authority, identity }: Credentials,
-): Promise<TlsMaterial> {
-  const { privateKey } = loaded(identity);
-  return {
-    identity: await crypto.createLeaf(loaded(authority), { ...LEAF, privateKey }),
-    authority: loaded(authority).certificate,
-  };
+/**
+ * Each process signs the node's certificate again with a serial number of its own, so every TLS handshake tells a node from a
+ * copy of it. The fields are those of RFC 5280, 4.1. Loading the certificate library for this would delay every start.
+ */
+export function newInstance(credentials: Credentials): TlsMaterial {
+  const [authority, identity] = [loaded(credentials.authority), loaded(credentials.identity)];
+  const outer = readElement(identity.certificate, SEQUENCE);
+  const [signed, algorithm] = (outer && elementsIn(outer.content)) ?? [];
+  const [version, _serial, ...rest] = (signed && elementsIn(signed.content)) ?? [];
+  if (algorithm === undefined || version === undefined)
+    throw new Fault('the certificate in member.json is damaged');
+  // The first byte keeps the number positive and its encoding minimal.
+  const serial = element(INTEGER, Uint8Array.of(1), randomBytes(SERIAL_RANDOM_BYTES));
+  const body = element(SEQUENCE, version.whole, serial, ...rest.map(({ whole }) => whole));
+  const signature = sign('sha256', body, {
+    key: Buffer.from(authority.privateKey),
+    format: 'der',
+    type: 'pkcs8',
+  });
+  const certificate = element(
+    SEQUENCE,
+    body,
+    algorithm.whole,
+    element(BIT_STRING, Uint8Array.of(0), signature),
+  );
+  return { identity: { ...identity, certificate }, authority: authority.certificate };
 }
 
 export function remoteOf(crypto: Crypto, certificate: Bytes): Remote {

@@ -39,7 +39,7 @@ export async function foundCluster(options: MemberOptions): Promise<RaftMember> 
   const pin = ownPin(env.crypto, credentials);
   const registry = firstRegistry({ ...self, etcdVersion: etcd.version }, pin);
   const state = await placed(options, { format: await formatOf(folder), ...credentials, registry });
-  return started(options, state, await diallerOf(options, state), async (member) => {
+  return started(options, state, diallerOf(options, state), async (member) => {
     // Nothing is saved before the end, so a crash leaves a folder without a member.
     const memberId = await member.local.startAlone('found');
     await member.store.update((first) =>
@@ -64,7 +64,7 @@ export async function joinCluster(options: MemberOptions, grant: Bytes): Promise
     throw new Fault('this node is an isolated copy: empty its storage directory to join this cluster');
   await discardMember(options.folder);
   state = await placed(options, state);
-  return started(options, state, await diallerOf(options, state), async (member) => {
+  return started(options, state, diallerOf(options, state), async (member) => {
     await writeState(options.folder, state);
     member.run();
   });
@@ -76,7 +76,7 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   await claim(folder);
   const saved = await readState(folder);
   const recovering = { ...saved, registry: saved.former ?? saved.registry, former: undefined };
-  const dialler = await diallerOf(options, saved);
+  const dialler = diallerOf(options, saved);
   const request = await readRecoveryRequest(options, recovering, dialler);
   const state = await placed(
     options,
@@ -119,8 +119,8 @@ async function formatOf(folder: string): Promise<MemberState['format']> {
   return (await isIsolated(folder)) ? ISOLATED_FORMAT : 1;
 }
 
-async function diallerOf({ env }: MemberOptions, credentials: Credentials): Promise<Dialler> {
-  return new Dialler(env.crypto, await newInstance(env.crypto, credentials));
+function diallerOf({ env }: MemberOptions, credentials: Credentials): Dialler {
+  return new Dialler(env.crypto, newInstance(credentials));
 }
 
 async function claim(folder: string): Promise<void> {
