@@ -96,6 +96,11 @@ export function needEtcdctl(): string {
   return join(needUnpacked('etcd-client').root, 'usr', 'bin', 'etcdctl');
 }
 
+/** Path of Debian's Prometheus. */
+export function needPrometheus(): string {
+  return join(needUnpacked('prometheus').root, 'usr', 'bin', 'prometheus');
+}
+
 /** Path of the etcd that the packages include. */
 export function needBundledEtcd(): string {
   const program = join(tmpdir(), `holdfast-etcd-${pinned().etcd}`);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { activeOf, until } from '../../../tools/cluster/node.ts';
+import { activeOf, type ClusterNode, until } from '../../../tools/cluster/node.ts';
 import { createRaftNodes, type RaftOptions, voterCount } from '../../../tools/cluster/raft.ts';
 import { needEtcd } from '../../../tools/need.ts';
 import { type Cleanup, Site } from '../site.ts';
@@ -19,6 +19,8 @@ export type RaftSites = {
 export type RaftSiteOptions = Pick<RaftOptions, 'retryJoin' | 'node'> & {
   /** The etcd that the nodes run; Debian's by default. */
   readonly etcd?: string;
+  /** Told of each node before any is started. */
+  readonly created?: (node: ClusterNode, at: number) => void;
 };
 
 /** Started nodes, none of them initialized. */
@@ -26,7 +28,7 @@ export async function startRaftNodes(
   t: Cleanup,
   cluster: string,
   count: number,
-  { etcd = needEtcd(), ...options }: RaftSiteOptions = {},
+  { etcd = needEtcd(), created, ...options }: RaftSiteOptions = {},
 ): Promise<RaftSites> {
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${cluster}-`));
   const nodes = await createRaftNodes({ cluster, folder, count, ...options });
@@ -37,6 +39,7 @@ export async function startRaftNodes(
   });
   for (const node of nodes)
     node.launch = { ...node.launch, env: { HOLDFAST_ETCD: etcd, ...node.launch.env } };
+  for (const [at, node] of nodes.entries()) created?.(node, at);
   await Promise.all(nodes.map((node) => node.start()));
   const sites = nodes.map((node) => new Site(node));
   return { sites, active: () => activeOf(sites) };

@@ -1,0 +1,127 @@
+/** A real Prometheus that scrapes nodes and evaluates docs/alerts.yml. Only the durations of the rules are shortened. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
+import { freePort } from '../../../tools/cluster/ports.ts';
+import { ROOT } from '../../../tools/layers.ts';
+import { needPrometheus } from '../../../tools/need.ts';
+import type { Cleanup, Site } from '../site.ts';
+
+export const RULES: string = readFileSync(join(ROOT, 'docs/alerts.yml'), 'utf8');
+
+/** Alerts change only with an evaluation. */
+const POLL_MS = 200;
+
+export class Prometheus {
+  readonly #address: string;
+
+  private constructor(address: string) {
+    this.#address = address;
+  }
+
+  /** The label `instance` is the name of a node. */
+  static async start(t: Cleanup, sites: readonly Site[]): Promise<Prometheus> {
+    const folder = mkdtempSync(join(tmpdir(), 'holdfast-prometheus-'));
+    const job = {
+      job_name: 'holdfast',
+      scheme: 'https',
+      tls_config: { ca_file: 'ca.pem' },
+      metrics_path: '/v1/sys/metrics',
+      params: { format: ['prometheus'] },
+      static_configs: sites.map(({ node }) => ({
+        targets: [`${node.host}:${node.apiPort}`],
+        labels: { instance: node.name },
+      })),
+    };
+    const global = { scrape_interval: '1s', evaluation_interval: '500ms' };
+    const files = {
+      'ca.pem': sites.map(({ node }) => readFileSync(node.tls.caFile, 'utf8')).join('\n'),
+      'alerts.yml': RULES.replace(/(?<= for: )\w+/g, '1s')
+        .replace(/\[\d+[mh]\]/g, '[5s]')
+        .replace(/(?<=seconds_since_contact > )\d+/, '3'),
+      'prometheus.yml': JSON.stringify({ global, rule_files: ['alerts.yml'], scrape_configs: [job] }),
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+    const address = `127.0.0.1:${await freePort()}`;
+    const child = spawn(
+      needPrometheus(),
+      [
+        '--config.file=prometheus.yml',
+        '--storage.tsdb.path=data',
+        `--web.listen-address=${address}`,
+        '--log.level=error',
+      ],
+      { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] },
+    );
+    const exited = once(child, 'exit');
+    t.after(async () => {
+      child.kill('SIGKILL');
+      await exited;
+      rmSync(folder, { recursive: true, force: true });
+    });
+    await until('Prometheus is ready', async () => {
+      assert.equal(child.exitCode, null, 'Prometheus has exited');
+      return (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok;
+    });
+    return new Prometheus(address);
+  }
+
+  /** Waits until `expression` has a result. */
+  async holds(expression: string): Promise<void> {
+    await until(expression, async () => {
+      const { result } = await this.#get(`query?query=${encodeURIComponent(expression)}`);
+      return result.length > 0 || pause(POLL_MS, false);
+    });
+  }
+
+  /** Waits until each has fired. An alert is its name without "Holdfast", and the start of its instance or cluster. */
+  async fires(...wanted: readonly string[]): Promise<void> {
+    const fired = new Set<string>();
+    await until(
+      () => `${wanted.join(', ')} fire; these did: ${[...fired].join(', ')}`,
+      async () => {
+        for (const { name, state } of await this.#alerts()) if (state === 'firing') fired.add(name);
+        return wanted.every((name) => [...fired].some((one) => one.startsWith(name)));
+      },
+    );
+  }
+
+  /** Waits until no alert has been pending or firing for `polls` looks in a row. */
+  async isQuiet(polls = 1): Promise<void> {
+    let last = '';
+    let quiet = 0;
+    await until(
+      () => `no alert is left, but there is ${last}`,
+      async () => {
+        const names = (await this.#alerts()).map(({ name }) => name).join(', ');
+        last = names || last;
+        quiet = names === '' ? quiet + 1 : 0;
+        return quiet === polls;
+      },
+    );
+  }
+
+  async #alerts(): Promise<readonly { readonly name: string; readonly state: string }[]> {
+    await pause(POLL_MS);
+    const rules = (await this.#get('rules')).groups.flatMap((group: AnyJson) => group.rules);
+    return rules.flatMap(({ name, lastError, alerts }: AnyJson) => {
+      assert.equal(lastError, undefined, name);
+      return alerts.map(({ labels, state, annotations }: AnyJson) => {
+        assert.doesNotMatch(annotations.summary, /error expanding|<no value>| {2}/);
+        return { name: `${name.replace('Holdfast', '')} ${labels.instance ?? labels.cluster}`, state };
+      });
+    });
+  }
+
+  async #get(path: string): Promise<AnyJson> {
+    const answer: AnyJson = await (await fetch(`http://${this.#address}/api/v1/${path}`)).json();
+    assert.equal(answer.status, 'success', answer.error);
+    return answer.data;
+  }
+}
