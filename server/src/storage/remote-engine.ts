@@ -1,8 +1,8 @@
 /** What the engines in PostgreSQL and etcd share: their limits and timeouts, the checks of each call, and one commit at a time. */
-import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';
+import { Fault } from '@holdfast/core/base/refusal';
 import {
   assertBatch,
   assertRange,
@@ -48,29 +48,29 @@ export abstract class RemoteEngine implements StorageEngine {
   #closed = false;
 
   async get(key: Key): Promise<Bytes | undefined> {
-    assert(!this.#closed, 'get from a closed engine');
+    this.#requireOpen();
     return this.#reads.get(key);
   }
 
   async latest(keys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
-    assert(!this.#closed, 'get from a closed engine');
+    this.#requireOpen();
     return this.readMany(keys, 'linearizable');
   }
 
   async range(range: Range): Promise<readonly Entry[]> {
-    assert(!this.#closed, 'range of a closed engine');
+    this.#requireOpen();
     assertRange(range, this.limits);
     return this.readRange(range);
   }
 
   async acquire(): Promise<FencingToken> {
-    assert(!this.#closed, 'acquire on a closed engine');
+    this.#requireOpen();
     const { retreated } = this;
     return { token: (await this.#commits.run(() => this.takeOver(retreated))).fence };
   }
 
   async commit(writes: readonly Write[], fence: FencingToken, need: Need = 'ordinary'): Promise<void> {
-    assert(!this.#closed, 'commit to a closed engine');
+    this.#requireOpen();
     assertBatch(writes, this.limits);
     // Neither database lets one transaction write a key twice. The last write counts.
     return this.#commits.run(
@@ -87,6 +87,11 @@ export abstract class RemoteEngine implements StorageEngine {
     this.#closed = true;
     this.retreat();
     await this.#commits.idle();
+  }
+
+  /** A Raft node that stops without a quorum closes its storage while jobs still use it, so a late call is no bug. */
+  #requireOpen(): void {
+    if (this.#closed) throw new Fault('the storage is closed');
   }
 
   protected get isClosed(): boolean {

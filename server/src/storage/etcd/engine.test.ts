@@ -28,6 +28,14 @@ engineConformance('etcd, on a model with default limits', async () => {
   return { open: async () => open(world), remove: async () => undefined };
 });
 
+test('a job that outlasts the engine gets a Fault, not a failed assertion', async () => {
+  const { engine, fence } = await writer();
+  await engine.close();
+  await assert.rejects(engine.get('k'), Fault);
+  await assert.rejects(engine.range({ from: 'a', to: 'z', limit: 1 }), Fault);
+  await assert.rejects(engine.commit([put('k')], fence), Fault);
+});
+
 for (const applied of [true, false]) {
   test(`a commit whose answer was lost ${applied ? 'after' : 'before'} it was applied is applied once`, async () => {
     const { world, engine, fence } = await writer();
