@@ -53,18 +53,20 @@ export class Server extends Site {
     return answer;
   }
 
-  /** Calls again while the response says that the request did nothing, as during an election on a busy machine. */
+  /** Calls again while the cluster is unavailable, as during an election on a busy machine. */
   async insist(
     method: string,
     path: string,
     body?: unknown,
     options: Partial<ApiOptions> = {},
   ): Promise<Answer> {
+    // After a 502 the request may have run. The model allows a client's write to run twice.
+    const mayRepeat = method === 'GET' || !path.includes('sys/') || /merkle-check|reindex|rotate/.test(path);
     let last = '';
     const once = async () => {
       const answer = await this.call(method, path, body, options);
       last = `${this.node.name}: ${method} ${path}: ${answer.status} ${answer.text}`;
-      const isPassing = answer.status === 503 || (answer.status === 502 && method === 'GET');
+      const isPassing = [307, 503].includes(answer.status) || (answer.status === 502 && mayRepeat);
       return isPassing ? pause(POLL_MS, undefined) : answer;
     };
     return until(() => last, once, WAIT_MS_MAX);
