@@ -9,7 +9,7 @@ export const THRESHOLD = 2;
 
 /** What a Raft node logs without a quorum: that it has none, and that background work has timed out or was ended by the stop. */
 const NO_QUORUM =
-  /the Raft cluster has no quorum|; retrying: error="(?:etcd did not (?:confirm|respond)|the (?:storage|etcd client) is closed|the request was cancelled)/;
+  /the Raft cluster has no quorum| (?:error|reason)="(?:etcd did not (?:confirm|respond)|the (?:storage|etcd client) is closed|the request was cancelled)/;
 
 export type Software = { readonly program: string; readonly isReleased: boolean };
 
