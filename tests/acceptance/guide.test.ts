@@ -1,16 +1,14 @@
-/** Every command of the five-step guide, typed literally. */
+/** The five-step guide on two single nodes. nodes/guide.test.ts runs it on two Raft clusters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../../tools/cluster/node.ts';
-import { inSync, startSite, W1, W2, W3, W4, W5 } from './site.ts';
-
-/** The block that the CLI prints to stderr: lines of at most 78 columns, two spaces of indent. */
-function warningBlock(text: string): RegExp {
-  const words = text.split(' ').map((word) => word.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
-  return new RegExp(
-    `^WARNING! The following warnings were returned from Vault:\\n\\n  \\* ${words.join('\\s+')}\\n`,
-  );
-}
+import {
+  demotePrimary,
+  disablePrimary,
+  enablePrimary,
+  enableSecondary,
+  promoteSecondary,
+} from './guide-steps.ts';
+import { startSite } from './site.ts';
 
 const PROGRAMS = ['holdfast', 'vault'] as const;
 
@@ -18,99 +16,8 @@ test('the guide by CLI', async (t) => {
   const [a, b] = await Promise.all([startSite(t, 'a', { shares: 5, threshold: 3 }), startSite(t, 'b')]);
   for (const program of PROGRAMS) assert.equal((await a.cli(['status'], { program })).status, 0);
 
-  // Step 1
-  const enable = await a.cli(['write', '-f', 'sys/replication/dr/primary/enable']);
-  assert.equal(enable.status, 0, enable.stderr);
-  assert.equal(enable.stdout, '');
-  assert.match(enable.stderr, warningBlock(W1));
-  const token = await a.cli(['write', 'sys/replication/dr/primary/secondary-token', 'id=secondary']);
-  const rows = token.stdout.split('\n');
-  assert.equal(rows[0], `Key${' '.repeat(30)}Value`);
-  assert.equal(rows[1], `---${' '.repeat(30)}-----`);
-  assert.match(rows[2] as string, /^wrapping_token: {18}ey/);
-  assert.deepEqual(
-    rows.slice(2, 7).map((row) => row.slice(0, row.indexOf(':'))),
-    [
-      'wrapping_token',
-      'wrapping_accessor',
-      'wrapping_token_ttl',
-      'wrapping_token_creation_time',
-      'wrapping_token_creation_path',
-    ],
-  );
-  assert.equal((rows[4] as string).slice(33), '30m');
-  assert.match((rows[5] as string).slice(33), /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d+)? \+0000 UTC$/);
-  const jwt = (rows[2] as string).slice(33);
-  const alone = await a.cli([
-    'write',
-    '-field=wrapping_token',
-    'sys/replication/dr/primary/secondary-token',
-    'id=other',
-  ]);
-  assert.match(alone.stdout, /^ey[^\n]+\n?$/);
-
-  // Step 2
-  const secondary = await b.cli([
-    'write',
-    'sys/replication/dr/secondary/enable',
-    `token=${jwt}`,
-    `ca_file=${a.node.tls.caFile}`,
-  ]);
-  assert.equal(secondary.status, 0, secondary.stderr);
-  assert.match(secondary.stderr, warningBlock(W2));
-  const own = b.rootToken;
-  b.keys = a.keys;
-  b.threshold = 3;
-  b.rootToken = a.rootToken;
-  await inSync(a, b);
-  const closed = await b.cli(['read', 'secret/x'], { token: own });
-  assert.equal(closed.status, 2);
-  assert.match(closed.stderr, /Code: 400\. Errors:\n\n\* path disabled in replication DR secondary mode/);
-  assert.equal((await b.cli(['status'], { token: '' })).status, 0);
-
-  // Step 3
-  const otp = (
-    await b.cli(['operator', 'generate-root', '-dr-token', '-generate-otp'], { token: '' })
-  ).stdout.trim();
-  assert.match(otp, /^[0-9A-Za-z]{28}$/);
-  const init = await b.cli(
-    ['operator', 'generate-root', '-dr-token', '-init', `-otp=${otp}`, '-format=json'],
-    { token: '' },
-  );
-  const { nonce } = JSON.parse(init.stdout);
-  let encoded = '';
-  for (const key of a.keys.slice(0, 3)) {
-    const given = await b.cli(
-      ['operator', 'generate-root', '-dr-token', `-nonce=${nonce}`, '-format=json', '-'],
-      { token: '', stdin: key },
-    );
-    assert.equal(given.status, 0, given.stderr);
-    encoded = JSON.parse(given.stdout).encoded_token;
-  }
-  const decoded = await b.cli(
-    ['operator', 'generate-root', '-dr-token', `-decode=${encoded}`, `-otp=${otp}`],
-    { token: '' },
-  );
-  const operation = decoded.stdout.trim();
-  assert.match(operation, /^hvs\./);
-  const promoted = await b.cli(
-    ['write', 'sys/replication/dr/secondary/promote', `dr_operation_token=${operation}`],
-    { token: '' },
-  );
-  assert.equal(promoted.status, 0, promoted.stderr);
-  assert.match(promoted.stderr, warningBlock(W3));
-  await until(
-    'B serves',
-    async () => (await b.call('GET', 'sys/health', undefined, { token: '' })).status === 200,
-  );
-
-  // Step 4
-  const demoted = await a.cli(['write', '-f', 'sys/replication/dr/primary/demote']);
-  if (demoted.status === 0) assert.match(demoted.stderr, warningBlock(W4));
-  await until('A is a secondary', async () => (await a.drStatus()).mode === 'secondary');
-
-  // Step 5
-  const disabled = await b.cli(['write', '-f', 'sys/replication/dr/primary/disable']);
-  assert.equal(disabled.status, 0, disabled.stderr);
-  assert.match(disabled.stderr, warningBlock(W5));
+  await enableSecondary(a, b, await enablePrimary(a));
+  await promoteSecondary(b);
+  await demotePrimary(a);
+  await disablePrimary(b);
 });

@@ -51,10 +51,10 @@ export async function unseal(site: Site): Promise<void> {
   for (const key of site.keys.slice(0, site.threshold)) await insist(site, 'sys/unseal', { key });
 }
 
-/** Writes, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
-export async function insist(site: Site, path: string, body: unknown): Promise<AnyJson> {
+/** Calls, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
+export async function insist(site: Site, path: string, body: unknown, method = 'PUT'): Promise<AnyJson> {
   const { status, text, json } = await until(`${site.node.name} takes ${path}`, async () => {
-    const answer = await site.call('PUT', path, body);
+    const answer = await site.call(method, path, body);
     return answer.status !== 503 && answer;
   });
   assert.ok(status < 300, `${path}: ${status} ${text}`);

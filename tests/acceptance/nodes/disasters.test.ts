@@ -8,9 +8,9 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { until } from '../../../tools/cluster/node.ts';
 import { needBundledEtcd, needVault } from '../../../tools/need.ts';
 import { inSync, type Site, startSite } from '../site.ts';
+import { assertIntact, leaderOf } from './handover.ts';
 import { becomesUnsealed, hasVoters, type RaftSites, sealStatus, startRaftNodes } from './raft-cluster.ts';
 
 const VAULT = needVault();
@@ -75,19 +75,15 @@ test('the data survives the loss of a node, a site and a key service; only the l
     await vault(site, 'kv', 'put', '-mount=secret', next, `after=${next}`);
     written.push(next);
   };
-  const secondary = () =>
-    until('cluster b has an active node', async () => {
-      for (const site of b.sites) if ((await site.call('GET', 'sys/leader')).json.is_self) return site;
-      return undefined;
-    });
   await hasAll(primary, 'set-up');
 
   await primary.node.stop('SIGKILL');
   await hasAll(await a.active(), 'node');
-  await inSync(await a.active(), await secondary());
+  await assertIntact(a);
+  await inSync(await a.active(), await leaderOf(b));
 
   await Promise.all(a.sites.map(({ node }) => node.stop('SIGKILL')));
-  const promoted = await secondary();
+  const promoted = await leaderOf(b);
   await vault(
     promoted,
     'write',
@@ -107,4 +103,5 @@ test('the data survives the loss of a node, a site and a key service; only the l
   }
   await hasAll(await b.active(), 'key-service');
   await hasVoters(b, 3);
+  await assertIntact(b);
 });

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
 import { becomesStandby, goOn, startNodes, startWriters } from './cluster.ts';
+import { assertIntact } from './handover.ts';
 
 const NODES = 3;
 const WRITERS = 6;
@@ -68,5 +69,6 @@ test('a lost active node is replaced, and no write is lost or done twice', async
     await becomesStandby(late);
     await goOn(writers);
     await writers.verify(late);
+    await assertIntact(nodes);
   });
 });

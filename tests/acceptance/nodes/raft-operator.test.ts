@@ -12,6 +12,7 @@ import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
 import { follow, operationToken, type Site, startSite } from '../site.ts';
 import { initialize, unseal } from './cluster.ts';
+import { assertIntact, restartAll } from './handover.ts';
 import { becomesUnsealed, hasVoters, startRaftNodes } from './raft-cluster.ts';
 
 const run = promisify(execFile);
@@ -116,4 +117,10 @@ test('the vault command operates a Raft cluster', async (t) => {
       assert.doesNotMatch(await vault(first, 'operator', 'raft', 'list-peers', token), /r-2/);
     },
   );
+
+  await t.test('the remaining nodes restart with intact data', async () => {
+    const remaining = { sites: [first, second] };
+    second.keys = first.keys;
+    await assertIntact(remaining, await operationToken(await restartAll(remaining)));
+  });
 });

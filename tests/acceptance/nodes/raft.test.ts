@@ -5,15 +5,24 @@ import { test } from 'node:test';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
 import { becomesStandby, goOn, initialize, insist, startWriters, unseal } from './cluster.ts';
+import { assertIntact, handOver } from './handover.ts';
 import { becomesUnsealed, hasVoters, sealStatus, startRaftNodes } from './raft-cluster.ts';
+import { readSecrets, writeSecrets } from './secrets.ts';
 
 const SECRET = 'secret/data/first';
+const WITH_WORKERS = { launch: { env: { HOLDFAST_REQUEST_WORKERS: '2' } } };
 
 test('a Raft cluster from its first join to the removal of a node', async (t) => {
-  const raft = await startRaftNodes(t, 'life', 3, { retryJoin: false });
+  const raft = await startRaftNodes(t, 'life', 3, {
+    retryJoin: false,
+    node: (at) => (at === 0 ? WITH_WORKERS : {}),
+  });
   const [first, second, third] = raft.sites as [Site, Site, Site];
   await initialize([first]);
   await insist(first, SECRET, { data: { value: 'from the lone node' } });
+  // After the restart, the Merkle index of so many secrets is read from its pages on demand.
+  const secrets = await writeSecrets(first, 'lone', 1_000);
+  await first.restart();
   const { keys, rootToken, threshold } = first;
   for (const site of [second, third]) Object.assign(site, { keys, rootToken, threshold });
 
@@ -39,6 +48,8 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
     assert.equal((await second.must('PUT', 'sys/unseal', { key: keys[1] })).sealed, false);
     await goOn(writers, 10);
     assert.equal((await writers.verify(second)).unknown, 0);
+    await readSecrets(first, secrets);
+    await insist(first, 'sys/rotate', {});
   });
 
   await t.test('a node joins through a standby, and all three vote', async () => {
@@ -82,6 +93,7 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
       await becomesUnsealed(site);
     }
     for (const site of raft.sites) await readSecret(site);
+    await assertIntact(raft);
   });
 
   await t.test('a snapshot is restored through a standby, and step-down moves the active node', async () => {
@@ -109,5 +121,10 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
     await unseal(removed);
     await becomesStandby(removed);
     await hasVoters(raft, 3);
+  });
+
+  await t.test('the next active node has all data', async () => {
+    await readSecrets(await handOver(raft), secrets);
+    await assertIntact(raft);
   });
 });

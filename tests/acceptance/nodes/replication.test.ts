@@ -14,6 +14,7 @@ import {
   startSite,
 } from '../site.ts';
 import { becomesStandby, type Nodes, startNodes, unseal } from './cluster.ts';
+import { assertIntact, handOver } from './handover.ts';
 
 async function write(site: Site, value: string): Promise<void> {
   await until(`${site.node.name} takes a write`, async () => {
@@ -117,4 +118,6 @@ test('three nodes follow three: standbys take every order, and open with the key
   for (const site of followers)
     assert.equal(await get(site, 'x'), 'after both sides changed their active node');
   await rejoin(door, primary, 'a');
+  assert.equal(await get(await handOver(b), 'x'), 'after both sides changed their active node');
+  await assertIntact(b);
 });

@@ -6,6 +6,7 @@ import { passcodeOf } from '../../../core/src/engines/identity/mfa/testing/passc
 import { healthOf, until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
 import { startNodes } from './cluster.ts';
+import { assertIntact, handOver } from './handover.ts';
 import { startRaftCluster } from './raft-cluster.ts';
 
 const SECRET = 'secret/data/x';
@@ -72,13 +73,14 @@ async function stopsReading(standby: Site): Promise<void> {
 
 test('a Raft standby reads every acknowledged write and revocation, and nothing without a quorum', async (t) => {
   const raft = await startRaftCluster(t, 'reads', 3, { node: () => READING });
-  const active = await raft.active();
+  const active = await handOver(raft);
   const [standby, other] = raft.sites.filter((site) => site !== active) as [Site, Site];
   await readsEveryWriteAndRevocation(active, standby);
   await spendsPasscodesOnce(active, standby);
   await until('a version check replaces a storage read', async () =>
     (await metricsAfterRead(standby)).includes('vault_ha_standby_version_check_hit'),
   );
+  await assertIntact(raft);
   await Promise.all([active, other].map((site) => site.node.stop('SIGKILL')));
   await stopsReading(standby);
 });

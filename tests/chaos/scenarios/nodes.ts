@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS } from '../../../core/src/base/limits.ts';
 import { needBundledEtcd, needEtcd, needPostgresql } from '../../../tools/need.ts';
+import { insist } from '../../acceptance/nodes/cluster.ts';
 import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
 import { buildChecker, judge } from '../linearizable.ts';
@@ -87,6 +88,9 @@ async function story<C extends Cluster>(
   }
   // At the very end: a later fault may lose what an earlier run wrote.
   await checkNothingLost(world, await cluster.settled(), history);
+  const { data } = await insist(await cluster.settled(), 'sys/replication/merkle-check', {});
+  if (data.merkle_corruption_report.corrupted_root)
+    throw new Broken('the stored data does not match its Merkle index');
   return summary(runs);
 }
 

@@ -1,0 +1,87 @@
+/** The five-step guide on two Raft clusters of three nodes, each with its own auto seal. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { countOf } from '../../../tools/campaign.ts';
+import {
+  demotePrimary,
+  disablePrimary,
+  enablePrimary,
+  enableSecondary,
+  promoteSecondary,
+} from '../guide-steps.ts';
+import { inSync, promote, staticSeal } from '../site.ts';
+import { insist } from './cluster.ts';
+import { assertIntact, handOver, leaderOf, restartAll } from './handover.ts';
+import { hasVoters, type RaftSites, startRaftCluster } from './raft-cluster.ts';
+import { readSecrets, writeSecrets } from './secrets.ts';
+
+const SECRETS = countOf('secrets in the guide on Raft', 20_000, 1_000);
+const SECRETS_PER_KEY = 50;
+/** Six nodes share the cores of one machine. */
+const PATIENT = 'performance_multiplier = 5';
+
+async function termOf(cluster: RaftSites): Promise<number> {
+  return (await insist(await cluster.active(), 'sys/key-status', undefined, 'GET')).data.term;
+}
+
+test('the guide loses nothing, with a key rotation and a restart of all nodes after each step', async (t) => {
+  const start = (name: string) => {
+    const extraConfig = staticSeal();
+    return startRaftCluster(t, name, 3, { node: () => ({ extraConfig, storageConfig: PATIENT }) });
+  };
+  const [a, b] = await Promise.all([start('a'), start('b')]);
+  const founder = await a.active();
+  let secrets = await writeSecrets(founder, 'first', SECRETS);
+  await insist(founder, 'sys/policy/app', { policy: 'path "secret/*" { capabilities = ["read"] }' });
+  const createToken = async () =>
+    (await insist(founder, 'auth/token/create', { policies: 'app' })).auth.client_token;
+  const [token, revoked] = [await createToken(), await createToken()];
+
+  let step = 0;
+  const rotateAndRestart = async (primary: RaftSites) => {
+    console.log(`step ${++step} is done; rotating the key and restarting`);
+    const active = await primary.active();
+    await insist(active, 'sys/rotate', {});
+    const term = await termOf(primary);
+    for (const folder of ['first', `step-${step}`])
+      secrets = await writeSecrets(active, folder, SECRETS_PER_KEY, secrets);
+    await Promise.all([a, b].map(restartAll));
+    assert.equal(await termOf(primary), term);
+  };
+
+  const activationToken = await enablePrimary(await a.active());
+  await insist(await b.active(), 'sys/rotate', {});
+  await rotateAndRestart(a);
+
+  await enableSecondary(await a.active(), await b.active(), activationToken);
+  for (const site of b.sites) Object.assign(site, { keys: founder.keys, rootToken: founder.rootToken });
+  await insist(founder, 'auth/token/revoke', { token: revoked });
+  await rotateAndRestart(a);
+
+  await inSync(await a.active(), await leaderOf(b));
+  const untilPromotion = secrets;
+  await promoteSecondary(await leaderOf(b));
+  await rotateAndRestart(b);
+
+  await demotePrimary(await leaderOf(a));
+  await rotateAndRestart(b);
+
+  await disablePrimary(await b.active());
+  await rotateAndRestart(b);
+
+  // The demoted cluster has followed nobody, and still has what it served.
+  await promote(await leaderOf(a), undefined, { force: true });
+  for (const [cluster, held] of [
+    [b, secrets],
+    [a, untilPromotion],
+  ] as const) {
+    const active = await handOver(cluster);
+    await readSecrets(active, held, token);
+    assert.equal(
+      (await active.call('GET', 'secret/data/first/0', undefined, { token: revoked })).status,
+      403,
+    );
+    await assertIntact(cluster);
+    await hasVoters(cluster, 3);
+  }
+});
