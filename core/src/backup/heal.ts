@@ -23,7 +23,9 @@ export async function healFromBackup(deps: BackupDeps, settings: Settings, signa
     healed += await ledger.heal(entries);
     await pace();
   };
-  for (const file of (await listFiles(destination, settings.file_prefix, pace)).toReversed()) {
+  for (const file of (
+    await listFiles(destination, settings.file_prefix, pace, env.clock.now())
+  ).toReversed()) {
     if (ledger.integrity.count === 0 || signal.aborted) break;
     if (file.lineage !== own) continue;
     const isFull = file.from === undefined;
