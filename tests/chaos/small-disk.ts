@@ -31,6 +31,13 @@ export function fill(site: Site, leave: number): void {
   }
 }
 
+/** The same by a change of the disk's size. It writes nothing, and so does not stall the relays of this process. */
+export function resize(site: Site, leave: number): void {
+  const path = join(site.node.dataFolder, '..');
+  const { blocks, bavail, bsize } = statfsSync(path);
+  must('mount', ['-o', `remount,size=${(blocks - bavail) * bsize + leave}`, path]);
+}
+
 export function empty(site: Site): void {
   rmSync(ballast(site), { force: true });
 }

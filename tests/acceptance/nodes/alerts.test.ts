@@ -10,7 +10,7 @@ import { Layout, RAFT_PREFIX } from '../../../server/src/storage/etcd/layout.ts'
 import { until } from '../../../tools/cluster/node.ts';
 import { Random } from '../../chaos/random.ts';
 import { Relay } from '../../chaos/relay.ts';
-import { empty, fill, smallDisk } from '../../chaos/small-disk.ts';
+import { resize, smallDisk } from '../../chaos/small-disk.ts';
 import { type Cleanup, follow, get, put, rejoin, type Site, startSite, staticSeal } from '../site.ts';
 import { insist } from './cluster.ts';
 import { Prometheus, RULES } from './prometheus.ts';
@@ -178,11 +178,11 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
   });
 
   await t.test('full disks', async () => {
-    for (const site of raft.sites) fill(site, 30 * MIB);
+    for (const site of raft.sites) resize(site, 20 * MIB);
     await prometheus.fires(...onEach('DiskFilling'), ...onEach('DiskFull'));
     await until('writes are refused', async () => (await put(a, 'no-room', 1)).status === 500);
     await prometheus.fires('StorageReadOnly a-', 'RequestsFailing a-');
-    for (const site of raft.sites) empty(site);
+    for (const site of raft.sites) resize(site, 400 * MIB);
   });
 
   await t.test('a network partition: a lost quorum, and a silent primary', async () => {
