@@ -13,8 +13,8 @@ export interface Clock {
   stepBack?(): StepBack | undefined;
 }
 
-/** The monotonic time plus `offsetMs` is what the clock would show had it never gone back. */
-export type StepBack = { readonly offsetMs: number };
+/** The abandoned clocks, by `until`. Each showed the monotonic time plus `offsetMs`, and had reached `until`. */
+export type StepBack = readonly { readonly offsetMs: number; readonly until: number }[];
 
 export interface Entropy {
   /** `length` unpredictable bytes. */

@@ -49,6 +49,8 @@ test('it follows no brief step back', () => {
 
 test('it follows a correction that lasts, and what began before runs on', () => {
   const { time, clock } = settable();
+  clock.now();
+  time.wall += 600_000;
   const begun = clock.now();
   time.wall -= 600_000;
   assert.equal(clock.now(), begun);
@@ -56,4 +58,30 @@ test('it follows a correction that lasts, and what began before runs on', () => 
   time.monotonic += 3000;
   assert.equal(clock.now(), time.wall);
   assert.deepEqual([nowFor(clock, begun), nowFor(clock, time.wall)], [begun + 3000, time.wall]);
+});
+
+test('it follows no step back that undoes no jump, however long that lasts', () => {
+  const { time, clock } = settable();
+  const begun = clock.now();
+  time.wall -= 600_000;
+  clock.now();
+  time.wall += 60_000;
+  time.monotonic += 60_000;
+  assert.equal(clock.now(), begun + 60_000);
+});
+
+test('a large error of the past does not age what began under a small one', () => {
+  const { time, clock } = settable();
+  clock.now();
+  const [first = 0, second = 0] = [40 * 86_400_000, 60_000].map((aheadMs) => {
+    time.wall += aheadMs;
+    const begun = clock.now();
+    time.wall -= aheadMs;
+    clock.now();
+    time.wall += 3000;
+    time.monotonic += 3000;
+    clock.now();
+    return begun;
+  });
+  assert.deepEqual([nowFor(clock, first) - first, nowFor(clock, second) - second], [6000, 3000]);
 });

@@ -1,7 +1,7 @@
 /**
- * A wall clock that goes back only for a correction that lasts. Through a small or brief step back, time goes on at the pace of
- * the monotonic clock (R26). It cannot do so for good: a system time that was ahead for a moment would date every certificate
- * wrongly until the next start. A jump forward is taken as it is.
+ * A wall clock that goes back only to undo a jump forward that it has seen. Through any other step back, time goes on at the pace
+ * of the monotonic clock, so nothing that has outlived its TTL is revived (R26). Without that exception, a system time that was
+ * ahead for a moment would date every certificate wrongly until the next start.
  */
 import type { Clock, Log, StepBack } from './env.ts';
 
@@ -9,6 +9,7 @@ import type { Clock, Log, StepBack } from './env.ts';
 const LEAD_MS_MAX = 10_000;
 /** Meanwhile the expiry job removes what has expired. */
 const HOLD_MS = 3000;
+const STEPS_MAX = 64;
 /** The readiness check fails at this skew between two clusters. */
 const SKEW_MS_MAX = 300_000;
 
@@ -18,6 +19,8 @@ export function steadyClock(clock: Clock, log: Log): Clock {
   let seenAt = clock.monotonic();
   let behindSince: number | undefined;
   let step: StepBack | undefined;
+  let firstOffsetMs: number | undefined;
+  let warnedSince: number | undefined;
   return {
     monotonic: () => clock.monotonic(),
     stepBack: () => step,
@@ -25,14 +28,26 @@ export function steadyClock(clock: Clock, log: Log): Clock {
       const monotonic = clock.monotonic();
       const wall = clock.now();
       const floor = Math.floor(latest + (monotonic - seenAt));
+      firstOffsetMs ??= wall - monotonic;
       behindSince = floor - wall > LEAD_MS_MAX ? (behindSince ?? monotonic) : undefined;
       if (wall < floor) {
         if (behindSince === undefined || monotonic - behindSince < HOLD_MS) return floor;
-        step = { offsetMs: Math.max(latest - seenAt, step?.offsetMs ?? Number.NEGATIVE_INFINITY) };
+        const seconds = Math.round((floor - wall) / 1000);
+        if (wall - monotonic < firstOffsetMs - LEAD_MS_MAX) {
+          const isNew = warnedSince !== behindSince;
+          warnedSince = behindSince;
+          if (isNew)
+            log.write(
+              'warn',
+              'the system time is behind that of the server; if it is right, restart the server',
+              { seconds },
+            );
+          return floor;
+        }
+        const earlier = (step ?? []).filter(({ until }) => until > wall).slice(-STEPS_MAX);
+        step = [...earlier, { offsetMs: latest - seenAt, until: floor }].sort((a, b) => a.until - b.until);
         behindSince = undefined;
-        log.write('warn', 'the system time was set back; the server follows it', {
-          seconds: Math.round((floor - wall) / 1000),
-        });
+        log.write('warn', 'the system time was set back; the server follows it', { seconds });
       }
       latest = wall;
       seenAt = monotonic;
@@ -44,7 +59,8 @@ export function steadyClock(clock: Clock, log: Log): Clock {
 /** The present for a lifetime that began at `begun`. One that the clock has gone behind runs on as before that step. */
 export function nowFor(clock: Clock, begun: number): number {
   const now = clock.now();
-  const step = begun > now + LEAD_MS_MAX ? clock.stepBack?.() : undefined;
+  const step =
+    begun > now + LEAD_MS_MAX ? clock.stepBack?.()?.find(({ until }) => until >= begun) : undefined;
   return step === undefined ? now : Math.max(now, Math.floor(clock.monotonic() + step.offsetMs));
 }
 

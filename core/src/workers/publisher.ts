@@ -83,7 +83,10 @@ export class Publisher {
     const [wall, monotonic] = [clock.now(), clock.monotonic()];
     const ms = this.#grantMs();
     this.publish();
-    state.set('stepBackOffset', clock.stepBack?.()?.offsetMs ?? 0);
+    const steps = clock.stepBack?.()?.filter(({ until }) => until > clock.now()) ?? [];
+    state.set('stepBackOffset', steps[0]?.offsetMs ?? 0);
+    state.set('stepBackUntil', steps[0]?.until ?? 0);
+    state.set('stepBackOffsetMax', Math.max(0, ...steps.map(({ offsetMs }) => offsetMs)));
     state.set('clockOffset', wall - monotonic);
     state.set('grantedUntilWall', wall + ms);
     state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);

@@ -9,8 +9,10 @@ const SLOTS = {
   grantedUntilWall: 4,
   /** The writer's steady clock minus the monotonic clock. */
   clockOffset: 5,
-  /** Its `StepBack`; 0 while it has none. */
+  /** The nearest clock of its `StepBack`, and the largest offset for later times; 0 while it has none. */
   stepBackOffset: 6,
+  stepBackUntil: 7,
+  stepBackOffsetMax: 8,
   /** Raised whenever the keys or the facts of a session may have changed. */
   session: 1,
   /** 1 while there is key material that the DR secondaries have not confirmed. */

@@ -100,7 +100,10 @@ function envOf({ env, facts, state }: WorkerCoreDeps): Env {
     clock: {
       now,
       monotonic: () => clock.monotonic(),
-      stepBack: () => ({ offsetMs: state.get('stepBackOffset') }),
+      stepBack: () => [
+        { offsetMs: state.get('stepBackOffset'), until: state.get('stepBackUntil') },
+        { offsetMs: state.get('stepBackOffsetMax'), until: Number.POSITIVE_INFINITY },
+      ],
     },
     ...(entryBytesMax !== undefined && { entryBytesMax }),
   };
