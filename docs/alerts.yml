@@ -162,6 +162,12 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} cannot reach a quorum of its Raft cluster"
+      - alert: HoldfastIsolatedCopy
+        expr: vault_storage_isolated == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} is an isolated copy: it has no replication and no backups"
       - alert: HoldfastRaftNoFailureTolerance
         expr: vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1
         for: 10m

@@ -121,6 +121,18 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
       },
     );
 
+    await t.test(
+      'a node whose peers.json moves running nodes does not start, and is not isolated',
+      async () => {
+        await c.stop();
+        const [x, y, z] = [await copyOf(ofA), await copyOf(ofB), await copyOf(c)];
+        await assert.rejects(z.recover([x, y, z]), /stop them first/);
+        assert.equal(isIsolated(z), false);
+        await c.resume();
+        await isUnharmed();
+      },
+    );
+
     await t.test('an old image on the original node catches up', async () => {
       await c.stop();
       await c.copyFrom(ofC).resume();

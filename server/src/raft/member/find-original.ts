@@ -2,6 +2,7 @@
  * Looks for evidence that a starting node is a copy: its original answers, or the cluster that its `peers.json` leaves is still
  * running. This runs before the node listens, so it cannot reach itself. Silence is no evidence: a real move or loss looks the same.
  */
+import { Fault } from '@holdfast/core/base/refusal';
 import type { Dialler } from './dialler.ts';
 import type { MemberState } from './directory.ts';
 import { entryOf, type Listed } from './peers-file.ts';
@@ -14,15 +15,14 @@ const OWN_ADDRESS_MS_MAX = 500;
 
 type Search = { readonly dialler: Dialler; readonly state: MemberState; readonly pin: string };
 
-/** The evidence, for the operator. */
+/** The evidence, for the operator. Throws Fault when a copy cannot be told from an unfinished change of addresses. */
 export async function findOriginal(
   search: Search,
   listed: readonly Listed[] | undefined,
 ): Promise<string | undefined> {
   const place = placeOf(search.state, search.pin);
   if (place === undefined) return undefined;
-  const found = await Promise.all([findNode(search, place), listed && findCluster(search, listed)]);
-  return found.find((evidence) => evidence !== undefined);
+  return (await findNode(search, place)) ?? (listed && findCluster(search, listed));
 }
 
 async function findNode({ dialler, state, pin }: Search, place: Place): Promise<string | undefined> {
@@ -40,18 +40,24 @@ async function findCluster(search: Search, listed: readonly Listed[]): Promise<s
   const others = state.registry.nodes.filter((node) => node.pin !== pin);
   const found = await Promise.all(others.map((node) => outsiderAt(search, node, listed)));
   const voters = found.filter((one) => one === 'voter').length;
-  if (!found.includes('cluster') && voters < quorumOf(state.registry.nodes.filter(votes).length))
-    return undefined;
-  const addresses = others.filter((_, at) => found[at] !== undefined).map(({ address }) => address);
-  return `the original cluster is running at ${addresses.join(', ')}`;
+  const addresses = others
+    .filter((_, at) => found[at] !== undefined)
+    .map(({ address }) => address)
+    .join(', ');
+  if (found.includes('cluster') || voters >= quorumOf(state.registry.nodes.filter(votes).length))
+    return `the original cluster is running at ${addresses}`;
+  if (!found.includes('unmoved')) return undefined;
+  throw new Fault(
+    `peers.json gives new addresses to nodes that still run at ${addresses}: stop them first, or delete peers.json to move one node at a time. If this node is a copy, create raft/isolated`,
+  );
 }
 
-/** What runs at the recorded address of `node`, outside of the recovery: a voter that has a leader, or enough to show a cluster. */
+/** What runs at the recorded address of `node`, outside of the recovery: a voter with a leader, a whole cluster, or a listed node. */
 async function outsiderAt(
   search: Search,
   node: NodeRecord,
   listed: readonly Listed[],
-): Promise<'voter' | 'cluster' | undefined> {
+): Promise<'voter' | 'cluster' | 'unmoved' | undefined> {
   const { dialler, state, pin } = search;
   if (listed.some(({ address }) => address === node.address)) return undefined;
   const asked = await ask(search, node.address).catch(() => undefined);
@@ -62,8 +68,9 @@ async function outsiderAt(
   const isMoving = standingOf(state, pin) === 'moving';
   if (entry !== undefined) {
     // The file may have another name for the same machine.
-    const isTwice = isMoving && (await dialler.identify(entry.address))?.instance !== remote.instance;
-    return isTwice ? 'cluster' : undefined;
+    const there = isMoving ? await dialler.identify(entry.address) : remote;
+    if (there === undefined) return 'unmoved';
+    return there.instance === remote.instance ? undefined : 'cluster';
   }
   const isAlone = listed.length === 1;
   if (isRemoval(answer)) return isAlone || isMoving ? 'cluster' : undefined;
