@@ -1,4 +1,4 @@
-/** The end of every run: after a full restart, each node of the primary and then the promoted secondary serves all that clients hold. */
+/** The end of every run: after a full restart, each node of the primary and of the promoted secondary serves all that clients hold. */
 import assert from 'node:assert/strict';
 import type { Cluster } from './cluster.ts';
 import { type Deployment, DR } from './deployment.ts';
@@ -29,8 +29,7 @@ export async function finalCheck(deployment: Deployment): Promise<void> {
   await deployment.workflow('failover');
   deployment.swap();
   await clients.work(await deployment.primary.active(), deployment.world.random);
-  await readAll(await deployment.primary.active());
-  await merkleCheck(deployment.primary);
+  await onEachAsActive(deployment.primary, readAll);
   await deployment.inSync();
 }
 

@@ -18,7 +18,7 @@ test('the first read decides a write without a response', () => {
   assert.throws(() => model.saw(SECRET, 'one', 'a-1'), /is one, not absent/);
 });
 
-test('a restore undoes later writes and revocations, and a put-back must repeat them', () => {
+test('a restore undoes later writes and revocations, and a put-back must repeat them even if it reports an incomplete set', () => {
   const model = new Model();
   const states = () => [model.statesOf(SECRET), model.statesOf(TOKEN)];
   model.wrote(TOKEN, VALID);
@@ -27,7 +27,7 @@ test('a restore undoes later writes and revocations, and a put-back must repeat 
   model.wrote(TOKEN, ABSENT);
   model.rollBack(checkpoint);
   assert.deepEqual(states(), [[ABSENT], [VALID]]);
-  model.putBack(true);
+  model.putBack(false);
   assert.deepEqual(states(), [['later'], [ABSENT]]);
 });
 

@@ -27,6 +27,9 @@ export class Model {
   readonly #rolledBack = new Set<Holding>();
   /** What a put-back has to recover from the last loss. */
   readonly #owed = new Map<Holding, string>();
+  /** Checkpoints since the last loss. The WAL reaches back to them. */
+  readonly #recent = new Set<Checkpoint>();
+  #mayBeIncomplete = false;
   /** Checkpoints of the current step. */
   #open: Checkpoint[] = [];
 
@@ -81,11 +84,14 @@ export class Model {
   checkpoint(): Checkpoint {
     const checkpoint = new Map(this.#states);
     this.#open.push(checkpoint);
+    this.#recent.add(checkpoint);
     return checkpoint;
   }
 
   /** A restore or a failover has lost all that came after `checkpoint`. */
   rollBack(checkpoint: Checkpoint): void {
+    this.#mayBeIncomplete = !this.#recent.has(checkpoint);
+    this.#recent.clear();
     this.#owed.clear();
     for (const [holding, states] of this.#states) {
       const earlier = checkpoint.get(holding) ?? [ABSENT];
@@ -98,10 +104,13 @@ export class Model {
     }
   }
 
-  /** All stranded sets were put back, and revived credentials revoked. An incomplete set guarantees nothing. */
+  /**
+   * All stranded sets were put back, and revived credentials revoked. An incomplete set excuses a missing write only if the last
+   * loss went back beyond an earlier one.
+   */
   putBack(isComplete: boolean): void {
     for (const holding of this.#rolledBack) {
-      const owed = isComplete ? this.#owed.get(holding) : undefined;
+      const owed = isComplete || !this.#mayBeIncomplete ? this.#owed.get(holding) : undefined;
       const present = this.statesOf(holding);
       const past = (this.#past.get(holding) ?? []).filter(
         (state) => state !== VALID || (holding.kind !== 'token' && !present.includes(REVOKED)),
