@@ -288,7 +288,8 @@ test('a promotion is no planned one when the data is not what the primary ended 
   }
   await b.restart(a.rootKey);
   assert.equal((await b.status())['primary_sealed'], true);
-  await promote(b);
+  await assert.rejects(promote(b), /damaged/);
+  await promote(b, true);
   const promotion = (await b.status())['last_promotion'] as Record<string, unknown>;
   assert.deepEqual([promotion['planned'], promotion['known_lost_records']], [false, 0]);
   await world.close();
