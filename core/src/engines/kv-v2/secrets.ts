@@ -6,11 +6,12 @@
  *
  * A document below `v1/` is shown as version 1 of its secret, and turned into one by the first write to it.
  */
+
 import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
-import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
 import type { Json } from '../../logical/request.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import { compareKeys } from '../../storage/key-order.ts';
@@ -65,7 +66,8 @@ export async function loadVersion(
     number === 1 && mount.versionedSince !== undefined
       ? await getDocument(env, view, V1_PREFIX + path)
       : undefined;
-  assert(old !== undefined, 'could not find version data');
+  // Only adopted damage leaves metadata without its version.
+  if (old === undefined) throw new Refusal(500, 'could not find version data');
   return old;
 }
 

@@ -49,6 +49,8 @@ type LostSecret = {
 const GONE =
   'the lost write changed only the metadata or older versions of a secret that this cluster has removed';
 
+const DAMAGED = 'this cluster has lost a part of the secret to damage';
+
 export const kvPutBack: PutBack = {
   kind: 'secret',
   pathOf(key, mount) {
@@ -56,6 +58,9 @@ export const kvPutBack: PutBack = {
     return name !== undefined && backendOf(mount) === 'kv-v2' ? `data/${name}` : name;
   },
   async plan(at, rows) {
+    const missing = await missingRows(at, rows);
+    if (missing.size > 0)
+      return { ...(await copyRows(at, missing)), action: 'write', state: 'conflict', danger: DAMAGED };
     const lost = await lostSecret(at, rows);
     if (lost === undefined) return undefined;
     const hasVersions = rows.has(METADATA + lost.name);
@@ -67,6 +72,28 @@ export const kvPutBack: PutBack = {
   },
   restrictions,
 };
+
+/** Those of `rows` that complete a secret here: versions that its metadata lists without data, or the metadata of its versions. */
+async function missingRows(at: Mending, rows: LostRows): Promise<LostRows> {
+  const [first = ''] = rows.keys();
+  const name = nameOf(first) ?? '';
+  const missing = new Map<string, Bytes>();
+  const here = await at.view.get(METADATA + name);
+  const metadata = here ?? rows.get(METADATA + name);
+  // Where both have metadata, one number may stand for two versions.
+  if (metadata === undefined || (here !== undefined && rows.has(METADATA + name))) return missing;
+  const { versions, currentVersion } = parseJsonEntry<History>(metadata);
+  if (here === undefined) {
+    if ((await at.view.get(versionKey(name, currentVersion))) === undefined) return missing;
+    missing.set(METADATA + name, metadata);
+  }
+  for (const [number, { destroyed }] of Object.entries(versions)) {
+    const key = versionKey(name, Number(number));
+    const document = destroyed ? undefined : rows.get(key);
+    if (document !== undefined && (await at.view.get(key)) === undefined) missing.set(key, document);
+  }
+  return missing;
+}
 
 /** What can be read here although the former primary deleted or destroyed it, and stricter metadata. */
 async function restrictions(at: Mending, rows: LostRows, plan: PutBackPlan): Promise<readonly Restriction[]> {

@@ -257,3 +257,21 @@ test('damage that a secondary adopted before its promotion does not cost the for
   await putBack(sites, b, (await stranded(a)).find(({ cause }) => cause === 'damage')?.id, 's/victim');
   assert.equal(await secret(b, 'victim'), 'victim');
 });
+
+for (const part of ['versions/app/1', 'metadata/app']) {
+  test(`a versioned secret whose ${part} a forced reindex gave up can be put back`, async () => {
+    const { sites, a, b } = await pair('rows');
+    await a.write('kv/data/app', { data: { word: 'kept' } });
+    await sites.part(a, b);
+    (await entryOf(a, part)).flip();
+    await restart(sites, a);
+    await sites.settle(a.write(REINDEX, { force: true }));
+    await repaired(sites, a);
+    assert.notEqual((await a.read('kv/data/app')).status, 200);
+    sites.network.heal(a.address, b.address);
+    await sites.inSync(a, b);
+    await sites.until('it is stranded', async () => (await stranded(b)).length === 1);
+    await putBack(sites, a, (await stranded(b))[0]?.id, 'kv/data/app');
+    assert.equal((await a.read('kv/data/app')).at('data.data.word'), 'kept');
+  });
+}
