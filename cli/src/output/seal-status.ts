@@ -96,6 +96,8 @@ function rows({ seal, leader, dr, performance }: SealStatus): readonly (readonly
     all.push(['Unsealed With Recovery Keys', 'true: a restart needs them again, until a seal works']);
   const problem = textOf(seal.get('storage_problem'));
   if (problem !== '') all.push(['Storage Problem', problem]);
+  if (seal.get('storage_damaged') === true) all.push(['Storage Damaged', 'true']);
+  if (seal.get('isolated_copy') === true) all.push(['Isolated Copy', 'true: no replication and no backups']);
   return [
     ...all,
     ...counterRows(seal, leader),

@@ -16,7 +16,7 @@ import { mapInTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { isAhead } from '../base/steady-clock.ts';
 import type { Head } from '../ledger/ledger.ts';
-import { adoptedAt } from '../replication/sync/adopted-damage.ts';
+import { adoptedAt } from '../replication/dr/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
 import { archiveOf } from './archive-of.ts';
 import { Catalog } from './catalog.ts';

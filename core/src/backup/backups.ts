@@ -15,7 +15,7 @@ import { incompleteText } from '../replication/dr/stranded/stranded.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
 import type { Follower } from '../replication/sync/retention.ts';
 import { type Archiver, keptFilesText } from './archiver.ts';
-import { type BackupDeps, DeleteDenied, type Destination } from './deps.ts';
+import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
 import { healFromBackup } from './heal.ts';
@@ -92,6 +92,8 @@ export class Backups {
   schedule(name: string): Schedule {
     const schedule = this.#schedules.get(name);
     if (schedule !== undefined) return schedule;
+    // An isolated copy runs no backups, and says so.
+    if (this.#deps.config.isIsolatedCopy) edgeOf(this.#deps);
     const names = [...this.#schedules.keys()].join(', ') || 'none';
     throw new Refusal(404, `no backup has this name; this cluster has: ${names}`);
   }

@@ -69,6 +69,7 @@ export type BackupDeps = {
     readonly version: string;
     readonly clusterAddress: string;
     readonly raftNodeId?: string;
+    readonly isIsolatedCopy?: boolean;
   };
   readonly identity: () => { readonly clusterId: string; readonly clusterName: string } | undefined;
   readonly edge: BackupEdge | undefined;

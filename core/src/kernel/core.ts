@@ -63,6 +63,8 @@ export type CoreConfig = {
   readonly userLockout?: LockoutConfig;
   /** Bound of the log kept for secondaries, bytes; absent takes the built-in one. */
   readonly logRetainedBytesMax?: number;
+  /** The node is a copy of a disk, and is cut off from all that it shares with its original. */
+  readonly isIsolatedCopy?: boolean;
   /** Bytes per second that a sync may fetch; 0 or absent is no limit. */
   readonly syncBytesPerSecond?: number;
   /** `best_effort_wal_wait_duration`, ms; absent takes Vault's default. */

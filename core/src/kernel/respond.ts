@@ -54,6 +54,10 @@ export function refusalOf(core: Pick<Core, 'env'>, request: Request, failure: un
   if (failure instanceof Refusal) return failure;
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   core.env.log.write('error', 'request failed', { request_id: request.id, path: request.path, reason });
+  return internalError(failure);
+}
+
+export function internalError(failure: unknown): Refusal {
   return new Refusal(500, failure instanceof DamagedData ? DAMAGED : 'internal error');
 }
 

@@ -4,7 +4,7 @@ import { parseBool } from '@holdfast/api/values';
 import { Refusal } from '../base/refusal.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
-import { autoSealFields } from './seal-status.ts';
+import { autoSealFields, storageFields } from './seal-status.ts';
 import { type Standing, standingOf } from './standing.ts';
 
 type HealthFields = Fields<typeof sysHealth>;
@@ -140,8 +140,7 @@ function healthJson(core: Core, standing: Standing): Json {
     ...(open && core.replication.forwarding.overlaps() && { forwarding_to_primary: true }),
     ...(open && core.replication.performance.roles.isFenced() && { replication_performance_fenced: true }),
     ...(isOutOfService(core, state) && { write_lease_lapsed: true }),
-    ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
-    ...(open && !standby && core.barrier.ledger.integrity.isDamaged && { storage_damaged: true }),
+    ...storageFields(core),
     ...raftFields(core, standing),
   };
 }

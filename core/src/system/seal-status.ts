@@ -15,7 +15,17 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
     ...sealStatusFields({ ...status, initialized, sealed }, config, identity),
     ...(core.raftLifecycle && { removed_from_cluster: core.raftLifecycle.isRemoved() }),
     ...(reason !== undefined && { seal_reason: reason }),
+    ...storageFields(core),
+  };
+}
+
+/** Also in `sys/health`. Only the active node knows of damage. */
+export function storageFields(core: Core): Json {
+  const { sealed, standby } = standingOf(core);
+  return {
     ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
+    ...(!sealed && !standby && core.barrier.ledger.integrity.isDamaged && { storage_damaged: true }),
+    ...(core.config.isIsolatedCopy && { isolated_copy: true }),
   };
 }
 

@@ -1,9 +1,11 @@
 /** From an HTTP request to an HTTP answer: the cheapest check comes first, so that a flood costs little. */
+
 import type { Archive } from '@holdfast/core/archive/archive';
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpAnswer } from '@holdfast/core/kernel/answer';
+import { internalError } from '@holdfast/core/kernel/respond';
 import { packSnapshot } from '../snapshot/pack.ts';
 import {
   type ApiCall,
@@ -244,7 +246,7 @@ function failureAnswer(error: unknown, request: HttpRequest, log: Log): HttpAnsw
   }
   if (error instanceof Refusal) return refusalAnswer(error);
   log.write('error', 'could not handle a request', { method: request.method ?? '', error: errorText(error) });
-  return refusalAnswer(new Refusal(500, 'internal error'));
+  return refusalAnswer(internalError(error));
 }
 
 function errorText(error: unknown): string {

@@ -8,7 +8,7 @@ import { isolationFile } from './member/directory.ts';
 export function isolatedDeps(env: Env, deps: LocalVaultDeps): LocalVaultDeps {
   const { network, unwrapAtPrimary, outside } = isolationOf(env, () => undefined);
   const { backupEdge: _backupEdge, prober: _prober, ...kept } = deps;
-  return { ...kept, network, unwrapAtPrimary, outside };
+  return { ...kept, config: { ...deps.config, isIsolatedCopy: true }, network, unwrapAtPrimary, outside };
 }
 
 export function warnOfIsolation(env: Env, folder: string): void {

@@ -8,7 +8,7 @@ import type { Epoch, Head, Ledger } from '../../../ledger/ledger.ts';
 import type { Response } from '../../../logical/request.ts';
 import { beginGrace } from '../../../tokens/grace.ts';
 import { versionOf } from '../../link/program.ts';
-import { carryAdoption } from '../../sync/adopted-damage.ts';
+import { carryAdoption } from '../adopted-damage.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
 import { lastCheck } from '../facts/last-check.ts';

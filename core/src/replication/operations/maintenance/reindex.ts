@@ -6,6 +6,7 @@ import { parseBuiltinUuid } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../logical/request.ts';
+import { noteAdoption } from '../../dr/adopted-damage.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { mustAllow } from '../../dr/role.ts';
@@ -13,7 +14,6 @@ import { Waiters } from '../../dr/safety/waiters.ts';
 import { keyringOf } from '../../dr/stranded/stranded.ts';
 import { TEXT, WARNING } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
-import { noteAdoption } from '../../sync/adopted-damage.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 

@@ -7,10 +7,10 @@ import type { Signal } from '../../../base/env.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { CheckStep } from '../../../ledger/ledger.ts';
 import { DamagedData } from '../../../storage/engine.ts';
+import { adoptedAt } from '../../dr/adopted-damage.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
 import { Waiters } from '../../dr/safety/waiters.ts';
-import { adoptedAt } from '../../sync/adopted-damage.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 

@@ -67,7 +67,8 @@ export async function findRevived(core: Core): Promise<Findings> {
       });
     }
     const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
-    if (!kept.set.complete) gaps.push(`The log of the set ${kept.set.id} does not go back to ${start}.`);
+    if (!kept.set.complete && kept.set.cause !== 'damage')
+      gaps.push(`The log of the set ${kept.set.id} does not go back to ${start}.`);
   }
   return findings;
 }
