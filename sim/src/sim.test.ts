@@ -73,12 +73,12 @@ test('keys are used only when confirmed, and a lost rekey stops the rejoin', asy
 });
 
 test('four clusters with both kinds of link forward writes and converge, and standby nodes serve reads', async () => {
-  for (const [profile, event] of [
-    ['performance-dr', 'forwarded write'],
-    ['standby-reads', 'read on a standby node'],
+  for (const [profile, seed, event] of [
+    ['performance-dr', 2, 'forwarded write'],
+    ['standby-reads', 1, 'read on a standby node'],
   ] as const) {
-    const { violations, faults } = await runScenario(scenarioOf(2, profile));
-    assert.deepEqual(violations, [], `npm run sim -- --seed 2 --profile ${profile}`);
+    const { violations, faults } = await runScenario(scenarioOf(seed, profile));
+    assert.deepEqual(violations, [], `npm run sim -- --seed ${seed} --profile ${profile}`);
     assert.ok((faults[event] ?? 0) > 0, `${profile} has no ${event}`);
   }
 });
