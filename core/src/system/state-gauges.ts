@@ -20,6 +20,7 @@ export function gaugeState(core: Core): void {
   metrics.gauge('vault.core.fenced', state === 'fenced' ? 1 : 0, labels);
   metrics.gauge('vault.core.performance_standby', performanceStandby ? 1 : 0, labels);
   metrics.gauge('vault.storage.reachable', Number(!core.ha.database.isUnreachable()));
+  metrics.gauge('vault.storage.isolated', Number(core.config.isIsolatedCopy === true));
   if (sealed) metrics.withdraw(OF_UNSEALED);
   else gaugeRoles(core);
   if (sealed || standby) metrics.withdraw(OF_ACTIVE);

@@ -12,7 +12,6 @@ export function isolatedDeps(env: Env, deps: LocalVaultDeps): LocalVaultDeps {
 }
 
 export function warnOfIsolation(env: Env, folder: string): void {
-  env.metrics.gauge('vault.storage.isolated', 1);
   env.log
     .named('storage.raft')
     .write(
