@@ -49,10 +49,13 @@ test('the guide loses nothing, with a key rotation and a restart of all nodes af
     assert.equal(await termOf(primary), term);
   };
 
-  const activationToken = await enablePrimary(await a.active());
+  const issuer = await a.active();
+  const activationToken = await enablePrimary(issuer);
   await insist(await b.active(), 'sys/rotate', {});
   await rotateAndRestart(a);
 
+  // The token must also work when its node is no longer the active one.
+  if ((await a.active()) === issuer) await handOver(a);
   await enableSecondary(await a.active(), await b.active(), activationToken);
   for (const site of b.sites) Object.assign(site, { keys: founder.keys, rootToken: founder.rootToken });
   await insist(founder, 'auth/token/revoke', { token: revoked });

@@ -19,7 +19,15 @@ export async function secondaryToken(
   const { setId, authority, server } = row;
   return issueActivation(
     dr.deps.env,
-    { mode: 'dr', setId, authority, server, ...dr.self.addresses(), enroll: (one) => addSecondary(tx, one) },
+    {
+      mode: 'dr',
+      setId,
+      authority,
+      server,
+      ...dr.self.addresses(),
+      nodeAddresses: dr.self.identity(setId).clusterAddresses,
+      enroll: (one) => addSecondary(tx, one),
+    },
     options,
   );
 }

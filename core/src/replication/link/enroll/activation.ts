@@ -5,6 +5,7 @@
  */
 import { type Bytes, fromBase64, text, toBase64, toBase64Url, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Certificate, Crypto, P521Jwk } from '../../../base/crypto.ts';
+import { SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../logical/request.ts';
 import type { PrimaryLink } from '../primary-link.ts';
@@ -18,6 +19,8 @@ export type ActivationPayload = {
   readonly id: string;
   readonly cluster_id: string;
   readonly primary_cluster_addr: string;
+  /** Of all nodes, since another may be active when the token is used. Absent for a single address. */
+  readonly primary_cluster_addrs?: readonly string[];
   readonly ca_cert: string;
   readonly client_cert: string;
   readonly client_key: { readonly type: 'p521'; readonly d: string; readonly x: string; readonly y: string };
@@ -34,6 +37,7 @@ export function activationPayload(
     readonly id: string;
     readonly setId: string;
     readonly clusterAddress: string;
+    readonly nodeAddresses?: readonly string[];
     readonly apiAddress: string;
     readonly authority: Bytes;
     readonly server: Bytes;
@@ -45,6 +49,7 @@ export function activationPayload(
     id: facts.id,
     cluster_id: facts.setId,
     primary_cluster_addr: facts.clusterAddress,
+    ...((facts.nodeAddresses?.length ?? 0) > 1 && { primary_cluster_addrs: facts.nodeAddresses }),
     ca_cert: toBase64(facts.authority),
     client_cert: toBase64(facts.client.certificate),
     client_key: { type: 'p521', d: key.d ?? '', x: key.x, y: key.y },
@@ -75,13 +80,15 @@ export function linkOfPayload(
   };
   const address = dialAddress(field('primary_cluster_addr'));
   if (address === undefined) throw badRequest(ENROLL_TEXT.badToken);
+  const nodes: unknown = payload['primary_cluster_addrs'];
+  const known = Array.isArray(nodes) ? nodes.slice(0, SECONDARY_ADDRESSES_MAX) : [];
   const api = payload['primary_api_addr'];
   return {
     setId: field('cluster_id'),
     link: {
       secondaryId: field('id'),
       primaryAddress: address,
-      knownAddresses: [],
+      knownAddresses: known.flatMap((node) => (typeof node === 'string' && dialAddress(node)) || []),
       primaryClusterId: '',
       primaryApiAddress: typeof api === 'string' ? api : '',
       authority: toBase64(der('ca_cert')),

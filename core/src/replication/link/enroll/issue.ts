@@ -26,6 +26,8 @@ export type Issuer = {
   readonly server: StoredCertificate;
   readonly apiAddress: string;
   readonly clusterAddresses: readonly string[];
+  /** Without a configured `primary_cluster_addr`. */
+  readonly nodeAddresses: readonly string[];
   /** Stores the secondary in the request's transaction, so that it, the wrapping token and its answer are one WAL entry. */
   enroll(secondary: EnrolledSecondary): Promise<void>;
 };
@@ -57,6 +59,8 @@ export async function issueActivation(
     id: options.id,
     setId: issuer.setId,
     clusterAddress: shownAddress(address),
+    // A configured address is the only one, unless it is that of a node.
+    nodeAddresses: issuer.nodeAddresses.includes(address) ? issuer.nodeAddresses.map(shownAddress) : [],
     apiAddress: issuer.apiAddress,
     authority: authority.certificate,
     server: loadCertificate(issuer.server).certificate,

@@ -85,6 +85,7 @@ export async function secondaryToken(
       server,
       apiAddress: config.apiAddress,
       clusterAddresses: primary.addresses(),
+      nodeAddresses: roles.deps.identity(setId).clusterAddresses,
       enroll: (secondary) => SECONDARIES.add(tx, secondary),
     },
     options,
