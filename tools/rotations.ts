@@ -24,6 +24,14 @@ export const ROTATIONS: readonly Rotation[] = [
   { files: testsIn('tests/acceptance/ldap', 'samba import'), days: 2 },
   // Tours of replication and failover in the browser. screens.test.ts opens their pages in every run.
   { files: testsIn('web/e2e', 'disaster failover guide mount-filter'), days: 4 },
+  // Long stories on several nodes. The life-cycle campaign, raft.test.ts and the tests of members run every day.
+  {
+    files: testsIn(
+      'tests/acceptance/nodes',
+      'disasters failover guide raft-copy replication stored-raft workflows',
+    ),
+    days: 4,
+  },
   // docs/guide.md by CLI and by cURL. tests/acceptance/guide.test.ts takes its five steps in every run.
   { files: testsIn('tests/acceptance', 'docs-guide hosts/guide-by-curl'), days: 2 },
 ];
