@@ -203,7 +203,7 @@ test('a start says when it drops the last frame', async () => {
   const { disk } = await sixCommits();
   assert.doesNotMatch(logged((await start(disk.crashed())).env), /dropped/);
   const { env } = await start(flip(disk.crashed(), 'wal-00000001', offsetOf(disk, 'key-6')));
-  assert.match(logged(env), /dropped an incomplete or damaged commit.*"last_index":5/);
+  assert.match(logged(env), /dropped an incomplete or invalid commit.*"last_index":5/);
 });
 
 test('a damaged or missing checkpoint is rebuilt from the WAL', async () => {

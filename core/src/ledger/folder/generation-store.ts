@@ -195,7 +195,7 @@ export class GenerationStore implements GenerationFolder {
     if (droppedBytes > 0)
       this.#logger.write(
         'warn',
-        'dropped an incomplete or damaged commit at the end of the WAL; unless a crash interrupted it, an acknowledged write is lost',
+        'dropped an incomplete or invalid commit at the end of the WAL; unless a crash interrupted it, an acknowledged write is lost',
         { segment: end.segment, offset: end.offset, bytes: droppedBytes, last_index: this.#log.next - 1 },
       );
     const left = withoutSegmentsBefore(this.#log, this.#segments.oldest);
