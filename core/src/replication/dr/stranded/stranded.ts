@@ -24,6 +24,7 @@ import { decodeRecord } from '../../../ledger/record.ts';
 import type { MountSet } from '../../../mounts/mount-set.ts';
 import type { Entry } from '../../../storage/engine.ts';
 import { STRANDED_PREFIX } from '../rows.ts';
+import { Batch } from './batch.ts';
 
 export type StrandedSet = {
   /** Of docs/formats/stranded-set.md. Absent in version 1. */
@@ -68,7 +69,6 @@ export const STRANDED_VERSION = 2;
 
 const PIECE_BYTES = 512 * 1024;
 const DIGITS = 16;
-const ENTRIES_PER_COMMIT = 128;
 const ENTRIES_PER_SCAN = 500;
 
 const number = (value: number): string => String(value).padStart(DIGITS, '0');
@@ -237,20 +237,15 @@ async function hasReplaced(tx: ReadTx, id: string, key: string): Promise<boolean
 
 /** Keeps entries that a repair is about to replace, in commits of bounded size. The first value of a key stays. */
 export async function keepReplaced(store: Store, id: string, entries: readonly Entry[]): Promise<void> {
-  for (let next = 0; next < entries.length; ) {
-    const batch: Entry[] = [];
-    let bytes = 0;
-    for (const entry of entries.slice(next, next + ENTRIES_PER_COMMIT)) {
-      if (bytes < SHIP_BYTES_MAX) batch.push(entry);
-      bytes += entry.value.length;
-    }
-    next += batch.length;
-    await store.transact(async (tx) => {
-      const isKept = await Promise.all(batch.map(({ key }) => hasReplaced(tx, id, key)));
-      for (const { key, value } of batch.filter((_, at) => !isKept[at]))
+  const batch = new Batch((rows) =>
+    store.transact(async (tx) => {
+      const isKept = await Promise.all(rows.map(({ key }) => hasReplaced(tx, id, key)));
+      for (const { key, value } of rows.filter((_, at) => !isKept[at]))
         putPieces(tx, `${folderOf(id)}entry/${key}/`, concat(utf8(`${key}\n`), value));
-    });
-  }
+    }),
+  );
+  for (const entry of entries) await batch.add(entry);
+  await batch.flush();
 }
 
 export function listStranded(tx: ReadTx): Promise<readonly StrandedSet[]> {

@@ -12,13 +12,13 @@ import type { ReadTx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
-import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { encodeRecord } from '../../../ledger/record.ts';
 import type { MountSet } from '../../../mounts/mount-set.ts';
 import type { Entry } from '../../../storage/engine.ts';
 import { STRANDED_ROWS_MAX, type StrandedRequest } from '../../dr/protocol/stranded.ts';
+import { Batch } from '../../dr/stranded/batch.ts';
 import { Quarantine } from '../../dr/stranded/quarantine.ts';
 import {
   findStranded,
@@ -39,8 +39,6 @@ import { entriesBetween, findLostRange, type LostRange } from './lost-range.ts';
 
 /** The ID of an incomplete set, until the Merkle roots have matched. Replaced entries are added to it meanwhile. */
 const UNFINISHED_KEY = 'own/replication/performance/unfinished-stranded-set';
-/** Rows that one commit adds to a set. */
-const ROWS_MAX = 128;
 
 type Open = (key: string, stored: Bytes) => Bytes | undefined;
 type Totals = Pick<StrandedSet, 'records' | 'operations' | 'firstTime' | 'lastTime'>;
@@ -253,27 +251,4 @@ async function keptKeyring(tx: ReadTx): Promise<Bytes | undefined> {
 function keptKeys(mounts: MountSet): (key: string) => boolean {
   const { includes } = selectionOf(mounts);
   return (key) => key !== SET_KEYRING_KEY && key !== EPOCHS_KEY && includes(key);
-}
-
-/** Collects rows into commits of bounded size. */
-class Batch<Row extends { readonly value: Bytes } = Entry> {
-  readonly #commit: (rows: readonly Row[]) => Promise<void>;
-  #rows: Row[] = [];
-  #bytes = 0;
-
-  constructor(commit: (rows: readonly Row[]) => Promise<void>) {
-    this.#commit = commit;
-  }
-
-  async add(row: Row): Promise<void> {
-    if (this.#rows.length >= ROWS_MAX || this.#bytes + row.value.length > SHIP_BYTES_MAX) await this.flush();
-    this.#rows.push(row);
-    this.#bytes += row.value.length;
-  }
-
-  async flush(): Promise<void> {
-    if (this.#rows.length > 0) await this.#commit(this.#rows);
-    this.#rows = [];
-    this.#bytes = 0;
-  }
 }
