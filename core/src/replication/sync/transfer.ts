@@ -70,14 +70,13 @@ export class Transfer {
     const { clock, metrics } = this.#env;
     const started = clock.monotonic();
     const write = ({ entries }: EntriesAnswer) => this.#write(entries);
-    // A range covers a subtrie that is empty here, so it replaces nothing.
-    if (work.kind !== 'range' && replaced !== undefined)
-      await replaced(await ledger.fetch(this.#class, work.keys, () => undefined));
     switch (work.kind) {
       case 'fetch':
+        await replaced?.(await ledger.fetch(this.#class, work.keys, () => undefined));
         await write(await primary.ask({ kind: 'fetch-request', class: this.#class, keys: work.keys }, write));
         break;
       case 'range':
+        // It covers a subtrie that is empty here, so it replaces nothing.
         await write(await primary.ask({ kind: 'range-request', class: this.#class, path: work.path }, write));
         break;
       case 'drop':
@@ -103,6 +102,7 @@ export class Transfer {
         throw new Fault('the Merkle tree is damaged; the sync continues after its repair');
       keys.push(key);
     });
+    await this.#options.replaced?.(intact);
     for (const { key } of intact) keys.push(key);
     if (keys.length > 0) await this.#patch(keys.map((key) => ({ key, value: undefined })));
   }
