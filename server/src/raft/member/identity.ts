@@ -8,6 +8,7 @@ import { type Bytes, toBase64, toHex } from '@holdfast/core/base/bytes';
 import type { Certificate, Crypto } from '@holdfast/core/base/crypto';
 import { BIT_STRING, element, elementsIn, INTEGER, readElement, SEQUENCE } from '@holdfast/core/base/der';
 import { Fault } from '@holdfast/core/base/refusal';
+import { ALWAYS_VALID } from '@holdfast/core/replication/link/enroll/ca';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 
 /** DER, in base64. */
@@ -18,12 +19,7 @@ export type Credentials = { readonly authority: StoredCertificate; readonly iden
 /** The other end of a connection: its node, and its process. All processes of a node of version 0.2.0 look alike. */
 export type Remote = { readonly pin: string; readonly instance: string };
 
-/** The end is RFC 5280's date for "no well-defined expiration" (4.1.2.5). */
-const PROFILE = {
-  notBefore: Date.UTC(1970, 0, 2),
-  notAfter: Date.UTC(9999, 11, 31, 23, 59, 59),
-  curve: 'P-256',
-} as const;
+const PROFILE = { ...ALWAYS_VALID, curve: 'P-256' } as const;
 const SERIAL_RANDOM_BYTES = 15;
 const NODE_NAME = 'node.raft.holdfast.internal';
 const LEAF = { ...PROFILE, commonName: NODE_NAME, dnsNames: [NODE_NAME] };
