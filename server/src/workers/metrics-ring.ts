@@ -74,7 +74,8 @@ export class MetricsReader {
   }
 
   #receive(message: Message): void {
-    if (message.isNew) this.#series.push(message);
+    // Cloning has thawed the labels, and the registry finds frozen ones without reading them.
+    if (message.isNew) this.#series.push({ ...message, labels: Object.freeze(message.labels) });
     this.#metrics[message.kind](message.name, message.value, message.labels);
   }
 }
