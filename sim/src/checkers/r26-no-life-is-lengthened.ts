@@ -18,11 +18,12 @@ export const R26: Invariant = {
         highest = Math.max(highest, clock.offset);
       }
     };
-    const setBack = new Set<string>();
+    /** When each machine last followed its clock back. */
+    const setBackAt = new Map<string, number>();
     return {
       committed: look,
       logged({ name }, _level, message) {
-        if (message.includes('system time was set back')) setBack.add(name);
+        if (message.includes('system time was set back')) setBackAt.set(name, world.now);
       },
       answered(machine, request, reply) {
         look();
@@ -37,7 +38,7 @@ export const R26: Invariant = {
         const freezes = world.injected.get('clock-freeze') ?? 0;
         // A process that has seen a moment goes behind it only after saying so.
         const same =
-          !setBack.has(machine.name) &&
+          (setBackAt.get(machine.name) ?? -1) < made.invoked &&
           made.machine === machine &&
           made.start === machine.starts &&
           operation.start === made.start;
