@@ -66,16 +66,19 @@ test('copies of the disks of a DR pair leave the pair alone', async (t) => {
     },
   );
 
-  await t.test('a marked copy of the DR secondary is promoted, and fences nobody', async (t) => {
-    const copy = await copyOf(t, b);
-    mkdirSync(join(copy.node.dataFolder, 'raft'), { recursive: true });
-    writeFileSync(join(copy.node.dataFolder, 'raft/isolated'), '');
-    await copy.node.start();
-    await until('the copy is a DR secondary', async () => (await healthOf(copy.node)) === 472);
-    await until('it cannot connect', async () => /isolated copy/.test((await copy.drStatus()).last_error));
-    await promote(copy);
-    await write(copy, 'of-the-copy');
-    assert.equal(await get(copy, 'before'), 'before');
-    await isUnharmed('second');
-  });
+  for (const kind of ['a marked', 'an unmarked'])
+    await t.test(`${kind} copy of the DR secondary is promoted, and fences nobody`, async (t) => {
+      const copy = await copyOf(t, b);
+      if (kind === 'a marked') {
+        mkdirSync(join(copy.node.dataFolder, 'raft'), { recursive: true });
+        writeFileSync(join(copy.node.dataFolder, 'raft/isolated'), '');
+      }
+      await copy.node.start();
+      await until('the copy is a DR secondary', async () => (await healthOf(copy.node)) === 472);
+      await until('it cannot connect', async () => /isolated copy/.test((await copy.drStatus()).last_error));
+      await promote(copy);
+      await write(copy, 'of-the-copy');
+      assert.equal(await get(copy, 'before'), 'before');
+      await isUnharmed('second');
+    });
 });

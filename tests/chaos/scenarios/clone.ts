@@ -1,6 +1,8 @@
 /** C17: a data folder that went back in time, and one that runs twice. */
+
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { LAST_RUN_FILE } from '../../../server/src/raft/last-run.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { inSync, promote, put } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost, demand } from '../check.ts';
@@ -87,10 +89,11 @@ export const rollbackSecondaryScenario: Scenario = {
   },
 };
 
-/** A second process on a copy of the folder of `original`, with ports of its own. */
+/** A second process on a copy of the folder of `original`, with ports of its own. It does not find its original, so only the link guards. */
 async function clone(world: World, original: Place): Promise<Place> {
   const twin = await world.twin(original);
   cpSync(original.site.node.dataFolder, twin.site.node.dataFolder, { recursive: true });
+  rmSync(join(twin.site.node.dataFolder, LAST_RUN_FILE), { force: true });
   return twin;
 }
 

@@ -2,6 +2,7 @@
 import { chmod, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isObject, messageOf } from '@holdfast/api/values';
+import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { makeFolder } from '../../process/make-folder.ts';
 import type { Sighting } from './claim.ts';
@@ -105,8 +106,21 @@ export function isIsolated(folder: string): Promise<boolean> {
 
 /** Only an operator deletes the file. */
 export async function isolate(folder: string, reason: string): Promise<void> {
+  await makeFolder(folder, 0o700);
   await writeFile(isolationFile(folder), `${reason}\n`, { mode: 0o600, flush: true });
   await syncFolder(folder);
+}
+
+/** `findOriginal` gives the evidence that the directory is a copy. */
+export async function isolateIfCopy(
+  { log }: Env,
+  folder: string,
+  findOriginal: () => Promise<string | undefined>,
+): Promise<void> {
+  const evidence = (await isIsolated(folder)) ? undefined : await findOriginal();
+  if (evidence === undefined) return;
+  await isolate(folder, evidence);
+  log.named('storage.raft').write('warn', `the storage directory is a copy: ${evidence}`);
 }
 
 export function dataFolder(folder: string): string {

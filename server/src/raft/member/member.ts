@@ -11,6 +11,7 @@ import {
   ISOLATED_FORMAT,
   isIsolated,
   isolate,
+  isolateIfCopy,
   type MemberState,
   parseState,
   readState,
@@ -91,13 +92,7 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   }
   const problem = node && versionProblem({ id: node.id, etcdVersion: etcd.version }, state.registry);
   if (problem !== undefined) throw new Fault(problem);
-  const evidence = (await isIsolated(folder))
-    ? undefined
-    : await findOriginal({ dialler, state, pin }, request?.listed);
-  if (evidence !== undefined) {
-    await isolate(folder, evidence);
-    env.log.named('storage.raft').write('warn', `the storage directory is a copy: ${evidence}`);
-  }
+  await isolateIfCopy(env, folder, () => findOriginal({ dialler, state, pin }, request?.listed));
   const next = { ...state, format: await formatOf(folder) };
   // A start that changes none of this works on a full disk.
   const durable = (one: MemberState) => [one.format, one.recovery, placeOf(one, pin)];
