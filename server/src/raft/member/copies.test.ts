@@ -185,7 +185,26 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
       await stop(a, b);
       await resume(a, b, c);
       await returns();
+      await copy.stop();
     });
+
+    await t.test(
+      'a survivor that moved a day ago removes a majority that returns with a leader',
+      async () => {
+        const survivor = await moved();
+        await survivor.sees(WHOLE);
+        await stop(a, b, survivor);
+        const { clock } = survivor.env;
+        survivor.env.clock = { ...clock, now: () => clock.now() + 24 * 3_600_000 };
+        await recover(survivor);
+        await survivor.stop();
+        await resume(a, b);
+        await a.put('of the former majority');
+        await survivor.resume();
+        const isRemoved = async ({ folder }: TestNode) => (await readState(folder)).former !== undefined;
+        await eventually(async () => (await isRemoved(a)) && isRemoved(b));
+      },
+    );
   });
 
   test('peers.json recovers disks on machines with new node IDs', async (t) => {

@@ -21,7 +21,7 @@ import { endLeftover } from './etcd-process.ts';
 import { findOriginal } from './find-original.ts';
 import { type Credentials, newAuthority, newCredentials, newInstance, ownPin } from './identity.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
-import { movedTo, placeOf } from './place.ts';
+import { movedTo, placeOf, withoutOldMove } from './place.ts';
 import { type RecoveryRequest, readRecoveryRequest } from './recovery.ts';
 import { firstRegistry, nodeWithPin, withNode } from './registry.ts';
 import { RunningMember } from './running-member.ts';
@@ -79,11 +79,13 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   const recovering = { ...saved, registry: saved.former ?? saved.registry, former: undefined };
   const dialler = diallerOf(options, saved);
   const request = await readRecoveryRequest(options, recovering, dialler);
+  const pin = ownPin(env.crypto, saved);
   const state = await placed(
     options,
-    request === undefined ? { ...saved, recovery: undefined } : { ...recovering, seen: undefined },
+    request === undefined
+      ? { ...saved, recovery: undefined }
+      : { ...withoutOldMove(recovering, pin, env.clock.now()), seen: undefined },
   );
-  const pin = ownPin(env.crypto, state);
   const node = nodeWithPin(state.registry, pin);
   if (node !== undefined && node.id !== self.id && request === undefined) {
     throw new Fault(
@@ -107,7 +109,7 @@ async function placed({ env, folder, self }: MemberOptions, state: MemberState):
   if (place.address === self.address) return { ...state, place };
   // A damaged log is found and replaced when etcd starts.
   const end = await logEnd(dataFolder(folder)).catch(() => undefined);
-  return movedTo(state, pin, self.address, end?.index || undefined);
+  return movedTo(state, pin, self.address, { index: end?.index || undefined, time: env.clock.now() });
 }
 
 async function formatOf(folder: string): Promise<MemberState['format']> {

@@ -4,12 +4,16 @@ import { nodeWithPin } from './registry.ts';
 
 /** A node that keeps moving without a quorum remembers its latest addresses, and the one in the registry. */
 const FORMER_ADDRESSES_MAX = 8;
+/** A directory that has been the node at its address for this long is no test of a disk image. */
+const PROBATION_MS = 24 * 60 * 60 * 1000;
 
 export type Move = {
   /** Its former addresses. The registry may have any of them. */
   readonly from: readonly string[];
   /** Where its Raft log ended when it arrived. Absent without a readable log. */
   readonly index?: number | undefined;
+  /** When it arrived, ms since 1970. */
+  readonly time?: number;
 };
 
 export type Place = {
@@ -44,7 +48,7 @@ export function movedTo(
   state: MemberState,
   pin: string,
   address: string,
-  index: number | undefined,
+  arrival: Omit<Move, 'from'>,
 ): MemberState {
   const place = placeOf(state, pin);
   if (place === undefined) return state;
@@ -54,5 +58,14 @@ export function movedTo(
       ? [recorded, ...(place.move?.from ?? []).slice(-FORMER_ADDRESSES_MAX)]
       : [];
   const from = [...new Set([...pending, place.address])].filter((former) => former !== address);
-  return { ...state, place: { ...place, address, move: { from, index } }, seen: undefined };
+  return { ...state, place: { ...place, address, move: { from, ...arrival } }, seen: undefined };
+}
+
+/** For the start of a recovery. While a survivor claims a move, a returning majority takes it for a copy and goes on serving. */
+export function withoutOldMove(state: MemberState, pin: string, now: number): MemberState {
+  const { place } = state;
+  if (place === undefined || standingOf(state, pin) !== 'settled') return state;
+  return now - (place.move?.time ?? now) < PROBATION_MS
+    ? state
+    : { ...state, place: { ...place, move: undefined } };
 }
