@@ -89,6 +89,10 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
         await copy.stop();
         const twin = Object.assign(await copyOf(ofC), { advertised: c.address });
         await twin.resume();
+        // Without a leader, a searches its seeds and finds the twin.
+        await b.stop();
+        await eventually(() => /does not respond at its cluster_addr/.test(JSON.stringify(a.env.log.lines)));
+        await b.resume();
         await a.put('without c');
         await isShutOut(twin);
         await twin.stop();

@@ -297,7 +297,11 @@ export class Peers {
   async #checkClaim({ remote: { pin }, address }: Session, claim: Claim, answer: Answer): Promise<void> {
     const { roster, report } = this.#parts;
     const last = roster.sightingOf(pin);
-    let objection = objectionTo(claim, this.#claim(), address === roster.addressOf(pin), last);
+    const expected = roster.addressOf(pin);
+    // An image that runs with the original's configuration reports no move, so nothing would show that it is outdated.
+    if (address !== expected && claim.address === expected)
+      throw new Fault(`the node at ${address} does not respond at its cluster_addr ${expected}`);
+    let objection = objectionTo(claim, this.#claim(), address === expected, last);
     if (
       objection === undefined &&
       isRemoval(answer) &&
