@@ -1,10 +1,11 @@
 /**
  * One HTTP exchange over TCP, TLS or a unix socket. Knows nothing of Vault but what its own client does about
- * retries: server errors (not 501), 429 and 412, when the caller asked for retries at all.
+ * retries: server errors (not 501), 408, 429 and 412, when the caller asked for retries at all.
  */
 import type { ClientRequestArgs, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import type { Readable } from 'node:stream';
+import { isPassingStatus, jittered } from '@holdfast/api/retry';
 import {
   parseProxy,
   proxiedOptions,
@@ -18,9 +19,8 @@ import type { TlsFiles } from './tls-files.ts';
 /** Most bytes of an answer that are read: above any answer of a server, below what would hurt the terminal. */
 const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Wait before the nth retry, times n. Vault's client waits 1 to 1.5 s, too. */
-const RETRY_WAIT_MS_MIN = 1_000;
-const RETRY_WAIT_MS_MAX = 1_500;
+/** Wait before the nth retry, times n and with jitter. Vault's client waits 1 to 1.5 s, too. */
+const RETRY_WAIT_MS = 1_000;
 
 export type Exchange = {
   readonly method: string;
@@ -63,13 +63,12 @@ export async function exchange(settings: TransportSettings, request: Exchange): 
     } catch (error) {
       if (last || !(error instanceof TransportError) || !error.retryable) throw error;
     }
-    const jitter = Math.random() * (RETRY_WAIT_MS_MAX - RETRY_WAIT_MS_MIN);
-    await settings.pause((RETRY_WAIT_MS_MIN + jitter) * (retry + 1));
+    await settings.pause(jittered(RETRY_WAIT_MS * (retry + 1), Math.random()));
   }
 }
 
 function retryable(status: number): boolean {
-  return status === 412 || status === 429 || (status >= 500 && status !== 501);
+  return status === 412 || isPassingStatus(status);
 }
 
 async function once(settings: TransportSettings, request: Exchange, signal: AbortSignal): Promise<Answer> {

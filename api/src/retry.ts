@@ -1,0 +1,18 @@
+/** When a failed call to another service is repeated, and after how long. For the server and the command line alike. */
+
+/** Whether a later attempt may get another answer: a timeout, throttling, or a server error other than "not implemented". */
+export function isPassingStatus(status: number): boolean {
+  return status === 408 || status === 429 || (status >= 500 && status !== 501);
+}
+
+/** Up to half as long again, so that clients that failed together do not return together. `random` is from 0 to 1. */
+export function jittered(ms: number, random: number): number {
+  return Math.round(ms * (1 + random / 2));
+}
+
+/** The pause that a Retry-After header asks for, in seconds or as a date. `now` is ms since 1970. */
+export function retryAfterMs(header: string | undefined, now: number): number | undefined {
+  const text = header?.trim() ?? '';
+  const ms = /^\d+(?:\.\d+)?$/.test(text) ? Number(text) * 1000 : Date.parse(text) - now;
+  return Number.isNaN(ms) ? undefined : Math.max(0, ms);
+}
