@@ -118,6 +118,23 @@ export class Deployment {
       });
       cluster.use(this.primary.keys);
     }
+    await this.#successorIsKnown();
+  }
+
+  /** The performance secondary learns where a new DR secondary listens with its next heartbeat. */
+  async #successorIsKnown(): Promise<void> {
+    const { performance, secondary } = this;
+    if (performance === undefined || secondary === undefined) return;
+    await eventually(async () => {
+      const { data } = await performance.operate('GET', `${PERFORMANCE}/status`);
+      const known: readonly string[] = data.known_primary_cluster_addrs;
+      assert.ok(
+        secondary.servers.some(({ node }) =>
+          known.some((address) => address.endsWith(`:${node.clusterPort}`)),
+        ),
+        `${performance.name} knows no address of ${secondary.name}: ${known}`,
+      );
+    });
   }
 
   /** The performance secondary has its own data, the shared secrets and keys among `holdings`, and no withheld secret. */
