@@ -3,8 +3,10 @@ import { resolve } from 'node:path';
 import type { TestEvent } from 'node:test/reporters';
 import { SHORT } from './campaign.ts';
 
+const WHY_LENGTH_MAX = 500;
+
 export type Finding =
-  | { readonly kind: 'failed'; readonly file: string }
+  | { readonly kind: 'failed'; readonly file: string; readonly why: string }
   | { readonly kind: 'ended'; readonly file: string; readonly ms: number }
   | { readonly kind: 'short'; readonly line: string };
 
@@ -15,7 +17,10 @@ export default async function* findings(events: AsyncIterable<TestEvent>): Async
 }
 
 function findingsOf({ type, data }: TestEvent): readonly Finding[] {
-  if (type === 'test:fail' && data.file !== undefined) return [{ kind: 'failed', file: data.file }];
+  if (type === 'test:fail' && data.file !== undefined) {
+    const why = `${data.name}: ${data.details.error.message}`.replace(/\s+/g, ' ').slice(0, WHY_LENGTH_MAX);
+    return [{ kind: 'failed', file: data.file, why }];
+  }
   // The process of a file is reported as a test that is named after the file.
   if (type === 'test:complete' && data.file === resolve(data.name)) {
     return [{ kind: 'ended', file: data.file, ms: data.details.duration_ms }];

@@ -25,6 +25,8 @@ export type TestRun = {
   readonly passed: boolean;
   /** Files that failed once and passed when they were run again. */
   readonly flaky: readonly string[];
+  /** The first failure of each file, in the first try. */
+  readonly failures: readonly string[];
   /** Of the first try. */
   readonly times: readonly FileTime[];
   /** The lines in which campaigns said that they ran short. */
@@ -92,9 +94,14 @@ async function runOnce(files: readonly string[], atOnce: number, stdio: 'inherit
     const found = lines.map((line) => JSON.parse(line) as Finding);
     const nameOf = (file: string): string =>
       file.startsWith(folder) ? basename(file) : relative(ROOT, file);
+    const failed = Map.groupBy(
+      found.filter((one) => one.kind === 'failed'),
+      ({ file }) => relative(ROOT, file),
+    );
     return {
       passed: status === 0,
-      failed: [...new Set(found.flatMap((one) => (one.kind === 'failed' ? [relative(ROOT, one.file)] : [])))],
+      failed: [...failed.keys()],
+      failures: [...failed].map(([file, [first]]) => `${file}: ${first?.why}`),
       times: found.flatMap((one) => (one.kind === 'ended' ? [{ file: nameOf(one.file), ms: one.ms }] : [])),
       short: found.flatMap((one) => (one.kind === 'short' ? [one.line] : [])),
     };

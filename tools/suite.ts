@@ -53,6 +53,7 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
   if (due.length > 1) console.error(timings.lines(runs.flatMap((done) => done.times)).join('\n'));
   for (const file of runs.flatMap((done) => done.flaky)) console.error(flakyNotice(file));
   const failed = runs.filter((done) => !done.passed);
-  for (const { what } of failed) console.error(`FAILED: ${what}. Look for its ✖ above.`);
+  for (const { what, failures } of failed)
+    console.error([`FAILED: ${what}. Look for its ✖ above.`, ...failures].join('\n  '));
   if (failed.length > 0) process.exit(1);
 }
