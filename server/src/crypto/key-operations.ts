@@ -4,7 +4,7 @@
  * threads get its text.
  */
 import type { KeyPair, KeyType, RsaPadding, SignatureScheme } from '@holdfast/core/base/keys';
-import type { DigestSignatures } from './digest-signatures.ts';
+import type { DigestSignatures, KeyOptions } from './digest-signatures.ts';
 
 type NodeCrypto = typeof import('node:crypto');
 
@@ -22,10 +22,12 @@ export type KeyOperations = {
   decrypt(privateKey: Uint8Array, padding: RsaPadding, ciphertext: Uint8Array): Uint8Array | undefined;
 };
 
-export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): KeyOperations {
+export function keyOperations(
+  crypto: NodeCrypto,
+  loadDigestSignatures: () => DigestSignatures,
+): KeyOperations {
   type KeyObject = import('node:crypto').KeyObject;
-  const { RSA_PKCS1_PADDING, RSA_PKCS1_PSS_PADDING, RSA_PKCS1_OAEP_PADDING, RSA_NO_PADDING } =
-    crypto.constants;
+  const { RSA_PKCS1_PADDING, RSA_PKCS1_PSS_PADDING, RSA_PKCS1_OAEP_PADDING } = crypto.constants;
   const { RSA_PSS_SALTLEN_AUTO, RSA_PSS_SALTLEN_DIGEST, RSA_PSS_SALTLEN_MAX_SIGN } = crypto.constants;
 
   const CURVES: { readonly [type: string]: string } = {
@@ -35,40 +37,27 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
     'ecdsa-p521': 'P-521',
   };
 
-  /** What a PKCS#1 v1.5 signature says before the hash (RFC 8017, 9.2, and RFC 8702's numbers for SHA-3). */
-  const DIGEST_INFOS: { readonly [hash: string]: string } = {
-    sha1: '3021300906052b0e03021a05000414',
-    'sha2-224': '302d300d06096086480165030402040500041c',
-    'sha2-256': '3031300d060960864801650304020105000420',
-    'sha2-384': '3041300d060960864801650304020205000430',
-    'sha2-512': '3051300d060960864801650304020305000440',
-    'sha3-224': '302d300d06096086480165030402070500041c',
-    'sha3-256': '3031300d060960864801650304020805000420',
-    'sha3-384': '3041300d060960864801650304020905000430',
-    'sha3-512': '3051300d060960864801650304020a05000440',
+  /** Bytes of each of the two numbers of a signature. */
+  const CURVE_BYTES: { readonly [name: string]: number } = {
+    secp224r1: 28,
+    prime256v1: 32,
+    secp384r1: 48,
+    secp521r1: 66,
   };
 
-  /** Bytes of a hash: the last number of its announcement. */
-  const lengthOf = (hash: string): number => Number.parseInt((DIGEST_INFOS[hash] ?? '').slice(-2), 16);
+  let digestSignatures: DigestSignatures | undefined;
+  const ofDigests = (): DigestSignatures => (digestSignatures ??= loadDigestSignatures());
+
   const nameOf = (hash: string): string => hash.replace('sha2-', 'sha');
   const privateOf = (der: Uint8Array): KeyObject =>
     crypto.createPrivateKey({ key: Buffer.from(der), type: 'pkcs8', format: 'der' });
   const publicOf = (der: Uint8Array): KeyObject =>
     crypto.createPublicKey({ key: Buffer.from(der), type: 'spki', format: 'der' });
-  const bitsOf = (key: KeyObject): number => key.asymmetricKeyDetails?.modulusLength ?? 0;
+  const widthOf = (key: KeyObject): number => CURVE_BYTES[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 0;
 
   /** Whether node:crypto hashes the message itself. */
   const isWhole = (scheme: SignatureScheme): boolean =>
     scheme.kind === 'ed25519' || (scheme.prehashed !== true && scheme.hash !== 'none');
-
-  /** Whether a message that should be a hash can be one. ECDSA takes the first bits of anything. */
-  const isHash = (scheme: SignatureScheme, message: Uint8Array): boolean =>
-    scheme.kind === 'ecdsa' ||
-    (scheme.kind !== 'ed25519' && (scheme.hash === 'none' || message.length === lengthOf(scheme.hash)));
-
-  /** A message for RSASSA-PKCS1-v1_5 that was hashed elsewhere, or is no hash at all. */
-  const announced = (hash: string, message: Uint8Array): Buffer =>
-    Buffer.concat([Buffer.from(DIGEST_INFOS[hash] ?? '', 'hex'), message]);
 
   /** Options of node:crypto for a message that it hashes itself. */
   function optionsOf(scheme: SignatureScheme, signs: boolean): object {
@@ -103,43 +92,41 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
     ]);
   }
 
-  /** R||S from its ASN.1 form; undefined unless that is the only one (DER). */
-  function fromDer(der: Uint8Array, length: number): Uint8Array | undefined {
-    const raw = new Uint8Array(2 * length);
+  /** R||S of a signature that OpenSSL made. */
+  function fromDer(der: Uint8Array, width: number): Uint8Array {
+    const raw = new Uint8Array(2 * width);
     let at = der[1] === 0x81 ? 3 : 2;
-    for (const end of [length, 2 * length]) {
+    for (const end of [width, 2 * width]) {
       const size = der[at + 1] ?? 0;
-      const digits = der.subarray(at + 2, at + 2 + size);
-      const from = digits.findIndex((byte) => byte !== 0);
-      if (from < 0 || size - from > length) return undefined;
-      raw.set(digits.subarray(from), end - (size - from));
+      const digits = der.subarray(at + 2, at + 2 + size).subarray(-width);
+      raw.set(digits, end - digits.length);
       at += 2 + size;
     }
-    return Buffer.from(der).equals(toDer(raw)) ? raw : undefined;
+    return raw;
   }
 
+  /** With `digest` OpenSSL requires the length of that hash. ECDSA takes the first bits of anything. */
+  function keyOptionsOf(scheme: SignatureScheme, signs: boolean): KeyOptions {
+    if (scheme.kind === 'ecdsa') return {};
+    if (scheme.kind === 'rsa-pkcs1v15')
+      return { rsa_padding_mode: 'pkcs1', ...(scheme.hash !== 'none' && { digest: nameOf(scheme.hash) }) };
+    if (scheme.kind !== 'rsa-pss') throw new Error(`${scheme.kind} signs whole messages`);
+    const { hash, saltLength } = scheme;
+    const salt =
+      typeof saltLength === 'number'
+        ? saltLength
+        : { auto: signs ? 'max' : 'auto', hash: 'digest' }[saltLength];
+    return { rsa_padding_mode: 'pss', digest: nameOf(hash), rsa_pss_saltlen: String(salt) };
+  }
+
+  const isRaw = (scheme: SignatureScheme): boolean => scheme.kind === 'ecdsa' && scheme.form === 'jws';
+
   function signHashed(key: KeyObject, scheme: SignatureScheme, message: Uint8Array): Uint8Array | undefined {
-    if (!isHash(scheme, message)) return undefined;
-    if (scheme.kind === 'ecdsa') {
-      const raw = ofDigests.ecdsaSign(key, message);
-      return raw === undefined || scheme.form === 'jws' ? raw : toDer(raw);
-    }
-    if (scheme.kind === 'rsa-pss') {
-      const bits = bitsOf(key);
-      const longest = Math.ceil((bits - 1) / 8) - message.length - 2;
-      const salt =
-        scheme.saltLength === 'auto'
-          ? longest
-          : scheme.saltLength === 'hash'
-            ? message.length
-            : scheme.saltLength;
-      const encoded = ofDigests.pssEncode(message, nameOf(scheme.hash), salt, bits);
-      if (encoded === undefined) return undefined;
-      const whole = Buffer.concat([new Uint8Array(Math.ceil(bits / 8) - encoded.length), encoded]);
-      return crypto.privateEncrypt({ key, padding: RSA_NO_PADDING }, whole);
-    }
-    if (scheme.kind !== 'rsa-pkcs1v15') throw new Error('Ed25519 signs whole messages');
-    return crypto.privateEncrypt({ key, padding: RSA_PKCS1_PADDING }, announced(scheme.hash, message));
+    // Anybody can make an ECDSA signature for a digest of zeros.
+    if (scheme.kind === 'ecdsa' && message.subarray(0, widthOf(key)).every((byte) => byte === 0))
+      return undefined;
+    const signature = ofDigests().sign(key, keyOptionsOf(scheme, true), message);
+    return signature && isRaw(scheme) ? fromDer(signature, widthOf(key)) : signature;
   }
 
   function verifyHashed(
@@ -148,28 +135,13 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
     message: Uint8Array,
     signature: Uint8Array,
   ): boolean {
-    if (!isHash(scheme, message)) return false;
-    if (scheme.kind === 'ecdsa') {
-      const length = { prime256v1: 32, secp384r1: 48, secp521r1: 66 }[
-        key.asymmetricKeyDetails?.namedCurve ?? ''
-      ];
-      if (length === undefined) return false;
-      const raw = scheme.form === 'jws' ? signature : fromDer(signature, length);
-      return raw !== undefined && ofDigests.ecdsaVerify(key, message, raw);
-    }
-    if (scheme.kind === 'rsa-pss') {
-      const salt =
-        scheme.saltLength === 'auto'
-          ? undefined
-          : scheme.saltLength === 'hash'
-            ? message.length
-            : scheme.saltLength;
-      const encoded = crypto.publicDecrypt({ key, padding: RSA_NO_PADDING }, signature);
-      return ofDigests.pssVerify(encoded, message, nameOf(scheme.hash), salt, bitsOf(key));
-    }
-    if (scheme.kind !== 'rsa-pkcs1v15') throw new Error('Ed25519 signs whole messages');
-    const found = crypto.publicDecrypt({ key, padding: RSA_PKCS1_PADDING }, signature);
-    return found.equals(announced(scheme.hash, message));
+    if (isRaw(scheme) && signature.length !== 2 * widthOf(key)) return false;
+    return ofDigests().verify(
+      key,
+      keyOptionsOf(scheme, false),
+      message,
+      isRaw(scheme) ? toDer(signature) : signature,
+    );
   }
 
   /** Whether the key is of the scheme's kind: OpenSSL would take another and go by the key. */
@@ -223,6 +195,8 @@ export function keyOperations(crypto: NodeCrypto, ofDigests: DigestSignatures): 
     },
 
     verify(der, scheme, message, signature) {
+      // A library that does not load is no wrong signature.
+      if (!isWhole(scheme)) ofDigests();
       try {
         const key = publicOf(der);
         if (!suits(key, scheme)) return false;

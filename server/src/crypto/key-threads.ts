@@ -6,6 +6,7 @@
  * A thread gets its program as text and needs no file: it runs the same from sources and from the built program, also
  * after an upgrade replaced the files below a running server.
  */
+
 import { KeyObject } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
@@ -15,6 +16,7 @@ import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { type CipherOperations, cipherOperations } from './cipher-operations.ts';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
+import { nodeLibrary } from './node-library.ts';
 import { Turns } from './turns.ts';
 
 /** At least two, so that a short job never waits for a key that is being made. */
@@ -43,7 +45,7 @@ const PROGRAM = `
 const crypto = require('node:crypto');
 const { parentPort } = require('node:worker_threads');
 const operations = {
-  ...(${keyOperations})(crypto, (${digestSignatures})(crypto)),
+  ...(${keyOperations})(crypto, () => (${digestSignatures})((${nodeLibrary})(${JSON.stringify(import.meta.url)}))),
   ...(${cipherOperations})(crypto),
 };
 parentPort.on('message', ({ name, input }) => {

@@ -119,6 +119,32 @@ describe('signatures', () => {
     await assert.rejects(direct.sign(privateKey, { ...salt, prehashed: true }, hashed('sha2-256')), Refusal);
   });
 
+  test('an RSA key without its CRT exponents is completed', async () => {
+    const { privateKey } = await pair(direct, 'rsa-2048');
+    const { dp: _dp, dq: _dq, ...rest } = direct.toJwk(privateKey);
+    assert.deepEqual(direct.readJwk(rest)?.privateKey, privateKey);
+    for (const p of ['', 'AQ']) assert.equal(direct.readJwk({ ...rest, p }), undefined);
+  });
+
+  test('a key thread signs and verifies hashes', async () => {
+    const threads = threadKeys();
+    const { privateKey, publicKey } = await pair(direct, 'rsa-2048');
+    const whole = { kind: 'rsa-pss', hash: 'sha2-256', saltLength: 20 } as const;
+    const scheme = { ...whole, prehashed: true };
+    const signature = await threads.sign(privateKey, scheme, hashed('sha2-256'));
+    assert.equal(await direct.verify(publicKey, whole, MESSAGE, signature), true);
+    for (const [saltLength, isValid] of [
+      [20, true],
+      ['auto', true],
+      [21, false],
+      ['hash', false],
+    ] as const)
+      assert.equal(
+        await threads.verify(publicKey, { ...scheme, saltLength }, hashed('sha2-256'), signature),
+        isValid,
+      );
+  });
+
   test('a key of another kind verifies nothing', async () => {
     const { publicKey } = await pair(direct, 'ecdsa-p256');
     for (const scheme of [{ kind: 'rsa-pkcs1v15', hash: 'sha2-256' }, { kind: 'ed25519' }] as const) {

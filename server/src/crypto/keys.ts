@@ -1,13 +1,16 @@
 /** core's asymmetric keys over node:crypto: forms are read and written in place, work is done on threads. */
+
 import * as crypto from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Asker } from '@holdfast/core/base/crypto';
 import type { CertificateFacts, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { withCrtExponents } from './crt-exponents.ts';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
 import { keyOf, onThread } from './key-threads.ts';
+import { nodeLibrary } from './node-library.ts';
 import { quickPair, signsQuickly, verifiesQuickly } from './quick-keys.ts';
 import { plain } from './symmetric.ts';
 
@@ -36,7 +39,7 @@ export function spkiFingerprint(certificate: Bytes): Bytes {
 let operations: KeyOperations | undefined;
 
 const inPlace: Run = async (name, input) => {
-  operations ??= keyOperations(crypto, digestSignatures(crypto));
+  operations ??= keyOperations(crypto, () => digestSignatures(nodeLibrary(import.meta.url)));
   const operation = operations[name] as (...input: unknown[]) => ReturnType<KeyOperations[typeof name]>;
   return operation(...input);
 };
@@ -103,7 +106,7 @@ function readJwk(jwk: Jwk): Key | undefined {
   const key = { ...jwk };
   return jwk.d === undefined
     ? opened(() => crypto.createPublicKey({ key, format: 'jwk' }))
-    : opened(() => crypto.createPrivateKey({ key, format: 'jwk' }));
+    : opened(() => crypto.createPrivateKey({ key: { ...withCrtExponents(jwk) }, format: 'jwk' }));
 }
 
 function readCertificate(der: Bytes): CertificateFacts | undefined {

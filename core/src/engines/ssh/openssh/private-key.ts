@@ -1,16 +1,6 @@
 /** Files of private keys: PEM, and the format of OpenSSH's PROTOCOL.key. */
 import { BinaryReader, BinaryWriter, MalformedBinary } from '../../../base/binary.ts';
-import {
-  type Bytes,
-  concat,
-  EMPTY,
-  fromBase64,
-  fromHex,
-  toBase64,
-  toBase64Url,
-  toHex,
-  utf8,
-} from '../../../base/bytes.ts';
+import { type Bytes, concat, EMPTY, fromBase64, toBase64, toBase64Url, utf8 } from '../../../base/bytes.ts';
 import type { Jwk, Keys } from '../../../base/keys.ts';
 import { pem, pemBlocks } from '../../../x509/pem.ts';
 import { blobOf, type PublicKey, publicKeyOf } from './public-key.ts';
@@ -101,16 +91,8 @@ function jwkOf(reader: BinaryReader): Jwk {
 
 function rsaJwk(next: () => Bytes): Jwk {
   const stored = { n: next(), e: next(), d: next(), qi: next(), p: next(), q: next() };
-  const all = { ...stored, dp: exponentFor(stored.d, stored.p), dq: exponentFor(stored.d, stored.q) };
   return {
     kty: 'RSA',
-    ...Object.fromEntries(Object.entries(all).map(([name, number]) => [name, toBase64Url(number)])),
+    ...Object.fromEntries(Object.entries(stored).map(([name, number]) => [name, toBase64Url(number)])),
   };
-}
-
-/** d mod (prime - 1), which OpenSSH leaves out. */
-function exponentFor(d: Bytes, prime: Bytes): Bytes {
-  const order = BigInt(`0x0${toHex(prime)}`) - 1n;
-  if (order < 1n) throw new MalformedBinary('the key is damaged');
-  return fromHex((BigInt(`0x0${toHex(d)}`) % order).toString(16).padStart(2 * prime.length, '0')) ?? EMPTY;
 }
