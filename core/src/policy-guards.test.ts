@@ -47,7 +47,7 @@ test('a denied value is denied in every form that the handler reads as it', asyn
     allow(
       'auth/userpass/users/*',
       `denied_parameters = { token_policies = ["admin"], token_ttl = ["24h"], token_num_uses = [7],
-        token_no_default_policy = [true], bound_cidrs = [] }`,
+        token_no_default_policy = [true], token_bound_cidrs = [] }`,
     ),
   );
   const denied: Json[] = [
@@ -58,7 +58,7 @@ test('a denied value is denied in every form that the handler reads as it', asyn
     ...[86400, '86400', '1d', '1440m'].flatMap((value) => [{ token_ttl: value }, { ttl: value }]),
     ...['7', '07', '+7'].map((value) => ({ token_num_uses: value })),
     ...['true', 't', 1, '1', 2].map((value) => ({ token_no_default_policy: value })),
-    { token_bound_cidrs: null },
+    { bound_cidrs: null },
   ];
   for (const body of denied)
     assert.equal(await may('auth/userpass/users/u', body), false, JSON.stringify(body));
@@ -109,6 +109,23 @@ test('an old name that an SDK sends empty beside the current one is not taken fo
   const user = 'auth/userpass/users/u';
   assert.equal(await may(user, { token_bound_cidrs: ['10.0.0.0/8'], bound_cidrs: [] }), true);
   assert.equal(await may(user, { bound_cidrs: [] }), false);
+});
+
+test('a ban of a legacy name leaves the current name usable, and a ban of the current name covers both', async (t) => {
+  const denied = 'policies = [], token_policies = ["admin"], token_ttl = [], max_ttl = ["9h"]';
+  const may = await holder(
+    await cluster(t),
+    allow('auth/userpass/users/*', `denied_parameters = { ${denied} }`),
+  );
+  const user = 'auth/userpass/users/u';
+  assert.equal(await may(user, { token_policies: 'plain' }), true);
+  for (const body of [
+    { policies: 'plain' },
+    { token_policies: 'x,admin' },
+    { ttl: '1h' },
+    { token_max_ttl: '9h' },
+  ])
+    assert.equal(await may(user, body), false, JSON.stringify(body));
 });
 
 test('a denied value is found inside of an object, also when that comes as JSON text', async (t) => {

@@ -158,7 +158,13 @@ function readingOf({ backend, fields }: Endpoint, name: string): Reading | undef
   // A token without policies of its own gets those of its parent, and a token role without lists allows all.
   const isEmptyHarmless = field.onlyAdds === true || (field.compared === 'policy' && backend !== 'token');
   // An old name may have another type, such as seconds for a duration.
-  return { names, kind, isEmptyHarmless, read: (value) => textsOf(current, fields[current] ?? field, value) };
+  return {
+    names,
+    current,
+    kind,
+    isEmptyHarmless,
+    read: (value) => textsOf(current, fields[current] ?? field, value),
+  };
 }
 
 function isSplit({ compared }: Field): boolean {

@@ -20,6 +20,8 @@ export type ParameterConstraints = {
 export type Reading = {
   /** All names of the field, old ones included. */
   readonly names: readonly string[];
+  /** The name that replaced the others. */
+  readonly current: string;
   /** `items` may be allowed one by one; `pairs` are the members of an object, which is allowed only whole. */
   readonly kind: 'one' | 'items' | 'pairs';
   /** An empty list grants nothing. In most fields it lifts a restriction instead. */
@@ -66,8 +68,11 @@ export function valuesPermitted(
     const names = parameter.reading?.names ?? [own];
     const lists = (of: ParameterValues | undefined, by: readonly string[]) =>
       by.map((name) => of?.get(name)).filter((listed) => listed !== undefined);
+    // A ban of a legacy name makes clients use the current one. A ban of the current name bans the field.
+    const banning = names.filter((name) => name === own || name === parameter.reading?.current);
     return (
-      !lists(denied, names).some((listed) => listed.length === 0 || isDenied(parameter, listed)) &&
+      !lists(denied, banning).some((listed) => listed.length === 0) &&
+      !lists(denied, names).some((listed) => listed.length > 0 && isDenied(parameter, listed)) &&
       lists(allowed, allowed?.has(own) ? [own] : names).every(
         (listed) => listed.length === 0 || isAllowed(parameter, listed),
       )
