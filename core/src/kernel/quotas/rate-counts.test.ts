@@ -67,3 +67,23 @@ test('clients without end cost a bounded memory', () => {
   for (let n = 0; n < 99; n++) from(String(n));
   assert.deepEqual([from('second'), from('first')], [false, true]);
 });
+
+test('a client that waits for Retry-After is served, under every limit that it has used up', () => {
+  const slow = charge(1, { key: 'b', intervalMs: 10_000 });
+  for (const [charges, wait] of [
+    [[charge(1)], 1],
+    [[charge(1, { blockMs: 2500 })], 3],
+    [[charge(1), slow], 10],
+    [[{ ...slow, rate: 2 }, charge(1)], 10],
+    [[{ ...slow, rate: 3 }, charge(1)], 1],
+  ] as const) {
+    const { counts, allows, pass } = counting();
+    counts.take(charges);
+    pass(300);
+    const { headers } = counts.take(charges);
+    assert.equal(headers['retry-after'], String(wait));
+    assert.notEqual(headers['x-ratelimit-reset'], '0');
+    pass(wait * 1000);
+    assert.ok(allows(...charges));
+  }
+});

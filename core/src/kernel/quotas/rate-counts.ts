@@ -26,7 +26,10 @@ type Count = { readonly begun: number; readonly used: number; readonly blockedUn
 
 const REMAINING = 'x-ratelimit-remaining';
 
-const seconds = (ms: number) => String(Math.trunc(Math.max(0, ms) / 1000));
+/** Rounded up: a client that waits so long is served. */
+const seconds = (ms: number) => String(Math.ceil(Math.max(0, ms) / 1000));
+
+const maxOf = ({ rate }: Charge) => Math.max(1, Math.round(rate));
 
 export class RateCounts {
   readonly #clock: Pick<Clock, 'monotonic'>;
@@ -41,7 +44,10 @@ export class RateCounts {
     let tightest: Counted = { refused: undefined, headers: {} };
     for (const charge of charges) {
       const counted = this.#count(charge);
-      if (counted.refused !== undefined) return counted;
+      if (counted.refused !== undefined) {
+        const waitMs = Math.max(...charges.map((one) => this.#waitMs(one)));
+        return { ...counted, headers: { ...counted.headers, 'retry-after': seconds(waitMs) } };
+      }
       if (!(Number(tightest.headers[REMAINING]) <= Number(counted.headers[REMAINING]))) tightest = counted;
     }
     return tightest;
@@ -56,15 +62,21 @@ export class RateCounts {
     this.#byQuota.clear();
   }
 
+  /** Until this limit admits the client again. */
+  #waitMs(charge: Charge): number {
+    const known = this.#byQuota.get(charge.key)?.get(charge.group);
+    if (known === undefined || known.used < maxOf(charge)) return 0;
+    return (known.blockedUntil || known.begun + charge.intervalMs) - this.#clock.monotonic();
+  }
+
   #count(charge: Charge): Counted {
     const { key, group, intervalMs, blockMs } = charge;
     const counts = this.#byQuota.get(key) ?? new Map<string, Count>();
     this.#byQuota.set(key, counts);
     const now = this.#clock.monotonic();
-    const max = Math.max(1, Math.round(charge.rate));
+    const max = maxOf(charge);
     const known = counts.get(group);
-    if (known !== undefined && known.blockedUntil > now)
-      return { refused: charge, headers: { 'retry-after': seconds(known.blockedUntil - now) } };
+    if (known !== undefined && known.blockedUntil > now) return { refused: charge, headers: {} };
     const goesOn = known !== undefined && known.blockedUntil === 0 && now - known.begun < intervalMs;
     const { begun, used } = goesOn ? known : { begun: now, used: 0 };
     const allowed = used < max;
@@ -74,12 +86,11 @@ export class RateCounts {
     counts.set(group, { begun, used: allowed ? used + 1 : used, blockedUntil });
     const [oldest] = counts.keys();
     if (counts.size > charge.groupsMax && oldest !== undefined) counts.delete(oldest);
-    const reset = begun + intervalMs - now;
+    const reset = blockedUntil === 0 ? intervalMs - (now - begun) : blockMs;
     const headers = {
       'x-ratelimit-limit': String(max),
       [REMAINING]: String(allowed ? max - used - 1 : 0),
       'x-ratelimit-reset': seconds(reset),
-      ...(!allowed && { 'retry-after': seconds(blockedUntil === 0 ? reset : blockMs) }),
     };
     return { refused: allowed ? undefined : charge, headers };
   }
