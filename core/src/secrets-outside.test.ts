@@ -5,6 +5,7 @@ import { BACKENDS } from './backends.ts';
 import { getJson } from './barrier/json-entry.ts';
 import { untilIdle } from './base/testing/env.ts';
 import { accountServer, accountsBackend, type Behaviour } from './engines/testing/accounts.ts';
+import type { CoreConfig } from './kernel/core.ts';
 import { REACH_MS_MAX } from './kernel/reach.ts';
 import type { SecretLease } from './leases/lease.ts';
 import { irrevocableLeases } from './leases/list.ts';
@@ -16,10 +17,10 @@ import { leaseKey } from './tokens/keys.ts';
 const HOUR_MS = 3_600_000;
 const backends = [...BACKENDS, accountsBackend];
 
-async function world() {
+async function world(config: Partial<CoreConfig> = {}) {
   const disk = new MemoryDisk();
   const server = accountServer();
-  const staged = await stage({ disk, outside: server, backends });
+  const staged = await stage({ disk, outside: server, backends, config });
   assert.equal((await staged.call('update', 'sys/mounts/accounts', { type: 'accounts' })).status, 204);
   const make = async () => {
     const { status, json } = await staged.call('read', 'accounts/creds/app');
@@ -94,6 +95,23 @@ test('an account whose creation got no answer is dropped, and its caller has no 
   assert.equal((await leases()).length, 1, 'the order may still be carried out');
   await env.clock.advance(HOUR_MS);
   assert.deepEqual([server.accounts.size, await leases()], [0, []]);
+});
+
+test('a slow server has all of max_request_duration, and the lease that was stored ahead waits for it', async () => {
+  const { env, server, make, turns } = await world({ requestMsMax: 180_000 });
+  for (const [delayMs, status] of [
+    [170_000, 200],
+    [180_000, 504],
+  ] as const) {
+    server.delay = (verb) => (verb === 'create' ? env.timers.sleep(delayMs) : undefined);
+    const making = make();
+    await turns();
+    await env.clock.advance(delayMs);
+    assert.equal((await making).status, status);
+    assert.equal(server.accounts.size, 1);
+    await env.clock.advance(65_000);
+    assert.equal(server.accounts.size, 0);
+  }
 });
 
 test('a node that dies while an account is created drops it after its next start', async () => {

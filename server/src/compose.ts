@@ -171,6 +171,7 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
     forwardsViaHeader: start.replication.forwardsViaHeader === true,
     strictParsing: start.strictParsing,
     sharesCredentials: start.sharesCredentials,
+    requestMsMax: start.defaultMaxRequestMs,
     rawStorageEndpoint: start.rawStorageEndpoint,
     userLockout: start.userLockout,
     safety: start.replication.safety,

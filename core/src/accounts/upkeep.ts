@@ -42,14 +42,16 @@ const INTERVAL_MS = 1000;
 /** Without a mount of this type. No rotation period is shorter. */
 const IDLE_INTERVAL_MS = 5000;
 const RUNNING_OF_MOUNT_MAX = 64;
-/** A task that began is due again after this time, which is longer than it may run. */
+/** A task that began is due again after this time. If it still runs then, its claim is renewed. */
 const CLAIM_MS = 35_000;
 const RETRY_FIRST_MS = 2000;
 const RETRY_MS_MAX = 60_000;
 const PLANS_PER_RECORD_MAX = 100;
 const EPOCH_KEY = 'planned-epoch';
 
-const RUNNING: Slot<{ count: number }> = { create: () => ({ count: 0 }) };
+type Run = { readonly task: Task; claim: Plan };
+
+const RUNNING: Slot<Set<Run>> = { create: () => new Set() };
 /** The step of the clock after which the agenda was last planned anew. */
 const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
 
@@ -62,16 +64,12 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
       const running = instance.memory(RUNNING);
       const due = await reach(async (world) => {
         await upkeep.before?.(world);
-        return claimDue(upkeep, world, isWritable, RUNNING_OF_MOUNT_MAX - running.count);
+        return claimDue(upkeep, world, isWritable, RUNNING_OF_MOUNT_MAX - running.size);
       });
-      for (const [task, claim] of due) {
-        running.count += 1;
+      for (const run of due) {
+        running.add(run);
         // The job waits for no other system. A task whose outcome cannot be stored is due again when its claim ends.
-        spawn((job) =>
-          carryOut(upkeep, job, task, claim).finally(() => {
-            running.count -= 1;
-          }),
-        );
+        spawn((job) => carryOut(upkeep, job, run).finally(() => running.delete(run)));
       }
       return upkeep.intervalMs ?? INTERVAL_MS;
     },
@@ -83,7 +81,7 @@ async function claimDue(
   world: World,
   isWritable: boolean,
   limit: number,
-): Promise<readonly (readonly [Task, Plan])[]> {
+): Promise<readonly Run[]> {
   if (!isWritable && world.epochs().length <= 1) return [];
   const duties = Object.entries(upkeep.duties).filter(([, duty]) => isWritable || duty.runsOnSecondary);
   const occasion = isWritable ? currentEpoch(world) : await occasionOfSecondary(world, duties);
@@ -100,11 +98,19 @@ async function claimDue(
     return [];
   return world.write(async (view) => {
     const agenda = agendaOf(view, isWritable);
-    const claimed: (readonly [Task, Plan])[] = [];
+    const claimed: Run[] = [];
     for (const task of await dueTasks(agenda, now, limit)) {
-      const claim = { ...(await getPlan(agenda, task)), time: now + CLAIM_MS };
+      const plan = await getPlan(agenda, task);
+      const claim = { ...plan, time: now + CLAIM_MS };
       await setPlan(agenda, task, claim);
-      claimed.push([task, claim]);
+      const slow = [...world.instance.memory(RUNNING)].find(
+        (run) => run.task === task && run.claim.time === plan?.time,
+      );
+      if (slow === undefined) claimed.push({ task, claim });
+      else
+        view.afterCommit(() => {
+          slow.claim = claim;
+        });
     }
     putJson(agenda, LAST_CLAIM, { time: now } satisfies Plan);
     return claimed;
@@ -146,9 +152,9 @@ async function planEverything(
 async function carryOut(
   { engine, duties }: Upkeep,
   { reach, mount, isWritable }: JobContext,
-  task: Task,
-  claim: Plan,
+  run: Run,
 ): Promise<void> {
+  const { task } = run;
   const [kind = ''] = task.split('/');
   const outcome = await reach(async (world) =>
     duties[kind]?.run(world, task.slice(kind.length + 1), mount),
@@ -156,11 +162,12 @@ async function carryOut(
   await reach(async (world) => {
     if (world.signal.aborted || (isWritable && !(await writesMount(world)))) return;
     const next = typeof outcome === 'number' ? { time: outcome } : undefined;
-    const plan = typeof outcome === 'string' ? retry(world, engine, mount.path + task, claim, outcome) : next;
+    const plan =
+      typeof outcome === 'string' ? retry(world, engine, mount.path + task, run.claim, outcome) : next;
     await world.write(async (view) => {
       const agenda = agendaOf(view, isWritable);
       // A request that planned it anew meanwhile knows better.
-      if ((await getPlan(agenda, task))?.time === claim.time) await setPlan(agenda, task, plan);
+      if ((await getPlan(agenda, task))?.time === run.claim.time) await setPlan(agenda, task, plan);
     });
   });
 }

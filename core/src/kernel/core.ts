@@ -59,6 +59,8 @@ export type CoreConfig = {
   readonly strictParsing?: boolean;
   /** `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean;
+  /** `default_max_request_duration`, ms. */
+  readonly requestMsMax?: number;
   /** Absent takes Vault's defaults. */
   readonly userLockout?: LockoutConfig;
   /** Bound of the log kept for secondaries, bytes; absent takes the built-in one. */

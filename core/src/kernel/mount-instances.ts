@@ -14,7 +14,7 @@ import { type Namespace, sameNamespace } from '../base/namespace.ts';
 import { createScope, type Scope } from '../base/scope.ts';
 import type { Backend } from '../logical/backend.ts';
 import type { MountInstance, Mounts, PoolSlot } from '../logical/instance.ts';
-import type { Reach, World } from '../logical/reach.ts';
+import type { Reach, ReachOptions, World } from '../logical/reach.ts';
 import { backendAt } from '../mounts/catalog.ts';
 import { type MountEntry, type MountId, mountPrefix, parseMountPrefix } from '../mounts/mount.ts';
 import { mountView } from '../mounts/split-view.ts';
@@ -92,12 +92,12 @@ export class Instance implements MountInstance {
     return state.pools.of(slot);
   }
 
-  async reach<T>(work: (world: World) => Promise<T>, onlyLooks?: boolean): Promise<T> {
+  async reach<T>(work: (world: World) => Promise<T>, options?: ReachOptions): Promise<T> {
     const state = this.#state;
     if (state.kind === 'ended') throw roleLeft();
     state.calls += 1;
     try {
-      return await reachFrom(state.deps, this, state.deps.role)(work, onlyLooks);
+      return await reachFrom(state.deps, this, state.deps.role)(work, options);
     } finally {
       state.calls -= 1;
     }

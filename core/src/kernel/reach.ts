@@ -15,19 +15,24 @@ import type { Reach, World } from '../logical/reach.ts';
 import { Uncovered } from '../replication/dr/safety/write-guard.ts';
 import { type OutsideDeps, outsideOf } from './namespaces/outside.ts';
 
-/** Clients of Vault wait 60 s for an answer, and try again after a 5xx. */
+/** The deadline unless `max_request_duration` allows more. A shorter setting ends the client's wait, and lets the work finish. */
 export const REACH_MS_MAX = 30_000;
+/** The work ends so long before its request does, so that the client learns the reason. */
+const ANSWER_MS = 1000;
 
 const NO_LEASE_FOR_AWS = 'the write lease of this primary has lapsed: it changes nothing in AWS';
 
 const NO_LEASE_FOR_LDAP = 'the write lease of this primary has lapsed: it changes nothing in a directory';
 
-const LATE = `the request took longer than ${REACH_MS_MAX / 1000} s: a server outside of this cluster is slow, or this one is busy`;
+const tooLate = (ms: number) =>
+  `the request took longer than ${Math.floor(ms / 1000)} s: a server outside of this cluster is slow, or this one is busy`;
 
 const NO_LEASE = 'the write lease of this primary has lapsed: it sends no statement to a database';
 
 export type ReachDeps = OutsideDeps & {
   readonly env: Env;
+  /** `default_max_request_duration`, ms. */
+  readonly requestMsMax?: number | undefined;
   /** Wraps the store, so that a write of key material returns when the secondaries have it. */
   readonly reachStore: (store: Store) => Store;
   /** Absent where this node stores nothing. */
@@ -44,7 +49,7 @@ export function reachFrom(
   owner: Signal,
 ): Reach {
   const { env, epochs, mayWrite } = deps;
-  return async (work, onlyLooks) => {
+  return async (work, { onlyLooks, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
     if (owner.aborted) throw roleLeft();
     const whole = outsideOf(deps, instance.namespace);
     const outside = onlyLooks
@@ -57,11 +62,12 @@ export function reachFrom(
     const readAll: World['readAll'] = (reading) => store.read(reading);
     const writeAll: World['writeAll'] = (writing) => store.transact(writing);
     const write: World['write'] = (writing) => store.transact(async (tx) => writing(await instance.view(tx)));
+    const msMax = Math.max(REACH_MS_MAX, requestMsMax - ANSWER_MS);
     let late = false;
-    const deadline = env.timers.sleep(REACH_MS_MAX, signal).then(
+    const deadline = env.timers.sleep(msMax, signal).then(
       () => {
         late = true;
-        throw new Refusal(504, LATE);
+        throw new Refusal(504, tooLate(msMax));
       },
       () => new Promise<never>(() => undefined),
     );

@@ -21,7 +21,7 @@ import { kindOf, MATRIX, type Row, type Step } from './matrix.ts';
 import { enter, hasEffect, type Pass, restart } from './pass.ts';
 import { releaseLeases } from './quotas/lease-steps.ts';
 import { inItsTurn } from './serial.ts';
-import { handlerOf, STEPS } from './steps.ts';
+import { handlerOf, keepIntent, STEPS } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   const { core, request, target } = pass;
@@ -149,12 +149,13 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
   // The secondaries have the lease before the secret exists, so a failover cannot lose track of it.
   if (pass.admitted) await awaitSecondaries(pass);
   pass.finding = await stepAside(() =>
-    core.mounts
-      .of(target.mount)
-      .reach(
-        (world) => ahead.reach(pass.question, coveredWorld(pass, trackedWorld(pass, world))),
-        ahead.onlyLooks,
-      ),
+    core.mounts.of(target.mount).reach(
+      (world) => {
+        keepIntent(pass, world);
+        return ahead.reach(pass.question, coveredWorld(pass, trackedWorld(pass, world)));
+      },
+      { onlyLooks: ahead.onlyLooks, requestMsMax: request.listener.requestMsMax },
+    ),
   );
   pass.phase = 'reached';
   admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));

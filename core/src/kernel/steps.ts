@@ -9,12 +9,15 @@ import { inRanges } from '../base/cidr.ts';
 import { isWithin, relativeTo } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, deniedByPolicy, invalidToken, permissionDenied, Refusal } from '../base/refusal.ts';
+import { repeat } from '../base/repeat.ts';
+import { createScope } from '../base/scope.ts';
 import { countEntity, countLease } from '../leases/creation-metrics.ts';
-import { confirmLease, registerLease } from '../leases/register.ts';
+import { confirmLease, extendUnconfirmed, registerLease } from '../leases/register.ts';
 import { authBlock, noteFirstLogin } from '../logical/auth-block.ts';
 import { callerOf } from '../logical/caller.ts';
 import type { Caller, Handler } from '../logical/context.ts';
 import { grantToSpec } from '../logical/grant.ts';
+import type { World } from '../logical/reach.ts';
 import { engineNamed } from '../mounts/catalog.ts';
 import { mountPrefix, mountRequestPath } from '../mounts/mount.ts';
 import { createToken } from '../tokens/create.ts';
@@ -49,8 +52,9 @@ export function tokenDeps(core: Pass['core']): TokenDeps {
   return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
 }
 
-/** Longer than a handler may reach outside, so that the secret of a live request is not revoked. */
+/** A secret whose request has died with its node is revoked after this time. A live request extends it at each interval. */
 const UNCONFIRMED_MS = 2 * REACH_MS_MAX;
+const EXTENSION_INTERVAL_MS = 40_000;
 
 function txOf(pass: Pass): Tx {
   assert(pass.tx !== undefined, 'this step runs inside a transaction');
@@ -291,6 +295,18 @@ async function intend(pass: Pass): Promise<void> {
     renewable: false,
     internal: makes(pass.question),
     unconfirmed: true,
+  });
+}
+
+/** Keeps that lease from expiring while the handler waits outside. If this fails, `confirmLease` refuses the request. */
+export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }: World): void {
+  if (intent === undefined) return;
+  repeat(createScope(signal), env.timers, EXTENSION_INTERVAL_MS, {
+    run: () => writeAll((tx) => extendUnconfirmed(tx, intent, env.clock.now())),
+    failed: (failure) =>
+      env.log.write('warn', 'extending the lease of a pending secret failed; retrying', {
+        reason: String(failure),
+      }),
   });
 }
 

@@ -118,3 +118,11 @@ export async function confirmLease(
   putSecretLease(tx, confirmed, row);
   return confirmed;
 }
+
+/** Restarts the TTL of a lease whose secret is still being created. One that has expired may be revoked already, and stays so. */
+export async function extendUnconfirmed(tx: Tx, { id }: SecretLease, now: number): Promise<void> {
+  const row = await getJson<LeaseRow>(tx, leaseKey(id));
+  if (row?.kind !== 'secret' || !row.unconfirmed || row.expireTime <= now) return;
+  const expireTime = Math.min(now + row.ttlMs, row.tokenExpireTime ?? Number.POSITIVE_INFINITY);
+  putSecretLease(tx, { ...row, expireTime }, row);
+}

@@ -46,7 +46,14 @@ export type World = {
  * Rejects with what `work` throws, with Refusal 504 at the deadline, and with Refusal 503 when this node leaves its
  * role, whether `work` heeds its signal or not.
  */
-export type Reach = <T>(work: (world: World) => Promise<T>, onlyLooks?: boolean) => Promise<T>;
+export type Reach = <T>(work: (world: World) => Promise<T>, options?: ReachOptions) => Promise<T>;
+
+export type ReachOptions = {
+  /** The work changes nothing outside, so it needs no write lease. */
+  readonly onlyLooks?: boolean | undefined;
+  /** `max_request_duration` of the request's listener. Absent takes the server's default. */
+  readonly requestMsMax?: number | undefined;
+};
 
 export type Reaching<E extends Endpoint, Question, Finding> = {
   readonly ask: (context: Context<E>) => Promise<Question>;

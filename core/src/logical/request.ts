@@ -74,6 +74,8 @@ export type Request = {
   readonly listener: {
     readonly statusEndpointsDisabled: boolean;
     readonly unauthenticatedMetrics: boolean;
+    /** Its own `max_request_duration`, ms. */
+    readonly requestMsMax?: number | undefined;
     /** Members that status answers leave empty here. */
     readonly redacted?: readonly string[];
   };

@@ -51,7 +51,15 @@ export class ServingScope {
     this.#core = core;
     barrier.setCaching(caching);
     this.edge = new EdgeSettings(core, rateLimits);
-    this.mounts = new MountInstances({ ...reach, env, store, backends, role: this.#scope.signal });
+    const { requestMsMax } = core.config;
+    this.mounts = new MountInstances({
+      ...reach,
+      requestMsMax,
+      env,
+      store,
+      backends,
+      role: this.#scope.signal,
+    });
     this.epochs = reach.epochs;
     this.#unwatch = barrier.ledger.onChange((keys) => {
       audit.changed(keys);

@@ -20,6 +20,7 @@ import { createVault } from '../vault.ts';
 const HOUR_MS = 3_600_000;
 
 export type Staged = {
+  readonly config?: Partial<CoreConfig>;
   readonly disk?: MemoryDisk;
   /** The engine in place of one over `disk`. */
   readonly engine?: StorageEngine;
@@ -78,7 +79,7 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
   const vault = await createVault({
     env,
     ledger: await openLedger(engine, await engine.acquire(), env),
-    config: configOf('a', clusterName),
+    config: { ...configOf('a', clusterName), ...more.config },
     outside: more.outside ?? nobodyOutside,
     handlers: more.backends ? handlersOf(more.backends) : HANDLERS,
     network: {

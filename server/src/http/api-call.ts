@@ -169,6 +169,7 @@ function parse(
         statusEndpointsDisabled: rules.statusEndpointsDisabled,
         unauthenticatedMetrics: rules.unauthenticatedMetrics,
         redacted: rules.redacted,
+        ...(rules.requestMsMax !== undefined && { requestMsMax: rules.requestMsMax }),
       },
     },
     entropy,

@@ -32,7 +32,7 @@ type Call = Context<typeof awsStaticRole>;
 type Fields = Call['fields'];
 
 const PERIOD_MS_MIN = 60_000;
-/** Longer than the request that creates the role may run. */
+/** The job takes over an unfinished role after this time, once its request has released the lock. */
 const UNFINISHED_MS = 35_000;
 
 /** Refusal 400 for a mistake. */

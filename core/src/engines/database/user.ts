@@ -30,8 +30,8 @@ export type User = UserId &
 const MARGIN_MS = 5000;
 /** Between the statement and the record of its lease, and what rounding to seconds adds. */
 const SLACK_MS = 1000;
-/** A request waits less than this for the database. */
-const MAKING_MS_MAX = 30_000;
+/** By default a request waits less than this for the database. */
+const MAKING_MS_MAX = 90_000;
 
 export function expirationFor(expireTime: number): number {
   return Math.ceil(expireTime / 1000) * 1000 + MARGIN_MS;

@@ -1,6 +1,5 @@
 /** Sessions with PostgreSQL. The URL means what it means in a storage stanza; of several hosts the primary is taken. */
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
-import { REACH_MS_MAX } from '@holdfast/core/kernel/reach';
 import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress, type TlsMode } from '../../config/database-address.ts';
 import { leave, tlsOptions, waysTo } from '../../storage/postgresql/connection.ts';
@@ -12,6 +11,8 @@ const WRONG_PASSWORD = /SQLSTATE 28P01|(?:password|SASL) authentication failed/;
 
 /** Core escapes values by the standard. */
 const GREETING = 'SET standard_conforming_strings = on; SELECT pg_is_in_recovery()';
+
+const GREETING_MS_MAX = 30_000;
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
   const address = parseDatabaseAddress(target.url, { PGUSER: '{{username}}' });
@@ -35,7 +36,6 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
       ...(address.options !== undefined && { options: address.options }),
       ssl: way.tls && (await tlsOptions(tls, target.tls.serverName || way.host, certificates)),
       ...(way.tls && tls.direct && { sslnegotiation: 'direct' as const }),
-      query_timeout: REACH_MS_MAX,
       connectionTimeoutMillis: address.connectMsMax,
     }),
   );
@@ -52,14 +52,19 @@ function modeFor(mode: TlsMode, { isRequired, ca, serverName }: DatabaseTarget['
 async function enter(auth: DatabaseAddress['auth'], config: pg.ClientConfig): Promise<Link> {
   const client = new pg.Client({ ...config, enableChannelBinding: auth.bindsChannel });
   const ended = new Promise<void>((resolve) => client.on('error', () => resolve()));
+  let late: NodeJS.Timeout | undefined;
   try {
     await logIn(client, auth);
+    // Later statements end with their request, which closes the link.
+    late = setTimeout(() => void leave(client), GREETING_MS_MAX);
     const [[isReplica] = []] = await query(client, GREETING);
     if (isReplica) throw new Error('it is a read-only replica');
   } catch (error) {
     void leave(client);
     const reason = reasonOf(error);
     throw new DatabaseFailure(WRONG_PASSWORD.test(reason) ? 'denied' : 'unreached', reason);
+  } finally {
+    clearTimeout(late);
   }
   return {
     query: (text, values) => query(client, text, values),
