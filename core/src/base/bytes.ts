@@ -156,6 +156,11 @@ export function fromBase64(given: string): Bytes | undefined {
   return fromBase64Digits(body.replaceAll('-', '+').replaceAll('_', '/'));
 }
 
+/** The same for base64 that users bring: `base64` breaks its lines, and Go's decoder ignores that. A token has only one spelling. */
+export function fromBase64Lines(given: string): Bytes | undefined {
+  return fromBase64(given.replace(/[\r\n]/g, '').trim());
+}
+
 /** The digits whose spare bits are zero, by the length of the last group. */
 const LAST_DIGITS: Readonly<Record<number, string>> = { 2: 'AQgw', 3: 'AEIMQUYcgkosw048' };
 

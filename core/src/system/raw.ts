@@ -1,7 +1,7 @@
 /** sys/raw: entries of the storage as they are behind the encryption, when the configuration opens them. */
 import { sysRaw } from '@holdfast/api/endpoints/sys-raw';
 import { UNENCRYPTED_KEYS } from '../barrier/barrier.ts';
-import { text as decode, fromBase64, toBase64, utf8 } from '../base/bytes.ts';
+import { text as decode, fromBase64Lines, toBase64, utf8 } from '../base/bytes.ts';
 import { badRequest, notFound, Refusal } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { pageOf } from '../logical/page.ts';
@@ -48,7 +48,7 @@ async function write(call: Call): Promise<Response> {
   const { value = '', compression_type: compression = '' } = call.fields;
   if (compression !== '') throw badRequest('entries are not compressed: leave compression_type out');
   if (!isStored(key)) throw badRequest('a key begins with "shared/" or "local/"');
-  const bytes = isBase64(call.fields) ? fromBase64(value) : utf8(value);
+  const bytes = isBase64(call.fields) ? fromBase64Lines(value) : utf8(value);
   if (bytes === undefined) throw badRequest('the value is not valid base64');
   call.tx.put(key, bytes);
   return NO_CONTENT;

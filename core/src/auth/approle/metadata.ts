@@ -1,5 +1,5 @@
 /** The metadata of a secret id, in every form that Vault takes. */
-import { fromBase64, text } from '../../base/bytes.ts';
+import { fromBase64Lines, text } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 
 /**
@@ -23,7 +23,7 @@ function unparsable(why: string): Error {
 
 /** The text behind base64, or undefined when there is none. */
 function decoded(input: string): string | undefined {
-  const bytes = fromBase64(input);
+  const bytes = fromBase64Lines(input);
   if (bytes === undefined) return undefined;
   try {
     return text(bytes);

@@ -252,6 +252,7 @@ test('tidying answers at once, and clears what is over', async () => {
 });
 
 test('metadata is JSON or pairs, also in base64', () => {
+  assert.deepEqual(parseMetadata('eyJhIjoi\nYmMifQ==\n'), { a: 'bc' });
   const expected = { team: 'blue', env: 'a=b' };
   for (const given of [
     '{"team":"blue","env":"a=b"}',

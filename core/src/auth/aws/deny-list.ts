@@ -2,7 +2,7 @@
 import { awsAuthDeniedTag, awsAuthDenyList } from '@holdfast/api/endpoints/aws-auth';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { fromBase64, toBase64Url, utf8 } from '../../base/bytes.ts';
+import { fromBase64Lines, toBase64Url, utf8 } from '../../base/bytes.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
@@ -64,6 +64,6 @@ function nameOf(tag: string): string {
 
 /** A tag as it is, or in base64. `echo TAG | base64` adds a line end. */
 export function tagIn(given: string): string {
-  const bytes = fromBase64(given);
+  const bytes = fromBase64Lines(given);
   return bytes === undefined ? given : latin(bytes).trim();
 }

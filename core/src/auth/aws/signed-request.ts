@@ -6,7 +6,7 @@
 
 import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { isObject } from '@holdfast/api/values';
-import { fromBase64 } from '../../base/bytes.ts';
+import { fromBase64Lines } from '../../base/bytes.ts';
 import { JSON_BODY_LIMITS, parseJsonBody } from '../../base/json.ts';
 import type { HttpQuestion } from '../../base/outside.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
@@ -106,7 +106,7 @@ function decoded(name: string, base64: string): string {
 }
 
 function bytesOf(name: string, base64: string) {
-  const bytes = base64.length > FIELD_LENGTH_MAX ? undefined : fromBase64(base64);
+  const bytes = base64.length > FIELD_LENGTH_MAX ? undefined : fromBase64Lines(base64);
   if (bytes === undefined) throw badRequest(`failed to base64 decode ${name}`);
   return bytes;
 }

@@ -1,6 +1,6 @@
 /** The checks of a certificate signing request. */
 
-import { type Bytes, fromBase64 } from '../../base/bytes.ts';
+import { type Bytes, fromBase64Lines } from '../../base/bytes.ts';
 import { SEQUENCE } from '../../base/der.ts';
 import type { Env } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -22,7 +22,7 @@ export type CheckedRequest = SigningRequest & { readonly key: KeyFacts };
 /** PEM, or the base64 that the format "der" gives. */
 export function requestIn(given = ''): Bytes {
   if (given === '') throw badRequest('"csr" is empty');
-  const der = onlyBlock(given, 'CERTIFICATE REQUEST')?.der ?? fromBase64(given.trim());
+  const der = onlyBlock(given, 'CERTIFICATE REQUEST')?.der ?? fromBase64Lines(given);
   if (der?.[0] !== SEQUENCE) throw badRequest('csr contains no data');
   return der;
 }

@@ -3,7 +3,7 @@
 import { pkiIssue, pkiSign, pkiSignVerbatim } from '@holdfast/api/endpoints/pki';
 import { ISSUER_PATH, SIGNATURE_FIELDS, USAGE_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import { putJson } from '../../barrier/json-entry.ts';
-import { fromBase64 } from '../../base/bytes.ts';
+import { fromBase64Lines } from '../../base/bytes.ts';
 import type { KeyPair } from '../../base/keys.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
@@ -153,7 +153,7 @@ function keepMetadata(
 ): void {
   if (role.no_store_metadata)
     throw badRequest('the role has no_store_metadata, and does not accept cert_metadata');
-  if (given.length > DOCUMENT_LETTERS_MAX || fromBase64(given) === undefined)
+  if (given.length > DOCUMENT_LETTERS_MAX || fromBase64Lines(given) === undefined)
     throw badRequest(`cert_metadata must be base64 of at most ${DOCUMENT_LETTERS_MAX} characters`);
   putJson(view, METADATA_PREFIX + leaf.serial, {
     cert_metadata: given,

@@ -1,7 +1,7 @@
 /** The OCSP responder. As in Vault, a serial number of a known issuer is good unless it was revoked. */
 
 import { pkiOcspByGet, pkiOcspByPost } from '@holdfast/api/endpoints/pki-revocation';
-import { type Bytes, EMPTY, fromBase64 } from '../../base/bytes.ts';
+import { type Bytes, EMPTY, fromBase64Lines } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
 import { type Route, routes } from '../../logical/context.ts';
 import type { Response } from '../../logical/request.ts';
@@ -38,7 +38,7 @@ async function respond(place: Place, path: string, encoded = ''): Promise<Respon
   const config = await crlConfig.get(view);
   if (config.ocsp_disable) return answer(401, statusResponse('unauthorized'));
   const request =
-    encoded.length > REQUEST_LETTERS_MAX ? undefined : readStatusRequest(fromBase64(encoded) ?? EMPTY);
+    encoded.length > REQUEST_LETTERS_MAX ? undefined : readStatusRequest(fromBase64Lines(encoded) ?? EMPTY);
   const first = request?.questions[0];
   if (!request || !first) return answer(400, statusResponse('malformed'));
   const issuer = await responderFor(place, first);

@@ -1,7 +1,7 @@
 /** resign-crls and sign-revocation-list: lists whose entries come from the request. */
 
 import { pkiResignCrls, pkiSignRevocationList } from '@holdfast/api/endpoints/pki-revocation';
-import { fromBase64, toBase64 } from '../../base/bytes.ts';
+import { fromBase64Lines, toBase64 } from '../../base/bytes.ts';
 import { mapInTurns, paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Route, routes } from '../../logical/context.ts';
@@ -131,7 +131,7 @@ function givenExtensions(given: unknown): Extensions {
     .map(membersOf)
     .map((item, at) => {
       const id = scalar(item['id']);
-      const value = typeof item['value'] === 'string' ? fromBase64(item['value']) : undefined;
+      const value = typeof item['value'] === 'string' ? fromBase64Lines(item['value']) : undefined;
       if (!isObjectId(id) || value === undefined)
         throw badRequest(
           `failed parsing extension entry ${at}: it needs an oid as "id" and base64 as "value"`,

@@ -8,7 +8,17 @@
  *                             Answer: base64 without padding.
  */
 import { assert } from '../../base/assert.ts';
-import { type Bytes, fromBase64, fromHex, text, toBase64, toBase64Raw, utf8, xor } from '../../base/bytes.ts';
+import {
+  type Bytes,
+  fromBase64,
+  fromBase64Lines,
+  fromHex,
+  text,
+  toBase64,
+  toBase64Raw,
+  utf8,
+  xor,
+} from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { base62, uuid, uuidText } from '../../base/ids.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -69,7 +79,7 @@ export async function encodeToken(env: Env, token: string, recipient: Recipient)
  * legacy pair consists of two base64 texts of 16 bytes.
  */
 export function decodeToken(encoded: string, otp: string): string | undefined {
-  const bytes = fromBase64(encoded);
+  const bytes = fromBase64Lines(encoded);
   if (bytes === undefined) return undefined;
   if (otp.endsWith('==')) {
     const legacyOtp = fromBase64(otp);

@@ -1,7 +1,7 @@
 /** sys/policies/acl and sys/policies/acl/{name}. */
 import { sysPoliciesAcl, sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { textOf, withoutMark } from '@holdfast/api/text';
-import { fromBase64 } from '../../base/bytes.ts';
+import { fromBase64Lines } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
@@ -44,7 +44,7 @@ export function checkedName(name: string): string {
 export function policyText(given: string | undefined): string {
   if (given === undefined || given === '') throw badRequest("'policy' parameter not supplied or empty");
   // Tools that write base64 break its lines.
-  const bytes = fromBase64(given.replace(/[\r\n]/g, ''));
+  const bytes = fromBase64Lines(given);
   if (bytes === undefined) return withoutMark(given);
   try {
     return textOf(bytes);

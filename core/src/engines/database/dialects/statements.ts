@@ -1,5 +1,5 @@
 /** The SQL of a role, and the values in it. A value stays text: it is escaped for the quotes around its placeholder. */
-import { fromBase64, text } from '../../../base/bytes.ts';
+import { fromBase64Lines, text } from '../../../base/bytes.ts';
 import { DatabaseFailure } from '../../../base/databases.ts';
 import { badRequest } from '../../../base/refusal.ts';
 
@@ -142,7 +142,9 @@ function unsafe(placeholder: string): never {
 }
 
 function decoded(statement: string): string {
-  const bytes = /^[A-Za-z0-9+/\r\n]{8,}={0,2}$/.test(statement) ? fromBase64(statement) : undefined;
+  const bytes = /^[A-Za-z0-9+/\r\n]{8,}(?:=[=\r\n]*)?$/.test(statement)
+    ? fromBase64Lines(statement)
+    : undefined;
   try {
     const plain = bytes === undefined ? '' : text(bytes);
     return /[ "]/.test(plain) ? plain : statement;

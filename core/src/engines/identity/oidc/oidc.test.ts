@@ -99,7 +99,7 @@ test('a template adds claims about the entity and its groups, whatever texts the
     "groups": {"names": {{identity.entity.groups.names}}, "ids": {{identity.entity.groups.ids}}},
     "login": {{identity.entity.aliases.up_1.name}}, "later": {{time.now.plus.1h30m}}, "big": 12345678901234567890,
     {{identity.entity.name}}: 1}`;
-  for (const given of [template, Buffer.from(template).toString('base64')]) {
+  for (const given of [template, Buffer.from(template).toString('base64').replace(/.{20}/g, '$&\r\n')]) {
     await role('r', { key: 'k', template: given });
     const token = await tokenOf('r');
     const {

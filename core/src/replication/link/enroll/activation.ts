@@ -3,7 +3,16 @@
  * carry one payload: a wrapping JWT that is unwrapped at the primary's API, and a box sealed to the secondary's
  * public key that needs no API call.
  */
-import { type Bytes, fromBase64, text, toBase64, toBase64Url, toHex, utf8 } from '../../../base/bytes.ts';
+import {
+  type Bytes,
+  fromBase64,
+  fromBase64Lines,
+  text,
+  toBase64,
+  toBase64Url,
+  toHex,
+  utf8,
+} from '../../../base/bytes.ts';
 import type { Certificate, Crypto, P521Jwk } from '../../../base/crypto.ts';
 import { SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -128,7 +137,7 @@ export function openActivation(
   pair: { readonly publicKey: Bytes; readonly privateKey: Bytes } | undefined,
   token: string,
 ): Json | undefined {
-  const box = fromBase64(token.trim());
+  const box = fromBase64Lines(token);
   if (box === undefined || !isBox(box)) throw badRequest(ENROLL_TEXT.badToken);
   const plain = pair && openBox(crypto, pair, 'activation', box);
   return plain === undefined ? undefined : (JSON.parse(text(plain)) as Json);

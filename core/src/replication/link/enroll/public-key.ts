@@ -1,7 +1,7 @@
 /** The key pair to which a cluster has its activation token encrypted. The caller names the storage `key` of the pair. */
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx, Store } from '../../../barrier/store.ts';
-import { type Bytes, concat, fromBase64, toBase64 } from '../../../base/bytes.ts';
+import { type Bytes, concat, fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type KeyPair, loadPair, type StoredKeyPair, storeKeyPair } from './credentials.ts';
@@ -38,7 +38,7 @@ export async function loadKeyPair(tx: ReadTx, key: string): Promise<KeyPair | un
 
 /** The raw X25519 key in what `generateKeyPair` returned on another cluster. Refusal 400 when it is invalid. */
 export function parsePublicKey(encoded: string): Bytes {
-  const bytes = fromBase64(encoded.trim());
+  const bytes = fromBase64Lines(encoded);
   if (bytes === undefined || bytes.length !== 33 || bytes[0] !== VERSION)
     throw badRequest(ENROLL_TEXT.badPublicKey);
   return bytes.slice(1);
