@@ -179,6 +179,9 @@ test('no spelling of a name gets into an excluded subtree', async () => {
     ['x', { dns: ['bad.example.com.'] }, false],
     ['x', { emails: ['a@mail.bad.example.com'] }, false],
     ['x', { uris: ['spiffe://a@bad.example.com.:1/x'] }, false],
+    ['x', { uris: ['spiffe://192.0.2.1/x'] }, false],
+    ['x', { uris: ['spiffe://[2001:db8::1]/x'] }, false],
+    ['x', { uris: ['spiffe://b%61d.example.com/x'] }, false],
     ['bad.example.com', {}, false],
     ['*.example.com', {}, false],
   ] as const) {

@@ -1,6 +1,7 @@
 /**
  * Names that pass OpenSSL's literal comparison with an excluded subtree, and still stand for a host in it: a wildcard that
- * covers the host, a name with a trailing dot, and a mailbox or URI in a subdomain. Go refuses these too.
+ * covers the host, a name with a trailing dot, a mailbox or URI in a subdomain, and a URI whose host is no domain name (RFC 5280,
+ * 4.2.1.10). Go refuses these too.
  */
 import { matchesAny } from '../base/glob.ts';
 import type { Certificate } from './certificate.ts';
@@ -17,7 +18,20 @@ export function excludedName(authority: Certificate, certificate: Certificate): 
   return (
     among(hosts, excluded.dnsNames, String) ??
     among(emailAddresses, excluded.emailAddresses, (address) => address.replace(/^.*@/s, '')) ??
-    among(uris, excluded.uris, (uri) => /^[^/]*\/\/(?:[^/?#]*@)?([^/?#:]*)/.exec(uri)?.[1] ?? '')
+    among(uris, excluded.uris, hostOfUri) ??
+    uris.find((uri) => excluded.uris.length > 0 && !isDomainName(hostOfUri(uri)))
+  );
+}
+
+function hostOfUri(uri: string): string {
+  return /^[^/]*\/\/(?:[^/?#]*@)?([^/?#:]*)/.exec(uri)?.[1] ?? '';
+}
+
+/** URL parsers read a host whose last label is a number as an IPv4 address. */
+function isDomainName(host: string): boolean {
+  const labels = labelsOf(host);
+  return (
+    labels.every((label) => /^[\w*-]+$/.test(label)) && !/^(?:\d+|0x[\da-f]*)$/.test(labels.at(-1) ?? '')
   );
 }
 
