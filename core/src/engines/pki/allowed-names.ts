@@ -30,6 +30,15 @@ export function asciiHost(name: string): string | undefined {
     : undefined;
 }
 
+/** The same, and with a partial wildcard such as `web*.example.com`. */
+export function dnsNameOf(name: string): string | undefined {
+  const parts = split(name);
+  if (parts?.wildcard === undefined || parts.domain === '' || !isHostLike(parts)) return asciiHost(name);
+  const dot = name.indexOf('.');
+  const domain = asciiHost(name.slice(dot + 1));
+  return domain && `${name.slice(0, dot)}.${domain}`;
+}
+
 type Parts = {
   /** In lower case, as are the others. */
   readonly whole: string;

@@ -19,7 +19,14 @@ import type { World } from '../../logical/reach.ts';
 import { isSplit } from '../../mounts/split-view.ts';
 import type { ListDraft } from '../../x509/write-list.ts';
 import { canSign } from './authority.ts';
-import { authorityOf, type Catalog, type Issuer, type Place, type ReadPlace } from './catalog.ts';
+import {
+  authorityOf,
+  type Catalog,
+  type Issuer,
+  keyOfIssuer,
+  type Place,
+  type ReadPlace,
+} from './catalog.ts';
 import { lowestListNumber } from './crl-number.ts';
 import { configAt } from './settings.ts';
 
@@ -107,6 +114,17 @@ export function periodMs(period: string): number {
 export function listSigners(catalog: Catalog): readonly Issuer[] {
   const able = catalog.issuers.filter((issuer) => canSign(catalog, issuer, 'crl-signing'));
   return [...new Map(able.map((issuer) => [authorityOf(issuer), issuer])).values()];
+}
+
+/** Warnings for those of `issuers` that have their key, and whose authority still has no CRL. */
+export function missingListWarnings(catalog: Catalog, issuers: readonly Issuer[]): readonly string[] {
+  const listed = new Set(listSigners(catalog).map(authorityOf));
+  return issuers
+    .filter((issuer) => !listed.has(authorityOf(issuer)) && keyOfIssuer(catalog, issuer) !== undefined)
+    .map(
+      ({ id, name }) =>
+        `Issuer ${name || id} has no CRL, so clients that check CRLs do not see its revocations: it lacks the usage crl-signing, which needs the key usage cRLSign in its certificate.`,
+    );
 }
 
 function headKey(issuer: Issuer, kind: ListKind): string {

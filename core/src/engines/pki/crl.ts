@@ -22,6 +22,7 @@ import {
   isUnifiedAt,
   type ListKind,
   listSigners,
+  missingListWarnings,
   outdateListsEverywhere,
   periodMs,
   type SignedList,
@@ -153,7 +154,13 @@ function rotating(extent: Extent) {
         !isOn && 'requested rebuild of delta CRL when delta CRL is not enabled; this is a no-op',
       );
     },
-    handle: async (_, warnings) => ({ data: { success: true }, warnings }),
+    async handle({ view }, warnings) {
+      const catalog = await getCatalog(view);
+      return {
+        data: { success: true },
+        warnings: [...warnings, ...missingListWarnings(catalog, catalog.issuers)],
+      };
+    },
   });
 }
 

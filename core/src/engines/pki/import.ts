@@ -12,6 +12,7 @@ import { keyFactsOf } from '../../x509/key-facts.ts';
 import { algorithmFor } from '../../x509/signature.ts';
 import { changeCatalog, getCatalog, type Issuer, keyOfIssuer, type NamedKey, type Place } from './catalog.ts';
 import { type Added, addIssuer, addKey } from './catalog-changes.ts';
+import { missingListWarnings } from './crl-store.ts';
 import { type Block, blocksIn, keyPairIn } from './encoding.ts';
 import { type Call, warningsOf } from './settings.ts';
 import { hasUrls, NO_URLS, urlConfig } from './urls.ts';
@@ -102,6 +103,10 @@ async function importBundle(call: Call<typeof pkiImportIssuers>, takesKeys: bool
     },
     warnings: warningsOf(
       await followLatest(call, signing),
+      ...missingListWarnings(
+        catalog,
+        issuers.map(({ entry }) => entry),
+      ),
       /-----BEGIN [^-]*CRL-----/.test(fields.pem_bundle || fields.certificate || '') &&
         'The CRLs in the bundle were not imported: this mount does not list their revocations.',
       !hasUrls(await urlConfig.get(view)) && NO_URLS,

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
@@ -276,4 +277,17 @@ test('a role with the serial_number_source json ignores that attribute of a CSR'
   await world.refuses('roles/web', { serial_number_source: 'csr' }, /serial_number_source/);
   await world.patch('roles/web', { serial_number_source: 'json' });
   assert.equal(parsed(await world.write('sign/web', { csr })).subject, 'CN=a.example.com');
+});
+
+test('a partial wildcard is an alternative name', async () => {
+  const { write } = await pkiWorld();
+  await write('roles/any', { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+  const { certificate } = await write('issue/any', {
+    common_name: 'web*.example.com',
+    alt_names: '*db.example.com',
+  });
+  assert.equal(
+    new X509Certificate(String(certificate)).subjectAltName,
+    'DNS:*db.example.com, DNS:web*.example.com',
+  );
 });

@@ -36,7 +36,7 @@ import {
   requireIssuer,
 } from './catalog.ts';
 import { possibleUsages, removeIssuers, removeKeys, replaceIssuer } from './catalog-changes.ts';
-import { outdateListsEverywhere } from './crl-store.ts';
+import { missingListWarnings, outdateListsEverywhere } from './crl-store.ts';
 import { pemOf, withColons } from './encoding.ts';
 import { recordIssuerRevocation } from './revocation.ts';
 import { referenceWarnings } from './role.ts';
@@ -116,9 +116,11 @@ async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
   const issuer = { ...old, name: freeName(catalog, 'issuer', issuer_name, old.id), settings };
   if (settings.revocation_signature_algorithm !== old.settings.revocation_signature_algorithm)
     outdateListsEverywhere(call);
+  const changed = await replaceIssuer(call, issuer);
   return {
-    data: await shown(view, await replaceIssuer(call, issuer), issuer),
+    data: await shown(view, changed, issuer),
     warnings: warningsOf(
+      ...(old.settings.usage.includes('crl-signing') ? missingListWarnings(changed, [issuer]) : []),
       ...(issuer.name === old.name ? [] : await referenceWarnings(view, [old.name])),
       hasUrls(settings) && (await templateWarning(view, issuer)),
     ),

@@ -16,7 +16,7 @@ import {
   allowsAddress,
   allowsCommonName,
   allowsName,
-  asciiHost,
+  dnsNameOf,
   parseOtherName,
 } from './allowed-names.ts';
 import type { Role } from './role.ts';
@@ -46,7 +46,7 @@ export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRe
   const names: Names = {
     dnsNames: await allowed(env, role, 'subject alternate name', [
       ...given.dnsNames,
-      ...asked.flatMap((name) => asciiHost(name) ?? []),
+      ...asked.flatMap((name) => dnsNameOf(name) ?? []),
     ]),
     emailAddresses: await allowed(env, role, 'email address', [
       ...given.emailAddresses,
@@ -55,7 +55,7 @@ export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRe
     ipAddresses: addressesOf(role, wish, fromCsr),
     uris: urisOf(role, wish, fromCsr),
   };
-  const dropped = listed.find((name) => !name.includes('@') && asciiHost(name) === undefined);
+  const dropped = listed.find((name) => !name.includes('@') && dnsNameOf(name) === undefined);
   if (dropped !== undefined)
     throw badRequest(
       `subject alternate name ${dropped} is not a valid DNS name and cannot be included as a SAN`,
@@ -68,7 +68,7 @@ export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRe
       fromCsr && unusedNames({ ip_sans, uri_sans }, 'the role has use_csr_sans, and takes them from the CSR'),
       !wish.exclude_cn_from_sans &&
         /^[^\s@:/]+\.[^\s@:/]+$/.test(commonName) &&
-        asciiHost(commonName) === undefined &&
+        dnsNameOf(commonName) === undefined &&
         !names.dnsNames.includes(commonName) &&
         `The common name ${commonName} is not a valid DNS name, so it is not among the alternative names. TLS clients will not match it.`,
     ),

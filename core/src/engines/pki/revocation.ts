@@ -7,7 +7,14 @@ import type { Response } from '../../logical/request.ts';
 import type { Certificate } from '../../x509/certificate.ts';
 import { isSignedBy } from '../../x509/signature.ts';
 import { authorityOf, getCatalog, type Issuer, issuerCertificate, type Place, shortHash } from './catalog.ts';
-import { crlConfig, hasUnified, outdateLists, outdateListsEverywhere, outdateUnified } from './crl-store.ts';
+import {
+  crlConfig,
+  hasUnified,
+  missingListWarnings,
+  outdateLists,
+  outdateListsEverywhere,
+  outdateUnified,
+} from './crl-store.ts';
 import { serialHex, withColons } from './encoding.ts';
 import {
   CERTIFICATE_PREFIX,
@@ -39,9 +46,8 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
   const { view, env } = place;
   const serial = serialHex(certificate.serial);
   const keyHash = shortHash(env, certificate.publicKey);
-  const own = (await getCatalog(view)).issuers.find(
-    (issuer) => issuer.serial === serial && issuer.keyHash === keyHash,
-  );
+  const catalog = await getCatalog(view);
+  const own = catalog.issuers.find((issuer) => issuer.serial === serial && issuer.keyHash === keyHash);
   if (own !== undefined) throw badRequest(`adding issuer (id: ${own.id}) to its own CRL is not allowed`);
   let revocation = await getRevocation(view, serial);
   if (revocation === undefined) {
@@ -53,7 +59,12 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
     revocation = await revocationOf(place, certificate, now);
     await recordRevocation(place, serial, revocation);
   }
-  return { data: { ...shownRevocation(revocation.time), state: 'revoked' } };
+  const { time, list } = revocation;
+  const signers = catalog.issuers.filter((issuer) => authorityOf(issuer) === list);
+  return {
+    data: { ...shownRevocation(time), state: 'revoked' },
+    warnings: missingListWarnings(catalog, signers),
+  };
 }
 
 export async function revocationOf(

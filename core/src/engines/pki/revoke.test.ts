@@ -135,3 +135,14 @@ test('a CRL is not built with more entries than max_crl_entries', async () => {
   await write('config/crl', { max_crl_entries: -1 });
   assert.equal(serialsOn(await read('crl')).length, 2);
 });
+
+test('an issuer without a CRL is named when it loses it, at a revocation and at a rotation', async () => {
+  const { issue, ask } = await pkiWorld();
+  const { serial_number } = await issue();
+  const warns = async (...request: Parameters<typeof ask>) =>
+    /has no CRL/.test(JSON.stringify(await ask(...request)));
+  assert.equal(await warns('read', 'crl/rotate'), false);
+  assert.ok(await warns('update', 'issuer/default', { body: { usage: 'issuing-certificates' } }));
+  assert.ok(await warns('update', 'revoke', { body: { serial_number } }));
+  assert.ok(await warns('read', 'crl/rotate'));
+});
