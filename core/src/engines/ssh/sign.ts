@@ -97,5 +97,5 @@ async function approve<Key extends KeyShape>(
 async function signed(env: Env, { key, application, terms, signer }: Approval<PublicKey>): Promise<Response> {
   const keyId = keyIdOf(application, toHex(env.crypto.sha256(blobOf(key))));
   const { line, serial } = await certify(env, signer, key, { ...terms, keyId });
-  return { data: { serial_number: serial, signed_key: line }, warnings: warningsOf(application, terms) };
+  return { data: { serial_number: serial, signed_key: line }, warnings: warningsOf(application) };
 }

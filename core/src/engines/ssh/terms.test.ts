@@ -95,3 +95,17 @@ test('empty principals mean the default user, also where the role allows none', 
   for (const valid_principals of ['', ' , '])
     assert.deepEqual(terms(role, { valid_principals }).principals, ['a']);
 });
+
+test('a flag has no value in the certificate, and false does not lift a default critical option', () => {
+  const role = {
+    default_user: 'u',
+    allowed_users: 'u',
+    allowed_extensions: '*',
+    default_extensions: { 'permit-pty': true, 'permit-user-rc': false, 'own@example.com': true },
+    default_critical_options: { 'verify-required': true },
+  };
+  const { extensions, criticalOptions } = terms(role, { critical_options: { 'verify-required': false } });
+  assert.deepEqual(extensions, { 'permit-pty': '', 'own@example.com': 'true' });
+  assert.deepEqual(criticalOptions, { 'verify-required': '' });
+  assert.throws(() => terms(role, { extensions: { 'permit-pty': 'please' } }), /is a flag/);
+});

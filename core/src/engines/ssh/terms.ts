@@ -1,6 +1,8 @@
 /** What a role lets a certificate say. Every function refuses with 400 what goes beyond the role. */
+
 import type { Fields } from '@holdfast/api';
 import type { sshSign } from '@holdfast/api/endpoints/ssh';
+import { parseBool } from '@holdfast/api/values';
 import { badRequest } from '../../base/refusal.ts';
 import {
   parseTemplate,
@@ -52,8 +54,8 @@ export function termsOf(application: Application): Omit<Terms, 'keyId'> {
     principals: principalsOf(application, type),
     validAfter: Math.max(0, now - role.not_before_duration),
     validBefore: now + ttlOf(application),
-    criticalOptions: criticalOptionsOf(role, options),
-    extensions: extensionsOf(application, extensions),
+    criticalOptions: withFlags(criticalOptionsOf(role, withFlags(options))),
+    extensions: withFlags(extensionsOf(application, extensions)),
   };
 }
 
@@ -67,12 +69,10 @@ export function keyIdOf({ role, fields, displayName }: Application, keyHash: str
   return fields.key_id || format.replace(/\{\{(\w+)\}\}/g, (whole, name) => values.get(name) ?? whole);
 }
 
-export function warningsOf(
-  { role, fields }: Application,
-  { extensions }: Pick<Terms, 'extensions'>,
-): readonly string[] {
+export function warningsOf(application: Application): readonly string[] {
+  const { role, fields } = application;
   if (Object.keys(fields.extensions ?? {}).length > 0) return [];
-  return beyond(role.default_extensions, Object.keys(extensions)).map(
+  return beyond(role.default_extensions, Object.keys(extensionsOf(application, {}))).map(
     (name) => `The certificate lacks the extension "${name}": its template needs a token with an entity.`,
   );
 }
@@ -159,6 +159,20 @@ function extensionsOf({ role, identity }: Application, asked: Options): Options 
     ([, value]) => identity || !value.includes('{{'),
   );
   return Object.fromEntries(known.map(([name, value]) => [name, rendered(value, identity).path]));
+}
+
+/** The options of OpenSSH's PROTOCOL.certkeys that have no value. With one, OpenSSH calls the certificate corrupt. */
+const FLAG = /^(?:permit-(?:pty|user-rc|(?:X11|agent|port)-forwarding)|(?:no-touch|verify)-required)$/;
+
+/** YAML and Terraform users write a flag as true or false. */
+function withFlags(options: Options): Options {
+  const entries = Object.entries(options).flatMap(([name, value]) => {
+    if (!FLAG.test(name) || value === '') return [[name, value]];
+    const isSet = parseBool(value);
+    if (isSet === undefined) throw badRequest(`"${name}" is a flag: its value must be empty, true or false`);
+    return isSet ? [[name, '']] : [];
+  });
+  return Object.fromEntries(entries);
 }
 
 function beyond(options: Options, allowed: readonly string[]): readonly string[] {
