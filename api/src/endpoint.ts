@@ -80,8 +80,8 @@ export type Field = {
   readonly sameAs?: string;
   /** In the path: the `sameAs` field of the body overrides it, so policies see that value in its place. */
   readonly overridden?: true;
-  /** A list of objects whose members are parameters of the endpoint. A policy's constraints hold for them too. */
-  readonly batch?: true;
+  /** A list of objects that each give these fields in place of the request. A policy's constraints hold for them too. */
+  readonly batch?: readonly string[];
   /** Of a list: each item asks for more, so an empty one passes every `allowed_parameters`. */
   readonly onlyAdds?: true;
   /** The object field in which a request may give this one too. A policy's constraints hold there as well. */

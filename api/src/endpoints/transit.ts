@@ -46,11 +46,15 @@ function padding(of: string): {
   };
 }
 
-function batch(of: string): { readonly type: 'any'; readonly batch: true; readonly description: string } {
+function batch(...fields: readonly string[]): {
+  readonly type: 'any';
+  readonly batch: readonly string[];
+  readonly description: string;
+} {
   return {
     type: 'any',
-    batch: true,
-    description: `List of objects with the fields ${of}, each processed separately. They may have a "reference", which the response repeats.`,
+    batch: fields,
+    description: `List of objects with the fields ${fields.join(', ')}, each processed separately. They may have a "reference", which the response repeats.`,
   };
 }
 
@@ -74,7 +78,7 @@ on this path.`,
     key_version: KEY_VERSION,
     associated_data: ASSOCIATED_DATA,
     padding_scheme: padding('the ciphertext'),
-    batch_input: batch('plaintext, context, key_version, associated_data and padding_scheme'),
+    batch_input: batch('plaintext', 'context', 'nonce', 'key_version', 'associated_data', 'padding_scheme'),
     partial_failure_response_code: PARTIAL_FAILURE,
     type: {
       type: 'string',
@@ -110,7 +114,7 @@ export const transitDecrypt = declare({
     nonce: NONCE,
     associated_data: ASSOCIATED_DATA,
     padding_scheme: padding('the ciphertext'),
-    batch_input: batch('ciphertext, context, associated_data and padding_scheme'),
+    batch_input: batch('ciphertext', 'context', 'nonce', 'associated_data', 'padding_scheme'),
     partial_failure_response_code: PARTIAL_FAILURE,
     recovered_key: RECOVERED_KEY,
   },
@@ -137,7 +141,14 @@ export const transitRewrap = declare({
     key_version: KEY_VERSION,
     decrypt_padding_scheme: padding('the old ciphertext'),
     encrypt_padding_scheme: padding('the new ciphertext'),
-    batch_input: batch('ciphertext, context, key_version, decrypt_padding_scheme and encrypt_padding_scheme'),
+    batch_input: batch(
+      'ciphertext',
+      'context',
+      'nonce',
+      'key_version',
+      'decrypt_padding_scheme',
+      'encrypt_padding_scheme',
+    ),
     recovered_key: RECOVERED_KEY,
   },
   operations: {
@@ -267,7 +278,7 @@ const SIGNATURE = {
 const SIGN = {
   ...SIGNATURE,
   key_version: KEY_VERSION,
-  batch_input: batch('input and context'),
+  batch_input: batch('input', 'context'),
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitSign = declare({
@@ -306,7 +317,7 @@ const VERIFY = {
   ...SIGNATURE,
   signature: { type: 'string', description: 'The signature from sign.' },
   hmac: { type: 'string', description: 'The HMAC from hmac, instead of a signature.' },
-  batch_input: batch('input, context, and signature or hmac'),
+  batch_input: batch('input', 'context', 'signature', 'hmac'),
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitVerify = declare({

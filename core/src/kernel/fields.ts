@@ -4,6 +4,7 @@
  * "a,b" a list, [] an empty object (as PHP writes it), null within a value nothing. Beyond Vault, an object may come
  * as its JSON text, which is all that `key=value` on a command line can say.
  */
+
 import type { Endpoint, Field, FieldType, OperationName } from '@holdfast/api';
 import { pastedText } from '@holdfast/api/text';
 import { isObject, parseBool } from '@holdfast/api/values';
@@ -16,6 +17,7 @@ import { suggestion } from '../base/suggest.ts';
 import { parseDuration } from '../base/time.ts';
 import { isReset, resetValue } from '../logical/patch.ts';
 import type { Json } from '../logical/request.ts';
+import { batchWarnings } from './batch-warnings.ts';
 import { holdsPrivateKey } from './private-key.ts';
 import { refuseUnsupportedFields } from './unsupported.ts';
 
@@ -252,6 +254,9 @@ export function validateFields(
       warnings.push(`Endpoint ignored these unrecognized parameters: [${unknown.join(' ')}]`);
       slips = meant(endpoint, unknown, given);
       warnings.push(...slips);
+    }
+    for (const name of given) {
+      if (endpoint.fields[name]?.batch) warnings.push(...batchWarnings(endpoint, name, body));
     }
     if (replaced.length > 0) {
       warnings.push(
