@@ -37,14 +37,13 @@ export function encrypt(
   const hmacKey = isCbc(mechanism) && config.hmacKey ? keyOf('hmac', config.hmacKey) : undefined;
   // Some HSMs overwrite a GCM nonce with their own, so `iv` is read only after the call.
   const iv = randomBytes(isRsa(mechanism) ? 0 : isCbc(mechanism) ? BLOCK_BYTES : GCM_IV_BYTES);
+  const input = mechanism === 'CKM_AES_CBC' ? padded(plaintext) : plaintext;
+  const run = () => session.run('Encrypt', callOf(mechanism, hash, iv), key, input);
   const data = isRsa(mechanism)
     ? encryptRsa(session, config, mechanism, key, plaintext)
-    : session.run(
-        'Encrypt',
-        callOf(mechanism, hash, iv),
-        key,
-        mechanism === 'CKM_AES_CBC' ? padded(plaintext) : plaintext,
-      );
+    : mechanism === 'CKM_AES_GCM'
+      ? withNonce(iv, run)
+      : run();
   return {
     mechanism,
     hash,
@@ -78,6 +77,23 @@ export function decrypt(session: Session, config: Pkcs11Config, envelope: Envelo
   const key = keyOf(isRsa(mechanism) ? 'rsa-private' : 'aes', envelope.key, config.key);
   const plaintext = session.run('Decrypt', callOf(mechanism, hash, iv), key, data);
   return mechanism === 'CKM_AES_CBC' ? plaintext.subarray(0, -(plaintext.at(-1) ?? 0)) : plaintext;
+}
+
+/**
+ * AWS CloudHSM generates the nonce itself, and refuses a buffer that is not zeroed. A result is discarded unless the HSM replaced
+ * the zeros, because GCM must never use a nonce twice.
+ */
+export function withNonce(nonce: Buffer, encryption: () => Buffer): Buffer {
+  try {
+    return encryption();
+  } catch (error) {
+    if (!(error instanceof SealError && /CKR_MECHANISM_PARAM_INVALID|CKR_ARGUMENTS_BAD/.test(error.message)))
+      throw error;
+    nonce.fill(0);
+    const data = encryption();
+    if (nonce.every((byte) => byte === 0)) throw error;
+    return data;
+  }
 }
 
 function defaultMechanism(session: Session, { key, hmacKey }: Pkcs11Config): Mechanism {
