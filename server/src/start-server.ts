@@ -30,6 +30,7 @@ import { threadLibraries } from './libraries/threaded.ts';
 import { lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
+import { memoryLimit } from './process/memory-limit.ts';
 import { openMetrics } from './process/open-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Registration } from './registration/registration.ts';
@@ -88,7 +89,7 @@ export async function startServer(options: {
   const plan = planWorkers(config.requestWorkers, machine);
   const budgets: Budgets = {
     requestsInFlight: sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX, 1 + plan.workersMax),
-    bodyBytes: sharedBudget(bodiesBytesMaxFor(process.constrainedMemory()), 1 + plan.workersMax),
+    bodyBytes: sharedBudget(bodiesBytesMaxFor(memoryLimit()), 1 + plan.workersMax),
   };
   const nodeHeaders = nodeHeadersOf(config, () => handler);
   const front = openFront(config, env, budgets, {

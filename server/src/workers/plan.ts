@@ -1,6 +1,8 @@
 /** How many threads serve requests: `request_workers`, or what the machine allows. */
-import { availableParallelism, totalmem } from 'node:os';
+
+import { availableParallelism } from 'node:os';
 import { descriptorLimit } from '../process/descriptors.ts';
+import { memoryBytes } from '../process/memory-limit.ts';
 
 export type Plan = {
   /** Threads besides the main one, at most; 0 is a server with one thread. */
@@ -33,11 +35,11 @@ function defaultThreads({ cores, memoryBytes, descriptors }: Machine): number {
   return Math.max(1, Math.min(DEFAULT_MAX, cores, Math.floor(memoryBytes / THREAD_BYTES) - 1));
 }
 
-/** Node's figures follow the CPU affinity, and the quota and memory limit of the cgroup. */
+/** The figures follow the CPU affinity, and the quota and memory limit of the cgroup. */
 export function thisMachine(): Machine {
   return {
     cores: availableParallelism(),
-    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
+    memoryBytes: memoryBytes(),
     descriptors: descriptorLimit(),
   };
 }

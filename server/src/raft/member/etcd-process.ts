@@ -9,11 +9,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Env, Signal, Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { memoryBytes } from '../../process/memory-limit.ts';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { dataFolder } from './directory.ts';
 import { readLine } from './etcd-log.ts';
@@ -160,5 +160,5 @@ export async function endLeftover(folder: string): Promise<void> {
 
 /** Go does not know the memory limit of a container. */
 function heapLimitBytes(): number {
-  return Math.floor(HEAP_PART * Math.min(totalmem(), process.constrainedMemory() || totalmem()));
+  return Math.floor(HEAP_PART * memoryBytes());
 }

@@ -1,0 +1,37 @@
+/** The memory that this process may use. Node.js reads only the process's own cgroup, and systemd sets limits on slices too. */
+import { readFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
+
+/** The smallest of the machine's memory and all limits, bytes. */
+export function memoryBytes(): number {
+  return Math.min(totalmem(), memoryLimit() || Number.POSITIVE_INFINITY);
+}
+
+/** Bytes; 0 without a limit. */
+export function memoryLimit(): number {
+  const limits = [process.constrainedMemory(), ...cgroupLimits(readOrEmpty)].filter((bytes) => bytes > 0);
+  return limits.length === 0 ? 0 : Math.min(...limits);
+}
+
+/** Those of the process's cgroup and its ancestors, in cgroup v1 and v2. */
+export function cgroupLimits(read: (path: string) => string): readonly number[] {
+  const lines = read('/proc/self/cgroup').matchAll(/^\d+:(memory|):(\/.*)$/gm);
+  return [...lines].flatMap(([, controller, path = '']) => {
+    const files = controller ? ['memory.limit_in_bytes'] : ['memory.max', 'memory.high'];
+    const root = controller ? '/sys/fs/cgroup/memory' : '/sys/fs/cgroup';
+    return path
+      .split('/')
+      .map((_, at, names) => root + names.slice(0, at + 1).join('/'))
+      .flatMap((folder) => files.map((file) => Number(read(`${folder}/${file}`))))
+      .filter((bytes) => bytes > 0);
+  });
+}
+
+function readOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    // Another system, or a cgroup that the container does not show.
+    return '';
+  }
+}
