@@ -58,3 +58,15 @@ test('a script installs once, also with an npm that links no Node.js, and runs o
   assert.equal(start(), 'npm ci\npinned tools/build.ts\npinned tools/test.ts core\n');
   assert.equal(start(), 'pinned tools/test.ts core\n');
 });
+
+test('bin/holdfast leaves out the V8 tuning on a Node.js that refuses it, and keeps the hardening', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-clone-'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true });
+  mkdirSync(join(folder, 'dist', 'program'), { recursive: true });
+  const node = 'case $* in *memory-reducer*) exit 9 ;; -p*) echo 26 ;; *) echo "$*" ;; esac';
+  writeFileSync(join(folder, 'node'), `#!/bin/sh\n${node}\n`, { mode: 0o755 });
+  const env = { PATH: `${folder}${delimiter}${process.env['PATH'] ?? ''}` };
+  const { stdout } = spawnSync(join(folder, 'bin', 'holdfast'), ['version'], { env, encoding: 'utf8' });
+  assert.match(stdout, /--disable-sigusr1 .*holdfast.cjs version/);
+});
