@@ -276,6 +276,12 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "The storage of {{ $labels.instance }} is near its size limit: delete data, or retain less WAL"
+      - alert: HoldfastEtcdCorrupt
+        expr: vault_etcd_corrupt_alarm == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The etcd cluster of {{ $labels.instance }} has raised its CORRUPT alarm, and refuses requests"
       - alert: HoldfastBackupFailing
         expr: holdfast_backup_failing == 1 or holdfast_backup_destination_unknown == 1
         for: 15m

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withOnlyMember } from './peers-file.ts';
 import { nextStep, progressOf, TRANSFER_AFTER_MS, type View } from './plan.ts';
 import { admitted, peerUrl, type Registry, withLeaving, withNewMember, withVote } from './registry.ts';
 import { candidate, votersOf } from './testing/registries.ts';
@@ -155,4 +156,12 @@ test('a new leader does not hand over to the active node that was cut off, whose
   assert.equal(target(report(2, true), report(3, false)), undefined);
   assert.equal(target(report(2, true), report(3, true)), 'c');
   assert.equal(target(report(3, true), report(3, false)), 'a');
+});
+
+test('a learner that --force-new-cluster leaves behind is removed, and its node gets a new member', () => {
+  const cluster = new Cluster('a');
+  cluster.admit('b', false);
+  cluster.settle();
+  cluster.registry = withOnlyMember(cluster.registry, 'a', cluster.registry.generation + 1);
+  assert.equal(cluster.settle(), 'remove b, add b2');
 });

@@ -23,3 +23,8 @@ test('etcd 3.6 waits until every node has run a patch of 3.5 that repairs the me
   assert.equal(problem('3.5.26', 5, '3.5.16', '3.5.16'), '');
   assert.equal(problem('3.6.18', 5, '3.6.18', '3.5.16'), '', 'a node that has moved can still restart');
 });
+
+test('etcd 3.7 waits until every node has run 3.6.11', () => {
+  assert.match(problem('3.7.0', 6, '3.6.18', '3.6.10'), /last ran etcd 3.6.10.* 3.6.11 or a later 3.6/);
+  assert.equal(problem('3.7.0', 6, '3.6.18', '3.6.11'), '');
+});

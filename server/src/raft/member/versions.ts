@@ -3,10 +3,11 @@
 export const OLDEST_ETCD = '3.4';
 
 /**
- * etcd 3.6 reads the membership from a store that earlier patches of 3.5 did not keep current: promoted voters would be learners
- * again, and removed members would return (etcd's guide "Upgrade etcd from v3.5 to v3.6").
+ * By minor version, the patch that every member must have run before the next one (etcd's upgrade guides). etcd 3.6 reads the
+ * membership from a store that earlier patches of 3.5 did not keep current: promoted voters would be learners again, and removed
+ * members would return.
  */
-const PATCH_BEFORE_3_6 = 26;
+const PATCHES_BEFORE_UPGRADE: Readonly<Record<number, number>> = { 5: 26, 6: 11 };
 
 type NodeVersion = { readonly id: string; readonly etcdVersion: string };
 
@@ -28,7 +29,7 @@ export function versionProblem(
   const problem = (cluster: string, way: string) =>
     `node "${id}" has etcd ${etcdVersion}, but ${cluster}. ${way}. The data is unchanged; see "Upgrades" in docs/raft-recovery.md`;
   const now = `3.${etcdMinor}`;
-  const next = etcdMinor === 4 ? `3.5.${PATCH_BEFORE_3_6} or a later 3.5` : `3.${etcdMinor + 1}`;
+  const next = upgradable(etcdMinor + 1);
   if (step < 0 || step > 1 || !isSupported(etcdVersion)) {
     return problem(
       `the cluster runs etcd ${now}`,
@@ -39,11 +40,18 @@ export function versionProblem(
   }
   const hasMoved = nodes.some((node) => node.id === id && minorOf(node.etcdVersion) > etcdMinor);
   const behind = nodes.find(
-    (node) => minorOf(node.etcdVersion) === 5 && Number(node.etcdVersion.split('.')[2]) < PATCH_BEFORE_3_6,
+    (node) =>
+      minorOf(node.etcdVersion) === etcdMinor &&
+      Number(node.etcdVersion.split('.')[2]) < (PATCHES_BEFORE_UPGRADE[etcdMinor] ?? 0),
   );
-  if (etcdMinor !== 5 || step === 0 || hasMoved || behind === undefined) return undefined;
+  if (step === 0 || hasMoved || behind === undefined) return undefined;
   return problem(
     `node "${behind.id}" last ran etcd ${behind.etcdVersion}`,
-    `First restart every node with HOLDFAST_ETCD set to etcd 3.5.${PATCH_BEFORE_3_6} or a later 3.5`,
+    `First restart every node with HOLDFAST_ETCD set to etcd ${upgradable(etcdMinor)}`,
   );
+}
+
+function upgradable(minor: number): string {
+  const patch = PATCHES_BEFORE_UPGRADE[minor];
+  return patch === undefined ? `3.${minor}` : `3.${minor}.${patch} or a later 3.${minor}`;
 }

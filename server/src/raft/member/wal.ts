@@ -5,6 +5,9 @@
  * Among them are the last acknowledged writes. It also cannot start from a learner. So two records are appended first: an
  * entry that promotes the member, which a voter ignores, and a state that commits everything. The format is the same in
  * etcd 3.4 to 3.6 (`wal/encoder.go`, `walpb/record.proto`, `raftpb/raft.proto`).
+ *
+ * Before 3.5.25 and 3.6.6 that flag can also leave members behind. Voters stay only if the stored commit index trails what the
+ * member has applied, which the appended state rules out. Learners are removed by the reconciler (plan.ts).
  */
 import { open, readFile } from 'node:fs/promises';
 import type { Bytes } from '@holdfast/core/base/bytes';

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { ALARM_ACTIONS, ALARMS, type Request } from './api.ts';
 import { type MaintenanceOptions, startMaintenance } from './maintenance.ts';
+import { statusProblem } from './problem.ts';
 import { EtcdWorld, NO_ANSWER } from './testing/world.ts';
 
 const MIB = 1024 * 1024;
@@ -14,6 +15,8 @@ async function maintain(
     used: number;
     compactsTo?: number;
     alarmed?: boolean;
+    errors?: string[];
+    isDenied?: boolean;
     leader?: string;
     down?: string;
     behind?: string;
@@ -35,6 +38,7 @@ async function maintain(
     const header = { memberId: member, revision: member === state.behind ? 0 : revision, term: 1 };
     if (method === 'range') return answer();
     if (method === 'status') {
+      if (state.isDenied) throw statusProblem(7, 'etcdserver: permission denied');
       measured.add(member);
       const [dbSize, dbSizeInUse] = [(sizes.get(member) ?? state.size) * MIB, state.used * MIB];
       return {
@@ -42,7 +46,7 @@ async function maintain(
         dbSize,
         dbSizeInUse,
         leader: state.leader ?? 'a',
-        errors: state.alarmed ? ['alarm:NOSPACE'] : [],
+        errors: state.alarmed ? ['alarm:NOSPACE'] : (state.errors ?? []),
       };
     }
     if (method === 'alarm' && (request as Request<'alarm'>).action === ALARM_ACTIONS.get) {
@@ -67,7 +71,7 @@ async function maintain(
   });
   await world.pass(30_000);
   maintenance.close();
-  return { done, room, measured: [...measured], metrics: env.metrics };
+  return { done, room, measured: [...measured], metrics: env.metrics, log: env.log.lines };
 }
 
 test('an alarm is cleared after compaction and the defragmentation of each member', async () => {
@@ -119,4 +123,15 @@ test("a follower's node measures the other members only while it writes", async 
   const state = { size: 10, used: 10, leader: 'b' };
   assert.deepEqual((await maintain(state)).measured, ['a']);
   assert.deepEqual((await maintain({ ...state, isWriter: true })).measured, ['a', 'b', 'c']);
+});
+
+test('a member that denies its status is reported once, and one that is down is not', async () => {
+  const { log } = await maintain({ size: 10, used: 10, isDenied: true });
+  assert.equal(JSON.stringify(log).match(/size limit does not protect/g)?.length, 1);
+  assert.deepEqual((await maintain({ size: 10, used: 10, down: 'b' })).log, []);
+});
+
+test("etcd's CORRUPT alarm is a gauge", async () => {
+  const { metrics } = await maintain({ size: 10, used: 10, errors: ['memberID:7 alarm:CORRUPT '] });
+  assert.equal(metrics.value('vault.etcd.corrupt_alarm'), 1);
 });

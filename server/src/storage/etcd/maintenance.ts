@@ -8,7 +8,7 @@ import { ALARMS, type EtcdStatus, revisionOf } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import type { EtcdEngine } from './engine.ts';
 import type { Endpoint } from './link.ts';
-import { hasReason } from './problem.ts';
+import { EtcdProblem, hasReason } from './problem.ts';
 
 const MIB = 1024 * 1024;
 const MEASURE_MS = 1000;
@@ -30,6 +30,8 @@ const WORTHWHILE_BYTES = 64 * MIB;
 const QUICK_BYTES = 32 * MIB;
 /** Pause after a failure, ms. */
 const RETRY_MS = 10_000;
+/** Between two warnings that the size is unknown, ms. */
+const WARN_MS = 3_600_000;
 
 export type MaintenanceOptions = {
   readonly engine: Pick<EtcdEngine, 'limitGrowth' | 'isWriter'>;
@@ -59,6 +61,7 @@ type Survey = {
   readonly quota: number;
   readonly revision: number;
   readonly alarmed: boolean;
+  readonly isCorrupt: boolean;
 };
 
 /** `inUse` is the least that was measured since. */
@@ -78,6 +81,7 @@ class Maintainer {
   /** One task runs at a time, while measuring goes on. */
   #busy = false;
   #notBefore = 0;
+  #warnedAt = Number.NEGATIVE_INFINITY;
   #previous: Survey | undefined;
   /** The members that were defragmented since the last compaction. */
   readonly #defragmented = new Set<string>();
@@ -138,6 +142,7 @@ class Maintainer {
       // A member that is cut off from the others must not hold compaction up.
       revision: Math.max(...members.map(revisionOf)),
       alarmed: members.some(({ errors }) => errors.some((error) => error.includes('NOSPACE'))),
+      isCorrupt: members.some(({ errors }) => errors.some((error) => error.includes('CORRUPT'))),
     };
   }
 
@@ -149,14 +154,27 @@ class Maintainer {
         ...{ endpoint: name, local },
       })),
     );
+    for (const answer of answers) if (answer.status === 'rejected') this.#warnIfRefused(answer.reason);
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   }
 
-  #publish({ inUse, size, quota, alarmed }: Survey): void {
+  #warnIfRefused(error: unknown): void {
+    const now = this.#client.time.now();
+    if (!(error instanceof EtcdProblem && error.kind === 'refused') || now - this.#warnedAt < WARN_MS) return;
+    this.#warnedAt = now;
+    this.#options.env.log.write(
+      'warn',
+      'cannot measure the size of an etcd member, so the size limit does not protect it. etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 report it only to the root role: upgrade etcd, or grant that role',
+      { reason: error.message },
+    );
+  }
+
+  #publish({ inUse, size, quota, alarmed, isCorrupt }: Survey): void {
     const { engine, env } = this.#options;
     env.metrics.gauge('vault.etcd.size_bytes', size);
     env.metrics.gauge('vault.etcd.used_bytes', inUse);
     env.metrics.gauge('vault.etcd.nospace_alarm', alarmed ? 1 : 0);
+    env.metrics.gauge('vault.etcd.corrupt_alarm', isCorrupt ? 1 : 0);
     if (!Number.isFinite(quota)) return;
     const limit = Math.floor(quota * WRITABLE_PART);
     env.metrics.gauge('vault.etcd.limit_bytes', limit);
