@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { makeDevCertificates } from '../dev/dev-certificates.ts';
 import { systemClock } from '../process/world.ts';
-import { continueWithList, restoreMethod } from './list-method.ts';
+import { continueWithList, HTTP_LISTENER, restoreMethod } from './list-method.ts';
 import { openEdge, RawClient } from './testing/edge.ts';
 
 const head = (method: string, path: string, body = '') => [
@@ -167,4 +167,16 @@ test('LIST works over TLS', async () => {
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+});
+
+test("every listener that Node's HTTP server puts on a connection is known by its name", () => {
+  const socket = new Duplex({ read() {} });
+  createServer().emit('connection', socket);
+  const names = socket.eventNames().flatMap((event) => socket.rawListeners(event).map(({ name }) => name));
+  socket.destroy();
+  assert.ok(names.length > 0);
+  assert.deepEqual(
+    names.filter((name) => !HTTP_LISTENER.test(name)),
+    [],
+  );
 });

@@ -113,7 +113,7 @@ class ListConnection extends Duplex {
 }
 
 /** Names of the listeners that node's HTTP server puts on a connection; TLS has its own, which stay. */
-const HTTP_LISTENER = /^(?:bound )?(?:socketOn[A-Z]\w*|ondrain|onSocketResume|onSocketPause)$/;
+export const HTTP_LISTENER: RegExp = /^(?:bound )?(?:socketOn[A-Z]\w*|ondrain|onSocketResume|onSocketPause)$/;
 
 /**
  * Takes the connection away from the HTTP server. Its close listener is told, because that frees the parser and
