@@ -82,6 +82,10 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
         (role.no_store
           ? 'mutually exclusive values no_store=true and generate_lease=true were both specified; no_store=true takes priority'
           : "it is encouraged to disable generate_lease and rely on PKI's native capabilities when possible; this option can cause Vault-wide issues with large numbers of issued certificates"),
+      ...role.country.map(
+        (code) =>
+          code !== '' && code.length !== 2 && `country must be a 2 character ISO 3166 code, have: ${code}`,
+      ),
       unknown.length > 0 && `Certificates will lack these unknown key usages: ${unknown.join(', ')}`,
     ),
   };
