@@ -24,13 +24,28 @@ export type PerformanceSecondaryEntry = PerformancePeer & {
   readonly filtered_merkle_root: string | null;
 };
 
-/** A shared mount or audit device that is hidden on this cluster, until the local one is moved or disabled. */
+/** A shared mount, namespace or audit device that is hidden on this cluster, until the local one is moved or disabled. */
 export type LocalConflict = {
-  readonly kind: 'mount' | 'audit-device';
+  readonly kind: 'mount' | 'namespace' | 'audit-device';
   readonly path: string;
   readonly local_path: string;
   readonly reason: 'path' | 'accessor';
 };
+
+/** Local data that a cluster retains, by what it has lost. */
+export const RETAINED_TEXT = {
+  'local-mount': 'a local mount whose namespace is absent, filtered or hidden',
+  'mount-data': 'the leases, tokens and local data of a shared mount that is absent',
+  aliases: 'the local aliases of entities that are absent',
+  'secret-ids': 'the local secret IDs of roles that are absent',
+} as const;
+
+export type RetainedKind = keyof typeof RETAINED_TEXT;
+
+export type RetainedData = { readonly id: string; readonly kind: RetainedKind; readonly path: string };
+
+export const RETAINED_REMEDY =
+  'Put back or restore what is absent, or discard the data with a DELETE of sys/replication/performance/retained/<id>.';
 
 type Data = TreeStatus & {
   readonly merkle_root: string;
@@ -47,6 +62,8 @@ type Member = {
   readonly problem: string | null;
   /** Absent when there is none. */
   readonly conflicts?: readonly LocalConflict[];
+  /** Absent when there is none. At most 100. */
+  readonly retained?: readonly RetainedData[];
 };
 
 type Link = Pick<SyncStatus, 'merkle_sync_progress'> & {

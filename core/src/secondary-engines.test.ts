@@ -144,11 +144,14 @@ test('shared writes of every engine go to the primary, and the secondary uses th
 
   await must('delete', 'totp/keys/ann');
   const { store, mounts } = b.vault.core;
-  mounts.wakeJobs((await store.read((tx) => mountAt(tx, 'mounts', 'totp/'))) ?? assert.fail());
-  await regions.until(
-    'its used codes are gone',
-    async () => !(await engineKeys(b, 'local')).some((key) => key.startsWith('spent')),
-  );
+  for (const areKept of [true, false]) {
+    mounts.wakeJobs((await store.read((tx) => mountAt(tx, 'mounts', 'totp/'))) ?? assert.fail());
+    await regions.env.clock.advance(100);
+    assert.equal(
+      (await engineKeys(b, 'local')).some((key) => key.startsWith('spent')),
+      areKept,
+    );
+  }
 
   // The second use of an entry caches what is parsed from it.
   await issue(b);

@@ -70,6 +70,27 @@ certificate, ALPN, proxies, clock and version. Without fields a performance seco
   operations: { update: { summary: 'Diagnose the connection to a performance primary.', ...SUDO_CONTROL } },
 });
 
+export const sysReplicationPerformanceRetained = declare({
+  backend: 'sys',
+  path: 'replication/performance/retained',
+  synopsis: 'Lists local data whose namespace, mount, entity or role is absent.',
+  description: `A promotion or a restore may lose a shared object below which this cluster has local data. That data is out of
+reach, and serves again when the object is put back or restored. A response has at most 1,000 items, sorted by ID.`,
+  fields: { after: { type: 'string', description: 'List the items that follow this ID.' } },
+  operations: { read: { summary: 'List the retained data of this cluster.', access: 'sudo' } },
+});
+
+export const sysReplicationPerformanceRetainedItem = declare({
+  backend: 'sys',
+  path: 'replication/performance/retained/{id}',
+  synopsis: 'Discards retained local data.',
+  description: `Revokes its leases and tokens and deletes it, in the background. This cannot be undone.`,
+  fields: { id: { type: 'string', in: 'path', description: 'The ID from the list of retained data.' } },
+  operations: {
+    delete: { summary: 'Discard retained data.', access: 'sudo', onPerformanceSecondary: 'local' },
+  },
+});
+
 export const sysReplicationTopology = declare({
   backend: 'sys',
   path: 'replication/topology',

@@ -37,7 +37,7 @@ const AREAS: readonly Area[] = [
 
 /** All else that a namespace may write. Each key or entry there names its mount or its namespace. */
 const CLUSTER_WIDE =
-  /^(?:shared|local)\/(?:logical\/|auth\/|token\/|lease\/|cubbyhole\/|core\/(?:mounts|auth|mount-deletions\/|synchronous\/|held-mounts$|performance\/filters\/|features\/|namespaces\/|locked-users\/|mended\/|wrapping\/jwtkey$))/;
+  /^(?:shared|local)\/(?:logical\/|auth\/|token\/|lease\/|cubbyhole\/|core\/(?:mounts|auth|mount-deletions\/|tombstones\/|retained\/|synchronous\/|held-mounts$|performance\/filters\/|features\/|namespaces\/|locked-users\/|mended\/|wrapping\/jwtkey$))/;
 
 /** `tx` in `namespace`, whichever one it was in. */
 export function inNamespace(tx: Tx, namespace: Namespace | undefined): Tx;

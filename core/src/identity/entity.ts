@@ -7,6 +7,7 @@ import { uuid } from '../base/ids.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest, permissionDenied } from '../base/refusal.ts';
 import { layoutOf } from '../mounts/layout.ts';
+import { addTombstone } from '../mounts/tombstones.ts';
 import { policyNames } from '../policy/names.ts';
 import type { TemplateIdentity } from '../policy/template.ts';
 import { type Alias, aliasKeys, type StringMap } from './alias.ts';
@@ -178,6 +179,7 @@ export async function deleteEntity(tx: Tx, entity: Entity, pace: Pace = UNPACED)
   for (const id of entity.mergedEntityIds ?? []) tx.delete(mergedKey(id));
   tx.delete(entityNameKey(entity.name));
   tx.delete(entityKey(entity.id));
+  for (const id of [entity.id, ...(entity.mergedEntityIds ?? [])]) await addTombstone(tx, 'entity', id);
 }
 
 /** What an entity adds to its tokens. */

@@ -12,8 +12,8 @@ import type { Env, Signal } from '../base/env.ts';
 import { createScope } from '../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
 import type { SecretLease } from '../leases/lease.ts';
-import { needsStorage } from '../leases/list.ts';
 import { gaugeMounts } from '../leases/mount-usage.ts';
+import { needsStorage } from '../leases/owned.ts';
 import { createPostdatedExpiry } from '../leases/postdated.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../leases/usage.ts';
@@ -22,6 +22,7 @@ import type { Mounts } from '../logical/instance.ts';
 import { engineNamed } from '../mounts/catalog.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
 import type { MountDeps } from '../mounts/lifecycle.ts';
+import { expireTombstones } from '../mounts/tombstones.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../seal/rotation.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { migrate } from './migration.ts';
@@ -62,6 +63,8 @@ const USAGE_INTERVAL_MS_MAX = 600_000;
 const USAGE_PAUSE_FACTOR = 20;
 /** Dashboards average them over all nodes, so a node that no longer counts must not report 0. */
 const GAUGES_OF_JOBS = /^vault\.(token|expire|identity|secrets?|core\.(locked_users|mount_table))(\.|$)/;
+/** The daily pass over the tombstones does not compete with the start of the role. */
+const TOMBSTONE_DELAY_MS = 3_600_000;
 /** Pause after a failed step, ms. */
 const RETRY_MS = 5000;
 
@@ -167,6 +170,11 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
     if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
     await deleteRemovedMounts(store, signal, needsStorage);
     return DELETION_INTERVAL_MS;
+  });
+  leasedJob('expiry of tombstones', async (signal) => {
+    await env.timers.sleep(TOMBSTONE_DELAY_MS, signal);
+    await expireTombstones(store, env, signal);
+    return DORMANT_MS;
   });
   job('rotation of the encryption key', async () => {
     await rotateWhenDue(barrier, env);

@@ -6,7 +6,7 @@
 import type { Store, Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { paceOf } from '../base/pace.ts';
-import { leaseOfStorage } from '../leases/list.ts';
+import { leaseOfStorage } from '../leases/owned.ts';
 import type { Backend, MigrationStep } from '../logical/backend.ts';
 import { backendAt } from '../mounts/catalog.ts';
 import { pathOfRemoved } from '../mounts/deletions.ts';

@@ -1,9 +1,17 @@
 /** What mounting and unmounting need from a core. */
 
+import { sameNamespace } from '../base/namespace.ts';
+import { Refusal } from '../base/refusal.ts';
+import { needsStorage } from '../leases/owned.ts';
 import { revokePrefix } from '../leases/revoke-prefix.ts';
 import type { MountDeps } from '../mounts/lifecycle.ts';
+import { mountPrefix, mountRequestPath } from '../mounts/mount.ts';
+import { mountOwner } from '../tokens/owner.ts';
 import type { Core } from './core.ts';
 import { tokenDeps } from './steps.ts';
+
+const HAS_SECRETS =
+  'the mount was not moved: its leases must be revoked before it changes its namespace. Try again when sys/leases/revoke-prefix has finished, or abandon them with sys/leases/revoke-force';
 
 export function mountDeps(core: Core): MountDeps {
   return {
@@ -11,8 +19,15 @@ export function mountDeps(core: Core): MountDeps {
     catalog: core.backends,
     isAlone: core.replication.drMode() === 'disabled',
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
-    async revokePrefix(tx, prefix) {
-      await revokePrefix(tx, tokenDeps(core), prefix, { force: false });
+    async revokeLeases(tx, mount, moved = mount) {
+      const path = mountRequestPath(mount);
+      // The other namespace may lack the credentials to revoke them, and its administrator may change the configuration.
+      if (
+        !sameNamespace(mount.namespace, moved.namespace) &&
+        (await needsStorage(tx, mountPrefix(mount), path))
+      )
+        throw new Refusal(409, HAS_SECRETS);
+      await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount) });
     },
     removed: (mount) => core.mounts.disabled(mount),
   };

@@ -6,6 +6,7 @@ import { orAborted, type Scope } from '../base/scope.ts';
 import type { Backend, BackendJob } from '../logical/backend.ts';
 import type { JobContext } from '../logical/instance.ts';
 import type { Json } from '../logical/request.ts';
+import { holdsNamespace } from '../mounts/builtin.ts';
 import { isWritable, layoutOf } from '../mounts/layout.ts';
 import type { MountEntry, MountId } from '../mounts/mount.ts';
 import { heldMounts, membership } from '../mounts/mount-set.ts';
@@ -67,7 +68,10 @@ async function accessTo(
   { store, cluster }: MountJobDeps,
   mount: MountEntry,
 ): Promise<'none' | 'read' | 'write'> {
-  if (mount.local) return 'write';
+  const { namespace } = mount;
+  // A retained mount rests: nobody could read a password that it rotates.
+  if (mount.local)
+    return !namespace || (await store.read((tx) => holdsNamespace(tx, namespace))) ? 'write' : 'none';
   if (cluster.isPartial()) return 'none';
   return store.read(async (tx) => {
     if (!membership(await heldMounts(tx))(mount.uuid)) return 'none';

@@ -5,11 +5,10 @@
  */
 import { getFrozenJson } from '../barrier/json-entry.ts';
 import type { ReadTx } from '../barrier/store.ts';
-import { findMountInCluster } from '../mounts/table.ts';
 import { endWithin, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
-import type { Lease, LeaseRow } from './lease.ts';
+import { type Lease, type LeaseRow, mountOfLease } from './lease.ts';
 
 /** The window may begin a heartbeat before the crash. */
 const RESERVE_MS_MIN = 1000;
@@ -33,7 +32,7 @@ export async function graceEnd(
   if (lease?.kind !== 'secret' || !lease.renewable || lease.attempts !== undefined) return undefined;
   const grace = await graceAt(tx, now);
   if (grace === undefined) return undefined;
-  const maxTtlMs = lease.maxTtlMs || (await findMountInCluster(tx, lease.path))?.mount.config.maxLeaseTtlMs;
+  const maxTtlMs = lease.maxTtlMs || (await mountOfLease(tx, lease))?.config.maxLeaseTtlMs;
   const { issueTime, expireTime, lastRenewal: renewed = issueTime, tokenExpireTime = grace.until } = lease;
   const latest = expireTime + grace.outageMs - reserveMs(expireTime - grace.from);
   const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime, latest);

@@ -9,8 +9,10 @@ import type { ReadTx, Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
 import type { Namespace } from '../base/namespace.ts';
 import type { Json } from '../logical/request.ts';
+import { type MountEntry, parseMountPrefix } from '../mounts/mount.ts';
+import { mountByUuid } from '../mounts/table.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
-import { leaseExpiryKey, leaseKey, leaseOfTokenKey } from '../tokens/keys.ts';
+import { leaseExpiryKey, leaseKey, leaseOfTokenKey, leftLeaseKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 
@@ -60,6 +62,8 @@ export type SecretLease = {
   readonly unconfirmed?: true;
   /** Revoked while it was unconfirmed: it will never be confirmed. */
   readonly cancelled?: true;
+  /** Its mount was moved or disabled, so an index by UUID leads to it. `movedTo` is the namespace that got the mount. */
+  readonly left?: { readonly movedTo?: Namespace | undefined };
 };
 
 export type AuthLease = {
@@ -102,6 +106,16 @@ function authLeaseOf(id: string, token: TokenEntry): AuthLease | undefined {
   };
 }
 
+export function mountUuidOf({ storage }: SecretLease): string {
+  return parseMountPrefix(storage).uuid;
+}
+
+/** The mount that issued the secret, wherever it is now. */
+export function mountOfLease(tx: ReadTx, { storage }: SecretLease): Promise<MountEntry | undefined> {
+  const id = parseMountPrefix(storage);
+  return mountByUuid(tx, id, id.uuid);
+}
+
 /** Whether a lease can be renewed now; Vault's reason when not. */
 export function renewalRefusal(lease: Lease | undefined, now: number, graceEnd?: number): string | undefined {
   if (lease === undefined) return 'lease not found';
@@ -117,6 +131,7 @@ export function putSecretLease(tx: Tx, lease: SecretLease, old?: SecretLease): v
   if (old !== undefined) deleteIndexRows(tx, old);
   putJson(tx, leaseKey(lease.id), lease);
   if (lease.tokenId !== '') tx.put(leaseOfTokenKey(lease.tokenId, lease.id), EMPTY);
+  if (lease.left) tx.put(leftLeaseKey(mountUuidOf(lease), lease.id), EMPTY);
   tx.put(dueKey(lease), EMPTY);
 }
 
@@ -127,6 +142,7 @@ export function deleteSecretLease(tx: Tx, lease: SecretLease): void {
 
 function deleteIndexRows(tx: Tx, lease: SecretLease): void {
   tx.delete(dueKey(lease));
+  if (lease.left) tx.delete(leftLeaseKey(mountUuidOf(lease), lease.id));
   if (lease.tokenId !== '') tx.delete(leaseOfTokenKey(lease.tokenId, lease.id));
 }
 

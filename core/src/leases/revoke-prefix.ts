@@ -6,8 +6,10 @@ import { REVOCATION_LEASES_INLINE_MAX } from '../base/limits.ts';
 import { stopwatch } from '../base/stopwatch.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
-import { addRevokedPrefix, dropRevokedPrefix } from '../tokens/revoked-prefixes.ts';
-import type { LeaseRow } from './lease.ts';
+import type { Owner } from '../tokens/owner.ts';
+import { addRevokedPrefix, dropRevokedPrefix, revocationName } from '../tokens/revoked-prefixes.ts';
+import { type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import { owns } from './owned.ts';
 import { type Revoked, revokeLease } from './revoke.ts';
 
 /** Revocations of prefixes that need more than one transaction. */
@@ -22,11 +24,14 @@ type PrefixJob = {
   readonly before: number;
   /** Absent in jobs that an earlier version began. */
   readonly force?: boolean;
+  readonly owner?: Owner | undefined;
 };
 
 export type PrefixRevocation = {
   /** Removes leases whose engines cannot revoke, too. */
   readonly force: boolean;
+  /** Absent: whatever is below the prefix. */
+  readonly owner?: Owner;
   /** Most leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
   readonly leasesMax?: number;
 };
@@ -39,25 +44,27 @@ export async function revokePrefix(
   tx: Tx,
   deps: TokenDeps,
   prefix: string,
-  { force, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
+  { force, owner, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
 ): Promise<{ readonly revoked: number; readonly more: boolean }> {
   const revoked = stopwatch(deps.env, force ? 'vault.expire.revoke-force' : 'vault.expire.revoke-prefix');
   if (!prefix.endsWith('/')) {
-    const one = await revokeLease(tx, deps, prefix, force);
+    const one = await revokeOwned(tx, deps, prefix, { force, owner });
     if (one !== undefined) return { revoked: 1, more: one === 'due' };
   }
   const folder = prefix.endsWith('/') ? prefix : `${prefix}/`;
   const limit = Math.min(leasesMax, REVOCATION_LEASES_INLINE_MAX);
   const keys = await tx.scan(LEASE_PREFIX + folder, limit);
   const done: Revoked[] = [];
-  for (const key of keys) done.push(await revokeLease(tx, deps, key.slice(LEASE_PREFIX.length), force));
+  for (const key of keys)
+    done.push(await revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { force, owner }));
   if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
   if (beyond) {
     const before = deps.env.clock.now();
-    await addRevokedPrefix(tx, { prefix: folder, before });
+    await addRevokedPrefix(tx, { prefix: folder, before, owner });
     const after = keys.at(-1)?.slice(LEASE_PREFIX.length);
-    putJson(tx, jobKey(deps, folder), { prefix: folder, after, before, force } satisfies PrefixJob);
+    const job: PrefixJob = { prefix: folder, after, before, force, owner };
+    putJson(tx, jobKey(deps, job), job);
   }
   return {
     revoked: done.filter((one) => one !== undefined).length,
@@ -74,11 +81,11 @@ export async function stepPrefixJobs(tx: Tx, deps: TokenDeps): Promise<number> {
   const keys = await tx.scan(LEASE_PREFIX + job.prefix, REVOCATION_LEASES_INLINE_MAX, after);
   for (const lease of keys) {
     const id = lease.slice(LEASE_PREFIX.length);
-    if ((await issueTimeOf(tx, id)) <= job.before) await revokeLease(tx, deps, id, job.force);
+    if ((await issueTimeOf(tx, id)) <= job.before) await revokeOwned(tx, deps, id, job);
   }
   if (keys.length < REVOCATION_LEASES_INLINE_MAX) {
     tx.delete(key);
-    await dropRevokedPrefix(tx, job.prefix);
+    await dropRevokedPrefix(tx, job.prefix, job.owner);
   } else {
     putJson(tx, key, { ...job, after: keys.at(-1)?.slice(LEASE_PREFIX.length) } satisfies PrefixJob);
   }
@@ -90,8 +97,22 @@ export async function prefixJobsPending(tx: ReadTx): Promise<boolean> {
   return (await tx.scan(JOBS, 1)).length > 0;
 }
 
-function jobKey(deps: TokenDeps, folder: string): string {
-  return JOBS + toHex(deps.env.crypto.sha256(utf8(folder)));
+async function revokeOwned(
+  tx: Tx,
+  deps: TokenDeps,
+  id: string,
+  { force, owner }: Pick<PrefixJob, 'force' | 'owner'>,
+): Promise<Revoked> {
+  if (owner !== undefined && !(await owns(tx, owner, id))) return undefined;
+  const revoked = await revokeLease(tx, deps, id, force);
+  if (revoked !== 'due' || owner?.kind !== 'mount') return revoked;
+  const lease = await getJson<SecretLease>(tx, leaseKey(id));
+  if (lease !== undefined) putSecretLease(tx, { ...lease, left: { movedTo: owner.movedTo } }, lease);
+  return revoked;
+}
+
+function jobKey(deps: TokenDeps, job: PrefixJob): string {
+  return JOBS + toHex(deps.env.crypto.sha256(utf8(revocationName(job))));
 }
 
 async function issueTimeOf(tx: ReadTx, id: string): Promise<number> {

@@ -8,6 +8,7 @@ import type { TokenDeps } from '../tokens/deps.ts';
 import {
   ACCESSOR_PREFIX,
   LEASE_EXPIRES_PREFIX,
+  LEASE_LEFT_PREFIX,
   LEASE_PREFIX,
   LEASE_TOKEN_PREFIX,
   leaseKey,
@@ -53,6 +54,7 @@ const PHASES: readonly Phase[] = [
   { prefix: LEASE_TOKEN_PREFIX, target: async (_tx, rest) => leaseKey(afterSlash(rest)) },
   { prefix: LEASE_EXPIRES_PREFIX, target: async (_tx, rest) => leaseKey(afterSlash(rest)) },
   { prefix: NAMESPACE_ACCESSOR_PREFIX, target: (tx, _rest, key) => tokenRow(tx, key) },
+  { prefix: LEASE_LEFT_PREFIX, target: async (_tx, rest) => leaseKey(afterSlash(rest)) },
 ];
 
 /** Asks for a walk over all index rows, and gives the response to that request. */

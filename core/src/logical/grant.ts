@@ -81,7 +81,7 @@ export function grantToSpec(
       boundCidrs: grant.boundCidrs,
       noIdentityPolicies: false,
       mountPath: mountRequestPath(context.mount),
-      ...(!batch && { maxTtlMs: grant.maxTtlMs }),
+      ...(!batch && { maxTtlMs: grant.maxTtlMs, mountUuid: context.mount.uuid }),
       ...(!batch && context.groupAliases && { groupAliases: context.groupAliases }),
       ...(!batch && grant.internal !== undefined && { internal: grant.internal }),
     },

@@ -4,7 +4,9 @@ import { toHex, utf8 } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { BUILTIN_TYPES, type BuiltinType, builtinUuid, type Namespace } from '../base/namespace.ts';
+import type { NamespaceEntry } from '../namespaces/registry.ts';
 import { CORE_PLUGIN_VERSION } from './catalog.ts';
+import { descendShown } from './hidden.ts';
 import type { MountEntry } from './mount.ts';
 import { heldMounts, includesMount } from './mount-set.ts';
 import type { Writing } from './stored-table.ts';
@@ -72,7 +74,14 @@ export async function createNamespaceMounts(tx: Tx, namespace: Namespace, writin
   for (const type of BUILTIN_TYPES) await storeMount(tx, builtinMount(namespace, type), writing);
 }
 
-/** False when a paths filter withholds the namespace from this cluster. */
-export async function holdsNamespace(tx: ReadTx, { id }: Namespace): Promise<boolean> {
-  return tx.isOutsideSet === true || includesMount(await heldMounts(tx), builtinUuid('system', id));
+/** False when a paths filter withholds the namespace from this cluster, or a local mount hides it. */
+export async function holdsNamespace(tx: ReadTx, { id, path }: Namespace): Promise<boolean> {
+  if (tx.isOutsideSet) return true;
+  if (!includesMount(await heldMounts(tx), builtinUuid('system', id))) return false;
+  return (await descendShown(tx, undefined, path)).chain.at(-1)?.id === id;
+}
+
+/** Whether requests reach the namespace on this cluster. */
+export async function isServed(tx: ReadTx, entry: NamespaceEntry): Promise<boolean> {
+  return !entry.isDeleting && (await holdsNamespace(tx, entry));
 }

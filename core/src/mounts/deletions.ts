@@ -24,7 +24,7 @@ type Order = {
 const DELETE_KEYS_MAX = 500;
 const ORDERS_LOOKED_AT_MAX = 100;
 
-const SHARED_ORDERS = 'shared/core/mount-deletions/';
+export const SHARED_ORDERS = 'shared/core/mount-deletions/';
 export const LOCAL_ORDERS = 'local/core/mount-deletions/';
 const ORDERS: readonly string[] = [SHARED_ORDERS, LOCAL_ORDERS];
 

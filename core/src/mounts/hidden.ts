@@ -2,11 +2,14 @@
  * The shared mounts that do not exist on this cluster, although the table has them. The table of a performance replication
  * set is replicated whole. A mount is hidden where its data is not held, and where a local mount has its path or accessor:
  * the primary cannot know the local mounts of its secondaries. So the mounts that are not hidden never nest.
+ *
+ * In the same way a local mount hides a namespace whose name begins its path. So no path has two meanings.
  */
 import type { ReadTx, Tx } from '../barrier/store.ts';
-import { namespacePath, sameNamespace } from '../base/namespace.ts';
+import { builtinUuid, type Namespace, namespacePath, relativeTo, sameNamespace } from '../base/namespace.ts';
 import type { Pace } from '../base/pace.ts';
-import { type MountEntry, slotOf } from './mount.ts';
+import { type Descent, descend, nameOf } from '../namespaces/registry.ts';
+import { type MountEntry, slotIn, slotOf } from './mount.ts';
 import { complement, heldMounts, includesMount, mountSet, storeHeldMounts } from './mount-set.ts';
 import {
   eachOfPart,
@@ -25,6 +28,8 @@ export type MountConflict = {
   readonly reason: 'path' | 'accessor';
 };
 
+const LOCAL_ENGINES = { table: 'mounts', local: true } as const;
+
 export async function isHidden(tx: ReadTx, mount: MountEntry): Promise<boolean> {
   if (mount.local || tx.isOutsideSet) return false;
   const local = { table: mount.table, local: true };
@@ -33,6 +38,30 @@ export async function isHidden(tx: ReadTx, mount: MountEntry): Promise<boolean> 
     (await ofPartInTheWay(tx, local, slotOf(mount))) !== undefined ||
     (await ofPartWith(tx, local, 'accessor', mount.accessor)) !== undefined
   );
+}
+
+/** `descend`, up to the first namespace that a local mount hides. */
+export async function descendShown(tx: ReadTx, from: Namespace | undefined, path: string): Promise<Descent> {
+  const whole = await descend(tx, from, path);
+  if (tx.isOutsideSet) return whole;
+  for (const [at, entry] of whole.chain.entries()) {
+    const parent = whole.chain[at - 1] ?? from;
+    if (await ofPartInTheWay(tx, LOCAL_ENGINES, slotIn(parent, `${nameOf(entry)}/`)))
+      return { chain: whole.chain.slice(0, at), rest: relativeTo(parent, namespacePath(from) + path) };
+  }
+  return whole;
+}
+
+/** The namespaces that local mounts hide, without their descendants. */
+export async function* namespaceConflicts(
+  tx: ReadTx,
+  pace: Pace,
+): AsyncGenerator<{ readonly namespace: Namespace; readonly local: MountEntry }> {
+  const held = await heldMounts(tx);
+  for await (const local of eachOfPart(tx, LOCAL_ENGINES, pace)) {
+    const [namespace] = (await descend(tx, local.namespace, local.path)).chain;
+    if (namespace && includesMount(held, builtinUuid('system', namespace.id))) yield { namespace, local };
+  }
 }
 
 export async function withoutHidden(

@@ -8,7 +8,7 @@ import { mapStore } from '../storage/testing/map-store.ts';
 import { createDefaultMounts } from './builtin.ts';
 import { deleteRemovedMounts } from './deletions.ts';
 import { addMount, type MountDeps, type MountInput, moveMount, removeMount } from './lifecycle.ts';
-import { mountPrefix } from './mount.ts';
+import { mountPrefix, mountRequestPath } from './mount.ts';
 import { backendOf, findMount, mountAt } from './table.ts';
 import { allMounts } from './testing/mounts.ts';
 import { type MountTuning, tuneMount } from './tune.ts';
@@ -24,8 +24,8 @@ async function world() {
     env,
     catalog: BACKENDS,
     maxLeaseTtlMs: 24 * HOUR_MS,
-    revokePrefix: async (_tx, prefix) => {
-      revoked.push(prefix);
+    revokeLeases: async (_tx, mount) => {
+      revoked.push(mountRequestPath(mount));
     },
   };
   await store.transact((tx) => createDefaultMounts(tx, env));

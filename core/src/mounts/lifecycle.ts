@@ -10,17 +10,19 @@ import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { badRequest } from '../base/refusal.ts';
 import { isNamespaceName } from '../namespaces/names.ts';
-import { childNamespace, descend } from '../namespaces/registry.ts';
+import { childNamespace } from '../namespaces/registry.ts';
 import { type Catalog, findPlugin, noPlugin, SINGLETON_TYPES } from './catalog.ts';
 import { parseMountConfig } from './config.ts';
 import { scheduleDeletion } from './deletions.ts';
-import { isHidden, lackingMountOver } from './hidden.ts';
+import { descendShown, isHidden, lackingMountOver } from './hidden.ts';
 import { parseLockout } from './lockout.ts';
 import { type MountEntry, mountRequestPath, splitTable } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
 import { quotasFollowMount } from './quotas.ts';
+import { unlistRetainedIn } from './retained.ts';
 import { type Part, writingOf } from './stored-table.ts';
 import { dropMount, freeAccessor, type MountTable, mountAt, mountInTheWay, storeMount } from './table.ts';
+import { addTombstone } from './tombstones.ts';
 
 export type MountDeps = {
   readonly env: Env;
@@ -29,8 +31,8 @@ export type MountDeps = {
   readonly isAlone?: boolean;
   /** The system's longest lease TTL, ms. */
   readonly maxLeaseTtlMs: number;
-  /** Revokes every lease and token below a request path prefix (`secret/`, `auth/userpass/`), within `tx`. */
-  revokePrefix(tx: Tx, prefix: string): Promise<void>;
+  /** Revokes the leases and tokens of a mount, within `tx`. Refusal 409 when it has secrets and is `moved` to another namespace. */
+  revokeLeases(tx: Tx, mount: MountEntry, moved?: MountEntry): Promise<void>;
   /** Called when the removal of a mount was committed. */
   removed(mount: MountEntry): void;
 };
@@ -187,25 +189,31 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
 /** The same for any row, as it was read in `tx`. */
 export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promise<void> {
   const writing = writingOf(deps);
-  // Leases and quotas below the path of a hidden mount may be those of a local one.
+  await deps.revokeLeases(tx, entry);
+  // Quotas below the path of a hidden mount may be those of a local one.
   if (!(await isHidden(tx, entry))) {
-    await deps.revokePrefix(tx, mountRequestPath(entry));
     await quotasFollowMount(tx, mountRequestPath(entry));
   }
   await dropMount(tx, entry, writing);
   scheduleDeletion(tx, deps.env, entry);
+  await unlistRetainedIn(tx, entry.uuid);
+  // The tombstone of a namespace stands for its built-in mounts.
+  if (!entry.local && !SINGLETON_TYPES.has(entry.type)) await addTombstone(tx, 'mount', entry.uuid);
   tx.afterCommit(() => deps.removed(entry));
 }
 
 /**
- * Moves a mount; its data stays where it is, its leases are revoked. Paths as requests name them, `auth/`
+ * A mount before and after a move. Paths as requests name them, `auth/`
  * included, and either may lead into a descendant namespace. Refusal 400 with Vault's texts.
  */
-export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
+export async function planMove(
+  tx: Tx,
+  from: string,
+  to: string,
+): Promise<{ readonly entry: MountEntry; readonly moved: MountEntry }> {
   if (from === '' || to === '') throw badRequest("both 'from' and 'to' path must be specified as a string");
   if (from.trim() !== from) throw badRequest("'from' path cannot contain trailing whitespace");
   if (to.trim() !== to) throw badRequest("'to' path cannot contain trailing whitespace");
-  const writing = writingOf(deps);
   const { tx: sourceTx, path: source } = await placeBelow(tx, from);
   const { tx: targetTx, path: target } = await placeBelow(tx, to);
   if (target === '' || target === '/' || target === 'auth/')
@@ -235,7 +243,14 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   const { namespace } = targetTx;
   const moved = { ...kept, ...(namespace && { namespace }), path: splitTable(target).path };
   await checkFree(targetTx, moved, moved.path, (used) => `path already in use at ${quoted(prefix + used)}`);
-  await deps.revokePrefix(tx, mountRequestPath(entry));
+  return { entry, moved };
+}
+
+/** Moves a mount; its data stays where it is, its leases are revoked. Refuses as `planMove`. */
+export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
+  const writing = writingOf(deps);
+  const { entry, moved } = await planMove(tx, from, to);
+  await deps.revokeLeases(tx, entry, moved);
   await storeMount(tx, moved, writing);
   await quotasFollowMount(tx, mountRequestPath(entry), mountRequestPath(moved));
   return moved;
@@ -243,7 +258,7 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
 
 /** The namespace that `given` leads into from that of `tx`, and the path there. */
 export async function placeBelow(tx: Tx, given: string): Promise<{ readonly tx: Tx; readonly path: string }> {
-  const { chain, rest } = await descend(tx, tx.namespace, mountPath(given));
+  const { chain, rest } = await descendShown(tx, tx.namespace, mountPath(given));
   const closed = chain.find(({ lock, isDeleting }) => lock !== undefined || isDeleting);
   if (closed !== undefined)
     throw badRequest(

@@ -84,7 +84,7 @@ export function mountRequestPath(mount: MountEntry): string {
 export const FIRST_NAMESPACE_SLOT = '\uffff';
 
 /** The place of `path` in the order of a table: first the root namespace, then each other namespace in a range of its own. */
-export function slotIn(namespace: Namespace | undefined, path: string): string {
+export function slotIn(namespace: Pick<Namespace, 'id'> | undefined, path: string): string {
   if (namespace !== undefined) return `${FIRST_NAMESPACE_SLOT}${namespace.id}/${path}`;
   return path.startsWith(FIRST_NAMESPACE_SLOT) ? `/${path}` : path;
 }

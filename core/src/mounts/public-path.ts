@@ -1,11 +1,16 @@
 /** Paths in answers that need no token. Of what is in a namespace they show only its ID. */
 import type { ReadTx } from '../barrier/store.ts';
+import { namespaceId } from '../base/namespace.ts';
 import { featureKey } from '../ledger/features.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { findMountInCluster } from './table.ts';
 
 export function publicMountPath(mount: MountEntry): string {
-  return mount.namespace ? `a mount in the namespace with ID ${mount.namespace.id}` : mountRequestPath(mount);
+  return publicPathIn(namespaceId(mount.namespace), mountRequestPath(mount));
+}
+
+export function publicPathIn(id: string, mountPath: string): string {
+  return id === 'root' ? mountPath : `a mount in the namespace with ID ${id}`;
 }
 
 /** `path` counts from the root. Once its mount is gone, it may begin with the name of a deleted namespace. */

@@ -17,7 +17,7 @@ async function world() {
     env,
     catalog: BACKENDS,
     maxLeaseTtlMs: 1000,
-    revokePrefix: async () => undefined,
+    revokeLeases: async () => undefined,
   };
   await store.transact((tx) => createDefaultMounts(tx, env));
   return { store, env, deps };

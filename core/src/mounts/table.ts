@@ -14,9 +14,8 @@ import type { Entropy } from '../base/env.ts';
 import { sameNamespace } from '../base/namespace.ts';
 import { UNPACED } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
-import { descend } from '../namespaces/registry.ts';
 import { indexDurability } from './durability.ts';
-import { isHidden, withoutHidden } from './hidden.ts';
+import { descendShown, isHidden, withoutHidden } from './hidden.ts';
 import { type MountConfig, type MountEntry, slotIn, slotOf, splitTable } from './mount.ts';
 import { heldMounts, includesMount, storeHeldMounts, withMount } from './mount-set.ts';
 import { EVERY_MOUNT, type Selection } from './orders.ts';
@@ -79,7 +78,7 @@ export async function findMount(tx: ReadTx, requestPath: string): Promise<FoundM
 export async function findMountInCluster(tx: ReadTx, requestPath: string): Promise<FoundMount | undefined> {
   const inRoot = await findMount(inNamespace(tx, undefined), requestPath);
   if (inRoot !== undefined) return inRoot;
-  const { chain, rest } = await descend(tx, undefined, requestPath);
+  const { chain, rest } = await descendShown(tx, undefined, requestPath);
   return chain.length === 0 ? undefined : findMount(inNamespace(tx, chain.at(-1)), rest);
 }
 

@@ -24,9 +24,10 @@ const CALLS: ReadonlyMap<string, Serve> = new Map<string, Serve>([
 /** The core is built after replication, so `core` is called only when a hook runs. */
 export function performanceHooks(core: () => Core, handle: Handle): PerformanceHooks {
   return {
-    async revokePrefix(tx, prefix, leasesMax) {
+    async revokePrefix(tx, prefix, owner, leasesMax) {
       const { revoked, more } = await revokePrefix(tx, tokenDeps(core()), prefix, {
         force: false,
+        owner,
         leasesMax,
       });
       return revoked > 0 || more;

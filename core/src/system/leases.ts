@@ -5,8 +5,8 @@ import { relativeTo } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, notFound } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { mountOfLease } from '../leases/lease.ts';
 import { irrevocableLeases } from '../leases/list.ts';
-import { findMountInCluster } from '../mounts/table.ts';
 
 /** As sys/leases shows a lease. */
 export type ListedLease = { readonly lease_id: string; readonly mount_id: string; readonly error: string };
@@ -24,7 +24,7 @@ export async function leasesOfType(
   if (type?.toLowerCase() !== 'irrevocable') throw notFound();
   const leases: ListedLease[] = [];
   for (const lease of await irrevocableLeases(context.tx, limit, withDescendants, paceOf(context.env))) {
-    const mount = (await findMountInCluster(context.tx, lease.mountPath))?.mount;
+    const mount = await mountOfLease(context.tx, lease);
     const error = lease.revokeError ?? '';
     leases.push({ lease_id: relativeTo(lease.namespace, lease.id), mount_id: mount?.accessor ?? '', error });
   }

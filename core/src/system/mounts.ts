@@ -8,12 +8,11 @@ import { serial } from '../kernel/serial.ts';
 import { withSubject } from '../logical/context.ts';
 import { reaching } from '../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../logical/request.ts';
-import { isHidden } from '../mounts/hidden.ts';
 import { addMount, type MountInput, mountToRemove, removeMount } from '../mounts/lifecycle.ts';
-import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
+import type { MountEntry } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
 import { findMount } from '../mounts/table.ts';
-import { awaitedBelow, revokeAwaited } from './leases/awaited.ts';
+import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
 import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
 import { subjectInTable } from './mount-subject.ts';
@@ -65,11 +64,10 @@ async function remove({ tx, fields, core }: Call): Promise<Response> {
 
 async function secretsOfMount({ tx, fields, core }: Call) {
   const mount = await mountToRemove(tx, 'mounts', fields.path);
-  const hasLeases = mount !== undefined && !(await isHidden(tx, mount));
   return {
     core,
     uuid: mount?.uuid,
-    secrets: hasLeases ? await awaitedBelow(tx, mountRequestPath(mount)) : [],
+    secrets: mount ? await awaitedOfMount(tx, mount) : [],
   };
 }
 

@@ -16,7 +16,6 @@ import { isReset } from '../logical/patch.ts';
 import { reaching, type World } from '../logical/reach.ts';
 import { type Json, NO_CONTENT, type Response } from '../logical/request.ts';
 import { holdsNamespace } from '../mounts/builtin.ts';
-import { mountRequestPath } from '../mounts/mount.ts';
 import { quoted } from '../mounts/mount-path.ts';
 import { EVERY_MOUNT } from '../mounts/orders.ts';
 import { mountsBehind } from '../mounts/table.ts';
@@ -28,7 +27,7 @@ import {
   namespaceById,
   storeNamespace,
 } from '../namespaces/registry.ts';
-import { awaitedBelow, revokeAwaited } from './leases/awaited.ts';
+import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
 import { createNamespace, newNamespace } from './namespaces/create.ts';
 import { namespaceAt, subjectOfNamespace } from './namespaces/given.ts';
 
@@ -36,6 +35,7 @@ type Call = SystemContext<typeof sysNamespace>;
 
 const FIRST_USE =
   'This is the first namespace. From now on a request that names an unknown namespace gets status 404; until now it was served from the root namespace';
+const UNKNOWN = 'The namespace does not exist, so nothing was deleted';
 const STILL_DELETING = 'The namespace no longer serves requests. Its deletion continues in the background';
 /** A caller waits for the secrets of so many mounts, and for so many steps of the deletion. */
 const AWAITED_MOUNTS_MAX = 20;
@@ -118,14 +118,14 @@ async function askDeletion(call: Call) {
     '',
     AWAITED_MOUNTS_MAX,
   ))
-    secrets.push(...(await awaitedBelow(tx, mountRequestPath(mount))));
+    secrets.push(...(await awaitedOfMount(tx, mount)));
   return { core, secrets, id: entry.id };
 }
 
-/** Whether the namespace is gone. The mark comes first, so that nothing new is issued meanwhile. */
-async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world: World): Promise<boolean> {
+/** The mark comes first, so that nothing new is issued meanwhile. */
+async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world: World): Promise<Response> {
   const { core, id } = order;
-  if (id === undefined) return true;
+  if (id === undefined) return { warnings: [UNKNOWN] };
   await world.writeAll(async (tx) => {
     const entry = await namespaceById(tx, id);
     if (entry === undefined) return;
@@ -135,16 +135,17 @@ async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world
   await revokeAwaited(order, world, async () => 'stop');
   for (let steps = 0; steps < AWAITED_STEPS_MAX && !world.signal.aborted; steps++) {
     const result = await world.writeAll((tx) => deletionStep(tx, mountDeps(core), id));
-    if (result !== 'again') return result === 'done';
+    if (result === 'done') return NO_CONTENT;
+    if (result === 'waits') break;
   }
-  return false;
+  return { warnings: [STILL_DELETING] };
 }
 
 const remove = reaching({
   // The kernel passes a SystemContext to every sys route.
   ask: (context) => askDeletion(context as Call),
   reach: runDeletion,
-  handle: async (_context, isGone: boolean) => (isGone ? NO_CONTENT : { warnings: [STILL_DELETING] }),
+  handle: async (_context, response: Response) => response,
 });
 
 export const namespacesRoute = systemRoute(sysNamespaces, { list });

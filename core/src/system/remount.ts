@@ -5,18 +5,22 @@ import { getJson, putJson } from '../barrier/json-entry.ts';
 import { isInSet } from '../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { uuid } from '../base/ids.ts';
-import { relativeTo } from '../base/namespace.ts';
+import { relativeTo, sameNamespace } from '../base/namespace.ts';
+import { badRequest } from '../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { mountDeps } from '../kernel/mount-deps.ts';
 import { serial } from '../kernel/serial.ts';
+import { noteRevokeError, revokeErrorOf } from '../leases/revoke.ts';
 import { withSubject } from '../logical/context.ts';
+import { reaching, type World } from '../logical/reach.ts';
 import type { Response } from '../logical/request.ts';
 import { type Subject, subjectOfMounts } from '../logical/subject.ts';
 import { builtinMount } from '../mounts/builtin.ts';
-import { moveMount, placeBelow } from '../mounts/lifecycle.ts';
+import { moveMount, placeBelow, planMove } from '../mounts/lifecycle.ts';
 import { mountRequestPath, splitTable } from '../mounts/mount.ts';
 import { mountPath } from '../mounts/mount-path.ts';
 import { findMount, mountInTheWay } from '../mounts/table.ts';
+import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
 
 export type Migration = {
   readonly id: string;
@@ -25,6 +29,11 @@ export type Migration = {
   /** ms since 1970. */
   readonly time: number;
 };
+
+type Call = SystemContext<typeof sysRemount>;
+
+/** A move to another namespace begins no further round of revocations after this time. */
+const REVOKING_MS_MAX = 10_000;
 
 /** The latest moves, so that the record of them stays small. */
 const MIGRATIONS_MAX = 64;
@@ -44,7 +53,7 @@ async function makeRoom(tx: Tx, prefix: string): Promise<void> {
   if (first !== undefined && kept.length === MIGRATIONS_MAX) tx.delete(first);
 }
 
-async function update({ tx, fields, core, env }: SystemContext<typeof sysRemount>): Promise<Response> {
+async function move({ tx, fields, core, env }: Call): Promise<Response> {
   const source = fields.from ?? '';
   const moved = await moveMount(tx, mountDeps(core), source, fields.to ?? '');
   const migration: Migration = {
@@ -59,7 +68,42 @@ async function update({ tx, fields, core, env }: SystemContext<typeof sysRemount
   return { data: { migration_id: migration.id }, topLevel: true };
 }
 
-async function subject({ tx, fields }: SystemContext<typeof sysRemount>): Promise<Subject> {
+/** The secrets that must end before the move: no lease follows its mount into another namespace. */
+async function ask({ tx, fields, core }: Call) {
+  const { entry, moved } = await planMove(tx, fields.from ?? '', fields.to ?? '');
+  return {
+    core,
+    entry,
+    secrets: sameNamespace(entry.namespace, moved.namespace) ? [] : await awaitedOfMount(tx, entry),
+  };
+}
+
+async function revokeFirst(
+  { core, entry, secrets: first }: Awaited<ReturnType<typeof ask>>,
+  world: World,
+): Promise<true> {
+  const { clock } = world.env;
+  const deadline = clock.monotonic() + REVOKING_MS_MAX;
+  for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline; ) {
+    await revokeAwaited({ core, secrets }, world, async ({ id }, failure) => {
+      await world.writeAll((tx) => noteRevokeError(tx, id, failure));
+      throw badRequest(`the mount was not moved: failed to revoke lease: ${revokeErrorOf(failure)}`);
+    });
+    secrets = await world.readAll((tx) => awaitedOfMount(tx, entry));
+  }
+  return true;
+}
+
+const update = reaching({
+  // The kernel passes a SystemContext to every sys route.
+  atOnce: async (context) =>
+    (await ask(context as Call)).secrets.length > 0 ? undefined : move(context as Call),
+  ask: (context) => ask(context as Call),
+  reach: revokeFirst,
+  handle: (context) => move(context as Call),
+});
+
+async function subject({ tx, fields }: Call): Promise<Subject> {
   const [from, to] = [await placeBelow(tx, fields.from ?? ''), await placeBelow(tx, fields.to ?? '')];
   const { table, path } = splitTable(to.path);
   return subjectOfMounts(

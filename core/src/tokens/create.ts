@@ -47,6 +47,7 @@ export type TokenSpec = {
   readonly noIdentityPolicies: boolean;
   /** `auth/userpass/`. */
   readonly mountPath: string;
+  readonly mountUuid?: string;
   /** What an auth method allows at most in renewals; absent or 0 leaves it to the mount. */
   readonly maxTtlMs?: number;
   readonly groupAliases?: readonly string[];
@@ -126,6 +127,7 @@ export async function createToken(
     accessor: withNamespaceSuffix(base62(deps.env.entropy, RANDOM_LETTERS), namespace),
     renewable: spec.renewable && expires,
     numUses: spec.numUses,
+    ...(spec.mountUuid !== undefined && { mountUuid: spec.mountUuid }),
     ...(spec.internal !== undefined && { internal: spec.internal }),
   };
   putJson(tx, tokenKey(id), entry);

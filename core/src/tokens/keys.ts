@@ -7,9 +7,11 @@
  *   local/token/parent/<parent>/<child>     empty
  *   local/token/revoked/<id>                RevokedToken: what is left to clean after a revocation
  *   local/token/revoked-prefixes            lease prefixes under revocation: what is below is dead already
+ *   local/token/suspended/<path>/mounts     absent auth mounts, whose tokens are invalid meanwhile
  *   local/token/roles/<name>                TokenRole; below `shared/` in a performance replication set
  *   local/lease/id/<lease id>               the lease; of a token only {kind: "auth", tokenId}
  *   local/lease/token/<token id>/<lease id> leases that die with a token
+ *   local/lease/left/<uuid>/<lease id>      secrets that a moved or disabled mount has still to revoke
  *   local/lease/expires/<ms>/<lease id>     the order in which leases end; read from its start, never scanned
  *   local/cubbyhole/<token id>/...          the token's own secrets (engines/cubbyhole)
  */
@@ -26,6 +28,7 @@ export const REVOKED_PREFIXES_KEY = 'local/token/revoked-prefixes';
 export const LEASE_PREFIX = 'local/lease/id/';
 export const LEASE_EXPIRES_PREFIX = 'local/lease/expires/';
 export const LEASE_TOKEN_PREFIX = 'local/lease/token/';
+export const LEASE_LEFT_PREFIX = 'local/lease/left/';
 
 export function tokenKey(id: string): string {
   return TOKEN_PREFIX + id;
@@ -60,6 +63,15 @@ export function leaseExpiryKey(expireTime: number, leaseId: string): string {
 /** Index row of a lease below its token; prefix of all of them when `leaseId` is absent. */
 export function leaseOfTokenKey(tokenId: string, leaseId = ''): string {
   return `${LEASE_TOKEN_PREFIX}${tokenId}/${leaseId}`;
+}
+
+/** Index row of a lease whose mount has left its path; prefix of all of them when `leaseId` is absent. */
+export function leftLeaseKey(mountUuid: string, leaseId = ''): string {
+  return `${LEASE_LEFT_PREFIX}${mountUuid}/${leaseId}`;
+}
+
+export function suspensionKey(mountPath: string): string {
+  return `local/token/suspended/${mountPath}mounts`;
 }
 
 /** Prefix of a token's cubbyhole. */

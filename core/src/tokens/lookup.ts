@@ -11,6 +11,7 @@ import type { TokenDeps } from './deps.ts';
 import { tokenGraceEnd } from './grace.ts';
 import { accessorKey, accessorPrefix, revokedKey, tokenKey } from './keys.ts';
 import { belowRevoked, revokedPrefixes } from './revoked-prefixes.ts';
+import { isSuspended } from './suspension.ts';
 import type { TokenEntry } from './token.ts';
 import { BATCH_PREFIX, isJwt, tokenIdOf } from './token-text.ts';
 
@@ -51,6 +52,7 @@ export async function lookupTokenById(
   if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now))))
     return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
+  if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return undefined;
   if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;
 }
@@ -61,9 +63,13 @@ export async function lookupByAccessor(
   deps: TokenDeps,
   accessor: string,
 ): Promise<TokenEntry | undefined> {
+  const id = await tokenIdOfAccessor(tx, accessor);
+  return id === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, id));
+}
+
+export async function tokenIdOfAccessor(tx: ReadTx, accessor: string): Promise<string | undefined> {
   if (!/^[0-9A-Za-z]{1,64}(?:\.[0-9A-Za-z]{5})?$/.test(accessor)) return undefined;
-  const row = await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor));
-  return row === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, row.id));
+  return (await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor)))?.id;
 }
 
 /** Accessors of the stored tokens of the namespace, sorted. Some may belong to tokens that died and are not cleaned yet. */
@@ -106,6 +112,7 @@ export async function ancestors(
     const now = tokenNow(deps, entry);
     const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now));
     if (ended || belowRevoked(prefixes, entry)) return { alive: false, depth };
+    if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return { alive: false, depth };
     id = entry.parent;
   }
   return { alive: id === '', depth };

@@ -7,6 +7,7 @@ import type { ReadTx, Tx } from '../barrier/store.ts';
 import { REVOKED_PREFIXES_MAX } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
 import { authLeaseId, REVOKED_PREFIXES_KEY } from './keys.ts';
+import { type Owner, ownsToken } from './owner.ts';
 import type { TokenEntry } from './token.ts';
 
 export type RevokedPrefix = {
@@ -14,7 +15,14 @@ export type RevokedPrefix = {
   readonly prefix: string;
   /** Made at this time or earlier, ms since 1970. */
   readonly before: number;
+  /** Absent: whatever is below the prefix. */
+  readonly owner?: Owner | undefined;
 };
+
+/** A revocation replaces an earlier one of the same name. */
+export function revocationName({ prefix, owner }: Omit<RevokedPrefix, 'before'>): string {
+  return owner === undefined ? prefix : prefix + (owner.kind === 'mount' ? owner.uuid : owner.id);
+}
 
 export async function revokedPrefixes(tx: ReadTx): Promise<readonly RevokedPrefix[]> {
   return (await getFrozenJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
@@ -22,15 +30,17 @@ export async function revokedPrefixes(tx: ReadTx): Promise<readonly RevokedPrefi
 
 /** Refusal 503 when too many are under way. */
 export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<void> {
-  const others = (await revokedPrefixes(tx)).filter((one) => one.prefix !== added.prefix);
+  const others = (await revokedPrefixes(tx)).filter((one) => revocationName(one) !== revocationName(added));
   if (others.length >= REVOKED_PREFIXES_MAX) {
     throw new Refusal(503, 'too many revocations of prefixes are in progress, try again later');
   }
   putJson(tx, REVOKED_PREFIXES_KEY, [...others, added]);
 }
 
-export async function dropRevokedPrefix(tx: Tx, prefix: string): Promise<void> {
-  const others = (await revokedPrefixes(tx)).filter((one) => one.prefix !== prefix);
+export async function dropRevokedPrefix(tx: Tx, prefix: string, owner?: Owner): Promise<void> {
+  const others = (await revokedPrefixes(tx)).filter(
+    (one) => revocationName(one) !== revocationName({ prefix, owner }),
+  );
   if (others.length === 0) tx.delete(REVOKED_PREFIXES_KEY);
   else putJson(tx, REVOKED_PREFIXES_KEY, others);
 }
@@ -39,5 +49,8 @@ export async function dropRevokedPrefix(tx: Tx, prefix: string): Promise<void> {
 export function belowRevoked(prefixes: readonly RevokedPrefix[], entry: TokenEntry): boolean {
   if (prefixes.length === 0 || entry.expireTime === undefined) return false;
   const lease = authLeaseId(entry);
-  return prefixes.some(({ prefix, before }) => lease.startsWith(prefix) && entry.creationTime <= before);
+  return prefixes.some(
+    ({ prefix, before, owner }) =>
+      lease.startsWith(prefix) && entry.creationTime <= before && (!owner || ownsToken(owner, entry)),
+  );
 }

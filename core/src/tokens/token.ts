@@ -36,6 +36,8 @@ export type TokenEntry = {
   readonly noIdentityPolicies: boolean;
   /** Mount the login came through: `auth/userpass/`. */
   readonly mountPath: string;
+  /** Its UUID. Only in the service tokens of logins, and not in those of 0.2.0 or earlier. */
+  readonly mountUuid?: string;
   /** ms since 1970 of the last renewal. */
   readonly lastRenewalTime: number | undefined;
   /** ms; what the auth method allows at most in renewals. Absent: the mount's limit alone. */

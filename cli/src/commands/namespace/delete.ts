@@ -20,7 +20,7 @@ Usage: {program} namespace delete [options] PATH
     const name = childName(call.args);
     const client = await call.connect();
     const secret = await orFail('Error deleting namespace', client.delete(`sys/namespaces/${name}`));
-    // The warning of a deletion that continues in the background.
+    // A warning: the name is unknown, or the deletion continues in the background.
     if (secret !== undefined) return printSecret(call.terminal, secret);
     call.terminal.output(`Success! Namespace deleted at: ${name}/`);
     return 0;

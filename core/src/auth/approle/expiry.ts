@@ -5,6 +5,8 @@ import { paceOf } from '../../base/pace.ts';
 import type { BackendJob } from '../../logical/backend.ts';
 import { localPrefix } from '../../mounts/mount.ts';
 import { heldMounts, includesMount } from '../../mounts/mount-set.ts';
+import { isDiscarded, retain, retainableOf, unlistRetained } from '../../mounts/retained.ts';
+import { hasTombstone } from '../../mounts/tombstones.ts';
 import { loadProgress } from '../../replication/performance/rows.ts';
 import { getRole, ROLES } from './role.ts';
 import { clearSecretIds, hasDeadSecretIds, removeSecretIdsOf, rolesWithSecretIds } from './secret-id.ts';
@@ -32,7 +34,7 @@ export const secretIdExpiry: BackendJob = {
   },
 };
 
-/** The performance primary deletes a role without knowing the local secret IDs that it has here. */
+/** The performance primary deletes a role without knowing the local secret IDs that it has here. A role that is only absent keeps them. */
 export const orphanedSecretIds: BackendJob = {
   what: 'cleanup of the local secret IDs of deleted roles',
   intervalMs: 60_000,
@@ -41,17 +43,25 @@ export const orphanedSecretIds: BackendJob = {
     await instance.store.transact(async (tx) => {
       const ids = viewOf(tx, localPrefix(mount));
       const orphaned = new Set(mount.local ? [] : await rolesWithSecretIds(ids));
-      if (orphaned.size === 0 || (await loadProgress(tx)).partial) return;
+      const item = retainableOf('secret-ids', mount);
+      if (orphaned.size === 0) return unlistRetained(tx, item);
+      if ((await loadProgress(tx)).partial) return;
       const view = await instance.view(tx);
       const pace = paceOf(env);
       for (const name of await view.list(ROLES)) {
         orphaned.delete((await getRole(view, name))?.uuid ?? '');
-        if (orphaned.size === 0) return;
+        if (orphaned.size === 0) break;
         await pace();
       }
       // A filter may be taking the roles away. The mount's removal clears its local data then.
       if (!includesMount(await heldMounts(tx), mount.uuid)) return;
-      for (const uuid of orphaned) removeSecretIdsOf(ids, { uuid });
+      const discards = await isDiscarded(tx, item);
+      for (const uuid of orphaned) {
+        if (!discards && !(await hasTombstone(tx, 'approle', uuid))) continue;
+        removeSecretIdsOf(ids, { uuid });
+        orphaned.delete(uuid);
+      }
+      await (orphaned.size > 0 ? retain(tx, env, item) : unlistRetained(tx, item));
     });
   },
 };

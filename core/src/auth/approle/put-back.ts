@@ -26,7 +26,7 @@ import {
   findByHash,
   isClearingSecretIdsOf,
   removeSecretId,
-  removeSecretIdsOf,
+  removeSecretIdsEverywhere,
   type SecretId,
   secretIdsOf,
 } from './secret-id.ts';
@@ -65,7 +65,7 @@ async function replaceRole(at: Mending, here: Role | undefined, lost: Role | und
   // Those that are left would work again.
   if (lost !== undefined && (await isClearingSecretIdsOf(secretIdsOf(at, lost), lost)))
     throw badRequest('this cluster is still removing the secret IDs of the deleted role; try again');
-  if (here !== undefined && here.uuid !== lost?.uuid) removeSecretIdsOf(secretIdsOf(at, here), here);
+  if (here !== undefined && here.uuid !== lost?.uuid) await removeSecretIdsEverywhere(at, here);
   if (lost !== undefined) await putRole(at.view, at.env, lost, here);
   else if (here !== undefined) await deleteRole(at.view, at.env, here);
 }

@@ -8,7 +8,7 @@ import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { roleName } from '../role-name.ts';
 import { NO_OPTIONS, shownOptions, withOptions } from './options.ts';
 import { deleteRole, getRole, newIdentity, putRole, ROLES, type Role } from './role.ts';
-import { removeSecretIdsOf, secretIdsOf } from './secret-id.ts';
+import { removeSecretIdsEverywhere } from './secret-id.ts';
 
 type Call = Context<typeof approleRole>;
 
@@ -58,7 +58,7 @@ async function update({ view, fields, env, maxLeaseTtlMs }: Call): Promise<Respo
 async function remove(call: Call): Promise<Response> {
   const role = await getRole(call.view, call.fields.role_name);
   if (role === undefined) return NO_CONTENT;
-  removeSecretIdsOf(secretIdsOf(call, role), role);
+  await removeSecretIdsEverywhere(call, role);
   await deleteRole(call.view, call.env, role);
   return NO_CONTENT;
 }

@@ -19,6 +19,7 @@ import { mustSpendHere } from '../../base/single-use.ts';
 import { nowFor } from '../../base/steady-clock.ts';
 import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../logical/subject.ts';
 import { localPrefix, type MountEntry } from '../../mounts/mount.ts';
+import { addTombstone } from '../../mounts/tombstones.ts';
 import { keyedHash, type Role } from './role.ts';
 
 export type SecretId = {
@@ -150,6 +151,15 @@ export function removeSecretId(ids: Tx, role: Pick<Role, 'uuid'>, { hash, secret
 /** Orders that the secret ids of a role be cleared away, which may be many. Without the role they are dead at once. */
 export function removeSecretIdsOf(ids: Tx, role: Pick<Role, 'uuid'>): void {
   ids.put(REMOVED_ROLES + role.uuid, EMPTY);
+}
+
+/** The same for a role that is being deleted, on every cluster that has secret IDs of it. */
+export async function removeSecretIdsEverywhere(
+  at: Parameters<typeof secretIdsOf>[0],
+  role: Role,
+): Promise<void> {
+  removeSecretIdsOf(secretIdsOf(at, role), role);
+  if (role.localSecretIds && !at.mount.local) await addTombstone(at.tx, 'approle', role.uuid);
 }
 
 export async function isClearingSecretIdsOf(ids: ReadTx, role: Pick<Role, 'uuid'>): Promise<boolean> {

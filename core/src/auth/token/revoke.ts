@@ -5,18 +5,24 @@ import {
   tokenRevokeOrphan,
   tokenRevokeSelf,
 } from '@holdfast/api/endpoints/auth-token';
-import { badRequest } from '../../base/refusal.ts';
+import { getJson } from '../../barrier/json-entry.ts';
+import { isInSet } from '../../barrier/set-keys.ts';
+import { isWithin, namespaceId } from '../../base/namespace.ts';
+import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { lookupByAccessor, lookupToken } from '../../tokens/lookup.ts';
+import { tokenKey } from '../../tokens/keys.ts';
+import { lookupByAccessor, lookupToken, lookupTokenById, tokenIdOfAccessor } from '../../tokens/lookup.ts';
+import { manages } from '../../tokens/owner.ts';
 import { revokeOrphan, revokeTree } from '../../tokens/revoke.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
+import { tokenIdOf } from '../../tokens/token-text.ts';
 import { callerOf, depsOf, hasSudo } from './deps.ts';
 
 async function revoke(call: Context<typeof tokenRevoke>): Promise<Response> {
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
-  const entry = await lookupToken(call.tx, depsOf(call), text);
+  const entry = await byText(call, text);
   // Nothing to end is what was asked for.
   return entry === undefined ? NO_CONTENT : revoked(call, entry);
 }
@@ -28,7 +34,9 @@ function revokeSelf(call: Context<typeof tokenRevokeSelf>): Promise<Response> {
 async function revokeAccessor(call: Context<typeof tokenRevokeAccessor>): Promise<Response> {
   const accessor = call.fields.accessor ?? '';
   if (accessor === '') throw badRequest('missing accessor');
-  const entry = await lookupByAccessor(call.tx, depsOf(call), accessor);
+  const entry =
+    (await lookupByAccessor(call.tx, depsOf(call), accessor)) ??
+    (await outOfSight(call, await tokenIdOfAccessor(call.tx, accessor)));
   return entry === undefined ? { warnings: ['No token found with this accessor'] } : revoked(call, entry);
 }
 
@@ -36,11 +44,27 @@ async function revokeAlone(call: Context<typeof tokenRevokeOrphan>): Promise<Res
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
   if (!hasSudo(call)) throw badRequest('root or sudo privileges required to revoke and orphan');
-  const entry = await lookupToken(call.tx, depsOf(call), text);
+  const entry = await byText(call, text);
   if (entry === undefined) throw badRequest('token to revoke not found');
   refuseBatch(entry);
   await revokeOrphan(call.tx, depsOf(call), entry.id);
   return NO_CONTENT;
+}
+
+async function byText(call: Context, text: string): Promise<TokenEntry | undefined> {
+  const deps = depsOf(call);
+  return (await lookupToken(call.tx, deps, text)) ?? outOfSight(call, await tokenIdOf(call.tx, deps, text));
+}
+
+/** A token that no lookup finds may be valid again when its mount or namespace returns. Refusal 403 for one of another namespace. */
+async function outOfSight(call: Context, id: string | undefined): Promise<TokenEntry | undefined> {
+  const { tx } = call;
+  const entry = id === undefined ? undefined : await getJson<TokenEntry>(tx, tokenKey(id));
+  if (entry === undefined) return undefined;
+  if (!(await isInSet(tx)) && !(await lookupTokenById(tx, depsOf(call), entry.id))) return undefined;
+  const isBelow = isWithin(entry.namespace, tx.namespace);
+  if (isBelow && (await manages(tx, namespaceId(tx.namespace), namespaceId(entry.namespace)))) return entry;
+  throw permissionDenied();
 }
 
 async function revoked(call: Context, entry: TokenEntry): Promise<Response> {

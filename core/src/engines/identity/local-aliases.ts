@@ -7,6 +7,8 @@ import { entityOfToken, getEntity, saveEntity } from '../../identity/entity.ts';
 import { ENTITIES, LOCAL_ENTITIES } from '../../identity/keys.ts';
 import { dropLocalRow } from '../../identity/local-aliases.ts';
 import type { BackendJob, MigrationStep } from '../../logical/backend.ts';
+import { isDiscarded, retain, retainableOf, unlistRetained } from '../../mounts/retained.ts';
+import { hasTombstone } from '../../mounts/tombstones.ts';
 import { namespaceById } from '../../namespaces/registry.ts';
 import { loadProgress } from '../../replication/performance/rows.ts';
 import { withLocalFlags } from './alias-mounts.ts';
@@ -15,8 +17,10 @@ const ENTITIES_PER_STEP_MAX = 64;
 /** Between two steps of one pass over the rows, ms. */
 const STEP_PAUSE_MS = 1000;
 
-/** The last entity ID that the job has looked at. */
-const CURSOR: Slot<{ after: string }> = { create: () => ({ after: '' }) };
+/** A pass of the job over the rows: the last entity ID that it has looked at, and what it does with absent entities. */
+const PASS: Slot<{ after: string; discards: boolean; hasRetained: boolean }> = {
+  create: () => ({ after: '', discards: false, hasRetained: false }),
+};
 
 /** The cursor is the last entity ID. Outside the root namespace, which is first, the UUID of the identity mount and a slash precede it. */
 export async function moveLocalAliases(tx: Tx, cursor: string): Promise<MigrationStep> {
@@ -46,24 +50,37 @@ async function moveInNamespace(tx: Tx, after: string): Promise<MigrationStep> {
   return { moved, cursor: ids[ENTITIES_PER_STEP_MAX - 1] };
 }
 
-/** Such aliases count for nothing meanwhile. */
+/** Such aliases count for nothing meanwhile. Those of an entity that is only absent are retained. */
 export const localAliasCleanup: BackendJob = {
   what: 'removal of the local aliases of deleted entities',
   intervalMs: 60_000,
   runs: 'in-set',
-  async step({ instance }) {
-    const cursor = instance.memory(CURSOR);
-    const page = { after: cursor.after, limit: ENTITIES_PER_STEP_MAX };
-    const ids = await instance.store.read((tx) => tx.list(LOCAL_ENTITIES, page));
-    for (const id of ids) {
-      await instance.store.transact(async (tx) => (await isDeleted(tx, id)) && dropLocalRow(tx, id));
+  async step({ mount, instance, env }) {
+    const { store } = instance;
+    const item = retainableOf('aliases', mount);
+    const pass = instance.memory(PASS);
+    if (pass.after === '') {
+      pass.discards = await store.read((tx) => isDiscarded(tx, item));
+      pass.hasRetained = false;
     }
-    cursor.after = ids[ENTITIES_PER_STEP_MAX - 1] ?? '';
-    return cursor.after === '' ? undefined : STEP_PAUSE_MS;
+    const page = { after: pass.after, limit: ENTITIES_PER_STEP_MAX };
+    const ids = await store.read((tx) => tx.list(LOCAL_ENTITIES, page));
+    for (const id of ids) {
+      await store.transact(async (tx) => {
+        if (!(await isAbsent(tx, id))) return;
+        if (pass.discards || (await hasTombstone(tx, 'entity', id))) return void (await dropLocalRow(tx, id));
+        await retain(tx, env, item);
+        pass.hasRetained = true;
+      });
+    }
+    pass.after = ids[ENTITIES_PER_STEP_MAX - 1] ?? '';
+    if (pass.after !== '') return STEP_PAUSE_MS;
+    if (!pass.hasRetained) await store.transact((tx) => unlistRetained(tx, item));
+    return undefined;
   },
 };
 
-/** During a resynchronization an entity may only be missing. */
-async function isDeleted(tx: ReadTx, id: string): Promise<boolean> {
+/** During a resynchronization an entity may not have arrived yet. */
+async function isAbsent(tx: ReadTx, id: string): Promise<boolean> {
   return (await entityOfToken(tx, id)) === undefined && !(await loadProgress(tx)).partial;
 }

@@ -9,6 +9,7 @@ import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { Tx } from '../../barrier/store.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import type { Slot } from '../../base/memory.ts';
 import { paceOf } from '../../base/pace.ts';
 import type { BackendJob } from '../../logical/backend.ts';
 import type { Context } from '../../logical/context.ts';
@@ -21,6 +22,8 @@ export const SPENT_FOR = 'spent-for/';
 /** Three codes are valid at a time. The others stay spent when the clock goes back, as it may at a promotion. */
 const SPENT_MAX = 16;
 const NAMES_PER_STEP_MAX = 128;
+
+const MISSED: Slot<{ names: ReadonlySet<string> }> = { create: () => ({ names: new Set() }) };
 
 type Place = Pick<Context, 'view' | 'env'>;
 
@@ -40,22 +43,29 @@ export function deleteSpent(view: Tx, name: string): void {
   if (isSplit(view)) view.delete(SPENT_FOR + name);
 }
 
-/** Removes what is left of the keys that another cluster has deleted. */
+/** Removes what is left of absent keys, one pass after it has missed them: a lost key may return while its codes are valid. */
 export const spentCleanup: BackendJob = {
   what: 'cleanup of used TOTP codes',
   intervalMs: 3_600_000,
   runs: 'in-set',
   async step({ instance, env, signal }) {
     const pace = paceOf(env);
+    const missed = instance.memory(MISSED);
+    const absent = new Set<string>();
     for (let after: string | undefined = ''; after !== undefined && !signal.aborted; await pace()) {
       const page: { after: string; limit: number } = { after, limit: NAMES_PER_STEP_MAX };
       after = await instance.store.transact(async (tx) => {
         const view = await instance.view(tx);
         const names = await view.list(SPENT, page);
-        for (const name of names) if ((await view.get(KEYS + name)) === undefined) deleteSpent(view, name);
+        for (const name of names) {
+          if ((await view.get(KEYS + name)) !== undefined) continue;
+          if (missed.names.has(name)) deleteSpent(view, name);
+          else absent.add(name);
+        }
         return names[NAMES_PER_STEP_MAX - 1];
       });
     }
+    missed.names = absent;
   },
 };
 

@@ -4,26 +4,24 @@
  */
 
 import { inNamespace } from '../../barrier/namespace-view.ts';
-import { isSetReadOnly } from '../../barrier/set-keys.ts';
+import { isInSet, isSetReadOnly } from '../../barrier/set-keys.ts';
 import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
 import type { Signal } from '../../base/env.ts';
-import { type Namespace, sameNamespace } from '../../base/namespace.ts';
+import { builtinUuid, type Namespace, sameNamespace } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { unindexNextGroup } from '../../identity/ancestor-members.ts';
 import { featureKey } from '../../ledger/features.ts';
+import { isServed } from '../../mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../mounts/catalog.ts';
 import { type MountDeps, unmount } from '../../mounts/lifecycle.ts';
 import { FIRST_NAMESPACE_SLOT, type MountEntry, slotIn, slotOf } from '../../mounts/mount.ts';
 import { EVERY_MOUNT } from '../../mounts/orders.ts';
 import { MOUNT_TABLES, ofPartBehind } from '../../mounts/part-search.ts';
 import { quotasFollowMount } from '../../mounts/quotas.ts';
-import {
-  childNames,
-  deletingIds,
-  dropNamespace,
-  liveChain,
-  namespaceById,
-} from '../../namespaces/registry.ts';
+import { isDiscarded, retain, retainableOf, unlistRetained } from '../../mounts/retained.ts';
+import { addTombstone, isNamespaceDeleted } from '../../mounts/tombstones.ts';
+import { childNames, deletingIds, dropNamespace, namespaceById } from '../../namespaces/registry.ts';
+import { findDeparture } from '../../replication/performance/departures/rows.ts';
 
 /** More than the built-in mounts of one table. */
 const LOOKED_AT_MAX = 8;
@@ -41,13 +39,15 @@ export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise
   }
   await quotasFollowMount(tx, entry.path);
   dropNamespace(tx, entry);
+  await addTombstone(tx, 'namespace', id, { parentId: entry.parentId });
   return 'done';
 }
 
 /** The job of the active node. A performance secondary gets the deletion of shared mounts, and removes its local ones itself. */
 export async function deleteNamespaces(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
   if ((await store.read((tx) => tx.get(featureKey('namespaces')))) === undefined) return;
-  if (await store.read(isSetReadOnly)) return removeOrphanedMounts(store, deps, signal);
+  if (await store.read(isInSet)) await reviewLocalMounts(store, deps, signal);
+  if (await store.read(isSetReadOnly)) return;
   const pace = paceOf(deps.env);
   for (const id of await store.read(deletingIds)) {
     while (!signal.aborted && (await store.transact((tx) => deletionStep(tx, deps, id))) === 'again')
@@ -72,17 +72,33 @@ async function nextMount(tx: ReadTx, namespace: Namespace): Promise<MountEntry |
   return found[0];
 }
 
-async function removeOrphanedMounts(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
+async function reviewLocalMounts(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
   const pace = paceOf(deps.env);
   for (const table of MOUNT_TABLES) {
     for (let after: string | undefined = FIRST_NAMESPACE_SLOT; after !== undefined && !signal.aborted; ) {
       const slot: string = after;
       after = await store.transact(async (tx) => {
         const [mount] = await ofPartBehind(tx, { table, local: true }, EVERY_MOUNT, slot, 1);
-        if (mount && !(await liveChain(tx, mount.namespace))) await unmount(tx, deps, mount);
+        if (mount?.namespace) await reviewLocalMount(tx, deps, mount, mount.namespace);
         return mount && slotOf(mount);
       });
       await pace();
     }
   }
+}
+
+/** It is the only copy, so a namespace that is merely absent, filtered or hidden does not take it along. */
+async function reviewLocalMount(
+  tx: Tx,
+  deps: MountDeps,
+  mount: MountEntry,
+  { id }: Namespace,
+): Promise<void> {
+  const item = retainableOf('local-mount', mount);
+  const entry = await namespaceById(tx, id);
+  if (entry !== undefined && (await isServed(tx, entry))) return unlistRetained(tx, item);
+  const isDeleted =
+    (await isNamespaceDeleted(tx, id)) ||
+    (entry === undefined && (await findDeparture(tx, builtinUuid('system', id)))?.isDisabled);
+  return isDeleted || (await isDiscarded(tx, item)) ? unmount(tx, deps, mount) : retain(tx, deps.env, item);
 }

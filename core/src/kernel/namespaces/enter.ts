@@ -8,9 +8,10 @@ import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { featureKey } from '../../ledger/features.ts';
 import type { Request } from '../../logical/request.ts';
-import { holdsNamespace } from '../../mounts/builtin.ts';
+import { holdsNamespace, isServed } from '../../mounts/builtin.ts';
+import { descendShown } from '../../mounts/hidden.ts';
 import { type FoundMount, findMount } from '../../mounts/table.ts';
-import { descend, liveChain, type NamespaceEntry, namespaceById } from '../../namespaces/registry.ts';
+import { liveChain, namespaceById } from '../../namespaces/registry.ts';
 import { isJwt } from '../../tokens/token-text.ts';
 import { parseJwt } from '../../wrapping/jwt.ts';
 import { SYSTEM_MOUNT } from '../system-mount.ts';
@@ -58,7 +59,7 @@ async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected):
     const request = named === '' ? given : { ...given, ignoredNamespace: named.slice(0, -1) };
     return { request, found: await mountOf(tx, request) };
   }
-  const { chain, rest } = await descend(tx, undefined, named + given.path);
+  const { chain, rest } = await descendShown(tx, undefined, named + given.path);
   const last = chain.at(-1);
   const isThere = last !== undefined && (await isServed(tx, last));
   if (named !== '' && !(isThere && last.path.startsWith(named)))
@@ -135,7 +136,7 @@ async function redirected(tx: ReadTx, request: Request): Promise<Request> {
   const to = (other: Namespace | undefined, there = path): Request =>
     other?.id === namespace?.id ? request : { ...inside(request, other, there), isRedirected: true };
   if (path.startsWith(ABOUT_MOUNT)) {
-    const { chain, rest } = await descend(tx, namespace, path.slice(ABOUT_MOUNT.length));
+    const { chain, rest } = await descendShown(tx, namespace, path.slice(ABOUT_MOUNT.length));
     const last = chain.at(-1);
     return last && rest !== '' && (await isServed(tx, last)) ? to(last, ABOUT_MOUNT + rest) : request;
   }
@@ -144,10 +145,6 @@ async function redirected(tx: ReadTx, request: Request): Promise<Request> {
   if (subject.id === undefined) return to(undefined);
   const other = await namespaceById(tx, subject.id);
   return other && (await isServed(tx, other)) ? to(other) : request;
-}
-
-async function isServed(tx: ReadTx, entry: NamespaceEntry): Promise<boolean> {
-  return !entry.isDeleting && (await holdsNamespace(tx, entry));
 }
 
 function inside(request: Request, namespace: Namespace | undefined, path: string): Request {

@@ -19,7 +19,7 @@ import { ReachFirst, type World } from '../../logical/reach.ts';
 import type { Json, Request } from '../../logical/request.ts';
 import { createDefaultMounts } from '../../mounts/builtin.ts';
 import { addMount, type MountDeps } from '../../mounts/lifecycle.ts';
-import { type MountEntry, mountPrefix } from '../../mounts/mount.ts';
+import { type MountEntry, mountPrefix, mountRequestPath } from '../../mounts/mount.ts';
 import { backendOf, findMount } from '../../mounts/table.ts';
 import { mapStore } from '../../storage/testing/map-store.ts';
 import type { Core, CoreConfig, SystemContext } from '../core.ts';
@@ -60,8 +60,8 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
     env,
     catalog: BACKENDS,
     maxLeaseTtlMs: SYSTEM_TTL_MS,
-    revokePrefix: async (_tx, prefix) => {
-      revoked.push(prefix);
+    revokeLeases: async (_tx, mount) => {
+      revoked.push(mountRequestPath(mount));
     },
     removed: (mount) => mounts.disabled(mount),
   };

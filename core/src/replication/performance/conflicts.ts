@@ -1,27 +1,34 @@
-/** The shared mounts and audit devices that local ones hide on this cluster. The status needs no token, so the list is cached. */
+/** What is out of reach on this cluster: hidden by a local mount or device, or retained. The status needs no token, so it is cached. */
 
-import type { LocalConflict } from '@holdfast/api/performance-status';
+import type { LocalConflict, RetainedData } from '@holdfast/api/performance-status';
 import { auditConflicts, isAuditTable } from '../../audit/table.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { paceOf } from '../../base/pace.ts';
-import { mountConflicts } from '../../mounts/hidden.ts';
+import { mountConflicts, namespaceConflicts } from '../../mounts/hidden.ts';
 import { HELD_MOUNTS_KEY } from '../../mounts/mount-set.ts';
-import { publicMountPath } from '../../mounts/public-path.ts';
+import { publicMountPath, publicPathIn } from '../../mounts/public-path.ts';
+import { listRetained, RETAINED, retainedId } from '../../mounts/retained.ts';
 import { partOfKey } from '../../mounts/stored-table.ts';
+import { IDS } from '../../namespaces/registry.ts';
 import type { PerformanceDeps } from './deps.ts';
+
+type OutOfReach = {
+  readonly conflicts?: readonly LocalConflict[];
+  readonly retained?: readonly RetainedData[];
+};
 
 const LISTED_MAX = 100;
 
 export class Conflicts {
   readonly #deps: Pick<PerformanceDeps, 'env' | 'barrier'>;
   /** The ledger is watched only while there is a list. */
-  #cached: { readonly list: Promise<readonly LocalConflict[]>; readonly unwatch: (() => void)[] } | undefined;
+  #cached: { readonly list: Promise<OutOfReach>; readonly unwatch: (() => void)[] } | undefined;
 
   constructor(deps: Pick<PerformanceDeps, 'env' | 'barrier'>) {
     this.#deps = deps;
   }
 
-  async list(): Promise<readonly LocalConflict[]> {
+  async list(): Promise<OutOfReach> {
     const { barrier } = this.#deps;
     this.#cached ??= {
       unwatch: [
@@ -43,7 +50,7 @@ export class Conflicts {
     this.#cached = undefined;
   }
 
-  async #find(tx: ReadTx): Promise<readonly LocalConflict[]> {
+  async #find(tx: ReadTx): Promise<OutOfReach> {
     const found: LocalConflict[] = [];
     for (const { shared, local } of await auditConflicts(tx))
       found.push({ kind: 'audit-device', path: shared.path, local_path: local.path, reason: 'path' });
@@ -56,10 +63,27 @@ export class Conflicts {
         reason,
       });
     }
-    return found;
+    for await (const { namespace, local } of namespaceConflicts(tx, paceOf(this.#deps.env))) {
+      if (found.length >= LISTED_MAX) break;
+      // The path of a mount in the root namespace is public, and begins with that name.
+      const path = local.namespace ? `namespace with ID ${namespace.id}` : namespace.path;
+      found.push({ kind: 'namespace', path, local_path: publicMountPath(local), reason: 'path' });
+    }
+    const retained = (await listRetained(tx, LISTED_MAX)).map((item) => ({
+      id: retainedId(item),
+      kind: item.kind,
+      path: publicPathIn(item.namespaceId, item.path),
+    }));
+    return { ...(found.length > 0 && { conflicts: found }), ...(retained.length > 0 && { retained }) };
   }
 }
 
 function isOfTable(key: string): boolean {
-  return key === HELD_MOUNTS_KEY || partOfKey(key) !== undefined || isAuditTable(key);
+  return (
+    key === HELD_MOUNTS_KEY ||
+    partOfKey(key) !== undefined ||
+    isAuditTable(key) ||
+    key.startsWith(IDS) ||
+    key.startsWith(RETAINED)
+  );
 }

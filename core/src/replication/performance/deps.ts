@@ -5,6 +5,7 @@ import type { Feature } from '../../ledger/features.ts';
 import type { Json } from '../../logical/request.ts';
 import type { MountId } from '../../mounts/mount.ts';
 import type { MountSet } from '../../mounts/mount-set.ts';
+import type { MountOwner } from '../../tokens/owner.ts';
 import type { ReplicationDeps as DrDeps } from '../dr/deps.ts';
 import type { DrParts } from '../dr/parts.ts';
 import type { Mode } from '../dr/role.ts';
@@ -24,7 +25,7 @@ export type PerformanceHooks = {
   /** Writes what a new secondary does not get from its primary, such as the cubbyhole mount. May be retried. */
   prepareSecondary(tx: Tx): Promise<void>;
   /** Revokes the leases and tokens below a mount's path: `leasesMax` within `tx`, the rest afterwards. False for none. */
-  revokePrefix(tx: Tx, prefix: string, leasesMax: number): Promise<boolean>;
+  revokePrefix(tx: Tx, prefix: string, owner: MountOwner, leasesMax: number): Promise<boolean>;
   /** Ends the instance of a shared mount that was disabled or filtered. */
   mountRemoved(mount: MountId): void;
   /** Runs on the primary. A Refusal reaches the secondary as it is. */

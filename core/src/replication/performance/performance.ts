@@ -110,8 +110,7 @@ export class Performance {
   async status(): Promise<PerformanceStatus> {
     const status = await statusOf(this.roles);
     if (status.mode === 'disabled' || status.mode === 'bootstrapping' || this.isPartial()) return status;
-    const conflicts = await this.#conflicts.list();
-    return conflicts.length === 0 ? status : { ...status, conflicts };
+    return { ...status, ...(await this.#conflicts.list()) };
   }
 
   enablePrimary(primaryClusterAddr: string): Promise<Response> {

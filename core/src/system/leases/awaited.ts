@@ -5,18 +5,28 @@ import { revokeSecret } from '../../kernel/active-scope.ts';
 import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import type { SecretLease } from '../../leases/lease.ts';
-import { secretsBelow } from '../../leases/list.ts';
+import { secretsBelow, secretsLeftBy } from '../../leases/owned.ts';
 import { claimRevocation, dropLease } from '../../leases/revoke.ts';
 import type { World } from '../../logical/reach.ts';
+import { type MountEntry, mountRequestPath } from '../../mounts/mount.ts';
+import { mountOwner } from '../../tokens/owner.ts';
 
 /** A caller waits for so many secrets, and so long. */
-const AWAITED_SECRETS_MAX = 256;
+export const AWAITED_SECRETS_MAX = 256;
 const AWAITED_MS_MAX = 15_000;
 
 type Order = { readonly core: Core; readonly secrets: readonly SecretLease[]; readonly force?: boolean };
 
-export function awaitedBelow(tx: ReadTx, prefix: string): Promise<readonly SecretLease[]> {
-  return secretsBelow(tx, prefix, AWAITED_SECRETS_MAX);
+/** Those of a mount, also from its former paths. */
+export async function awaitedOfMount(tx: ReadTx, mount: MountEntry): Promise<readonly SecretLease[]> {
+  const below = await secretsBelow(tx, mountOwner(mount), mountRequestPath(mount), AWAITED_SECRETS_MAX);
+  return awaitedAmong([...below, ...(await secretsLeftBy(tx, mount.uuid, AWAITED_SECRETS_MAX))]);
+}
+
+/** A secret that is still being created cannot be revoked yet. */
+export function awaitedAmong(secrets: readonly SecretLease[]): readonly SecretLease[] {
+  const made = secrets.filter(({ unconfirmed }) => !unconfirmed);
+  return [...new Map(made.map((secret) => [secret.id, secret])).values()].slice(0, AWAITED_SECRETS_MAX);
 }
 
 /** Revokes one secret after the other, and removes its lease. `failed` says what follows when an engine could not. */

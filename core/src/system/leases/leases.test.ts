@@ -8,6 +8,8 @@ import { tokenDeps } from '../../kernel/steps.ts';
 import { getLease, putSecretLease } from '../../leases/lease.ts';
 import { registerLease } from '../../leases/register.ts';
 import { expireDue } from '../../leases/testing/expire.ts';
+import { mountPrefix } from '../../mounts/mount.ts';
+import { findMount } from '../../mounts/table.ts';
 import { lookupToken } from '../../tokens/lookup.ts';
 import { systemNode } from '../testing/system-node.ts';
 
@@ -49,11 +51,12 @@ async function leaseNode() {
   const secret = () =>
     node.core.store.transact(async (tx) => {
       const token = await lookupToken(tx, tokenDeps(node.core), rootToken);
+      const found = await findMount(tx, 'database/');
       const lease = await registerLease(tx, tokenDeps(node.core), {
         path: 'database/creds/app',
         mountPath: 'database/',
         mountType: 'accounts',
-        storage: 'shared/logical/database/',
+        storage: found ? mountPrefix(found.mount) : 'shared/logical/gone/',
         token: token ?? assert.fail('no root token'),
         ttlMs: 3_600_000,
         maxTtlMs: 0,
@@ -146,6 +149,7 @@ test('revoking a lease of a token ends the token, by each of the paths', async (
 
 test('a secret lease is renewed with the envelope members of Vault, and revoked', async () => {
   const { ask, secret } = await leaseNode();
+  await ask('update', 'sys/mounts/database', { type: 'accounts' });
   const id = await secret();
   for (const path of ['sys/leases/renew', 'sys/renew']) {
     const answer = await ask('update', path, { lease_id: id, increment: '30m' });
@@ -221,8 +225,8 @@ test('irrevocable leases are shown with their mounts and errors, and counted by 
     for (const [i, id] of ids.entries()) {
       const lease = await getLease(tx, deps, id);
       assert.ok(lease?.kind === 'secret');
-      const mountPath = i === 2 ? 'gone/' : 'database/';
-      putSecretLease(tx, { ...lease, mountPath, irrevocable: true, revokeError: `away ${i}` }, lease);
+      const storage = i === 2 ? 'shared/logical/gone/' : lease.storage;
+      putSecretLease(tx, { ...lease, storage, irrevocable: true, revokeError: `away ${i}` }, lease);
     }
   });
   const query = (path: string, query: Record<string, string>) =>

@@ -2,19 +2,21 @@
 
 import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
 import { relativeTo } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
+import { storedLeaseId } from '../../leases/given.ts';
 import { graceEnd } from '../../leases/grace.ts';
 import { getLease, renewalRefusal } from '../../leases/lease.ts';
-import { listLeases, storedLeasePath } from '../../leases/list.ts';
+import { listLeases } from '../../leases/list.ts';
 import type { Response } from '../../logical/request.ts';
 
 async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
   const id = context.fields.lease_id ?? '';
   if (id === '') throw badRequest('lease_id must be specified');
-  const lease = await getLease(context.tx, tokenDeps(context.core), await storedLeasePath(context.tx, id));
+  const lease = await getLease(context.tx, tokenDeps(context.core), await storedLeaseId(context.tx, id));
   if (lease === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
   const grace = await graceEnd(context.tx, lease, now);
@@ -35,7 +37,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
 }
 
 async function list(context: SystemContext, prefix: string): Promise<Response> {
-  const keys = await listLeases(context.tx, prefix);
+  const keys = await listLeases(context.tx, prefix, paceOf(context.env));
   if (keys.length === 0) throw notFound();
   return { data: { keys } };
 }

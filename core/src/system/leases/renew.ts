@@ -2,18 +2,17 @@
 
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
-import { relativeTo } from '../../base/namespace.ts';
+import { relativeTo, sameNamespace } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/pass.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
-import { getLease } from '../../leases/lease.ts';
-import { storedLeasePath } from '../../leases/list.ts';
+import { storedLeaseId } from '../../leases/given.ts';
+import { getLease, mountOfLease } from '../../leases/lease.ts';
 import { intendRenewal, renewedLease, renewLease, type SecretRenewal } from '../../leases/renew.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
 import { engineNamed } from '../../mounts/catalog.ts';
-import { findMountInCluster } from '../../mounts/table.ts';
 
 type RenewFields = {
   readonly lease_id: string | undefined;
@@ -26,13 +25,16 @@ type Call = SystemContext & { readonly fields: RenewFields };
 function idOf({ tx, fields }: Call): Promise<string> {
   const id = fields.lease_id || fields.url_lease_id || '';
   if (id === '') throw badRequest('lease_id must be specified');
-  return storedLeasePath(tx, id);
+  return storedLeaseId(tx, id);
 }
 
 async function renewalOf(call: Call): Promise<SecretRenewal> {
   const { tx, core, fields } = call;
   const lease = await getLease(tx, tokenDeps(core), await idOf(call));
-  const mount = (await findMountInCluster(tx, lease?.path ?? ''))?.mount ?? call.mount;
+  const isLive = lease?.kind === 'secret' && !lease.revoked;
+  const mount = isLive ? await mountOfLease(tx, lease) : call.mount;
+  if (mount === undefined || (isLive && !sameNamespace(lease.namespace, tx.namespace)))
+    throw badRequest('lease is not renewable: its mount or namespace is absent from this cluster');
   const ttls = effectiveTtls(core, mount);
   const times = engineNamed(core.backends, mount.type)?.secrets?.times;
   return {

@@ -6,14 +6,17 @@ import {
   sysRevoke,
   sysRevokeId,
 } from '@holdfast/api/endpoints/sys-leases';
+import type { ReadTx } from '../../barrier/store.ts';
+import { relativeTo } from '../../base/namespace.ts';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
 import { revokeSecret } from '../../kernel/active-scope.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { REACH_MS_MAX } from '../../kernel/reach.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
+import { storedLeaseId, storedLeasePrefix } from '../../leases/given.ts';
 import { getLease, type SecretLease } from '../../leases/lease.ts';
-import { storedLeasePath } from '../../leases/list.ts';
+import { ownsAnyBelow } from '../../leases/owned.ts';
 import {
   claimRevocation,
   dropLease,
@@ -23,6 +26,7 @@ import {
 } from '../../leases/revoke.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { namespaceOwner } from '../../tokens/owner.ts';
 
 type RevokeFields = {
   readonly lease_id: string | undefined;
@@ -35,7 +39,7 @@ type Call = SystemContext & { readonly fields: RevokeFields };
 function idOf({ tx, fields }: Call): Promise<string> {
   const id = fields.lease_id || fields.url_lease_id || '';
   if (id === '') throw badRequest('lease_id must be specified');
-  return storedLeasePath(tx, id);
+  return storedLeaseId(tx, id);
 }
 
 /** The secret that the caller waits for, and what revokes it. */
@@ -78,8 +82,14 @@ async function handle(call: Call, revoked: SecretLease | undefined): Promise<Res
     await dropLease(tx, id);
     return NO_CONTENT;
   }
-  await revokeLease(tx, tokenDeps(core), id);
+  if ((await revokeLease(tx, tokenDeps(core), id)) === undefined) await refusePrefix(tx, id);
   return fields.sync ? NO_CONTENT : { status: 202 };
+}
+
+async function refusePrefix(tx: ReadTx, id: string): Promise<void> {
+  const folder = await storedLeasePrefix(tx, relativeTo(tx.namespace, id).replace(/\/?$/, '/'));
+  if (await ownsAnyBelow(tx, namespaceOwner(tx), folder))
+    throw badRequest('nothing was revoked: this is a prefix of lease IDs; use sys/leases/revoke-prefix');
 }
 
 const update = reaching({

@@ -1,5 +1,10 @@
 /** The status of performance replication in every role, with readiness and topology. */
-import type { PerformancePrimaryStatus, PerformanceSecondaryStatus } from '@holdfast/api/performance-status';
+import {
+  type PerformancePrimaryStatus,
+  type PerformanceSecondaryStatus,
+  RETAINED_REMEDY,
+  RETAINED_TEXT,
+} from '@holdfast/api/performance-status';
 import { Link } from 'wouter';
 import { reindexOf } from '../../cluster/facts.ts';
 import type { EnabledPerformance } from '../../cluster/performance.ts';
@@ -31,11 +36,16 @@ export default function Details() {
           )}
           {status.conflicts?.map(({ kind, path, local_path }) => (
             <Notice
-              key={kind + path}
+              key={kind + path + local_path}
               tone="warning"
               title={`The shared ${kind.replace('-', ' ')} ${path} is hidden on this cluster.`}
             >
               It conflicts with the local {local_path}. Move or disable the local one.
+            </Notice>
+          ))}
+          {status.retained?.map(({ id, kind, path }) => (
+            <Notice key={id} tone="warning" title={`This cluster retains ${RETAINED_TEXT[kind]}: ${path}`}>
+              {RETAINED_REMEDY.replace('<id>', id)}
             </Notice>
           ))}
           {status.mode === 'bootstrapping' ? <InitialSync status={status} /> : <Member status={status} />}

@@ -1,9 +1,10 @@
 /** `operator performance status`: the role, the lag, and the secondaries. */
-import type {
-  PerformancePrimaryStatus,
-  PerformanceSecondaryEntry,
-  PerformanceSecondaryStatus,
-  PerformanceStatus,
+import {
+  type PerformancePrimaryStatus,
+  type PerformanceSecondaryEntry,
+  type PerformanceSecondaryStatus,
+  type PerformanceStatus,
+  RETAINED_TEXT,
 } from '@holdfast/api/performance-status';
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../../../arguments.ts';
@@ -50,6 +51,9 @@ function summary(status: PerformanceStatus): Rows {
     ...(status.mode === 'bootstrapping' ? [] : memberRows(status)),
     ...(status.conflicts ?? []).map(
       ({ path, local_path }) => ['Conflict', `the local ${local_path} hides the shared ${path}`] as const,
+    ),
+    ...(status.retained ?? []).map(
+      ({ kind, path }) => ['Retained', `${path}: ${RETAINED_TEXT[kind]}`] as const,
     ),
     ...given('Last Error', status.problem),
   ];

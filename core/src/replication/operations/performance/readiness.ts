@@ -2,12 +2,14 @@
 
 import type { PerformanceCheck, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import { PERFORMANCE_CHECK_NAMES } from '@holdfast/api/performance-readiness';
-import type {
-  PerformancePeer,
-  PerformancePrimaryStatus,
-  PerformanceSecondaryEntry,
-  PerformanceSecondaryStatus,
-  PerformanceStatus,
+import {
+  type PerformancePeer,
+  type PerformancePrimaryStatus,
+  type PerformanceSecondaryEntry,
+  type PerformanceSecondaryStatus,
+  type PerformanceStatus,
+  RETAINED_REMEDY,
+  RETAINED_TEXT,
 } from '@holdfast/api/performance-status';
 import type { DeviceState } from '../../../audit/broker.ts';
 import { durationText, timeOrNull } from '../../dr/facts/words.ts';
@@ -227,6 +229,9 @@ function hostChecks(
     ),
     ...(audit.length === 0 ? [go('audit', '', 'No audit device is enabled.')] : []),
     ...(conflicts.length === 0 ? [go('mounts', '', 'No local mount hides a shared one.')] : conflicts),
+    ...(status.retained ?? []).map(({ id, kind, path }) =>
+      warn('mounts', path, `This cluster retains ${RETAINED_TEXT[kind]} (${id}).`, RETAINED_REMEDY),
+    ),
     status.corrupted_merkle_tree
       ? failure('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY)
       : go('storage', '', 'No Merkle check has found corruption.'),

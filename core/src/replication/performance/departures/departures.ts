@@ -1,6 +1,6 @@
 /**
  * What this cluster does when replication disables, moves or filters a shared mount: it revokes its own leases and tokens of
- * that mount, and deletes the mount's local data.
+ * that mount, and deletes the mount's local data. If a promotion or a restore has only lost the mount, it retains them.
  *
  * Invariants
  *   -    A departure is stored before the commit that causes it. So a crash, a DR failover or a promotion only continues the work.
@@ -13,7 +13,13 @@ import type { Tx } from '../../../barrier/store.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { Scope } from '../../../base/scope.ts';
-import { difference, heldMounts, includesMount, sameMounts } from '../../../mounts/mount-set.ts';
+import {
+  difference,
+  heldMounts,
+  includesMount,
+  intersection,
+  sameMounts,
+} from '../../../mounts/mount-set.ts';
 import type { PerformanceDeps, PerformanceHooks } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
 import { departuresBy, type ReplicatedCommit } from './detect.ts';
@@ -34,6 +40,8 @@ export class Departures {
   /** Whether a stored departure may await its revocation. */
   #mayRevoke = true;
   #mayHaveRows = true;
+  /** The mount table is known to be as new as the filter. */
+  #isVerified = false;
 
   private constructor(deps: PerformanceDeps, hooks: PerformanceHooks, scope: Scope) {
     this.#deps = deps;
@@ -61,6 +69,12 @@ export class Departures {
     });
   }
 
+  /** The Merkle roots have matched under the present filter. */
+  verified(): void {
+    this.#mayRevoke ||= !this.#isVerified;
+    this.#isVerified = true;
+  }
+
   async #prepare(change: ReplicatedCommit): Promise<void> {
     const { barrier } = this.#deps;
     const { found, held } = await barrier.read(async (tx) => ({
@@ -75,6 +89,7 @@ export class Departures {
       });
     }
     if (sameMounts(held, change.held)) return;
+    this.#isVerified &&= sameMounts(held, intersection(held, change.held));
     // A mount must not come back to half of its local data.
     const returning = difference(change.held, held);
     const finish: Step = async (tx, departure) =>
@@ -89,22 +104,34 @@ export class Departures {
     const { barrier } = this.#deps;
     if (!this.#mayRevoke || (await barrier.read(loadProgress)).partial) return;
     await this.#pass(
-      (tx, departure) => revokeStep(tx, this.#hooks, departure),
+      (tx, departure) => this.#revokeStep(tx, departure),
       (work) => barrier.transact(work),
     );
     this.#mayRevoke = false;
   }
 
+  #revokeStep(tx: Tx, departure: Departure): Promise<StepResult> {
+    return revokeStep(
+      tx,
+      { env: this.#deps.env, hooks: this.#hooks, isVerified: this.#isVerified },
+      departure,
+    );
+  }
+
   async #work(): Promise<void> {
     const { barrier } = this.#deps;
     if (!this.#mayHaveRows) return;
-    await this.#mutex.run(() => this.#revoke());
+    const steps: readonly Step[] = [
+      (tx, departure) => this.#revokeStep(tx, departure),
+      (tx, departure) => clearStep(tx, barrier.ledger, departure),
+    ];
     // Replicated commits come in between the transactions of a long deletion.
-    await this.#pass(
-      async (tx, departure) =>
-        (await loadProgress(tx)).partial ? 'next' : clearStep(tx, barrier.ledger, departure),
-      (work) => this.#mutex.run(() => barrier.transact(work)),
-    );
+    for (const step of steps) {
+      await this.#pass(
+        async (tx, departure) => ((await loadProgress(tx)).partial ? 'next' : step(tx, departure)),
+        (work) => this.#mutex.run(() => barrier.transact(work)),
+      );
+    }
     await this.#mutex.run(async () => {
       this.#mayHaveRows = (await barrier.read((tx) => tx.scan(DEPARTURES_PREFIX, 1))).length > 0;
     });

@@ -4,7 +4,9 @@ import { joinKept } from '../../../barrier/kept-keyrings.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
+import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { SHARED_ORDERS } from '../../../mounts/deletions.ts';
 import { isHidden } from '../../../mounts/hidden.ts';
 import { type MountEntry, mountRequestPath, slotOf } from '../../../mounts/mount.ts';
 import { difference, heldMounts, includesMount, type MountSet } from '../../../mounts/mount-set.ts';
@@ -13,7 +15,7 @@ import { mountsIn, partOfKey } from '../../../mounts/stored-table.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
 import { mountOfKey } from '../selection.ts';
-import type { Departure } from './rows.ts';
+import { awaitsRevocation, type Departure, findDeparture } from './rows.ts';
 
 export type ReplicatedCommit = {
   readonly writes: readonly StoredWrite[];
@@ -33,11 +35,29 @@ export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCom
   const held = await heldMounts(tx);
   const suspects = await sharedMountsIn(tx, commit.partial ? held : difference(held, commit.held), pace);
   const leaving: Leaving[] = suspects.map((mount) => ({ mount, stage: 'suspected' }));
+  const ordered = new Set(
+    commit.writes.flatMap(({ key, value }) => (value && key.startsWith(SHARED_ORDERS) ? key : [])),
+  );
   for (const { mount, stage } of [...leaving, ...(await leavingTable(deps, commit.writes))]) {
-    if (!includesMount(held, mount.uuid)) continue;
+    const { table, uuid, namespace } = mount;
+    const isDisabled = ordered.has(SHARED_ORDERS + uuid);
+    if (!includesMount(held, uuid)) {
+      // An allow list drops a disabled mount before the table does, and a filtered namespace may have local mounts.
+      const earlier = isDisabled ? await findDeparture(tx, uuid) : undefined;
+      if (isDisabled && (mount.type === 'system' || (earlier && awaitsRevocation(earlier))))
+        found.push({ table, uuid, paths: [], stage, isDisabled });
+      continue;
+    }
     // The leases at the path of a hidden mount are those of the local mount that hides it.
     const paths = (await isHidden(tx, mount)) ? [] : [mountRequestPath(mount)];
-    found.push({ table: mount.table, uuid: mount.uuid, paths, stage });
+    found.push({
+      table,
+      uuid,
+      paths,
+      namespaceIds: [namespaceId(namespace)],
+      stage,
+      ...(isDisabled && { isDisabled }),
+    });
     await pace();
   }
   return found;

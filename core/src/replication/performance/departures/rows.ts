@@ -2,11 +2,12 @@
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../barrier/store.ts';
 import type { MountId } from '../../../mounts/mount.ts';
+import type { MountOwner } from '../../../tokens/owner.ts';
 
 export const DEPARTURES_PREFIX = 'local/core/mount-departures/';
 
 /**
- *   suspected  its leases end if it turns out to be gone or elsewhere
+ *   suspected  its leases end if it turns out to be disabled, filtered or elsewhere; it stays so while it is only absent
  *   moved      its leases end in any case
  *   revoked    they have ended; its data is deleted when no revocation needs it
  *   deleting   a part of its local data is deleted, so the rest must go too
@@ -16,13 +17,27 @@ export type Stage = 'suspected' | 'moved' | 'revoked' | 'deleting';
 export type Departure = Pick<MountId, 'table' | 'uuid'> & {
   /** The request paths at which this cluster has served it. */
   readonly paths: readonly string[];
+  /** The namespaces of those paths. Absent in the rows of 0.2.0. */
+  readonly namespaceIds?: readonly string[] | undefined;
   readonly stage: Stage;
+  /** The stream has brought the order to delete its data. A primary of 0.2.0 writes no tombstone. */
+  readonly isDisabled?: true;
+  /** It was missing from the table. It may return there before the filter lets it pass, which then deletes nothing. */
+  readonly wasAbsent?: true;
   /** A purge of its shared data was requested while leases still needed the local data. */
   readonly isPurged?: true;
 };
 
 export function awaitsRevocation({ stage }: Departure): boolean {
   return stage === 'suspected' || stage === 'moved';
+}
+
+export function ownerOf({ uuid, namespaceIds }: Departure): MountOwner {
+  return { kind: 'mount', uuid, namespaceIds };
+}
+
+export function sharedId({ table, uuid }: Departure): MountId {
+  return { table, uuid, local: false };
 }
 
 export function findDeparture(tx: ReadTx, uuid: string): Promise<Departure | undefined> {
@@ -44,6 +59,15 @@ export async function addDeparture(tx: Tx, added: Departure): Promise<void> {
     storeDeparture(tx, added);
   } else if (awaitsRevocation(added)) {
     const paths = [...new Set([...earlier.paths, ...added.paths])];
-    storeDeparture(tx, { ...added, paths, stage: earlier.stage === 'moved' ? 'moved' : added.stage });
+    const namespaceIds = earlier.namespaceIds && [
+      ...new Set([...earlier.namespaceIds, ...(added.namespaceIds ?? [])]),
+    ];
+    storeDeparture(tx, {
+      ...earlier,
+      ...added,
+      paths,
+      namespaceIds,
+      stage: earlier.stage === 'moved' ? 'moved' : added.stage,
+    });
   }
 }

@@ -1,34 +1,63 @@
 /** The work on one departure, in steps that each fit a transaction. */
 import { isSetReadOnly } from '../../../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import type { Env } from '../../../base/env.ts';
 import { REVOCATION_LEASES_INLINE_MAX } from '../../../base/limits.ts';
-import { needsStorage } from '../../../leases/list.ts';
+import { namespaceId, parseBuiltinUuid } from '../../../base/namespace.ts';
+import { needsStorage, ownsAnyBelow } from '../../../leases/owned.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
-import { type MountEntry, type MountId, mountPrefix, mountRequestPath } from '../../../mounts/mount.ts';
+import { type MountEntry, mountPrefix, mountRequestPath, slotIn } from '../../../mounts/mount.ts';
 import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
-import { ofPartWith } from '../../../mounts/part-search.ts';
+import { MOUNT_TABLES, ofPartInTheWay, ofPartWith } from '../../../mounts/part-search.ts';
+import { retain, unlistRetained, unlistRetainedIn } from '../../../mounts/retained.ts';
 import { revokedPrefixes } from '../../../tokens/revoked-prefixes.ts';
+import { endSuspension, suspendTokens } from '../../../tokens/suspension.ts';
 import { requestPurge } from '../../sync/purge.ts';
 import type { PerformanceHooks } from '../deps.ts';
-import { awaitsRevocation, type Departure, deleteDeparture, storeDeparture } from './rows.ts';
+import { fateOf } from './fate.ts';
+import {
+  awaitsRevocation,
+  type Departure,
+  deleteDeparture,
+  ownerOf,
+  sharedId,
+  storeDeparture,
+} from './rows.ts';
 
 /** `next`: the transaction has room for the next departure. `full`: it has not. `again`: nor is this one finished. */
 export type StepResult = 'next' | 'full' | 'again';
 
+export type StepDeps = { readonly env: Env; readonly hooks: PerformanceHooks; readonly isVerified: boolean };
+
 const DELETED_KEYS_MAX = 500;
 
-/** Ends the leases and tokens, as a disable or a remount does on the primary. */
-export async function revokeStep(tx: Tx, hooks: PerformanceHooks, departure: Departure): Promise<StepResult> {
+/** Ends the leases and tokens, as a disable or a remount does on the primary. A mount that is only absent keeps them. */
+export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): Promise<StepResult> {
   if (!awaitsRevocation(departure)) return 'next';
-  const { paths, stage } = departure;
-  const mount = await heldMount(tx, departure);
-  const stays = mount && stage === 'suspected' && paths.every((path) => path === mountRequestPath(mount));
-  let result: StepResult = 'next';
-  for (const path of stays ? [] : paths) {
-    if (await hooks.revokePrefix(tx, path, Math.ceil(REVOCATION_LEASES_INLINE_MAX / paths.length)))
-      result = 'full';
+  const { hooks } = deps;
+  const { paths, stage, uuid, namespaceIds = [] } = departure;
+  const fate = await fateOf(tx, departure, deps.isVerified);
+  if (fate.kind === 'absent' || fate.kind === 'undecided') {
+    if (departure.table === 'auth')
+      for (const path of paths) await suspendTokens(tx, path, ownerOf(departure));
+    if (fate.kind === 'undecided' || (await retainData(tx, deps, departure))) return 'next';
   }
+  const mount = fate.kind === 'held' ? fate.mount : undefined;
+  const stays =
+    mount &&
+    stage === 'suspected' &&
+    paths.every((path) => path === mountRequestPath(mount)) &&
+    namespaceIds.every((id) => id === namespaceId(mount.namespace));
+  const owner = { ...ownerOf(departure), movedTo: mount?.namespace };
+  const leasesMax = Math.ceil(REVOCATION_LEASES_INLINE_MAX / paths.length);
+  let result: StepResult = 'next';
+  for (const path of paths) {
+    await endSuspension(tx, path, owner);
+    if (!stays && (await hooks.revokePrefix(tx, path, owner, leasesMax))) result = 'full';
+  }
+  await unlistRetained(tx, { kind: 'mount-data', uuid });
   if (mount === undefined) {
+    await unlistRetainedIn(tx, uuid);
     storeDeparture(tx, { ...departure, stage: 'revoked' });
     tx.afterCommit(() => hooks.mountRemoved(sharedId(departure)));
   } else {
@@ -37,14 +66,39 @@ export async function revokeStep(tx: Tx, hooks: PerformanceHooks, departure: Dep
   return result;
 }
 
+/** False when the mount has nothing on this cluster, or nothing any more. */
+async function retainData(tx: Tx, { env, hooks }: StepDeps, departure: Departure): Promise<boolean> {
+  const { uuid, paths, namespaceIds } = departure;
+  let hasData = false;
+  // Shared entries remain when a secondary was promoted by force during a Merkle sync.
+  for (const local of [true, false])
+    hasData ||= (await tx.scan(mountPrefix({ ...departure, local }), 1)).length > 0;
+  for (const path of paths) hasData ||= (await ownsAnyBelow(tx, ownerOf(departure), path)) !== false;
+  if (!hasData) return false;
+  await retain(tx, env, {
+    kind: 'mount-data',
+    uuid,
+    path: paths.at(-1) ?? '',
+    namespaceId: namespaceIds?.at(-1) ?? '',
+  });
+  if (departure.wasAbsent) return true;
+  await unlistRetainedIn(tx, uuid);
+  storeDeparture(tx, { ...departure, wasAbsent: true });
+  tx.afterCommit(() => hooks.mountRemoved(sharedId(departure)));
+  return true;
+}
+
 /** Deletes the local data. When a filter took the mount and its shared data is gone too, the WAL is purged of both. */
 export async function clearStep(tx: Tx, ledger: Ledger, departure: Departure): Promise<StepResult> {
-  if (awaitsRevocation(departure)) return 'next';
+  if (awaitsRevocation(departure)) {
+    if (departure.wasAbsent) await purgeShared(tx, ledger, departure);
+    return 'next';
+  }
   if (await heldMount(tx, departure)) {
     deleteDeparture(tx, departure);
     return 'next';
   }
-  if (await isRevoking(tx, departure)) {
+  if ((await isRevoking(tx, departure)) || (await awaitsLocalMounts(tx, departure))) {
     await purgeShared(tx, ledger, departure);
     return 'next';
   }
@@ -93,6 +147,12 @@ async function heldMount(tx: ReadTx, departure: Departure): Promise<MountEntry |
     : undefined;
 }
 
-function sharedId({ table, uuid }: Departure): MountId {
-  return { table, uuid, local: false };
+/** A namespace's built-in mounts hold the aliases and quotas of its local mounts. Their departure may be the only record of its deletion. */
+async function awaitsLocalMounts(tx: ReadTx, { uuid }: Departure): Promise<boolean> {
+  const builtin = parseBuiltinUuid(uuid);
+  if (builtin === undefined) return false;
+  for (const table of MOUNT_TABLES) {
+    if (await ofPartInTheWay(tx, { table, local: true }, slotIn(builtin, ''))) return true;
+  }
+  return false;
 }

@@ -115,6 +115,7 @@ export class Applier {
 
   /** The Merkle roots match at the last mark. */
   verified(): void {
+    this.#departures?.verified();
     this.#restartKeyring = undefined;
     this.#progress = { ...this.#progress, partial: false };
   }

@@ -22,6 +22,8 @@ const NOTHING = 'the set holds nothing for this path that can be put back';
 const ON_PRIMARY =
   'only the performance primary puts shared writes back: repeat this request there while this secondary is connected';
 const GONE = 'What these writes changed no longer exists on this cluster.';
+const LOCAL_DATA =
+  'Each cluster has retained the local mounts, leases and tokens of lost namespaces and mounts, and serves them again with what was put back. Read sys/replication/performance/retained on each cluster for what still waits';
 const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path to repeat it';
 
 async function findSet(core: Core, given: string): Promise<KeptSet> {
@@ -165,7 +167,14 @@ export async function putBack({ core, fields, caller }: Call): Promise<Response>
     path: item.path,
     ...outcome,
   }));
-  return { data: { results, put_back: count, ...completeness(kept.set) }, headers };
+  const mayHaveLocalData =
+    core.replication.performance.mode() !== 'disabled' &&
+    outcomes.some(({ item }) => ['namespace', 'mount'].includes(item.how.kind));
+  return {
+    data: { results, put_back: count, ...completeness(kept.set) },
+    headers,
+    ...(mayHaveLocalData && { warnings: [LOCAL_DATA] }),
+  };
 }
 
 export async function surveySets({ core }: Pick<Call, 'core'>): Promise<Response> {

@@ -14,6 +14,7 @@ import { performancePrimaryRevokeSecondaryRoutes } from './primary/revoke-second
 import { performancePrimarySecondaryTokenRoutes } from './primary/secondary-token.ts';
 import { performancePutBackRoute, performancePutBackSetRoute } from './put-back.ts';
 import { performanceReindexRoute } from './reindex.ts';
+import { performanceRetainedItemRoute, performanceRetainedRoute } from './retained.ts';
 import { performanceRevivedRevokeRoute } from './revived/revoke.ts';
 import { performanceRevivedRoute } from './revived.ts';
 import { performanceSecondaryDisableRoutes } from './secondary/disable.ts';
@@ -48,6 +49,8 @@ export const performanceRoutes: readonly Route[] = [
   performanceLagRoute,
   performanceEventsRoute,
   performanceReindexRoute,
+  performanceRetainedRoute,
+  performanceRetainedItemRoute,
   performanceRevivedRevokeRoute,
   performanceRevivedRoute,
   performancePutBackRoute,

@@ -84,7 +84,11 @@ export function mountRules(core: Core): readonly LostRule[] {
       return {
         name: from === to ? to : `${from} to ${to}`,
         danger: MOVES,
-        apply: async () => void (await moveMount(tx, mountDeps(core), from, to)),
+        async apply() {
+          // Without the namespace of that ID, the path leads into a parent or to another tenant.
+          for (const mount of [here, lost]) await mustHaveNamespace(tx, mount);
+          await moveMount(tx, mountDeps(core), from, to);
+        },
       };
     },
     // Policies name paths, so a move takes access away too.
@@ -118,7 +122,10 @@ export function mountRules(core: Core): readonly LostRule[] {
     places,
     tunes,
     PATHS_FILTERS,
-    bookkeeping(/^\w+\/core\/(?:mount-deletions|mount-migrations|synchronous)\//, 'mounts'),
+    bookkeeping(
+      /^\w+\/core\/(?:mount-deletions|mount-migrations|retained|synchronous|tombstones)\//,
+      'mounts',
+    ),
     bookkeeping(/^local\/core\/(?:mount-departures\/|held-mounts$|wal-purge$|adopted-damage$)/, 'mounts'),
   ];
 }
@@ -167,10 +174,7 @@ export function newMountPutBack(
         ...(danger === undefined ? { state: 'ready' } : { state: 'conflict', danger }),
         async apply() {
           if (obstacle !== undefined) throw badRequest(obstacle);
-          if (mount.namespace && !(await liveChain(tx, mount.namespace)))
-            throw badRequest(
-              `this cluster lacks its namespace: put back ${pathOfNamespace(mount.namespace)} first`,
-            );
+          await mustHaveNamespace(tx, mount);
           const pace = paceOf(env);
           await storeMount(tx, mount, { pace });
           const { localPaths } = backendAt(backends, mount) ?? {};
@@ -185,6 +189,11 @@ export function newMountPutBack(
       };
     },
   };
+}
+
+async function mustHaveNamespace(tx: ReadTx, { namespace }: MountEntry): Promise<void> {
+  if (namespace && !(await liveChain(tx, namespace)))
+    throw badRequest(`this cluster lacks its namespace: put back ${pathOfNamespace(namespace)} first`);
 }
 
 async function obstacleTo(tx: ReadTx, mount: MountEntry): Promise<string | undefined> {

@@ -34,13 +34,18 @@ export function pathOfNamespace(namespace: Namespace): string {
   return `${namespace.path.slice(0, -name.length - 1)}sys/namespaces/${name}`;
 }
 
-async function entriesOf({ tx }: Mending, rows: LostRows) {
+async function entriesOf({ tx, firsts }: Mending, rows: LostRows) {
   const [key, stored] = onlyRow(rows);
   const [lost, here] = [
     stored && parseJsonEntry<NamespaceEntry>(stored),
     await getJson<NamespaceEntry>(tx, key),
   ];
-  return { lost: lost?.isDeleting ? undefined : lost, here, named: lost ?? here };
+  if (lost !== undefined && !lost.isDeleting) return { lost, here, named: lost };
+  // A deletion begins with a write of the entry. It does not concern a later namespace of that name.
+  const first = firsts.get(key);
+  const deleted = first ? parseJsonEntry<NamespaceEntry>(first) : lost;
+  const isOther = deleted !== undefined && deleted.id !== here?.id && lost?.id !== here?.id;
+  return { lost: undefined, here: isOther ? undefined : here, named: lost ?? here };
 }
 
 export function namespaceRules(core: Core): readonly LostRule[] {

@@ -1,0 +1,33 @@
+/** What has become of a shared mount that may have left. Only a disable, a filter or an operator ends its local data. */
+import type { ReadTx } from '../../../barrier/store.ts';
+import { parseBuiltinUuid } from '../../../base/namespace.ts';
+import { isHidden } from '../../../mounts/hidden.ts';
+import type { MountEntry } from '../../../mounts/mount.ts';
+import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
+import { ofPartWith } from '../../../mounts/part-search.ts';
+import { isDiscarded } from '../../../mounts/retained.ts';
+import { hasTombstone, isNamespaceDeleted } from '../../../mounts/tombstones.ts';
+import { type Departure, sharedId } from './rows.ts';
+
+export type Fate =
+  | { readonly kind: 'held'; readonly mount: MountEntry }
+  | { readonly kind: 'ended' | 'absent' | 'undecided' };
+
+/** `isVerified`: the Merkle roots have matched since the filter last narrowed. */
+export async function fateOf(tx: ReadTx, departure: Departure, isVerified: boolean): Promise<Fate> {
+  const { uuid, wasAbsent } = departure;
+  const mount = await ofPartWith(tx, sharedId(departure), 'uuid', uuid);
+  const held = await heldMounts(tx);
+  if (mount && includesMount(held, uuid) && !(wasAbsent && (await isHidden(tx, mount))))
+    return { kind: 'held', mount };
+  if (await isDiscarded(tx, { kind: 'mount-data', uuid })) return { kind: 'ended' };
+  if (mount === undefined) return { kind: (await isDeleted(tx, departure)) ? 'ended' : 'absent' };
+  if (wasAbsent) return { kind: 'absent' };
+  // An allow list also lacks the mounts that the primary has lost, and arrives before the table that shows this.
+  return { kind: held.kind === 'except' || isVerified ? 'ended' : 'undecided' };
+}
+
+async function isDeleted(tx: ReadTx, { uuid, isDisabled }: Departure): Promise<boolean> {
+  const builtin = parseBuiltinUuid(uuid);
+  return isDisabled ?? (builtin ? isNamespaceDeleted(tx, builtin.id) : hasTombstone(tx, 'mount', uuid));
+}
