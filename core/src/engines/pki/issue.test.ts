@@ -291,3 +291,9 @@ test('a partial wildcard is an alternative name', async () => {
     'DNS:*db.example.com, DNS:web*.example.com',
   );
 });
+
+test('a role warns of a country that is no ISO code', async () => {
+  const { ask } = await pkiWorld();
+  const answer = await ask('update', 'roles/abroad', { body: { country: 'DE,Germany' } });
+  assert.deepEqual(JSON.stringify(answer).match(/have: \w+/g), ['have: Germany']);
+});

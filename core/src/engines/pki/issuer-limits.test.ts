@@ -169,7 +169,6 @@ test('a certificate that would lack something, or be of no use, is refused', asy
     ['issue/web', { not_after: '2020-01-01T00:00:00Z' }, /notAfter before notBefore/],
     ['sign/web', { csr: withName }, /subject alternative name that is not a/],
     ['sign/web', { csr: csr + withName }, /more than one CERTIFICATE REQUEST/],
-    ['roles/abroad', { country: 'Germany' }, /ISO 3166 code, have: Germany/],
     ['sign-verbatim', { csr, ext_key_usage: 'ServerAuht' }, /unknown key usages: ServerAuht/],
     [root, { ...EC, key_usage: 'Signing' }, /unknown key usages/],
     [root, { ...EC, permitted_dns_domains: '*.example.com' }, /invalid value in permitted_dns_domains/],

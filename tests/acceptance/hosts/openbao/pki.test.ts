@@ -157,10 +157,9 @@ const NAMES = [
   '',
 ];
 
-/** Those that the role allows, and that become no alternative name in OpenBao. */
+/** Those that the role allows, and that become no alternative name. */
 function warnedNames(role: object): readonly string[] {
-  if ('enforce_hostnames' in role) return ['a*.example.com', 'a_b.example.com', ''];
-  return 'allow_subdomains' in role ? ['a*.example.com'] : [];
+  return 'enforce_hostnames' in role ? ['a_b.example.com', ''] : [];
 }
 
 const ROLES: readonly Compared[] = [
@@ -187,7 +186,7 @@ const ROLES: readonly Compared[] = [
     ...NAMES.map((common_name): Compared => {
       const request = post('pki/issue/web', { common_name });
       return warnedNames(role).includes(common_name)
-        ? [request, 'a partial wildcard is an alternative name, as in Vault, and other names get a warning']
+        ? [request, 'a warning says that clients will match no name']
         : request;
     }),
   ]),

@@ -16,6 +16,7 @@ const COUNTED = 'Vault counts the mistakes in a batch';
 const LOST = 'a batch with an item that failed is no success';
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const SINCE = 'Vault 0.3 is no news to anybody';
+const IGNORED = 'a warning names the ignored field';
 
 const KEYS: readonly Compared[] = [
   'POST sys/mounts/transit {"type":"transit"}',
@@ -225,13 +226,16 @@ const XCHACHA = [
   'POST transit/decrypt/xc {"ciphertext":"vault:v1:AAAAAAAAAAAAAAAAAAAAAAAA"}',
 ];
 
-const LOOSE_TYPES = [
+const LOOSE_TYPES: readonly Compared[] = [
   'nil=data.ciphertext POST transit/encrypt/loose {"plaintext":null}',
   'POST transit/decrypt/loose {"ciphertext":"$nil"}',
   'POST transit/keys/signer {"type":"ed25519"}',
   'POST transit/keys/signer/rotate {}',
-  'POST transit/sign/signer {"batch_input":[{"input":"YQ==","key_version":"1","reference":7}]}',
-  'POST transit/hmac/signer {"batch_input":[{"input":"YQ==","key_version":"1"},{"input":"","key_version":1}]}',
+  ['POST transit/sign/signer {"batch_input":[{"input":"YQ==","key_version":"1","reference":7}]}', IGNORED],
+  [
+    'POST transit/hmac/signer {"batch_input":[{"input":"YQ==","key_version":"1"},{"input":"","key_version":1}]}',
+    IGNORED,
+  ],
   'POST transit/verify/signer {"batch_input":[{"input":"YQ==","hmac":"vault:v1:YQ==","key_version":"1"}]}',
 ];
 
