@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CONNECTS_ITSELF, ownConnections } from './outgoing.ts';
 import {
   allCode,
   assertlessTests,
@@ -23,6 +24,20 @@ test('core takes time, randomness, timers and the world as arguments', () => {
   assert.equal(coreBans(bad('core/src/x.ts', 'ledger.fetch(keys);')).length, 0);
   assert.equal(coreBans(bad('core/src/x.ts', '// Date.now() is not for us')).length, 0);
   assert.deepEqual(coreBans(code), []);
+});
+
+test('every client connects through server/src/outside', () => {
+  for (const client of [
+    "import { connect as open, isIP } from 'node:net';",
+    "import https from 'node:https';",
+    "import { lookup } from 'node:dns/promises';",
+    "process.getBuiltinModule('node:tls').connect(options);",
+    'await fetch(url);',
+    'new pg.Client({ host });',
+    'new STSClient({ region });',
+  ])
+    assert.equal(ownConnections(bad('cli/src/x.ts', client)).length, 1, client);
+  assert.deepEqual(ownConnections(code), Object.keys(CONNECTS_ITSELF).sort());
 });
 
 test('no module of core holds state', () => {

@@ -66,7 +66,7 @@ function failedItems(data: Tree | undefined): readonly string[] {
 
 /** Go's text for a failure that Node names by code, and whether trying again makes sense. */
 export function transportCause(error: unknown, host: string, port: string): readonly [string, boolean] {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = error instanceof Error && 'code' in error ? String(error.code ?? '') : '';
   const message = messageOf(error);
   switch (code) {
     case 'ECONNREFUSED':

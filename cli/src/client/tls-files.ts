@@ -1,8 +1,9 @@
 /** The TLS material a person named by flags or variables, read only when a TLS connection is made. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import type { SecureContextOptions } from 'node:tls';
+import { readFileSync } from 'node:fs';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
+import { filesBelow } from '@holdfast/server/outside/authorities';
+import { type KeyPair, keyPair } from '@holdfast/server/outside/key-pair';
+import type { Trust } from '@holdfast/server/outside/trust';
 import { Failure } from '../failure.ts';
 import { fileCause } from '../input/file-cause.ts';
 
@@ -19,8 +20,8 @@ export type TlsNames = {
 
 export type TlsFiles = {
   readonly names: TlsNames;
-  /** Options of a TLS connection. Throws Failure 2 when a file cannot be read or used. */
-  options(): SecureContextOptions & { servername?: string; rejectUnauthorized?: boolean };
+  /** Throws Failure 2 when a file cannot be read or used. */
+  trust(): Trust;
 };
 
 /** Throws Failure 2 when only one of certificate and key is named. */
@@ -30,31 +31,22 @@ export function tlsFiles(names: TlsNames): TlsFiles {
   }
   return {
     names,
-    options: () => ({
-      ...authorities(names),
-      // Go trusts each certificate that it is given: also an intermediate, or that of the server itself.
-      allowPartialTrustChain: true,
-      ...(names.clientCert === '' ? {} : clientPair(names)),
-      ...(names.serverName === '' ? {} : { servername: names.serverName }),
-      ...(names.skipVerify ? { rejectUnauthorized: false } : {}),
+    trust: () => ({
+      ca: authorities(names),
+      ...(names.clientCert !== '' && clientPair(names)),
+      serverName: names.serverName,
+      skipVerify: names.skipVerify,
     }),
   };
 }
 
-function authorities(names: TlsNames): SecureContextOptions {
-  if (names.caCert !== '') return { ca: names.skipVerify ? read(names.caCert) : certificates(names.caCert) };
-  if (names.caCertBytes !== '') return { ca: [certificatesPem(names.caCertBytes)] };
-  if (names.caPath !== '') {
-    const entries = attempt(names.caPath, () => readdirSync(names.caPath)).map((name) =>
-      join(names.caPath, name),
-    );
-    return {
-      ca: entries
-        .filter((entry) => statSync(entry, { throwIfNoEntry: false })?.isFile())
-        .map((entry) => certificatesPem(read(entry))),
-    };
-  }
-  return {};
+function authorities({ caCert, caCertBytes, caPath, skipVerify }: TlsNames): string | undefined {
+  if (caCert !== '') return skipVerify ? read(caCert) : certificates(caCert);
+  if (caCertBytes !== '') return caCertBytes;
+  if (caPath === '') return undefined;
+  return attempt(caPath, () => filesBelow(caPath))
+    .map((file) => certificatesPem(read(file)))
+    .join('');
 }
 
 /** Node passes over what is no PEM, and the error would then blame the server's certificate. */
@@ -64,17 +56,16 @@ function certificates(path: string): string {
   throw new Failure(2, `failed to setup TLS config: ${path} contains no PEM certificate`);
 }
 
-function clientPair({ clientCert, clientKey }: TlsNames): SecureContextOptions {
-  const pair = { cert: certificates(clientCert), key: read(clientKey) };
+function clientPair({ clientCert, clientKey }: TlsNames): KeyPair {
+  const [cert, key] = [certificates(clientCert), read(clientKey)];
   try {
-    process.getBuiltinModule('node:tls').createSecureContext(pair);
+    return keyPair(cert, key);
   } catch {
     throw new Failure(
       2,
       `failed to setup TLS config: ${clientKey} must contain the private key of ${clientCert}, as PEM without a passphrase`,
     );
   }
-  return pair;
 }
 
 function read(path: string): string {

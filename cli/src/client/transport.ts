@@ -2,17 +2,12 @@
  * One HTTP exchange over TCP, TLS or a unix socket. Knows nothing of Vault but what its own client does about
  * retries: server errors (not 501), 408, 429 and 412, when the caller asked for retries at all.
  */
-import type { ClientRequestArgs, IncomingMessage } from 'node:http';
-import type { RequestOptions } from 'node:https';
+import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isPassingStatus, jittered } from '@holdfast/api/retry';
-import {
-  parseProxy,
-  proxiedOptions,
-  proxyAgent,
-  proxyFor,
-  type Variables,
-} from '@holdfast/server/outside/proxy';
+import { parseProxy, proxyFor, type Variables } from '@holdfast/server/outside/proxy';
+import { connectionPool, openRequest } from '@holdfast/server/outside/request';
+import type { Trust } from '@holdfast/server/outside/trust';
 import { TransportError, transportCause } from './errors.ts';
 import type { TlsFiles } from './tls-files.ts';
 
@@ -103,21 +98,12 @@ async function send<T>(
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   const proxy = proxyOf(settings, request, url);
-  const open = keptSender(url.protocol === 'https:', proxy, settings);
-  const sent = open(
-    {
-      method: request.method,
-      hostname: url.hostname.replace(/^\[|\]$/g, ''),
-      port,
-      path: url.pathname + url.search,
-      ...(request.socketPath === undefined ? {} : { socketPath: request.socketPath }),
-      headers: headerObject(request),
-      ...(signal !== undefined && { signal }),
-      ...(proxy !== undefined && proxiedOptions(proxy, url, headerObject(request), signal)),
-    },
-    (response) => take(response).then(resolve, reject),
+  const { tls, agent } = wayOf(url, proxy, settings);
+  const sent = openRequest(
+    { url, tls, proxy, socketPath: request.socketPath },
+    { method: request.method, headers: headerObject(request), signal, agent },
   );
-  sent.on('error', reject);
+  sent.on('response', (response) => take(response).then(resolve, reject)).on('error', reject);
   if (body === undefined) sent.end(request.body);
   else body.on('error', (error) => sent.destroy(error)).pipe(sent);
   return promise.catch((error: unknown) => {
@@ -126,13 +112,9 @@ async function send<T>(
   });
 }
 
-type Send = (options: RequestOptions, answered: (response: IncomingMessage) => void) => ReturnType<SendHttp>;
-type SendHttp = (
-  options: ClientRequestArgs,
-  answered: (response: IncomingMessage) => void,
-) => import('node:http').ClientRequest;
+type Way = { readonly tls: Trust | undefined; readonly agent: Agent | undefined };
 
-const senders = new WeakMap<TransportSettings, Map<string, Send>>();
+const keptWays = new WeakMap<TransportSettings, Map<string, Way>>();
 
 function proxyOf({ proxyEnv }: TransportSettings, request: Exchange, url: URL): URL | undefined {
   if (proxyEnv === undefined || request.socketPath !== undefined) return undefined;
@@ -144,27 +126,15 @@ function proxyOf({ proxyEnv }: TransportSettings, request: Exchange, url: URL): 
   }
 }
 
-function keptSender(secure: boolean, proxy: URL | undefined, settings: TransportSettings): Send {
-  const kept = senders.get(settings) ?? new Map<string, Send>();
-  const way = `${secure} ${proxy}`;
-  const found = kept.get(way) ?? sender(secure, proxy, settings);
-  if (settings.keepsAlive) senders.set(settings, kept.set(way, found));
-  return found;
-}
-
-/**
- * Loads only the module that is needed, and not by `import`: to list what node:http exports, that would load all
- * of it, WebSockets included, which takes longer than the rest of a command.
- */
-function sender(secure: boolean, proxy: URL | undefined, settings: TransportSettings): Send {
-  const { Agent, request } = process.getBuiltinModule(secure ? 'node:https' : 'node:http');
-  const tls = () => ({ ...settings.tls.options(), minVersion: 'TLSv1.2' as const });
-  const options = { keepAlive: settings.keepsAlive ?? false, ...(secure && tls()) };
-  // As in Go, the TLS settings of the command hold for an https proxy too. The CAs of this machine also vouch for it.
-  const trusts = [tls, () => ({})];
-  const agent =
-    proxy === undefined ? new Agent(options) : proxyAgent({ url: proxy, trusts }, secure, options);
-  return (given, answered) => request({ ...given, agent }, answered);
+function wayOf(url: URL, proxy: URL | undefined, settings: TransportSettings): Way {
+  const kept = keptWays.get(settings) ?? new Map<string, Way>();
+  const name = `${url.protocol} ${proxy}`;
+  const way = kept.get(name) ?? {
+    tls: [url.protocol, proxy?.protocol].includes('https:') ? settings.tls.trust() : undefined,
+    agent: settings.keepsAlive && connectionPool(),
+  };
+  if (settings.keepsAlive) keptWays.set(settings, kept.set(name, way));
+  return way;
 }
 
 function headerObject(request: Exchange): Record<string, string | string[]> {

@@ -1,6 +1,9 @@
 /** What core knows of certificates (DER), as node's TLS wants it; and what went wrong, in words. */
+
+import { createSecureContext } from 'node:tls';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
+import type { TlsOptions } from '../outside/dial.ts';
 
 export type Credentials = { readonly cert: string; readonly key: string; readonly ca: string };
 
@@ -9,6 +12,15 @@ export function credentials(material: TlsMaterial): Credentials {
     cert: pem('CERTIFICATE', material.identity.certificate),
     key: pem('PRIVATE KEY', material.identity.privateKey),
     ca: pem('CERTIFICATE', material.authority),
+  };
+}
+
+/** For a client of a cluster port. The name in a certificate means nothing there: the caller pins the key. */
+export function clusterTls(material: TlsMaterial): TlsOptions {
+  return {
+    secureContext: createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' }),
+    rejectUnauthorized: true,
+    checkServerIdentity: () => undefined,
   };
 }
 
@@ -37,6 +49,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['ENETUNREACH', 'no route to the network'],
   ['ENOTFOUND', 'no such host'],
   ['EAI_AGAIN', 'the name cannot be resolved at the moment'],
+  ['ABORT_ERR', 'cancelled'],
   ['ETIMEDOUT', 'timed out'],
 ]);
 

@@ -39,8 +39,7 @@ const resolver = new Resolver();
 resolver.setServers([`127.0.0.1:${names.address().port}`]);
 
 async function resolve(host: string) {
-  const found = isIP(host) > 0 || host === 'alias.test' ? ['127.0.0.1'] : await resolver.resolve4(host);
-  return found.map((address) => ({ address, family: 4 }));
+  return isIP(host) > 0 || host === 'alias.test' ? ['127.0.0.1'] : await resolver.resolve4(host);
 }
 
 const prober = networkProber({ resolve, hopMs: 60_000 });

@@ -1,10 +1,7 @@
 /** The doctor's connections: one hop at a time, each with a deadline, to no address that an enable would refuse. */
 import { createHash } from 'node:crypto';
-import type { LookupAddress } from 'node:dns';
-import { lookup } from 'node:dns/promises';
-import { once } from 'node:events';
-import { isIP, Socket } from 'node:net';
-import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { orAborted } from '@holdfast/core/base/scope';
 import type {
   Handshake,
@@ -13,14 +10,16 @@ import type {
   TraceFailure,
 } from '@holdfast/core/replication/operations/doctor/prober';
 import { checkAddress } from '../outside/addresses.ts';
+import { dial, type Resolve, startTls, systemAddresses, type TlsOptions } from '../outside/dial.ts';
+import { placeOf } from '../outside/proxy.ts';
+import { tlsOptions } from '../outside/trust.ts';
 import { reasonOf } from './credentials.ts';
 import { serverNameOf, splitAddress } from './tls-network.ts';
-import { apiUrl, callApi, portOf, trustOf } from './unwrap.ts';
+import { apiUrl, callApi, trustOf } from './unwrap.ts';
 
-type Resolve = (host: string) => Promise<readonly LookupAddress[]>;
 type Way = { readonly resolve: Resolve; readonly hopMs: number };
 
-const SYSTEM: Way = { resolve: (host) => lookup(host, { all: true }), hopMs: 5000 };
+const SYSTEM: Way = { resolve: systemAddresses, hopMs: 5000 };
 
 const CAUSES: readonly (readonly [RegExp, TraceFailure['cause']])[] = [
   [/ECONNREFUSED/, 'refused'],
@@ -43,14 +42,9 @@ export function networkProber(way: Way = SYSTEM): Prober {
             reason: 'it is not a URL with a scheme, a host and a port',
           },
         };
-      const { host, port } = splitAddress(`${url.hostname}:${portOf(url)}`);
+      const { host, port } = placeOf(url);
       const trust = await trustOf(url, access);
-      return trace(
-        way,
-        host,
-        port,
-        trust && { ...trust, host, ...(isIP(host) === 0 && { servername: host }) },
-      );
+      return trace(way, host, port, trust && (await tlsOptions(trust)));
     },
     traceCluster(address, alpn) {
       const { host, port } = splitAddress(address);
@@ -79,40 +73,31 @@ async function trace(
   { resolve, hopMs }: Way,
   host: string,
   port: number,
-  tls: ConnectionOptions | undefined,
+  tls: TlsOptions | undefined,
 ): Promise<Trace> {
-  const deadline = () => ({ signal: AbortSignal.timeout(hopMs) });
-  // An error that comes after the last look would otherwise end the process.
-  const socket = new Socket().on('error', () => undefined);
+  let socket: Socket | undefined;
   let secure: TLSSocket | undefined;
   let hop: TraceFailure['hop'] = 'dns';
   let found: Trace = { addresses: [] };
   try {
-    const resolved = await orAborted(resolve(host), deadline().signal);
+    const resolved = await orAborted(resolve(host), AbortSignal.timeout(hopMs));
     hop = 'address';
-    for (const { address } of resolved) checkAddress(host, address);
-    found = { addresses: resolved.map(({ address }) => address) };
+    for (const address of resolved) checkAddress(host, address);
+    found = { addresses: resolved };
     hop = 'route';
     const begun = performance.now();
-    socket.connect({
-      host,
-      port,
-      autoSelectFamily: true,
-      lookup: (_host, _options, done) => done(null, [...resolved]),
-    });
-    await once(socket, 'connect', deadline());
+    socket = await dial({ host, port, resolve: async () => resolved }, { msMax: hopMs });
     found = { ...found, connectMs: performance.now() - begun };
     if (tls === undefined) return found;
     hop = 'tls';
     // The certificate is reported and not trusted: nothing is sent over this connection.
-    secure = connect({ ...tls, socket, rejectUnauthorized: false }).on('error', () => undefined);
-    await once(secure, 'secureConnect', deadline());
+    secure = await startTls(socket, host, { ...tls, rejectUnauthorized: false }, { msMax: hopMs });
     return { ...found, handshake: handshakeOf(secure) };
   } catch (error) {
     return { ...found, failure: failureOf(hop, error) };
   } finally {
     secure?.destroy();
-    socket.destroy();
+    socket?.destroy();
   }
 }
 

@@ -3,7 +3,6 @@
  * what the set's one authority signed, and core decides by the pinned public key.
  */
 import type { OnReadOpts } from 'node:net';
-import { connect } from 'node:tls';
 import type { Signal } from '@holdfast/core/base/env';
 import { REQUEST_FRAME_BYTES_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -13,7 +12,8 @@ import {
   type ReplicationNetwork,
   type TlsMaterial,
 } from '@holdfast/core/replication/link/network';
-import { credentials, reasonOf } from './credentials.ts';
+import { dialTls } from '../outside/dial.ts';
+import { clusterTls, reasonOf } from './credentials.ts';
 import { FrameSocket } from './frame-socket.ts';
 import type { ClusterPort, Service } from './port.ts';
 
@@ -58,53 +58,31 @@ export function tlsNetwork(port: ClusterPort, requests?: Omit<Service, 'material
   };
 }
 
-export function dial(
+export async function dial(
   address: string,
   servername: string,
   options: { readonly material: TlsMaterial; readonly alpn: string; readonly timeoutMs: number },
   signal: Signal,
 ): Promise<Connection> {
-  const { host, port } = splitAddress(address);
-  return new Promise((resolve, reject) => {
-    let connection: FrameSocket | undefined;
-    const socket = connect({
-      host,
-      port,
-      ...credentials(options.material),
-      minVersion: 'TLSv1.3',
-      ALPNProtocols: [options.alpn],
-      servername,
-      rejectUnauthorized: true,
-      // The name in the certificate means nothing: core pins the key.
-      checkServerIdentity: () => undefined,
-      ...readsInto((chunk) => connection?.feed(chunk)),
-    });
-    const timer = setTimeout(() => fail(new Fault(`dial ${address}: timed out`)), options.timeoutMs);
-    const abort = () => fail(new Fault(`dial ${address}: cancelled`));
-    const settle = () => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', abort);
-    };
-    const fail = (error: unknown) => {
-      settle();
-      socket.destroy();
-      reject(error);
-    };
-    signal.addEventListener('abort', abort, { once: true });
-    socket.once('error', (error) => fail(new Fault(`dial ${address}: ${reasonOf(error)}`, error)));
-    socket.once('secureConnect', () => {
-      const certificate = socket.getPeerX509Certificate()?.raw;
-      if (socket.alpnProtocol !== options.alpn || certificate === undefined) {
-        fail(new Fault(`dial ${address}: it does not speak ${options.alpn}`));
-        return;
-      }
-      settle();
-      socket.removeAllListeners('error');
-      connection = new FrameSocket(socket, address, new Uint8Array(certificate));
-      resolve(connection);
-    });
-    if (signal.aborted) abort();
-  });
+  let connection: FrameSocket | undefined;
+  const tls = {
+    ...clusterTls(options.material),
+    ALPNProtocols: [options.alpn],
+    servername,
+    ...readsInto((chunk) => connection?.feed(chunk)),
+  };
+  const socket = await dialTls(splitAddress(address), tls, { signal, msMax: options.timeoutMs }).catch(
+    (error: Error) => {
+      throw new Fault(`dial ${address}: ${reasonOf(error)}`, error);
+    },
+  );
+  const certificate = socket.getPeerX509Certificate()?.raw;
+  if (socket.alpnProtocol !== options.alpn || certificate === undefined) {
+    socket.destroy();
+    throw new Fault(`dial ${address}: it does not speak ${options.alpn}`);
+  }
+  connection = new FrameSocket(socket, address, new Uint8Array(certificate));
+  return connection;
 }
 
 /** The side that dials receives the bulk, and a stream would allocate a buffer for each TLS record. */

@@ -7,15 +7,15 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { STATUS_CODES } from 'node:http';
 import { join } from 'node:path';
-import { createSecureContext, type SecureContext } from 'node:tls';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import type { Log } from '@holdfast/core/base/env';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
 import type { ApiAccess } from '@holdfast/core/replication/operations/doctor/prober';
-import { trusting, trustingMachine } from '../outside/authorities.ts';
 import { exchange } from '../outside/exchange.ts';
+import { keyPair } from '../outside/key-pair.ts';
+import type { Trust } from '../outside/trust.ts';
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
@@ -50,27 +50,14 @@ export function apiUrl(address: string): URL | undefined {
   return url.pathname === '/' && url.search + url.hash + url.username + url.password === '' ? url : undefined;
 }
 
-export function portOf(url: URL): number {
-  return url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : Number(url.port);
-}
-
 /** Whom a call trusts and what it shows; undefined for plain HTTP. Refusal 400 for certificates that cannot be used. */
-export async function trustOf(
-  url: URL,
-  call: ApiAccess,
-): Promise<{ readonly secureContext: SecureContext } | undefined> {
+export async function trustOf(url: URL, call: ApiAccess): Promise<Trust | undefined> {
   const ca = await authorities(call);
   if (url.protocol !== 'https:') return undefined;
-  const client =
-    call.clientCertPem === ''
-      ? {}
-      : { cert: certificatesPem(call.clientCertPem) || call.clientCertPem, key: call.clientKeyPem };
   try {
     return {
-      secureContext:
-        ca === undefined
-          ? await trustingMachine(client)
-          : createSecureContext({ ...client, ...trusting([...ca]) }),
+      ca: ca?.map(certificatesPem).join(''),
+      ...(call.clientCertPem !== '' && keyPair(call.clientCertPem, call.clientKeyPem)),
     };
   } catch {
     throw badRequest('client_cert_pem and client_key_pem must be a certificate and its key in PEM');
@@ -129,14 +116,14 @@ export async function callApi(
     tls,
     replyBytesMax: ANSWER_BYTES_MAX,
     isDirect: true,
+    msMax: TIMEOUT_MS,
   };
-  const deadline = AbortSignal.timeout(TIMEOUT_MS);
   try {
-    const reply = await exchange(question, deadline);
+    const reply = await exchange(question);
     return { ...reply, body: Buffer.from(reply.body).toString('utf8') };
   } catch (fault) {
     if (!(fault instanceof Fault && fault.cause instanceof Error)) throw fault;
-    const error = deadline.aborted ? new Error('timed out') : fault.cause;
+    const error = fault.cause;
     throw new Fault(
       `${method === 'PUT' ? 'Put' : 'Get'} "${url.origin}/v1/${path}": ${reasonOf(error)}`,
       error,

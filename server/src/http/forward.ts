@@ -9,12 +9,14 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent, request as open } from 'node:https';
-import { createSecureContext, type PeerCertificate, TLSSocket } from 'node:tls';
+import { type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Elsewhere } from '@holdfast/core/kernel/answer';
-import { credentials, reasonOf, sameMaterial } from '../cluster/credentials.ts';
+import { clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
+import { racingLookup } from '../outside/dial.ts';
+import { placeOf } from '../outside/proxy.ts';
 import {
   ACTIVE_NAME,
   ALPN_REQUESTS,
@@ -88,7 +90,7 @@ export function createForwarder(log: Log): Forwarder {
   };
 }
 
-function agentOf({ material, pin }: Place): Agent {
+function agentOf({ material, pin, to }: Place): Agent {
   return new Agent({
     keepAlive: true,
     maxSockets: CONNECTIONS_MAX,
@@ -96,11 +98,11 @@ function agentOf({ material, pin }: Place): Agent {
     timeout: IDLE_MS,
     scheduling: 'lifo',
     maxCachedSessions: 0,
+    lookup: racingLookup(placeOf(new URL(to.clusterAddress)).port, { msMax: CONNECT_MS_MAX }),
     // One for all connections: to read the certificates anew costs more than a handshake.
-    secureContext: createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' }),
+    ...clusterTls(material),
     ALPNProtocols: [ALPN_REQUESTS],
     servername: pin === undefined ? ACTIVE_NAME : SUCCESSOR_REQUESTS_NAME,
-    rejectUnauthorized: true,
     // The name says only what is asked for. The authority of the nodes signs nothing else; that of a set signs every secondary.
     checkServerIdentity: (_name, shown) =>
       pin === undefined || pinOf(shown) === pin

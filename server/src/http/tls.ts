@@ -1,11 +1,12 @@
 /** Certificates of a listener: read, checked, and made into options for node's TLS. */
-import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
+import { type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import type { SecureContextOptions } from 'node:tls';
 import { certificatesPem, hasDamagedBlock, isCertificate, pem, pemBlocks, pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { type Place, placeText } from '../config/place.ts';
 import type { TlsConfig, TlsFileSetting } from '../config/tls-settings.ts';
+import { keyPem, privateKeyIn } from '../outside/key-pair.ts';
 
 export type LoadedTls = {
   readonly options: SecureContextOptions & {
@@ -117,7 +118,7 @@ function readFiles(config: TlsConfig) {
   const cert = read(config.certFile);
   return {
     cert: certificatesPem(cert),
-    key: pemText(read(config.keyFile)),
+    key: keyPem(parseKey(config.keyFile, pemText(read(config.keyFile)))),
     ca: config.clientCaFile === undefined ? undefined : certificatesPem(read(config.clientCaFile)),
     leaf: parseCertificate(config.certFile, cert),
   };
@@ -159,13 +160,11 @@ function parsed(certificate: string | Buffer): X509Certificate | undefined {
   }
 }
 
-function parseKey(file: string, text: string): ReturnType<typeof createPrivateKey> {
+function parseKey(file: string, text: string): KeyObject {
+  const key = privateKeyIn(text);
+  if (key !== undefined) return key;
   if (text.includes('ENCRYPTED')) {
     throw new Error(`private key ${file} is encrypted: the server cannot prompt for its passphrase`);
   }
-  try {
-    return createPrivateKey(text);
-  } catch {
-    throw new Error(`${file} contains no PEM private key`);
-  }
+  throw new Error(`${file} contains no PEM private key`);
 }

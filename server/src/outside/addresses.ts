@@ -1,7 +1,7 @@
 /** Where this server never goes, whatever address it was given: cloud metadata and what is no host at all. */
-import { lookup as lookupHost } from 'node:dns';
-import { BlockList, isIP, type LookupFunction } from 'node:net';
+import { BlockList, isIP } from 'node:net';
 import { Fault } from '@holdfast/core/base/refusal';
+import { systemAddresses } from './dial.ts';
 
 /** Link-local (cloud metadata), unspecified, multicast. A BlockList also finds IPv4 that comes as mapped IPv6. */
 const FORBIDDEN = new BlockList();
@@ -40,16 +40,8 @@ export function hostOf(url: URL): string {
 }
 
 /** The system's resolver; what it checks is what is dialled, so no second answer can lead elsewhere. */
-export const checkedLookup: LookupFunction = (host, options, done) => {
-  lookupHost(host, { ...options, all: true }, (error, found) => {
-    const [first] = found ?? [];
-    if (error !== null || first === undefined) return done(new Fault(`${host} cannot be resolved`), '', 0);
-    try {
-      for (const { address } of found) checkAddress(host, address);
-    } catch (forbidden) {
-      return done(forbidden as Fault, '', 0);
-    }
-    if (options.all === true) done(null, found);
-    else done(null, first.address, first.family);
-  });
-};
+export async function checkedAddresses(host: string): Promise<readonly string[]> {
+  const addresses = await systemAddresses(host);
+  for (const address of addresses) checkAddress(host, address);
+  return addresses;
+}

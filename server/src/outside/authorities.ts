@@ -1,66 +1,90 @@
 /**
- * The certificate authorities of this machine, for connections that name none of their own. Reading them would take a quarter
- * of each start, and most servers never need them. So the first such connection has a thread read them.
+ * The CAs of this machine, from the places where Go looks, and those that come with Node.js. Reading them would take a quarter
+ * of each start, so the first connection that names no CA of its own does it.
  */
-import { once } from 'node:events';
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
-import { Worker } from 'node:worker_threads';
-import { certificatesPem } from '@holdfast/api/pem';
-import { Fault } from '@holdfast/core/base/refusal';
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { pem, pemBlocks, pemText } from '@holdfast/api/pem';
+import type { Variables } from './proxy.ts';
 
-/** Gives each authority once: a machine has most of them in four places. Node.js complains about a missing folder. */
-const PROGRAM = `
-const { getCACertificates } = require('node:tls');
-const hasFolder = require('node:fs').existsSync(process.env.SSL_CERT_DIR || '/etc/ssl/certs');
-const all = ['bundled', 'extra', ...(hasFolder ? ['system'] : [])].flatMap((kind) => getCACertificates(kind));
-const distinct = new Map(all.map((pem) => [pem.replace(/\\s/g, ''), pem]));
-require('node:worker_threads').parentPort.postMessage([...distinct.values()]);
-`;
+/** Of Debian, Red Hat, SUSE and Alpine. */
+const BUNDLES = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/pki/tls/cacert.pem',
+  '/etc/ssl/ca-bundle.pem',
+  '/etc/ssl/cert.pem',
+];
+const FOLDERS = '/etc/ssl/certs:/etc/pki/tls/certs';
+/** Parsed in one turn of the event loop. */
+const STEP_BYTES = 64 * 1024;
 
 let known: Promise<readonly string[]> | undefined;
-let anonymous: Promise<SecureContext> | undefined;
 
-/** A context that trusts them, with a client's certificate where `options` has one. After a Fault the next call tries again. */
-export async function trustingMachine(options: SecureContextOptions = {}): Promise<SecureContext> {
-  const authorities = await machineAuthorities();
-  if (options.cert !== undefined || options.minVersion === 'TLSv1.3' || options.maxVersion !== undefined)
-    return contextOf(authorities, options);
-  anonymous ??= contextOf(authorities, {});
-  return anonymous;
-}
-
-/** Trusts each of these certificates in their place, as Go does: also an intermediate, or that of the server itself. */
-export function trusting(ca: string | readonly string[]): { ca: string; allowPartialTrustChain: true } {
-  // To Node.js an empty text means every public CA.
-  return { ca: [ca].flat().map(certificatesPem).join('') || 'none', allowPartialTrustChain: true };
-}
-
-/** As PEM, for a library that takes no context. */
+/** As PEM. After a failure the next call reads again. */
 export function machineAuthorities(): Promise<readonly string[]> {
-  known ??= read();
+  known ??= readAuthorities(process.env).catch((error: unknown) => {
+    known = undefined;
+    throw error;
+  });
   return known;
 }
 
-function read(): Promise<readonly string[]> {
-  return once(new Worker(PROGRAM, { eval: true, name: 'authorities' }), 'message').then(
-    ([authorities]) => authorities,
-    (error: unknown) => {
-      known = undefined;
-      throw new Fault('cannot read the certificate authorities of this machine', error);
-    },
-  );
+/** Gives each CA once: a machine has most of them in four places. */
+export async function readAuthorities(environment: Variables): Promise<readonly string[]> {
+  const found = new Set<string>();
+  let bytes = 0;
+  for (const text of sources(environment)) {
+    // Red Hat's bundle of "TRUSTED CERTIFICATE" blocks also lists CAs that are distrusted.
+    for (const { label, base64 } of pemBlocks(text)) if (label === 'CERTIFICATE') found.add(base64);
+    bytes += text.length;
+    if (bytes < STEP_BYTES) continue;
+    bytes = 0;
+    await new Promise(setImmediate);
+  }
+  return [...found].map((base64) => pem('CERTIFICATE', base64));
 }
 
-/** The option `ca` makes the same calls in one piece, which takes 40 ms. */
-async function contextOf(
-  authorities: readonly string[],
-  options: SecureContextOptions,
-): Promise<SecureContext> {
-  const made = createSecureContext({ ...options, ca: [] });
-  for (const authority of authorities) {
-    made.context.addCACert(authority);
-    await nextTurn();
+/** The files of a CA path. As in Vault, subfolders count, but not links to folders. Throws when `path` cannot be read. */
+export function filesBelow(path: string): readonly string[] {
+  if (statSync(path).isFile()) return [path];
+  return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
+    const below = join(path, entry.name);
+    if (entry.isDirectory()) return ifReadable(() => filesBelow(below)) ?? [];
+    return ifReadable(() => statSync(below).isFile()) ? [below] : [];
+  });
+}
+
+function* sources({ SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS }: Variables): Generator<string> {
+  const { getCACertificates } = process.getBuiltinModule('node:tls');
+  yield* getCACertificates('bundled');
+  // The keychain of macOS is no file.
+  if (process.platform !== 'linux') yield* getCACertificates('system');
+  const files = new Set([
+    ...(SSL_CERT_FILE ? [SSL_CERT_FILE] : BUNDLES),
+    ...(NODE_EXTRA_CA_CERTS ? [NODE_EXTRA_CA_CERTS] : []),
+    ...(SSL_CERT_DIR || FOLDERS).split(':').flatMap(filesIn),
+  ]);
+  for (const file of files) yield ifReadable(() => pemText(readFileSync(file))) ?? '';
+}
+
+/** Without OpenSSL's hashed names, which are links within the folder. */
+function filesIn(folder: string): readonly string[] {
+  return (ifReadable(() => readdirSync(folder, { withFileTypes: true })) ?? []).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    const isFile =
+      entry.isFile() || ifReadable(() => readlinkSync(path).includes('/') && statSync(path).isFile());
+    return isFile ? [path] : [];
+  });
+}
+
+/** A shortage passes, and must not leave the process without a CA for good. */
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (/\bE(?:[MN]FILE|NOMEM)\b/.test(String(error))) throw error;
+    return undefined;
   }
-  return made;
 }

@@ -11,7 +11,7 @@ import {
   type Outside,
 } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
-import { exchange, trustFor } from './exchange.ts';
+import { exchange } from './exchange.ts';
 import { readPodFiles } from './pod-files.ts';
 import { basicAuthOf } from './proxy.ts';
 import { validation } from './validation.ts';
@@ -76,7 +76,7 @@ async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<Ht
     ...(authorization && { authorization }),
     ...question.headers,
   };
-  const tls = { ...(await trustFor(url, question.caPem)), rejectUnauthorized: question.unverified !== true };
+  const tls = { ca: question.caPem || undefined, skipVerify: question.unverified };
   const body = question.bytes ?? question.body;
   const reply = await exchange({ method, url, headers, body, tls, replyBytesMax }, signal);
   if (reply.headers['content-encoding']?.toLowerCase() !== 'gzip' || reply.body.length === 0) return reply;

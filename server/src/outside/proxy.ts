@@ -4,18 +4,14 @@
  *
  * Every command loads this file, so Node's network modules load only when a proxy is used.
  */
-import type { Agent, ClientRequestArgs, OutgoingHttpHeaders } from 'node:http';
-import type { AgentOptions } from 'node:https';
+import type { ClientRequestArgs, OutgoingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import type { ConnectionOptions } from 'node:tls';
+import { isPassingStatus } from '@holdfast/api/retry';
+import { messageOf } from '@holdfast/api/values';
+import { DialError, dial, dialTls, establish, isPassingError } from './dial.ts';
+import { type Trust, tlsOptions } from './trust.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
-
-export type ProxyRoute = {
-  readonly url: URL;
-  /** TLS options for an https proxy. The next one is tried when the certificate of the proxy fails the one before. */
-  readonly trusts: readonly (() => ConnectionOptions | Promise<ConnectionOptions>)[];
-};
 
 const PORTS: Readonly<Record<string, number>> = {
   'http:': 80,
@@ -23,8 +19,8 @@ const PORTS: Readonly<Record<string, number>> = {
   'socks5:': 1080,
   'socks5h:': 1080,
 };
-/** Go's limit for a connection. */
-const DIAL_MS_MAX = 30_000;
+/** A failure of the proxy, no route to the network or the host, a refused connection, a timeout. */
+const SOCKS_UNREACHED: ReadonlySet<unknown> = new Set([1, 3, 4, 5, 6]);
 
 const net = () => process.getBuiltinModule('node:net');
 
@@ -55,69 +51,36 @@ export function basicAuthOf(url: URL): string | undefined {
   return `Basic ${decoded(`${url.username}:${url.password}`).toString('base64')}`;
 }
 
-/** An agent whose connections lead through `proxy`. Each request also needs `proxiedOptions`. */
-export function proxyAgent(proxy: ProxyRoute, isSecure: boolean, options: AgentOptions = {}): Agent {
-  const agent = new (process.getBuiltinModule(isSecure ? 'node:https' : 'node:http').Agent)(options);
-  agent.createConnection = (given, done) => {
-    // The agent passes on the options of the request.
-    const { target, dialSignal, ...tls } = given as ConnectionOptions & ReturnType<typeof dialOptions>;
-    dialThrough(proxy, target, dialSignal)
-      .then((socket) =>
-        isSecure ? process.getBuiltinModule('node:tls').connect({ ...tls, socket }) : socket,
-      )
-      .then(
-        (socket) => done?.(null, socket),
-        // Node reads no socket beside an error.
-        (error) => done?.(error, undefined as never),
-      );
-    return undefined;
+/** Path and headers of a plain HTTP request that `proxy` forwards. Undefined for a request in a tunnel. */
+export function forwarded(proxy: URL, url: URL, headers: OutgoingHttpHeaders): ClientRequestArgs | undefined {
+  if (!isForwarded(proxy, url)) return undefined;
+  return {
+    path: url.origin + url.pathname + url.search,
+    headers: { ...headers, ...proxyAuthorization(proxy) },
   };
-  return agent;
 }
 
-/** Path and headers of a request for `url` through `proxy`. `signal` ends the wait for the proxy. */
-export function proxiedOptions(
+/** What to dial for `url`. */
+export function placeOf(url: URL): { readonly host: string; readonly port: number } {
+  return { host: hostOf(url), port: portOf(url) };
+}
+
+/** A tunnel to the host of `url`, or for plain HTTP the connection to the proxy that forwards the requests. Throws DialError. */
+export function dialThrough(
   proxy: URL,
   url: URL,
-  headers: OutgoingHttpHeaders,
+  trust: Trust | undefined,
   signal: AbortSignal | undefined,
-): ClientRequestArgs {
-  const path = url.pathname + url.search;
-  return {
-    ...dialOptions(url, signal),
-    ...(isForwarded(proxy, url)
-      ? { path: url.origin + path, headers: { ...headers, ...proxyAuthorization(proxy) } }
-      : { path, headers }),
-  };
-}
-
-/** A tunnel to the host of `url`, or for plain HTTP the connection to the proxy that forwards the requests. */
-async function dialThrough(proxy: ProxyRoute, url: URL, signal: AbortSignal | undefined): Promise<Socket> {
-  const ended = AbortSignal.any([
-    AbortSignal.timeout(DIAL_MS_MAX),
-    ...(signal === undefined ? [] : [signal]),
-  ]);
-  let socket: Socket | undefined;
-  const stop = () => socket?.destroy(new Error('timed out'));
-  const opened = <T extends Socket>(made: T) => {
-    // Whoever waits for the socket hears its error. A later one must find a listener too.
-    socket = made.on('error', () => undefined);
-    if (ended.aborted) stop();
-    return made;
-  };
-  ended.addEventListener('abort', stop);
-  try {
-    const connected = await connectTo(proxy, opened);
-    if (proxy.url.protocol.startsWith('socks')) await askSocks(connected, proxy.url, url);
-    else if (!isForwarded(proxy.url, url)) await askConnect(connected, proxy.url, url);
-    return connected;
-  } catch (cause) {
-    socket?.destroy();
-    const reason = cause instanceof Error ? cause.message || ('code' in cause && cause.code) : cause;
-    throw new Error(`proxyconnect tcp ${proxy.url.host}: ${reason}`, { cause });
-  } finally {
-    ended.removeEventListener('abort', stop);
-  }
+): Promise<Socket> {
+  return establish({ signal }, async (own) => {
+    const socket = own(await connectTo(proxy, trust, signal));
+    if (proxy.protocol.startsWith('socks')) await askSocks(socket, proxy, url);
+    else if (!isForwarded(proxy, url)) await askConnect(socket, proxy, url);
+    return socket;
+  }).catch((cause: unknown) => {
+    // A code would be taken for that of the server behind the proxy.
+    throw new DialError(`proxyconnect tcp ${proxy.host}: ${messageOf(cause)}`, undefined, cause);
+  });
 }
 
 /** Whether one entry of NO_PROXY covers `url`. An entry that is malformed covers nothing. */
@@ -143,31 +106,19 @@ function isWithin(address: string, network: string, bits: number | undefined): b
   return range.check(address, family(address));
 }
 
+/** As in Go, the TLS settings of the call hold for an https proxy too. The CAs of this machine also vouch for it. */
 async function connectTo(
-  { url, trusts }: ProxyRoute,
-  opened: <T extends Socket>(socket: T) => T,
+  proxy: URL,
+  trust: Trust | undefined,
+  signal: AbortSignal | undefined,
 ): Promise<Socket> {
-  const { once } = process.getBuiltinModule('node:events');
-  const [host, port] = [hostOf(url), portOf(url)];
-  if (url.protocol !== 'https:') {
-    const socket = opened(net().connect({ host, port }));
-    await once(socket, 'connect');
-    return socket;
-  }
-  let distrust: unknown;
-  for (const trust of trusts) {
-    const servername = net().isIP(host) === 0 ? host : '';
-    const options = { rejectUnauthorized: true, ...(await trust()), host, port, servername };
-    const socket = opened(process.getBuiltinModule('node:tls').connect(options));
-    try {
-      await once(socket, 'secureConnect');
-      return socket;
-    } catch (error) {
-      if (!socket.authorizationError) throw error;
-      distrust ??= error;
-    }
-  }
-  throw distrust;
+  if (proxy.protocol !== 'https:') return dial(placeOf(proxy), { signal });
+  const trusting = async (ca: string | undefined) =>
+    dialTls(placeOf(proxy), await tlsOptions({ ...trust, ca, serverName: undefined }), { signal });
+  return trusting(trust?.ca).catch((error: unknown) => {
+    if (trust?.ca === undefined || isPassingError(error)) throw error;
+    return trusting(undefined).catch(() => Promise.reject(error));
+  });
 }
 
 async function askConnect(socket: Socket, proxy: URL, url: URL): Promise<void> {
@@ -186,7 +137,10 @@ async function askConnect(socket: Socket, proxy: URL, url: URL): Promise<void> {
   const [{ statusCode }] = await process.getBuiltinModule('node:events').once(request.end(), 'connect');
   if (statusCode === 200) return;
   const said = process.getBuiltinModule('node:http').STATUS_CODES[statusCode] ?? '';
-  throw new Error(`the proxy returned ${statusCode} ${said}`);
+  throw new DialError(
+    `the proxy returned ${statusCode} ${said}`,
+    isPassingStatus(statusCode) ? 'EHOSTUNREACH' : undefined,
+  );
 }
 
 /** RFC 1928, with the password of RFC 1929. As in Go, the proxy resolves the name. */
@@ -212,14 +166,18 @@ async function askSocks(socket: Socket, proxy: URL, url: URL): Promise<void> {
     [5, 1, 0, ...address, portOf(url) >> 8, portOf(url) & 255],
     5,
   );
-  if (reply !== 0) throw new Error(`the proxy refuses the connection with SOCKS code ${reply}`);
+  if (reply !== 0) {
+    const code = SOCKS_UNREACHED.has(reply) ? 'EHOSTUNREACH' : undefined;
+    throw new DialError(`the proxy refuses the connection with SOCKS code ${reply}`, code);
+  }
   // The rest of the address that the proxy has bound, and its port.
   await readBytes(socket, (kind === 1 ? 3 : kind === 4 ? 15 : first) + 2);
 }
 
 function readBytes(socket: Socket, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const closed = () => reject(socket.errored ?? new Error('the proxy closed the connection'));
+    const closed = () =>
+      reject(socket.errored ?? new DialError('the proxy closed the connection', 'ECONNRESET'));
     const read = () => {
       const bytes: Buffer | null = socket.read(count);
       if (bytes === null) return;
@@ -230,10 +188,6 @@ function readBytes(socket: Socket, count: number): Promise<Buffer> {
     if (socket.destroyed) closed();
     else socket.on('readable', read).on('close', closed);
   });
-}
-
-function dialOptions(target: URL, dialSignal: AbortSignal | undefined) {
-  return { target, dialSignal };
 }
 
 function isForwarded(proxy: URL, url: URL): boolean {

@@ -2,18 +2,18 @@
  * Looks at the hosts that ACME clients claim. Strangers name these hosts, so this goes to ports 80 and 443 alone, past every
  * proxy, and its errors tell nothing of a page.
  */
-import { lookup, Resolver } from 'node:dns/promises';
-import { once } from 'node:events';
-import { get as getPlain, type IncomingMessage } from 'node:http';
-import { get as getTls } from 'node:https';
-import { isIP, type LookupFunction } from 'node:net';
-import { connect } from 'node:tls';
+import { Resolver } from 'node:dns/promises';
+import type { IncomingMessage } from 'node:http';
+import { isIP } from 'node:net';
 import { addressBytes, inRanges } from '@holdfast/core/base/cidr';
 import type { Signal } from '@holdfast/core/base/env';
 import type { ClaimedHost, Validation } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
-import { checkAddress, hostOf } from './addresses.ts';
+import { checkAddress } from './addresses.ts';
+import { dialTls, type Resolve, systemAddresses } from './dial.ts';
 import { userAgent } from './exchange.ts';
+import { openRequest } from './request.ts';
+import { tlsOptions } from './trust.ts';
 
 const LOOK_MS_MAX = 10_000;
 const DNS_MS_MAX = 2000;
@@ -24,6 +24,8 @@ const PAGE_BYTES_MAX = 512;
 /** As in Vault 2.0: a stranger must not point the server at services of its own host. */
 const LOOPBACK = ['127.0.0.0/8', '::1'];
 const PROTOCOL = 'acme-tls/1';
+/** The host has no trusted certificate yet: that is why it asks. */
+const UNVERIFIED = { skipVerify: true };
 
 export const validation: Validation = {
   page: (claimed, path, signal) => bounded(signal, (ended) => page(claimed, path, ended)),
@@ -47,8 +49,7 @@ async function bounded<T>(signal: Signal, look: (ended: AbortSignal) => Promise<
     return await look(ending.signal);
   } catch (failure) {
     if (ending.signal.aborted) throw new Fault(`no response within ${LOOK_MS_MAX / 1000} s`);
-    // Of a host with several addresses.
-    throw failure instanceof AggregateError ? failure.errors[0] : failure;
+    throw failure;
   } finally {
     looks -= 1;
     clearTimeout(timer);
@@ -64,7 +65,7 @@ function resolverAt(server: string, ended: AbortSignal): Resolver {
 }
 
 async function addressesOf(host: string, server: string, ended: AbortSignal): Promise<readonly string[]> {
-  if (server === '') return (await lookup(host, { all: true })).map(({ address }) => address);
+  if (server === '' || isIP(host) > 0) return systemAddresses(host);
   const resolver = resolverAt(server, ended);
   const answers = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
@@ -93,39 +94,23 @@ function unmapped(address: string): string {
 }
 
 /** The addresses that it checks are those that are dialled. */
-function dialling(target: string, claimed: ClaimedHost, ended: AbortSignal) {
-  // Node.js looks up names alone.
-  if (isIP(target) !== 0) allowedAmong(target, [target], claimed);
-  const checked = async (host: string) => {
+function checking(claimed: ClaimedHost, ended: AbortSignal): Resolve {
+  return async (host) => {
     const addresses = await addressesOf(host, claimed.resolver, ended);
     if (addresses.length === 0) throw new Fault(`${host} cannot be resolved`);
     for (const address of addresses) checkAddress(host, address);
-    return allowedAmong(host, addresses, claimed).map((address) => ({ address, family: isIP(address) }));
+    return allowedAmong(host, addresses, claimed);
   };
-  const find: LookupFunction = (host, _options, done) =>
-    void checked(host).then(
-      (all) => done(null, all),
-      (failure) => done(failure, '', 0),
-    );
-  // The host has no trusted certificate yet: that is why it asks.
-  return { lookup: find, autoSelectFamily: true, rejectUnauthorized: false };
 }
 
 async function page(claimed: ClaimedHost, path: string, signal: AbortSignal): Promise<string> {
   const { host } = claimed;
   let url = new URL(`http://${isIP(host) === 6 ? `[${host}]` : host}${path}`);
   for (let hop = 0; hop < REDIRECTS_MAX; hop++) {
-    const options = {
-      ...dialling(hostOf(url), claimed, signal),
-      hostname: hostOf(url),
-      path: url.pathname + url.search,
-      headers: { 'user-agent': userAgent() },
-      agent: false,
-      signal,
-    };
-    const get = url.protocol === 'https:' ? getTls : getPlain;
+    const route = { url, tls: UNVERIFIED, resolve: checking(claimed, signal) };
+    const asking = { method: 'GET', headers: { 'user-agent': userAgent() }, signal };
     const reply = await new Promise<IncomingMessage>((resolve, reject) =>
-      get(options, resolve).on('error', reject),
+      openRequest(route, asking).on('response', resolve).on('error', reject).end(),
     );
     if (reply.statusCode === 200) return bodyOf(reply);
     reply.destroy();
@@ -149,20 +134,9 @@ async function bodyOf(reply: IncomingMessage): Promise<string> {
 
 async function certificate(claimed: ClaimedHost, signal: AbortSignal): Promise<Uint8Array> {
   const { host } = claimed;
-  const socket = connect({
-    ...dialling(host, claimed, signal),
-    host,
-    port: 443,
-    servername: host,
-    ALPNProtocols: [PROTOCOL],
-  });
+  const options = { ...(await tlsOptions(UNVERIFIED)), ALPNProtocols: [PROTOCOL] };
+  const socket = await dialTls({ host, port: 443, resolve: checking(claimed, signal) }, options, { signal });
   try {
-    // `once` hears the error that counts; a later one must find a listener too.
-    await once(
-      socket.on('error', () => undefined),
-      'secureConnect',
-      { signal },
-    );
     // getPeerX509Certificate would leak the memory of each certificate above this one.
     const shown: Buffer | undefined = socket.getPeerCertificate().raw;
     if (socket.alpnProtocol !== PROTOCOL || shown === undefined)

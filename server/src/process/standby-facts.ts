@@ -1,11 +1,11 @@
 /** What the host knows of the things that a standby needs once it is promoted. Core decides what follows from them. */
 import { X509Certificate } from 'node:crypto';
 import { readFile, statfs } from 'node:fs/promises';
-import { connect } from 'node:net';
 import { certificatesPem } from '@holdfast/api/pem';
 import type { HostFacts } from '@holdfast/core/replication/operations/deps';
 import { CLUSTER_PORT, type HostPort, hostPortText, parseHostPort } from '../config/address.ts';
 import type { ServerConfig } from '../config/server-config.ts';
+import { dial } from '../outside/dial.ts';
 
 type PortFacts = HostFacts['clusterPorts'][number];
 
@@ -50,18 +50,11 @@ async function portFacts(bind: HostPort): Promise<PortFacts> {
   return { address, problem };
 }
 
-function answers({ host, port }: HostPort): Promise<boolean> {
-  return new Promise((resolve) => {
-    const everywhere = host === '::' || host === '0.0.0.0';
-    const socket = connect({ port, host: everywhere ? 'localhost' : host });
-    const end = (answered: boolean) => {
-      socket.destroy();
-      resolve(answered);
-    };
-    socket.setTimeout(ANSWER_MS_MAX, () => end(false));
-    socket.once('connect', () => end(true));
-    socket.once('error', () => end(false));
-  });
+async function answers({ host, port }: HostPort): Promise<boolean> {
+  const target = { host: host === '::' || host === '0.0.0.0' ? 'localhost' : host, port };
+  const socket = await dial(target, { msMax: ANSWER_MS_MAX }).catch(() => undefined);
+  socket?.destroy();
+  return socket !== undefined;
 }
 
 async function certificateFacts(listener: string, file: string): Promise<HostFacts['certificates'][number]> {

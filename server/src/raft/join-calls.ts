@@ -1,7 +1,5 @@
 /** The API requests of a node that looks for its Raft cluster. They carry no token. */
 import { readFile } from 'node:fs/promises';
-import { isIP } from 'node:net';
-import { type ConnectionOptions, checkServerIdentity, createSecureContext } from 'node:tls';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { text } from '@holdfast/core/base/bytes';
@@ -10,8 +8,9 @@ import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import type { JoinTarget, JoinTls } from '@holdfast/core/ha/join-target';
 import type { ApiReply, RaftHost } from '@holdfast/core/raft/host';
 import { leaderOrigin } from '../config/raft-stanza.ts';
-import { trusting, trustingMachine } from '../outside/authorities.ts';
 import { exchange } from '../outside/exchange.ts';
+import { keyPair } from '../outside/key-pair.ts';
+import type { Trust } from '../outside/trust.ts';
 import { checkRequestedAutoJoin } from './discovery/auto-join.ts';
 import { discover, discoveredOrigin } from './discovery/discover.ts';
 
@@ -23,7 +22,7 @@ export async function checkTarget(target: JoinTarget): Promise<void> {
   try {
     if (target.kind === 'discovery') checkRequestedAutoJoin(target.query);
     else originOf(target.address);
-    await tlsOptions(target.tls);
+    await trustOf(target.tls);
   } catch (error) {
     throw badRequest(messageOf(error));
   }
@@ -49,7 +48,7 @@ export const call: RaftHost['call'] = async ({ address, tls, path, body, timeout
         url,
         headers: { 'x-vault-request': 'true', 'content-type': 'application/json' },
         body: body && JSON.stringify(body),
-        tls: url.protocol === 'https:' ? await tlsOptions(tls) : undefined,
+        tls: url.protocol === 'https:' ? await trustOf(tls) : undefined,
         replyBytesMax: REPLY_BYTES_MAX,
         isDirect: true,
       };
@@ -88,31 +87,18 @@ function replyOf(status: number, body: Uint8Array): ApiReply {
   }
 }
 
-async function tlsOptions(tls: JoinTls): Promise<ConnectionOptions> {
+async function trustOf(tls: JoinTls): Promise<Trust> {
   const ca = await pemOf(tls.caCert, tls.caCertFile);
   const cert = await pemOf(tls.clientCert, tls.clientCertFile);
   const key = await pemOf(tls.clientKey, tls.clientKeyFile);
   if (tls.caCert + tls.caCertFile !== '' && certificatesPem(ca) === '') {
     throw new Fault(`${tls.caCertFile || '"leader_ca_cert"'} contains no PEM certificate`);
   }
-  const client = cert + key === '' ? {} : { cert: certificatesPem(cert) || 'none', key: key || 'none' };
   try {
-    const secureContext =
-      ca === '' ? await trustingMachine(client) : createSecureContext({ ...client, ...trusting(ca) });
-    return { secureContext, ...expecting(tls.serverName) };
-  } catch (error) {
-    if (error instanceof Fault) throw error;
+    return { ca: ca || undefined, serverName: tls.serverName, ...(cert + key !== '' && keyPair(cert, key)) };
+  } catch {
     throw new Fault('the leader client certificate and key must be a matching pair in PEM');
   }
-}
-
-/** TLS sends no IP address as a server name, but a certificate can be checked against one. */
-function expecting(name: string): ConnectionOptions {
-  if (name === '') return {};
-  return {
-    ...(isIP(name) === 0 && { servername: name }),
-    checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate),
-  };
 }
 
 /** As in Vault, a file takes precedence. */

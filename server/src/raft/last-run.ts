@@ -97,7 +97,7 @@ async function clusterIdAt(apiAddress: string, msMax: number): Promise<unknown> 
       url,
       headers: { 'x-vault-request': 'true' },
       // A server has no CA for its own listener. The request has no secret, and the response can only restrict this node.
-      tls: url.protocol === 'https:' ? { rejectUnauthorized: false } : undefined,
+      tls: url.protocol === 'https:' ? { skipVerify: true } : undefined,
       replyBytesMax: REPLY_BYTES_MAX,
       isDirect: true,
     },

@@ -1,11 +1,11 @@
 /** `service_registration "consul"`: a service with Vault's tags, and a TTL check that passes while this node is unsealed. */
 import { readFile } from 'node:fs/promises';
-import type { ConnectionOptions } from 'node:tls';
+import { pemText } from '@holdfast/api/pem';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { ConsulAgent, ConsulConfig } from '../config/consul-stanza.ts';
-import { trusting, trustingMachine } from '../outside/authorities.ts';
 import { askConfigured, quoted } from '../outside/configured.ts';
+import type { Trust } from '../outside/trust.ts';
 import type { Registry, ServiceState } from './registry.ts';
 
 export function consulService(config: ConsulConfig): Registry {
@@ -74,21 +74,21 @@ async function put(
   throw new Fault(`Consul returned status ${reply.status}: ${quoted(new TextDecoder().decode(reply.body))}`);
 }
 
-async function tlsOf(agent: ConsulAgent): Promise<ConnectionOptions> {
-  const { caFile, certFile, keyFile, serverName, minVersion } = agent;
-  const own = {
-    minVersion,
-    ...(certFile && { cert: await fileText(certFile), key: await fileText(keyFile) }),
-  };
+async function tlsOf({
+  caFile,
+  certFile,
+  keyFile,
+  serverName,
+  minVersion,
+  skipVerify,
+}: ConsulAgent): Promise<Trust> {
   return {
-    ...(caFile === ''
-      ? { secureContext: await trustingMachine(own) }
-      : { ...trusting(await fileText(caFile)), ...own }),
-    ...(serverName && { servername: serverName }),
-    rejectUnauthorized: !agent.skipVerify,
+    ...{ serverName, minVersion, skipVerify },
+    ...(caFile && { ca: await fileText(caFile) }),
+    ...(certFile && { cert: await fileText(certFile), key: await fileText(keyFile) }),
   };
 }
 
 async function fileText(path: string): Promise<string> {
-  return path === '' ? '' : readFile(path, 'utf8');
+  return path === '' ? '' : pemText(await readFile(path));
 }

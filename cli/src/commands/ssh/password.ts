@@ -1,6 +1,7 @@
 /** `ssh -mode=otp`. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { oneAddress } from '@holdfast/server/outside/dial';
 import type { Client } from '../../client/client.ts';
 import type { ExitCode } from '../../command.ts';
 import { Failure, orFail, RequestError } from '../../failure.ts';
@@ -47,7 +48,7 @@ function withPassword(
 
 async function addressOf(host: string): Promise<string> {
   try {
-    return (await process.getBuiltinModule('node:dns').promises.lookup(host, { order: 'ipv4first' })).address;
+    return await oneAddress(host);
   } catch {
     throw new Failure(1, `Error resolving the ssh hostname: "${host}" has no address`);
   }

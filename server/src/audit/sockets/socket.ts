@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import type { AuditDevice } from '@holdfast/core/audit/device';
 import { badRequest } from '@holdfast/core/base/refusal';
 import { parseDuration } from '@holdfast/core/base/time';
+import { systemAddresses } from '../../outside/dial.ts';
 import type { Rules } from '../place.ts';
 import type { Connect } from './connection.ts';
 import { reconnectingDevice } from './reconnecting.ts';
@@ -41,7 +42,9 @@ async function connectOf(type: string, address: string, timeoutMs: number, rules
   const target = { ...hostAndPortOf(address), family: FAMILIES[version as keyof typeof FAMILIES] };
   if (target.family !== 0 && isIP(target.host) !== 0 && isIP(target.host) !== target.family)
     throw badRequest(`socket_type ${type} needs an IPv${version} address`);
-  return protocol === 'tcp' ? () => connectStream(target, address, timeoutMs) : () => connectUdp(target);
+  if (protocol === 'udp') return () => connectUdp(target);
+  const resolve = (host: string) => systemAddresses(host, target.family);
+  return () => connectStream({ ...target, resolve }, address, timeoutMs);
 }
 
 /** As in Go, an empty host is this machine. */

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
-import { exchange, trustFor, userAgent } from '../../outside/exchange.ts';
+import { exchange, userAgent } from '../../outside/exchange.ts';
 
 /** Of one upload or download. S3 takes parts from 5 MiB on. */
 export const PART_BYTES: number = 8 * 1024 * 1024;
@@ -39,31 +39,16 @@ export function sdkTransport(caPem: string) {
       const isLarge =
         url.searchParams.has('uploadId') || (body?.length ?? 0) > SMALL_BYTES_MAX || 'range' in headers;
       const msMax = isLarge ? LARGE_MS_MAX : SMALL_MS_MAX;
-      const deadline = AbortSignal.timeout(msMax);
-      const question = {
-        method,
-        url,
-        headers,
-        body,
-        tls: await trustFor(url, caPem),
-        replyBytesMax: PART_BYTES,
-      };
-      try {
-        const reply = await exchange(
-          question,
-          AbortSignal.any([deadline, ...(abortSignal ? [abortSignal] : [])]),
-        );
-        mustBeOfS3(url, reply);
-        const stream = Readable.from([
-          Buffer.from(reply.body.buffer, reply.body.byteOffset, reply.body.length),
-        ]);
-        return { response: { statusCode: reply.status, headers: reply.headers, body: stream } };
-      } catch (error) {
-        // The SDK retries a failure with this cause.
-        throw deadline.aborted
-          ? new Fault(`${url.host} did not respond within ${msMax / 1000} s`, { code: 'ETIMEDOUT' })
-          : error;
-      }
+      const tls = { ca: caPem || undefined };
+      const reply = await exchange(
+        { method, url, headers, body, tls, replyBytesMax: PART_BYTES, msMax },
+        abortSignal,
+      );
+      mustBeOfS3(url, reply);
+      const stream = Readable.from([
+        Buffer.from(reply.body.buffer, reply.body.byteOffset, reply.body.length),
+      ]);
+      return { response: { statusCode: reply.status, headers: reply.headers, body: stream } };
     },
   };
 }

@@ -7,7 +7,8 @@ import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { createScope } from '@holdfast/core/base/scope';
 import { quoted } from '../configured.ts';
-import { exchange, trustFor } from '../exchange.ts';
+import { DialError } from '../dial.ts';
+import { exchange } from '../exchange.ts';
 import { destinationOf } from './endpoints.ts';
 import { formOf, signedHeaders, xmlOf } from './query.ts';
 
@@ -19,9 +20,6 @@ const KINDS: readonly (readonly [RegExp, AwsFailureKind])[] = [
   [/^(?:Throttling|RequestThrottled|RequestLimitExceeded|TooManyRequests)/, 'throttled'],
 ];
 
-/** Errors of a connection that was never established, besides those of the system call `connect`. */
-const BEFORE_SENDING = /CERT|^ERR_TLS_|^UNABLE_TO_|^ERR_INVALID_CHAR$/;
-
 export async function callAws(call: AwsCall, signal: Signal): Promise<AwsAnswer> {
   const { service, action, parameters, keys } = call;
   const { url, region } = destinationOf(call);
@@ -32,7 +30,7 @@ export async function callAws(call: AwsCall, signal: Signal): Promise<AwsAnswer>
   const timer = setTimeout(() => attempt.end(), ATTEMPT_MS_MAX);
   let reply: HttpReply;
   try {
-    reply = await exchange({ ...question, tls: await trustFor(url, undefined) }, attempt.signal);
+    reply = await exchange(question, attempt.signal);
   } catch (error) {
     if (attempt.signal.aborted && !signal.aborted)
       throw new AwsFailure('lost', `${url.host} did not respond within ${ATTEMPT_MS_MAX / 1000} s`);
@@ -67,10 +65,9 @@ function answerOf({ service, action }: AwsCall, url: URL, { status, body }: Http
   throw new AwsFailure(kind, `${code}: ${quoted(reason)}`, code);
 }
 
-/** A Fault without a cause, or as the cause, is a refusal of the address check or of the resolver. */
+/** A Fault without a cause is a refusal of the address check. */
 function wasNotSent(error: unknown): boolean {
   const cause = fieldOf(error, 'cause');
-  if (cause === undefined || cause instanceof Fault) return error instanceof Fault;
-  const first: unknown = cause instanceof AggregateError ? cause.errors[0] : cause;
-  return textAt(first, 'syscall') === 'connect' || BEFORE_SENDING.test(textAt(first, 'code'));
+  if (cause === undefined) return error instanceof Fault;
+  return cause instanceof DialError || textAt(cause, 'code') === 'ERR_INVALID_CHAR';
 }

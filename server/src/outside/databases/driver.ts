@@ -1,11 +1,10 @@
 /** What the drivers of all databases share: the login, the way to a host, and the certificates. */
-import type { LookupAddress } from 'node:dns';
-import { isIP } from 'node:net';
-import { type ConnectionOptions, checkServerIdentity, createSecureContext } from 'node:tls';
+import type { Socket } from 'node:net';
+import { certificatesPem } from '@holdfast/api/pem';
 import { DatabaseFailure, type DatabaseTarget, failedAs, type Query } from '@holdfast/core/base/databases';
-import { pem, pemBlocks } from '@holdfast/core/x509/pem';
-import { checkedLookup } from '../addresses.ts';
-import { trusting } from '../authorities.ts';
+import { checkedAddresses } from '../addresses.ts';
+import { dial } from '../dial.ts';
+import { keyPair } from '../key-pair.ts';
 
 export type Link = {
   readonly query: Query;
@@ -48,7 +47,8 @@ export function loginOf(
 export async function firstReached<P extends Place>(
   target: DatabaseTarget,
   places: readonly P[],
-  enter: (place: P, address: string) => Promise<Link>,
+  connectMsMax: number,
+  enter: (place: P, socket: Socket) => Promise<Link>,
 ): Promise<Link> {
   if (target.isConfined && places.some(({ host, address = host }) => address.startsWith('/')))
     throw notInNamespace('a Unix socket');
@@ -58,9 +58,16 @@ export async function firstReached<P extends Place>(
       if (failedAs(error, 'denied')) throw error;
       reasons.add(`cannot connect to ${place.host}:${place.port}: ${textOf(error)}`);
     };
-    for (const address of (await addressesOf(place.address ?? place.host).catch(note)) ?? []) {
-      const link = await enter(place, address).catch(note);
-      if (link !== undefined) return link;
+    try {
+      for await (const socket of connectionsTo(place, connectMsMax)) {
+        const link = await enter(place, socket).catch((error: unknown) => {
+          socket.destroy();
+          return note(error);
+        });
+        if (link !== undefined) return link;
+      }
+    } catch (error) {
+      note(error);
     }
   }
   throw new DatabaseFailure('unreached', [...reasons].join('; '));
@@ -72,44 +79,30 @@ export function notInNamespace(what: string): DatabaseFailure {
 
 /** The PEM texts that were given. Throws Error when they are unusable. */
 export function certificatesOf({ tls }: DatabaseTarget): { ca?: string; cert?: string; key?: string } {
-  if (tls.ca !== '' && tidyPem(tls.ca) === '') throw new Error('the CA certificates must be in PEM');
+  if (tls.ca !== '' && certificatesPem(tls.ca) === '') throw new Error('the CA certificates must be in PEM');
   if ((tls.certificate === '') !== (tls.key === ''))
     throw new Error('a client certificate and its key must be set together');
-  const own = tls.key === '' ? undefined : { cert: tidyPem(tls.certificate), key: tidyPem(tls.key) };
   try {
-    if (own?.cert === '' || own?.key === '') throw new Error('it is not PEM');
-    if (own !== undefined) createSecureContext(own);
+    return { ...(tls.ca !== '' && { ca: tls.ca }), ...(tls.key !== '' && keyPair(tls.certificate, tls.key)) };
   } catch (error) {
     throw new Error(`the client certificate or its key is unusable: ${textOf(error)}`);
   }
-  return { ...(tls.ca !== '' && trusting(tidyPem(tls.ca))), ...own };
-}
-
-/** The client dials an address, and the certificate has the name. */
-export function identityOf(host: string): ConnectionOptions {
-  return {
-    ...(isIP(host) === 0 && { servername: host }),
-    checkServerIdentity: (_dialled, certificate) => checkServerIdentity(host, certificate),
-  };
 }
 
 export function textOf(error: unknown): string {
   return (error instanceof Error ? error.message || error.name : String(error)).split('\n')[0] ?? '';
 }
 
-/** Pasted PEM may be indented, or have lost its line ends. */
-export function tidyPem(text: string): string {
-  return pemBlocks(text)
-    .map(({ label, base64 }) => pem(label, base64))
-    .join('');
-}
-
-async function addressesOf(host: string): Promise<readonly string[]> {
-  if (host.startsWith('/')) return [host];
-  return new Promise((resolve, reject) =>
-    // With `all` the resolver gives a list.
-    checkedLookup(host, { all: true }, (error, found) =>
-      error ? reject(error) : resolve((found as LookupAddress[]).map(({ address }) => address)),
-    ),
-  );
+/** Connections to the addresses of `place`, the first to accept first. One that accepts may still be a replica. */
+async function* connectionsTo({ host, port, address = host }: Place, msMax: number): AsyncGenerator<Socket> {
+  if (address.startsWith('/')) return yield await dial({ path: address }, { msMax });
+  let left: readonly string[] | undefined;
+  const resolve = async () => (left ??= await checkedAddresses(address));
+  while (left?.length !== 0) {
+    const socket = await dial({ host, port, resolve }, { msMax });
+    const addresses = await resolve();
+    // The socket may spell its address otherwise than the URL does.
+    left = addresses.toSpliced(Math.max(0, addresses.indexOf(socket.remoteAddress ?? '')), 1);
+    yield socket;
+  }
 }

@@ -1,8 +1,12 @@
 /** Sessions with MySQL and MariaDB. */
-import { connect as dial, type Socket } from 'node:net';
+
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
-import { type Connection, type ConnectionOptions, createConnection, type SslOptions } from 'mysql2/promise';
-import { machineAuthorities } from '../authorities.ts';
+import { type ConnectionOptions, createConnection } from 'mysql2';
+import type { Connection } from 'mysql2/promise';
+import { startTls, type TlsOptions } from '../dial.ts';
+import { tlsOptions } from '../trust.ts';
 import {
   CONNECT_MS_MAX,
   certificatesOf,
@@ -27,32 +31,46 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const ways = address.places.flatMap((place) =>
     (mayBePlain ? [ssl, undefined] : [ssl]).map((ssl) => ({ ...place, ssl })),
   );
-  return firstReached(target, ways, (way, reached) => {
-    const host = target.tls.serverName || way.host;
-    const socket = reached.startsWith('/')
-      ? dial(reached)
-      : dial({ host: reached, port: way.port, noDelay: true });
-    // For an IP address the library names no host to TLS, which then checks the certificate against this member.
-    return enter(Object.assign(socket, { _host: host }), address.variables, {
+  return firstReached(target, ways, address.connectMsMax, ({ host, port, ssl }, socket) =>
+    enter(socket, ssl && (() => startTls(socket, host, ssl)), address.variables, {
       ...loginOf(target, address.user, address.password),
-      ...{ host, port: way.port, database: address.database, connectTimeout: address.connectMsMax },
-      ...(way.ssl && { ssl: way.ssl }),
-    });
-  });
+      ...{ host, port, database: address.database, connectTimeout: address.connectMsMax },
+    }),
+  );
 }
 
-async function sslOf(target: DatabaseTarget, { tls }: MysqlAddress): Promise<SslOptions | undefined> {
+async function sslOf(target: DatabaseTarget, { tls }: MysqlAddress): Promise<TlsOptions | undefined> {
   const certificates = certificatesOf(target);
   const isAsked =
     Object.keys(certificates).length > 0 || target.tls.isRequired || target.tls.serverName !== '';
   if (!isAsked && (tls === '' || tls === 'false')) return undefined;
   const verifies = !target.tls.skipsVerify && tls !== 'skip-verify' && (isAsked || tls === 'true');
-  const ca = certificates.ca ?? (verifies ? [...(await machineAuthorities())] : []);
-  return { ...certificates, ca, rejectUnauthorized: verifies, verifyIdentity: verifies };
+  return tlsOptions({ ...certificates, serverName: target.tls.serverName, skipVerify: !verifies });
+}
+
+/**
+ * The library's own handshake takes neither a context nor an intermediate as the anchor, so this replaces it. If a later version
+ * no longer calls `startTLS`, its handshake trusts nobody, and the tests of every client's TLS fail.
+ */
+function createSecured(socket: Socket, secure: () => Promise<Socket>, options: ConnectionOptions) {
+  const connection = createConnection({ ...options, ssl: { ca: [], rejectUnauthorized: true } });
+  const startTLS = (done: (error?: unknown) => void): void => {
+    const readers = socket.listeners('data');
+    socket.removeAllListeners('data');
+    secure()
+      .then((stream) => {
+        for (const read of readers) stream.on('data', (bytes) => read(bytes));
+        Object.assign(connection, { stream: stream.on('error', (error) => socket.destroy(error)) });
+        done();
+      })
+      .catch(done);
+  };
+  return Object.assign(connection, { startTLS });
 }
 
 async function enter(
   socket: Socket,
+  secure: (() => Promise<Socket>) | undefined,
   variables: readonly string[],
   options: ConnectionOptions,
 ): Promise<Link> {
@@ -60,15 +78,17 @@ async function enter(
   const ended = () => end.resolve();
   socket.on('error', ended).on('close', ended);
   try {
-    const connection = await createConnection({
+    const settings = {
       ...options,
       ...{ stream: socket, multipleStatements: true, rowsAsArray: true, disableEval: true },
       // MySQL 8 needs it for a login without TLS, and Go's driver does the same.
       allowPublicKeyRetrieval: true,
       // No server may ask for the files of this machine.
       flags: ['-LOCAL_FILES'],
-    });
-    connection.on('error', ended);
+    };
+    const opening = secure ? createSecured(socket, secure, settings) : createConnection(settings);
+    await once(opening.on('error', ended), 'connect');
+    const connection = opening.promise();
     const sql = [...variables.map((variable) => `SET ${variable}`), GREETING].join(';');
     await connection.query({ sql, timeout: CONNECT_MS_MAX });
     return {

@@ -2,8 +2,15 @@
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
 import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress, type TlsMode } from '../../config/database-address.ts';
-import { leave, tlsOptions, waysTo } from '../../storage/postgresql/connection.ts';
+import {
+  clientOver,
+  dialledAddress,
+  leave,
+  sslOptions,
+  waysTo,
+} from '../../storage/postgresql/connection.ts';
 import { logIn } from '../../storage/postgresql/login.ts';
+import { withName } from '../dial.ts';
 import { certificatesOf, firstReached, type Link, loginOf, notInNamespace, textOf } from './driver.ts';
 
 /** The second is how PgBouncer says it. */
@@ -27,18 +34,18 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const { user, password } = loginOf(target, address.user, address.password ?? '');
   const certificates = certificatesOf(target);
   const tls = { ...address.tls, mode: modeFor(address.tls.mode, target.tls) };
-  const ways = address.hosts.flatMap((host) => waysTo(host, tls.mode));
-  return firstReached(target, ways, async (way, host) =>
-    enter(address.auth, {
-      ...{ host, port: way.port, user, password: () => password },
-      database: address.database === address.user ? user : address.database,
-      application_name: address.applicationName ?? 'holdfast',
-      ...(address.options !== undefined && { options: address.options }),
-      ssl: way.tls && (await tlsOptions(tls, target.tls.serverName || way.host, certificates)),
-      ...(way.tls && tls.direct && { sslnegotiation: 'direct' as const }),
-      connectionTimeoutMillis: address.connectMsMax,
-    }),
-  );
+  const ways = address.hosts.flatMap((host) => waysTo({ ...host, address: dialledAddress(host) }, tls.mode));
+  const ssl = sslOptions(tls, { ...certificates, serverName: target.tls.serverName });
+  // Unusable files fail only the ways with TLS.
+  await ssl.catch(() => undefined);
+  const session = { ...address, user, database: address.database === address.user ? user : address.database };
+  return firstReached(target, ways, address.connectMsMax, async (way, socket) => {
+    const config = {
+      password: () => password,
+      ssl: way.tls && withName(way.host, await ssl),
+    };
+    return enter(address.auth, clientOver(socket, session, config));
+  });
 }
 
 /** An operator who names a CA or a server wants it checked, whatever the URL leaves open. */
@@ -49,8 +56,7 @@ function modeFor(mode: TlsMode, { isRequired, ca, serverName }: DatabaseTarget['
   return isRequired ? 'require' : mode;
 }
 
-async function enter(auth: DatabaseAddress['auth'], config: pg.ClientConfig): Promise<Link> {
-  const client = new pg.Client({ ...config, enableChannelBinding: auth.bindsChannel });
+async function enter(auth: DatabaseAddress['auth'], client: pg.Client): Promise<Link> {
   const ended = new Promise<void>((resolve) => client.on('error', () => resolve()));
   let late: NodeJS.Timeout | undefined;
   try {

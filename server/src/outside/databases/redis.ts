@@ -1,16 +1,17 @@
 /** Sessions with Redis and Valkey. */
-import type { ConnectionOptions } from 'node:tls';
+
+import type { Socket } from 'node:net';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '@holdfast/core/base/database-url';
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
-import { Redis, type RedisOptions } from 'iovalkey';
+import { AbstractConnector, Redis, type RedisOptions } from 'iovalkey';
 import { hostOf } from '../addresses.ts';
-import { trustingMachine } from '../authorities.ts';
+import { startTls } from '../dial.ts';
+import { tlsOptions } from '../trust.ts';
 import {
   CONNECT_MS_MAX,
   certificatesOf,
   FAREWELL_MS_MAX,
   firstReached,
-  identityOf,
   type Link,
   loginOf,
   textOf,
@@ -22,9 +23,7 @@ const PLAIN_CLIENT: RedisOptions = {
   retryStrategy: () => null,
   enableOfflineQueue: false,
   enableReadyCheck: false,
-  connectTimeout: CONNECT_MS_MAX,
   commandTimeout: CONNECT_MS_MAX,
-  disconnectTimeout: FAREWELL_MS_MAX,
 };
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
@@ -42,25 +41,30 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   );
   const place = { host: hostOf(url), port: Number(url.port || 6379) };
   const isEncrypted = target.tls.isRequired || ['rediss:', 'valkeys:'].includes(url.protocol);
-  const tls = isEncrypted && (await tlsOf(target, place.host));
-  return firstReached(target, [place], ({ port }, host) =>
-    enter({ host, port, ...(tls && { tls }) }, user || 'default', password),
-  );
+  const { serverName, skipsVerify: skipVerify } = target.tls;
+  const tls = isEncrypted && (await tlsOptions({ ...certificatesOf(target), serverName, skipVerify }));
+  return firstReached(target, [place], CONNECT_MS_MAX, async ({ host }, plain) => {
+    const socket = tls ? await startTls(plain, host, tls, { msMax: CONNECT_MS_MAX }) : plain;
+    return enter(socket, user || 'default', password);
+  });
 }
 
-async function tlsOf(target: DatabaseTarget, host: string): Promise<ConnectionOptions> {
-  const certificates = certificatesOf(target);
-  const verifies = !target.tls.skipsVerify;
-  return {
-    ...certificates,
-    ...identityOf(target.tls.serverName || host),
-    ...(verifies && certificates.ca === undefined && { secureContext: await trustingMachine(certificates) }),
-    rejectUnauthorized: verifies,
+/** Gives the library a connection that is open. */
+function connectorOf(socket: Socket) {
+  return class extends AbstractConnector {
+    constructor() {
+      super(FAREWELL_MS_MAX);
+      this.stream = socket;
+    }
+
+    async connect(): Promise<Socket> {
+      return socket;
+    }
   };
 }
 
-async function enter(options: RedisOptions, user: string, password: string): Promise<Link> {
-  const client = new Redis({ ...PLAIN_CLIENT, ...options });
+async function enter(socket: Socket, user: string, password: string): Promise<Link> {
+  const client = new Redis({ ...PLAIN_CLIENT, Connector: connectorOf(socket) });
   // A failed `connect` says only that the connection is closed.
   let cause: unknown;
   client.on('error', (error) => {

@@ -1,26 +1,13 @@
 /** The port to LDAP directories. The library is loaded by the first session. */
-import { createSecureContext, type SecureContext } from 'node:tls';
-import { type Directories, DirectoryFailure, type DirectoryTarget } from '@holdfast/core/base/directories';
-import { RecentlyUsed } from '@holdfast/core/base/recently-used';
-import { trusting, trustingMachine } from '../authorities.ts';
-import { textOf, tidyPem } from '../databases/driver.ts';
+import { type Directories, DirectoryFailure } from '@holdfast/core/base/directories';
+import { textOf } from '../databases/driver.ts';
+import { keyPair } from '../key-pair.ts';
 
 /** A directory that accepts connections and never answers must not use up the descriptors of the process. */
 const SESSIONS_OF_DIRECTORY_MAX = 512;
-/** A context with the machine's CAs takes 40 ms to build. */
-const CONTEXTS_MAX = 32;
-const VERSIONS = { tls10: 'TLSv1', tls11: 'TLSv1.1', tls12: 'TLSv1.2', tls13: 'TLSv1.3' } as const;
 
 export function createDirectories(): Directories {
   const sessions = new Map<string, number>();
-  const contexts = new RecentlyUsed<SecureContext>(CONTEXTS_MAX);
-
-  async function trust({ tls }: DirectoryTarget): Promise<SecureContext> {
-    const key = JSON.stringify(tls);
-    const context = contexts.get(key) ?? (await contextOf(tls));
-    contexts.set(key, context);
-    return context;
-  }
 
   return {
     async session(target, signal, work) {
@@ -31,7 +18,7 @@ export function createDirectories(): Directories {
       sessions.set(name, open + 1);
       try {
         const { runSession } = await import('./session.ts');
-        return await runSession(target, () => trust(target), signal, work);
+        return await runSession(target, signal, work);
       } finally {
         const left = (sessions.get(name) ?? 1) - 1;
         if (left === 0) sessions.delete(name);
@@ -39,34 +26,12 @@ export function createDirectories(): Directories {
       }
     },
     async keyPairProblem(certificate, key) {
-      const pair = { cert: tidyPem(certificate), key: tidyPem(key) };
-      if (pair.cert === '' || pair.key === '') return 'failed to find any PEM data';
       try {
-        createSecureContext(pair);
+        keyPair(certificate, key);
         return undefined;
       } catch (error) {
         return textOf(error);
       }
     },
   };
-}
-
-async function contextOf({
-  ca,
-  certificate,
-  key,
-  skipsVerify,
-  minVersion,
-  maxVersion,
-}: DirectoryTarget['tls']) {
-  const options = {
-    minVersion: VERSIONS[minVersion],
-    maxVersion: VERSIONS[maxVersion],
-    // OpenSSL offers the versions before 1.2 only at this level.
-    ...(minVersion < 'tls12' && { ciphers: 'DEFAULT@SECLEVEL=0' }),
-    ...(key !== '' && { cert: tidyPem(certificate), key: tidyPem(key) }),
-  };
-  return ca === '' && !skipsVerify
-    ? trustingMachine(options)
-    : createSecureContext({ ...options, ...trusting(ca) });
 }

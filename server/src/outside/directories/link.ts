@@ -37,12 +37,10 @@ export class Link {
   }
 
   /** For StartTLS. Bytes that arrived in clear behind the last reply must not count as protected. */
-  wrap<S extends Socket>(secure: (socket: Socket) => S): S {
+  async wrap(secure: (socket: Socket) => Promise<Socket>): Promise<void> {
     if (this.#ending !== undefined || this.#unread.length > 0)
       throw new Error(this.#ending ?? 'the directory sent data before the TLS handshake');
-    const socket = secure(this.#socket.off('data', this.#receive));
-    this.#socket = this.#watched(socket);
-    return socket;
+    this.#socket = this.#watched(await secure(this.#socket.off('data', this.#receive)));
   }
 
   close(): void {

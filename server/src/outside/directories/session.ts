@@ -1,7 +1,4 @@
 /** Connects to the first URL of a directory that answers, and runs the operations of a session. */
-import { once } from 'node:events';
-import { connect } from 'node:net';
-import { type SecureContext, connect as secure } from 'node:tls';
 import {
   type Change,
   DirectoryFailure,
@@ -13,12 +10,15 @@ import {
 } from '@holdfast/core/base/directories';
 import type { Signal } from '@holdfast/core/base/env';
 import { BindRequest, ExtendedRequest, ProtocolOperation } from 'ldapts';
-import { checkedLookup, hostOf } from '../addresses.ts';
-import { identityOf, textOf } from '../databases/driver.ts';
+import { checkedAddresses, hostOf } from '../addresses.ts';
+import { textOf } from '../databases/driver.ts';
+import { dial, startTls } from '../dial.ts';
+import { type Trust, tlsOptions } from '../trust.ts';
 import { type Answer, Link } from './link.ts';
 import { changeRequest, searchRequest } from './messages.ts';
 
 const START_TLS = '1.3.6.1.4.1.1466.20037';
+const VERSIONS = { tls10: 'TLSv1', tls11: 'TLSv1.1', tls12: 'TLSv1.2', tls13: 'TLSv1.3' } as const;
 const DIAGNOSTIC_LENGTH_MAX = 500;
 
 /** Servers differ in what they answer for a wrong password, an unknown name, and a locked or disabled account. */
@@ -33,13 +33,12 @@ const DENIALS: readonly number[] = [
 
 export async function runSession<T>(
   target: DirectoryTarget,
-  trust: () => Promise<SecureContext>,
   signal: Signal,
   work: (session: DirectorySession) => Promise<T>,
 ): Promise<T> {
   const reasons: string[] = [];
   for (const url of target.urls) {
-    const link = await open(url, target, trust, signal).catch((error: unknown) => {
+    const link = await open(url, target, signal).catch((error: unknown) => {
       reasons.push(`error connecting to host "${url}": ${textOf(error)}`);
     });
     if (link === undefined) continue;
@@ -56,37 +55,48 @@ export async function runSession<T>(
   throw new DirectoryFailure('unreached', reasons.join('; '));
 }
 
-async function open(
-  address: string,
-  { startTls, tls, connectMs }: DirectoryTarget,
-  trust: () => Promise<SecureContext>,
-  signal: Signal,
-): Promise<Link> {
+async function open(address: string, target: DirectoryTarget, signal: Signal): Promise<Link> {
   const url = new URL(address);
   const host = hostOf(url);
   const isLdaps = url.protocol === 'ldaps:';
-  const secureContext = isLdaps || startTls ? await trust() : undefined;
-  if (signal.aborted) throw new Error('the request was cancelled');
+  const tls = isLdaps || target.startTls ? await tlsOptions(trustOf(target.tls)) : undefined;
   const port = Number(url.port || (isLdaps ? 636 : 389));
-  const socket = connect({ host, port, lookup: checkedLookup, noDelay: true });
-  const link = new Link(socket);
-  const closed = new Promise<never>((_, reject) =>
-    socket.once('close', () => reject(new Error('the directory closed the connection'))),
-  );
-  closed.catch(() => undefined);
-  const inTime = { signal: AbortSignal.timeout(connectMs) };
+  const until = performance.now() + target.connectMs;
+  const left = () => ({ signal, msMax: Math.max(1, until - performance.now()) });
+  const link = new Link(await dial({ host, port, resolve: checkedAddresses }, left()));
+  if (tls === undefined) return link;
+  const abort = () => link.abort('it could not be opened');
+  signal.addEventListener('abort', abort, { once: true });
   try {
-    await once(socket, 'connect', inTime);
-    if (secureContext === undefined) return link;
-    if (!isLdaps) succeeded(await link.ask(new ExtendedRequest({ messageId: 0, oid: START_TLS }), connectMs));
-    const options = { secureContext, rejectUnauthorized: !tls.skipsVerify, ...identityOf(host) };
-    const secured = link.wrap((plain) => secure({ ...options, socket: plain }));
-    await Promise.race([once(secured, 'secureConnect', inTime), closed]);
+    if (!isLdaps)
+      succeeded(await link.ask(new ExtendedRequest({ messageId: 0, oid: START_TLS }), left().msMax));
+    await link.wrap((plain) => startTls(plain, host, tls, left()));
     return link;
   } catch (error) {
-    link.abort('it could not be opened');
-    throw inTime.signal.aborted ? new Error('the connection timed out') : error;
+    abort();
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', abort);
   }
+}
+
+function trustOf({
+  ca,
+  certificate,
+  key,
+  skipsVerify,
+  minVersion,
+  maxVersion,
+}: DirectoryTarget['tls']): Trust {
+  return {
+    ca: ca || undefined,
+    ...(key !== '' && { cert: certificate, key }),
+    skipVerify: skipsVerify,
+    minVersion: VERSIONS[minVersion],
+    maxVersion: VERSIONS[maxVersion],
+    // OpenSSL offers the versions before 1.2 only at this level.
+    ...(minVersion < 'tls12' && { ciphers: 'DEFAULT@SECLEVEL=0' }),
+  };
 }
 
 function sessionOn(link: Link, timeoutMs: number): DirectorySession {

@@ -1,18 +1,17 @@
 /** The API server of a Kubernetes cluster, as a pod or a kubeconfig file reaches it. */
-import type { ConnectionOptions } from 'node:tls';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { hostPortText } from '../../config/address.ts';
-import { trusting } from '../authorities.ts';
 import { askConfigured, jsonObjectOf, quoted } from '../configured.ts';
 import { POD_FOLDER, readPodFiles } from '../pod-files.ts';
 import type { Variables } from '../proxy.ts';
+import type { Trust } from '../trust.ts';
 
 export type ApiAccess = {
   /** May end in a path prefix, as behind Rancher. */
   readonly server: string;
   readonly authorization: string | undefined;
-  readonly tls: ConnectionOptions | undefined;
+  readonly tls: Trust | undefined;
 };
 
 export type ApiRequest = {
@@ -39,7 +38,7 @@ export async function inClusterAccess(server: string, folder = POD_FOLDER): Prom
   if (caPem === undefined || token === undefined) {
     throw new Fault(`cannot read token and ca.crt in ${folder}: mount the service account token`);
   }
-  return { server, authorization: `Bearer ${token.trim()}`, tls: trusting(caPem) };
+  return { server, authorization: `Bearer ${token.trim()}`, tls: { ca: caPem } };
 }
 
 /** The object that the API server returns. Throws Fault with the server's reason for a refusal. */

@@ -1,11 +1,12 @@
 /** The current context of a kubeconfig file. Errors never quote the file, which holds credentials. */
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import type { ConnectionOptions } from 'node:tls';
+import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
-import { trusting, trustingMachine } from '../authorities.ts';
+import { keyPair } from '../key-pair.ts';
+import type { Trust } from '../trust.ts';
 import type { ApiAccess } from './api.ts';
 
 /** Throws Fault when the file cannot be used. */
@@ -52,15 +53,13 @@ async function authorizationOf(user: unknown, folder: string): Promise<string | 
   return token === '' ? undefined : `Bearer ${token.trim()}`;
 }
 
-async function tlsOf(cluster: unknown, user: unknown, folder: string): Promise<ConnectionOptions> {
-  const ca = await pemOf(cluster, 'certificate-authority', folder);
+async function tlsOf(cluster: unknown, user: unknown, folder: string): Promise<Trust> {
   const cert = await pemOf(user, 'client-certificate', folder);
-  const identity = cert === '' ? {} : { cert, key: await pemOf(user, 'client-key', folder) };
-  const servername = textAt(cluster, 'tls-server-name');
   return {
-    ...(ca === '' ? { secureContext: await trustingMachine(identity) } : { ...trusting(ca), ...identity }),
-    ...(servername && { servername }),
-    rejectUnauthorized: fieldOf(cluster, 'insecure-skip-tls-verify') !== true,
+    ca: (await pemOf(cluster, 'certificate-authority', folder)) || undefined,
+    ...(cert !== '' && keyPair(cert, await pemOf(user, 'client-key', folder))),
+    serverName: textAt(cluster, 'tls-server-name'),
+    skipVerify: fieldOf(cluster, 'insecure-skip-tls-verify') === true,
   };
 }
 
@@ -68,6 +67,6 @@ async function tlsOf(cluster: unknown, user: unknown, folder: string): Promise<C
 async function pemOf(owner: unknown, name: string, folder: string): Promise<string> {
   const inline = textAt(owner, `${name}-data`);
   const file = textAt(owner, name);
-  if (inline !== '' || file === '') return Buffer.from(inline, 'base64').toString();
-  return readFile(resolve(folder, file), 'utf8');
+  if (inline !== '' || file === '') return pemText(Buffer.from(inline, 'base64'));
+  return pemText(await readFile(resolve(folder, file)));
 }

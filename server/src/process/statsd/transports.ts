@@ -1,8 +1,7 @@
 /** The sockets to a collector of metrics. None waits: what cannot be sent now is dropped. */
 
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import type { HostPort } from '../../config/address.ts';
+import { dial } from '../../outside/dial.ts';
 import { openUdp } from '../udp.ts';
 
 export type Transport = {
@@ -33,11 +32,7 @@ export function overUdp({ host, port }: HostPort): OpenTransport {
 
 export function overTcp({ host, port }: HostPort): OpenTransport {
   return async (failed) => {
-    const socket = connect({ host, port }).unref();
-    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS_MAX) }).catch((error: unknown) => {
-      socket.destroy();
-      throw error;
-    });
+    const socket = await dial({ host, port }, { msMax: CONNECT_MS_MAX, isBackground: true });
     socket.on('error', failed).on('end', () => failed(new Error('the collector closed the connection')));
     socket.resume();
     return {

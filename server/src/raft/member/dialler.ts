@@ -1,11 +1,11 @@
 /** Opens TLS connections to the cluster ports of other nodes, and tells who answered. */
-import { once } from 'node:events';
-import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
-import { credentials, reasonOf } from '../../cluster/credentials.ts';
+import { clusterTls, reasonOf } from '../../cluster/credentials.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
+import { dialTls, type TlsOptions } from '../../outside/dial.ts';
 import { type Remote, remoteOf } from './identity.ts';
 import type { SOCKETS } from './sockets.ts';
 
@@ -19,39 +19,28 @@ export type Dialled = Remote & { readonly socket: TLSSocket };
 export class Dialler {
   readonly material: TlsMaterial;
   readonly #crypto: Crypto;
-  readonly #context: SecureContext;
+  readonly #tls: TlsOptions;
 
   constructor(crypto: Crypto, material: TlsMaterial) {
     this.material = material;
     this.#crypto = crypto;
-    this.#context = createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' });
+    this.#tls = { ...clusterTls(material), ALPNProtocols: [ALPN] };
   }
 
   /** A connection to whichever node has a certificate of this cluster's CA. The caller checks the pin. */
   async dial(address: string, channel: Channel, msMax: number = DIAL_MS_MAX): Promise<Dialled> {
-    const socket = connect({
-      ...splitAddress(address),
-      secureContext: this.#context,
-      servername: serverName(channel),
-      ALPNProtocols: [ALPN],
-      rejectUnauthorized: true,
-      checkServerIdentity: () => undefined,
-    });
-    socket.on('error', () => socket.destroy());
-    // A dial must not delay the end of the process.
-    socket.unref();
-    const signal = AbortSignal.timeout(msMax);
+    const tls = { ...this.#tls, servername: serverName(channel) };
+    let socket: TLSSocket | undefined;
     try {
-      await once(socket, 'secureConnect', { signal });
+      socket = await dialTls(splitAddress(address), tls, { msMax, isBackground: true });
+      socket.on('error', () => socket?.destroy());
       const certificate = socket.getPeerX509Certificate();
       if (certificate === undefined || socket.alpnProtocol !== ALPN)
         throw new Error(`it does not speak ${ALPN}`);
       return { socket, ...remoteOf(this.#crypto, certificate.raw) };
     } catch (error) {
-      socket.destroy();
-      throw new Fault(
-        `dial ${address}: ${signal.aborted || !(error instanceof Error) ? 'timed out' : reasonOf(error)}`,
-      );
+      socket?.destroy();
+      throw new Fault(`dial ${address}: ${error instanceof Error ? reasonOf(error) : error}`);
     }
   }
 

@@ -4,11 +4,12 @@
  */
 import { once } from 'node:events';
 import { mkdtemp, readdir, rm, utimes } from 'node:fs/promises';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
+import { dial } from '../../outside/dial.ts';
 
 /** Where the local etcd listens. */
 export const SOCKETS = { peer: 'peer:0', client: 'client:0' } as const;
@@ -63,8 +64,6 @@ export async function listenAt(path: string, accept: (socket: Socket) => void): 
   return server;
 }
 
-export async function connectTo(path: string): Promise<Socket> {
-  const socket = connect(path);
-  await once(socket, 'connect');
-  return socket;
+export function connectTo(path: string): Promise<Socket> {
+  return dial({ path });
 }

@@ -1,15 +1,7 @@
 /** Requests to the server that has the transit engine. */
 import { readFile } from 'node:fs/promises';
-import { isIP } from 'node:net';
-import {
-  type ConnectionOptions,
-  checkServerIdentity,
-  createSecureContext,
-  type SecureContext,
-} from 'node:tls';
 import { pastedText, withoutMark } from '@holdfast/api/text';
 import { SealError } from '@holdfast/core/seal/key-wrapper';
-import { trusting, trustingMachine } from '../../outside/authorities.ts';
 import { quoted } from '../../outside/configured.ts';
 import { type JsonReply, postJson } from '../http.ts';
 import type { TransitConfig } from './settings.ts';
@@ -19,7 +11,6 @@ const REDIRECTS_MAX = 3;
 
 export class TransitConnection {
   readonly #config: TransitConfig;
-  #context: SecureContext | undefined;
 
   constructor(config: TransitConfig) {
     this.#config = config;
@@ -33,7 +24,7 @@ export class TransitConnection {
   }
 
   async post(path: string, body: object, signal: AbortSignal): Promise<JsonReply> {
-    const { address, namespace } = this.#config;
+    const { address, namespace, tls } = this.#config;
     const token = await this.token();
     const headers = {
       // An agent with require_request_header refuses requests without it.
@@ -45,7 +36,6 @@ export class TransitConnection {
     const escaped = path.split('/').map(encodeURIComponent).join('/');
     let url = new URL(`${socketPath === undefined ? address : 'http://localhost'}/v1/${escaped}`);
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-      const tls = url.protocol === 'https:' ? await this.#tls() : undefined;
       const reply = await postJson({ url, headers, tls, socketPath }, body, signal);
       const { location } = reply.headers;
       if (location === undefined || reply.status < 301 || reply.status > 308) return reply;
@@ -56,21 +46,6 @@ export class TransitConnection {
       url = next;
     }
     throw new SealError('unreachable', `${address} redirects more than ${REDIRECTS_MAX} times`);
-  }
-
-  async #tls(): Promise<ConnectionOptions> {
-    const { ca, client, serverName, skipVerify } = this.#config.tls;
-    this.#context ??=
-      ca === undefined ? await trustingMachine(client) : createSecureContext({ ...trusting(ca), ...client });
-    return {
-      secureContext: this.#context,
-      rejectUnauthorized: !skipVerify,
-      ...(serverName !== undefined && {
-        // SNI cannot carry an IP address.
-        servername: isIP(serverName) === 0 ? serverName : '',
-        checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
-      }),
-    };
   }
 }
 

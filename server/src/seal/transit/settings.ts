@@ -1,22 +1,14 @@
 /** `seal "transit"`. */
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { createSecureContext } from 'node:tls';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import { pastedText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import type { SealValues } from '../../config/seal-values.ts';
+import { filesBelow } from '../../outside/authorities.ts';
+import { type KeyPair, keyPair } from '../../outside/key-pair.ts';
+import type { Trust } from '../../outside/trust.ts';
 import type { SealType } from '../seal-types.ts';
 
 export type TransitKey = { readonly mount: string; readonly name: string };
-
-export type TransitTls = {
-  /** PEM. Undefined trusts the CAs of this machine. */
-  readonly ca: string | undefined;
-  readonly client: { readonly cert: string; readonly key: string } | undefined;
-  readonly serverName: string | undefined;
-  readonly skipVerify: boolean;
-};
 
 export type TransitConfig = {
   /** An http, https or unix URL. */
@@ -29,7 +21,7 @@ export type TransitConfig = {
   readonly key: TransitKey;
   readonly keyIdPrefix: string;
   readonly renews: boolean;
-  readonly tls: TransitTls;
+  readonly tls: Trust;
 };
 
 /** The default of Vault's client. */
@@ -88,10 +80,10 @@ function headerValue(values: SealValues<Name>, name: Name): string | undefined {
   return /^[ -~]*$/.test(text) ? text || undefined : values.problem(name, 'has non-printable characters');
 }
 
-function readTls(values: SealValues<Name>): TransitTls {
+function readTls(values: SealValues<Name>): Trust {
   return {
     ca: readAuthorities(values),
-    client: readClientCertificate(values),
+    ...readClientCertificate(values),
     serverName: values.text('tls_server_name'),
     skipVerify: values.bool('tls_skip_verify'),
   };
@@ -112,25 +104,23 @@ function readAuthorities(values: SealValues<Name>): string | undefined {
   const folder = values.text('tls_ca_path');
   if (folder === undefined) return undefined;
   try {
-    const certificates = readdirSync(folder)
-      .map((entry) => join(folder, entry))
-      .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
-      .map((path) => certificatesPem(values.file('tls_ca_path', path) ?? ''));
+    const certificates = filesBelow(folder).map((path) =>
+      certificatesPem(values.file('tls_ca_path', path) ?? ''),
+    );
     return certificates.join('') || values.problem('tls_ca_path', 'has no PEM certificate');
   } catch (error) {
     return values.problem('tls_ca_path', `cannot be read: ${messageOf(error)}`);
   }
 }
 
-function readClientCertificate(values: SealValues<Name>): TransitTls['client'] {
+function readClientCertificate(values: SealValues<Name>): KeyPair | undefined {
   const cert = readPem(values, 'tls_client_cert');
   const key = readPem(values, 'tls_client_key');
   if (cert === undefined && key === undefined) return undefined;
   if (cert === undefined) return values.missing('tls_client_cert');
   if (key === undefined) return values.missing('tls_client_key');
   try {
-    createSecureContext({ cert, key });
-    return { cert, key };
+    return keyPair(cert, key);
   } catch {
     return values.problem(
       'tls_client_key',

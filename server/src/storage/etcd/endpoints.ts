@@ -1,36 +1,32 @@
 /** The endpoints of an etcd cluster that `storage "etcd"` names: by address or by SRV records, with or without TLS. */
 import { Resolver } from 'node:dns/promises';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import { isIP, type Socket } from 'node:net';
+import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdAddress, EtcdConfig } from '../../config/etcd-stanza.ts';
+import { dial, dialTls, type TlsOptions } from '../../outside/dial.ts';
+import { tlsOptions } from '../../outside/trust.ts';
 import type { Endpoint } from './link.ts';
 
 /** The files are read for each connection, so that renewed certificates are used without a restart. */
 export function endpointOf(address: EtcdAddress, files: EtcdConfig['tls']): Endpoint {
   const open = async (signal: AbortSignal): Promise<Socket> => {
-    if (address.kind === 'unix') return connected(connect(address.path), 'connect', signal);
-    const { host, port } = address;
-    if (!address.tls) return connected(connect({ host, port, noDelay: true }), 'connect', signal);
-    const secureContext = await loadTls(files);
-    const named = isIP(host) === 0 && { servername: host };
-    const socket = connectTls({ host, port, secureContext, ALPNProtocols: ['h2'], ...named });
-    return connected(socket.setNoDelay(), 'secureConnect', signal);
+    if (address.kind === 'unix' || !address.tls) return dial(address, { signal });
+    return dialTls(address, { ...(await loadTls(files)), ALPNProtocols: ['h2'] }, { signal });
   };
   if (address.kind === 'unix') return { name: address.path, open };
   return { name: `${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${address.port}`, open };
 }
 
 /** Rejects with Fault if a file is missing or holds no certificate or key. */
-export async function loadTls({ caFile, certFile, keyFile }: EtcdConfig['tls']): Promise<SecureContext> {
+export async function loadTls({ caFile, certFile, keyFile }: EtcdConfig['tls']): Promise<TlsOptions> {
   try {
     const [ca, cert, key] = await Promise.all(
-      [caFile, certFile, keyFile].map((file) => (file === '' ? undefined : readFile(file))),
+      [caFile, certFile, keyFile].map((file) => (file === '' ? undefined : readFile(file).then(pemText))),
     );
-    return createSecureContext({ ca, cert, key });
+    return await tlsOptions({ ca, cert, key });
   } catch (error) {
     throw new Fault(`cannot load the TLS files of storage "etcd": ${messageOf(error)}`, error);
   }
@@ -53,14 +49,4 @@ export async function addressesOf(
     (tls.caFile + tls.certFile === '' ? [true, false] : [true]).map(lookUp),
   );
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
-}
-
-async function connected(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
-  try {
-    await once(socket, event, { signal });
-    return socket;
-  } catch (error) {
-    socket.destroy();
-    throw error;
-  }
 }

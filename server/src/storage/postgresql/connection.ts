@@ -5,14 +5,15 @@
  * Of several hosts the one that takes writes is used (hosts.ts): a replica may lack what was just written.
  */
 import { readFileSync } from 'node:fs';
-import { isIP } from 'node:net';
-import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
-import { certificatesPem, pemText } from '@holdfast/api/pem';
+import { isIP, type Socket } from 'node:net';
+import { pemText } from '@holdfast/api/pem';
+import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { pem, pemBlocks } from '@holdfast/core/x509/pem';
 import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
-import { trusting, trustingMachine } from '../../outside/authorities.ts';
+import { dial, type TlsOptions, withName } from '../../outside/dial.ts';
+import { type Trust, tlsOptions } from '../../outside/trust.ts';
 import { Hosts, mostTelling, type Reached } from './hosts.ts';
 import { logIn } from './login.ts';
 import { passwordFromFile } from './password-file.ts';
@@ -150,18 +151,22 @@ export class Connection {
 
   /** Logs in at a server that is no replica. */
   async #enter(way: Way, signal: AbortSignal): Promise<Pick<Session, 'client' | 'readOnly'>> {
-    const client = this.#clientFor(way, way.tls && (await tlsOptions(this.#address.tls, way.host)));
-    signal.throwIfAborted();
+    const ssl = way.tls && withName(way.host, await sslOptions(this.#address.tls));
     const database = placeText(way);
+    const unreached = (error: unknown): never => {
+      const { kind, message, state } = connectProblem(error);
+      throw new DatabaseProblem(kind, `cannot reach the database at ${database}: ${message}`, state);
+    };
+    const host = dialledAddress(way);
+    const target = host.startsWith('/') ? { path: host } : { host, port: way.port };
+    const socket = await dial(target, { signal, msMax: this.#address.connectMsMax }).catch(unreached);
+    const client = this.#clientFor(socket, way, ssl);
     const giveUp = () => client.connection.stream.destroy();
     signal.addEventListener('abort', giveUp);
     try {
       const [facts] = await logIn(client, this.#address.auth)
         .then(() => ask(client, FACTS, [], this.#address.connectMsMax))
-        .catch((error: unknown) => {
-          const { kind, message, state } = connectProblem(error);
-          throw new DatabaseProblem(kind, `cannot reach the database at ${database}: ${message}`, state);
-        });
+        .catch(unreached);
       const [replica, readOnly] = facts ?? [true, true];
       if (replica) {
         throw new DatabaseProblem('unreached', `the database at ${database} is a read-only replica`);
@@ -179,17 +184,10 @@ export class Connection {
     }
   }
 
-  #clientFor(way: Way, ssl: ConnectionOptions | false): pg.Client {
-    const { user, database, applicationName, options, connectMsMax, tls, auth } = this.#address;
-    const { address: host = way.host, port } = way;
-    const client = new pg.Client({
-      ...{ host, port, user, database, application_name: applicationName ?? 'holdfast' },
-      ...(options !== undefined && { options }),
+  #clientFor(socket: Socket, way: Way, ssl: TlsOptions | false): pg.Client {
+    const client = clientOver(socket, this.#address, {
       password: () => this.#password(way),
       ssl,
-      enableChannelBinding: auth.bindsChannel,
-      ...(way.tls && tls.direct && { sslnegotiation: 'direct' as const }),
-      connectionTimeoutMillis: connectMsMax,
       keepAlive: true,
       keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
       pipeline: true,
@@ -224,6 +222,36 @@ async function ask(
   return rows;
 }
 
+/** A client on an open connection. Only `address` counts: the driver would fill each gap from PGOPTIONS and its like. */
+export function clientOver(socket: Socket, address: DatabaseAddress, config: pg.ClientConfig): pg.Client {
+  const { user, database, options, applicationName, connectMsMax, tls, auth } = address;
+  const connect = () => process.nextTick(() => socket.emit('connect'));
+  const client = new pg.Client({
+    ...config,
+    stream: () => Object.assign(socket, { connect }),
+    // It is not dialled. A name would replace the server name of `config.ssl`.
+    host: '0.0.0.0',
+    application_name: applicationName ?? 'holdfast',
+    client_encoding: 'utf8',
+    sslnegotiation: config.ssl && tls.direct ? 'direct' : 'postgres',
+    enableChannelBinding: auth.bindsChannel,
+    connectionTimeoutMillis: connectMsMax,
+  });
+  // The constructor takes an empty setting for a missing one.
+  Object.assign(Reflect.get(client, 'connectionParameters'), {
+    user,
+    database,
+    options,
+    replication: undefined,
+  });
+  return Object.assign(client, { user, database });
+}
+
+/** A name, an IP address, or the path of the socket in a folder. */
+export function dialledAddress({ host, port, address = host }: DatabaseHost): string {
+  return address.startsWith('/') ? `${address}/.s.PGSQL.${port}` : address;
+}
+
 export async function leave(client: pg.Client): Promise<void> {
   const late = setTimeout(() => client.connection.stream.destroy(), CLOSE_MS_MAX);
   await client.end().catch(() => undefined);
@@ -239,33 +267,23 @@ export function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode'])
 }
 
 /** Read for each connection, so that renewed files are used. The modes mean what they mean to PostgreSQL's programs. */
-export async function tlsOptions(
-  tls: DatabaseAddress['tls'],
-  host: string,
-  inline: Pick<ConnectionOptions, 'ca' | 'cert' | 'key'> = {},
-): Promise<ConnectionOptions> {
+export async function sslOptions(tls: DatabaseAddress['tls'], inline: Trust = {}): Promise<TlsOptions> {
   const own = tls.rootCertificate !== undefined && tls.rootCertificate !== 'system';
   const checksChain = tls.mode.startsWith('verify') || (tls.mode === 'require' && own);
-  const options: ConnectionOptions = {
-    rejectUnauthorized: checksChain,
-    // The client may connect to an address, and the certificate has the name.
-    ...(isIP(host) === 0 && { servername: host }),
-    checkServerIdentity: (_connected, certificate) =>
-      tls.mode === 'verify-full' ? checkServerIdentity(host, certificate) : undefined,
+  const options = await tlsOptions({
+    skipVerify: !checksChain,
     ...(tls.versionMin !== undefined && { minVersion: tls.versionMin }),
     ...(tls.versionMax !== undefined && { maxVersion: tls.versionMax }),
     ...(tls.revocationList !== undefined && { crl: revocationLists(tls.revocationList) }),
-    ...(own && trusting(readTlsFile('sslrootcert', tls.rootCertificate))),
-    ...(tls.certificate !== undefined && {
-      cert: certificatesPem(readTlsFile('sslcert', tls.certificate)) || 'none',
-    }),
+    ...(own && { ca: readTlsFile('sslrootcert', tls.rootCertificate) }),
+    ...(tls.certificate !== undefined && { cert: readTlsFile('sslcert', tls.certificate) }),
     ...(tls.key !== undefined && { key: readTlsFile('sslkey', tls.key) }),
     ...(tls.keyPassword !== undefined && { passphrase: tls.keyPassword }),
     ...inline,
-  };
-  return checksChain && options.ca === undefined
-    ? { ...options, secureContext: await trustingMachine(options) }
-    : options;
+  }).catch((error: unknown) => {
+    throw new DatabaseProblem('rejected', `cannot use the TLS settings: ${messageOf(error)}`);
+  });
+  return tls.mode === 'verify-full' ? options : { ...options, checkServerIdentity: () => undefined };
 }
 
 /** Node.js reads only the first CRL of a text. */

@@ -1,0 +1,67 @@
+/** Opens an HTTP request of the server or the command line: directly or through a proxy, with or without TLS. */
+import type { Agent, ClientRequest, OutgoingHttpHeaders } from 'node:http';
+import type { Socket } from 'node:net';
+import { dial, dialTls, type Resolve, startTls } from './dial.ts';
+import { dialThrough, forwarded, placeOf } from './proxy.ts';
+import { type Trust, tlsOptions } from './trust.ts';
+
+export type Route = {
+  readonly url: URL;
+  readonly tls?: Trust | undefined;
+  readonly proxy?: URL | undefined;
+  /** An https proxy is verified even if the server is not: the proxy's password is not the caller's to risk. */
+  readonly verifiesProxy?: boolean;
+  /** A Unix socket to dial in place of the URL's host. */
+  readonly socketPath?: string | undefined;
+  readonly resolve?: Resolve | undefined;
+};
+
+export type Asking = {
+  readonly method: string;
+  readonly headers: OutgoingHttpHeaders;
+  readonly signal: AbortSignal | undefined;
+  /** Of `connectionPool`. Without one the connection ends with the request. */
+  readonly agent?: Agent | undefined;
+};
+
+/** An `import` would load all of the module, WebSockets included, which takes longer than the rest of a command. */
+const http = () => process.getBuiltinModule('node:http');
+
+/** The caller sends the body. A failure to connect is the request's `error`. */
+export function openRequest(route: Route, asking: Asking): ClientRequest {
+  const { url, proxy } = route;
+  return http().request({
+    ...asking,
+    ...placeOf(url),
+    defaultPort: url.protocol === 'https:' ? 443 : 80,
+    path: url.pathname + url.search,
+    ...(proxy && forwarded(proxy, url, asking.headers)),
+    createConnection: (_options, done) =>
+      void connect(route, asking.signal).then(
+        (socket) => done(null, socket),
+        // Node reads no socket beside an error.
+        (error) => done(error, undefined as never),
+      ),
+  });
+}
+
+/** Keeps connections open. It tells them apart only by host and port, so its requests must share scheme, trust and proxy. */
+export function connectionPool(): Agent {
+  const agent = new (http().Agent)({ keepAlive: true });
+  agent.createConnection = (options, done) => done && options.createConnection?.(options, done);
+  return agent;
+}
+
+async function connect(
+  { url, tls, proxy, verifiesProxy, socketPath, resolve }: Route,
+  signal: AbortSignal | undefined,
+): Promise<Socket> {
+  const { host, port } = placeOf(url);
+  const options = url.protocol === 'https:' ? await tlsOptions(tls) : undefined;
+  if (proxy !== undefined) {
+    const tunnel = await dialThrough(proxy, url, verifiesProxy ? { ...tls, skipVerify: false } : tls, signal);
+    return options ? startTls(tunnel, host, options, { signal }) : tunnel;
+  }
+  const target = socketPath === undefined ? { host, port, resolve } : { host, path: socketPath };
+  return options ? dialTls(target, options, { signal }) : dial(target, { signal });
+}
