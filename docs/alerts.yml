@@ -150,6 +150,18 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} keeps shared writes that its primary lacks: put them back, then drop the stranded set"
+      - alert: HoldfastPerformanceFilterUndecided
+        expr: vault_replication_performance_undecided_filters > 0
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} withholds mounts by a paths filter that it had lost: write or delete that filter"
+      - alert: HoldfastPerformancePurgePending
+        expr: vault_replication_performance_purge_pending > 0
+        for: 1h
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} still has the data of a filtered mount on disk"
       - alert: HoldfastPerformanceMountConflict
         expr: vault_replication_performance_check{check="mounts"} > 0
         for: 10m

@@ -1,7 +1,13 @@
 /** The `data` of the filter endpoints below sys/replication/performance/. Paths end with a slash: `secret/`, `auth/userpass/`. */
+import type { FilterPurge } from './performance-status.ts';
 
 /** `mount-filter` says `whitelist` for `allow`, and `blacklist` for `deny`. */
-export type ShownFilter = { readonly mode: string; readonly paths: readonly string[] };
+export type ShownFilter = {
+  readonly mode: string;
+  readonly paths: readonly string[];
+  /** Present while it includes a lost filter, and no operator has written it since. `previous` is what the primary had. */
+  readonly undecided?: { readonly since: string; readonly previous: ShownFilter };
+};
 
 export type FilteredMount = {
   readonly path: string;
@@ -20,6 +26,12 @@ export type FilterDryRun = {
 export type DynamicFilter = {
   readonly dynamic_filtered_mounts: readonly string[];
   readonly dynamic_filtered_namespaces: readonly string[];
+};
+
+export const FILTER_PURGE_TEXT: Readonly<Record<FilterPurge, string>> = {
+  pending: 'still on disk: the purge has not finished',
+  erased: "erased from this cluster's storage files",
+  deleted: "deleted, but it may remain in the database's files",
 };
 
 /** What a secondary loses for good when a filter takes `removed` away. Lifting the filter brings back only the primary's data. */

@@ -47,6 +47,12 @@ export type RetainedData = { readonly id: string; readonly kind: RetainedKind; r
 export const RETAINED_REMEDY =
   'Put back or restore what is absent, or discard the data with a DELETE of sys/replication/performance/retained/<id>.';
 
+/**
+ * The data of the mounts that a paths filter has removed. `erased`: no file of this cluster's storage has it. `deleted`: its
+ * rows are gone, and whether the files of the database server still have it is unknown.
+ */
+export type FilterPurge = 'pending' | 'erased' | 'deleted';
+
 type Data = TreeStatus & {
   readonly merkle_root: string;
   readonly cluster_name: string;
@@ -64,6 +70,10 @@ type Member = {
   readonly conflicts?: readonly LocalConflict[];
   /** Absent when there is none. At most 100. */
   readonly retained?: readonly RetainedData[];
+  /** The IDs of the secondaries whose lost paths filter stays in effect until an operator decides. Absent when there is none. */
+  readonly undecided_filters?: readonly string[];
+  /** Absent where no filter has removed a mount, and during a resync. */
+  readonly filter_purge?: FilterPurge;
 };
 
 type Link = Pick<SyncStatus, 'merkle_sync_progress'> & {

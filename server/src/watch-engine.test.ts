@@ -52,6 +52,7 @@ test('a compaction reaches the engine, which removes filtered entries from its f
   let compactions = 0;
   const compact = async () => {
     compactions += 1;
+    return true;
   };
   await watchEngine(Object.assign(memoryEngine(), { compact }), assert.fail).compact?.();
   assert.equal(compactions, 1);

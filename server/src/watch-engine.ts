@@ -12,7 +12,7 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     get: (key) => engine.get(key),
     range: (range) => engine.range(range),
     acquire: () => engine.acquire(),
-    compact: async () => engine.compact?.(),
+    compact: async () => (await engine.compact?.()) ?? false,
     close: () => engine.close(),
     async commit(...asked) {
       try {

@@ -26,7 +26,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-filter-is-read-once',
     file: SHIPPER,
-    find: 'last !== undefined && sameMounts(last.filter, filter) && sameMounts(last.held, held)',
+    find: 'isSame && last.revision === revision',
     replace: 'last !== undefined',
     breaks: 'a changed filter applies only to the next connection',
     profile: 'performance',

@@ -250,7 +250,7 @@ export interface Ledger {
   /** Drops log records up to `index` (exclusive) to keep retention. */
   truncateBefore(index: number): Promise<void>;
   /** As `StorageEngine.compact`. Commits go on meanwhile. */
-  compact(): Promise<void>;
+  compact(): Promise<boolean>;
 
   /**
    * Sync side. Begins a repair: from now on `patch` may write entries that are newer than the head, and the

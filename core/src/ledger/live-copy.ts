@@ -60,7 +60,7 @@ export class ChangeTracker implements StorageEngine {
   get: StorageEngine['get'] = (key) => this.#engine.get(key);
   range: StorageEngine['range'] = (range) => this.#engine.range(range);
   acquire: StorageEngine['acquire'] = () => this.#engine.acquire();
-  compact = async (): Promise<void> => this.#engine.compact?.();
+  compact = async (): Promise<boolean> => (await this.#engine.compact?.()) ?? false;
   close: StorageEngine['close'] = () => this.#engine.close();
 
   /** Rows are noted after the commit, so whoever reads a noted row sees the change. */

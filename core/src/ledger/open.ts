@@ -366,10 +366,10 @@ class EngineLedger implements FollowingLedger {
     while (!done) done = await journal.exclusive(step);
   }
 
-  async compact(): Promise<void> {
+  async compact(): Promise<boolean> {
     await this.#journal.content.pages?.rewriteNext();
     await this.#checkpointer.write();
-    await this.#journal.engine.compact?.();
+    return (await this.#journal.engine.compact?.()) ?? false;
   }
 
   async beginRepair(): Promise<void> {

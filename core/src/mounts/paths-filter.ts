@@ -5,6 +5,7 @@
  *   -    A filter changes in the same commit as the mount table. A shared mount passes exactly when `paths` says so.
  *   -    A namespace passes with its built-in mounts, which hold its policies and identities: whenever anything in it does.
  *   -    No change of the mount table lets a mount pass that did not pass before.
+ *   -    Each write of a filter, and each move of a mount that changes it, gives it a new revision.
  */
 
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
@@ -16,9 +17,11 @@ import type { Pace } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { descend, eachDescendant } from '../namespaces/registry.ts';
 import { SINGLETON_TYPES } from './catalog.ts';
+import { addRevision, nextRevision, revisionFrom } from './filter-revisions.ts';
 import { type MountEntry, mountRequestPath, slotOf } from './mount.ts';
 import { mountPath, quoted } from './mount-path.ts';
 import {
+  difference,
   includesMount,
   intersection,
   type MountSet,
@@ -27,7 +30,7 @@ import {
   withMount,
   withoutMount,
 } from './mount-set.ts';
-import { ofPartOver, sharedMountsOf } from './part-search.ts';
+import { ofPartOver, sharedMountsIn, sharedMountsOf } from './part-search.ts';
 import type { Change } from './stored-table.ts';
 
 export type FilterRule = {
@@ -42,14 +45,20 @@ export type PathsFilter = FilterRule & {
   readonly mounts: MountSet;
   /** UUIDs of mounts that were disabled while they did not pass, oldest first. The WAL still names their keys. */
   readonly disabled: readonly string[];
+  /** UUIDs of mounts that a move has taken off an allow list, oldest first. It only matters if that move is lost. */
+  readonly movedOut?: readonly string[] | undefined;
+  /** Absent in a filter that version 0.2.0 wrote. */
+  readonly revision?: string | undefined;
+  /** It was narrowed by a lost filter at `since`, Unix time in ms, and no operator has written it since. */
+  readonly undecided?: { readonly since: number; readonly previous: FilterRule } | undefined;
 };
 
 export const FILTERS_PREFIX = 'shared/core/performance/filters/';
 
-const FILTERS_MAX = 2 * SECONDARIES_MAX;
+export const FILTERS_MAX: number = 2 * SECONDARIES_MAX;
 /** With their UUIDs so many paths fit one entry. */
 const PATHS_MAX = 5000;
-const DISABLED_MAX = 1000;
+export const DISABLED_MAX = 1000;
 /** The shared mounts that always pass. */
 const SYSTEM_PATHS: readonly string[] = ['auth/token/', 'identity/', 'sys/'];
 
@@ -66,6 +75,15 @@ export async function allFilters(tx: ReadTx): Promise<readonly PathsFilter[]> {
   const keys = await tx.scan(FILTERS_PREFIX, FILTERS_MAX);
   const filters = await Promise.all(keys.map((key) => getFrozenJson<PathsFilter>(tx, key)));
   return filters.flatMap((filter) => filter ?? []);
+}
+
+export function revisionOf({ revision, mode, paths }: PathsFilter): string {
+  return revision ?? revisionFrom([mode, paths]);
+}
+
+/** Stores `filter` as a new revision. Refuses as `storeFilter`. */
+export async function reviseFilter(tx: Tx, filter: PathsFilter): Promise<void> {
+  await storeFilter(tx, await revised(tx, filter));
 }
 
 /** Refusal 400 for too many paths or filters. */
@@ -91,6 +109,38 @@ export async function resolveFilter(
   const paths = [...new Set(given.filter((path) => path !== '').map(mountPath))];
   const present = await findFilter(tx, id);
   const known = new Set([...vacant, ...(present?.paths ?? [])]);
+  const byPath = await mountsByPath(tx, { mode, paths }, pace, known);
+  // A mount that a restore or a put-back has brought back goes by its path again.
+  const disabled = await absentMounts(tx, present?.disabled ?? [], pace);
+  return {
+    id,
+    mode,
+    paths,
+    mounts: difference(byPath, mountSet('only', disabled)),
+    disabled,
+    movedOut: present?.movedOut,
+  };
+}
+
+/** Those of `uuids` that no shared mount has. */
+export async function absentMounts(
+  tx: ReadTx,
+  uuids: readonly string[],
+  pace: Pace,
+): Promise<readonly string[]> {
+  const mounted = await sharedMountsIn(tx, mountSet('only', uuids), pace);
+  const absent = new Set(uuids);
+  for (const { uuid } of mounted) absent.delete(uuid);
+  return [...absent];
+}
+
+/** The mounts that a rule lets pass. Refusal 400 for a path that is no mount, and not `known`. */
+export async function mountsByPath(
+  tx: ReadTx,
+  { mode, paths }: FilterRule,
+  pace: Pace,
+  known: ReadonlySet<string> = new Set(paths),
+): Promise<MountSet> {
   const uuids: string[] = [];
   for (const path of mode === 'allow' ? [...paths, ...SYSTEM_PATHS] : paths) {
     const { chain, rest } = await descend(tx, undefined, path);
@@ -113,9 +163,7 @@ export async function resolveFilter(
     if (mount?.local === false) uuids.push(mount.uuid);
     await pace();
   }
-  const disabled = present?.disabled ?? [];
-  const mounts = mode === 'allow' ? mountSet('only', uuids) : mountSet('except', [...uuids, ...disabled]);
-  return { id, mode, paths, mounts, disabled };
+  return mountSet(mode === 'allow' ? 'only' : 'except', uuids);
 }
 
 /** Keeps every filter in step with a change of the mount table. */
@@ -124,20 +172,24 @@ export async function filtersFollowMount(tx: Tx, { before, after }: Change): Pro
     return;
   for (const filter of await allFilters(tx)) {
     const next = after ? placed(filter, after, before === undefined) : before && removed(filter, before);
-    if (next !== undefined && next !== filter) putJson(tx, filterKey(filter.id), next);
+    if (next === undefined || next === filter) continue;
+    putJson(tx, filterKey(filter.id), before && after ? await revised(tx, next) : next);
   }
 }
 
 /**
  * Withholds each mount that a filter's paths and its mount set disagree on. A secondary that is promoted by force during a
- * Merkle sync may have the filters of one moment and the mount table of another.
+ * Merkle sync may have the filters of one moment and the mount table of another. A filter without a revision gets one.
  */
 export async function narrowFilters(tx: Tx, pace: Pace): Promise<void> {
   for (const filter of await allFilters(tx)) {
-    const { mounts: byPath } = await resolveFilter(tx, filter.id, filter, pace);
+    const byPath = await mountsByPath(tx, filter, pace);
     const mayPass = filter.mode === 'deny' ? filter.mounts : mountSet('except', filter.disabled);
     const mounts = intersection(byPath, mayPass);
-    if (!sameMounts(mounts, filter.mounts)) putJson(tx, filterKey(filter.id), { ...filter, mounts });
+    const revision = revisionOf(filter);
+    await addRevision(tx, filter.id, revision);
+    if (!sameMounts(mounts, filter.mounts) || revision !== filter.revision)
+      putJson(tx, filterKey(filter.id), { ...filter, mounts, revision });
   }
 }
 
@@ -145,6 +197,13 @@ export async function narrowFilters(tx: Tx, pace: Pace): Promise<void> {
 export function pathsOver(paths: readonly string[], mount: MountEntry): readonly string[] {
   const own = mountRequestPath(mount);
   return paths.filter((path) => path === own || mount.namespace?.path.startsWith(path));
+}
+
+async function revised(tx: Tx, filter: PathsFilter): Promise<PathsFilter> {
+  return {
+    ...filter,
+    revision: await nextRevision(tx, filter.id, [filter.mode, filter.paths, filter.mounts]),
+  };
 }
 
 function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): boolean {
@@ -160,6 +219,8 @@ function placed(filter: PathsFilter, mount: MountEntry, isNew: boolean): PathsFi
   const byPath = passesByPath(filter, mount);
   const mayPass = isNew ? !filter.disabled.includes(uuid) : includesMount(filter.mounts, uuid);
   const mounts = mayPass && byPath ? withMount(filter.mounts, uuid) : withoutMount(filter.mounts, uuid);
+  if (filter.mode === 'allow' && !isNew && mayPass && !byPath)
+    return { ...filter, mounts, movedOut: [...(filter.movedOut ?? []), uuid].slice(-DISABLED_MAX) };
   if (mayPass || !byPath) return sameMounts(mounts, filter.mounts) ? filter : { ...filter, mounts };
   const paths =
     filter.mode === 'deny' ? [...filter.paths, path] : filter.paths.filter((other) => other !== path);

@@ -34,17 +34,22 @@ import { surveyStranded } from './operations/stranded-survey.ts';
 import { promoteDirectly } from './operations/workflows/direct-promote.ts';
 import { follows } from './operations/workflows/steps.ts';
 import type { NodeDeps } from './performance/deps.ts';
-import { disablingDr, enablingDr } from './performance/dr-commands.ts';
+import { disablingDr, enablingDr, promotingDr } from './performance/dr-commands.ts';
 import { Performance } from './performance/performance.ts';
 import { guardRekey } from './performance/rekey-guard.ts';
 import { restoreHooks } from './performance/restore.ts';
+import { purgeStrandedSets } from './performance/stranded/apply-filter.ts';
 import { VersionGate, type VersionGateDeps } from './version-gate.ts';
 
 export type ReplicationDeps = DrDeps & OperationsDeps & NodeDeps & Partial<Pick<VersionGateDeps, 'raft'>>;
 
 export function createReplication(deps: ReplicationDeps): ReplicationControl & ReplicationLifecycle {
   const logReaders = async () => [...((await deps.logReaders?.()) ?? []), ...(await performance.followers())];
-  const dr = createDr({ ...deps, logReaders });
+  const dr = createDr({
+    ...deps,
+    logReaders,
+    purgeStranded: () => purgeStrandedSets(performance.roles.deps),
+  });
   const versionGate = new VersionGate({
     dr,
     raft: deps.raft,
@@ -118,7 +123,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     },
     enableSecondary: (options) =>
       enablingDr(performance.roles, 'secondary', () => enableSecondary(dr, options)),
-    promote: (options) => promoteDirectly(dr, readiness, options),
+    promote: (options) => promotingDr(performance.roles, () => promoteDirectly(dr, readiness, options)),
     updatePrimary: (options) => updatePrimary(dr, options),
     doctor: (mode, options) => doctor({ dr, performance, prober: deps.prober }, mode, options),
     async recover() {

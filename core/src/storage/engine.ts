@@ -105,8 +105,8 @@ export interface StorageEngine {
    * next `acquire`, and reads show what is there, be it older than what this engine wrote.
    */
   retreat?(): void;
-  /** Rewrites its files without the deleted rows. Absent where a database server does that by itself. */
-  compact?(): Promise<void>;
+  /** Rewrites its files. True when none has the key or value of a row that was deleted before; false or absent when that is unknown. */
+  compact?(): Promise<boolean>;
   close(): Promise<void>;
 }
 

@@ -1,7 +1,9 @@
 /** The storage of a Raft member: the etcd engine, its maintenance and the leader lease, over the member's client. */
+
 import type { Env } from '@holdfast/core/base/env';
 import type { NodeInfo } from '@holdfast/core/ha/lease';
 import type { Member } from '@holdfast/core/raft/host';
+import { eraseDeleted } from '../storage/etcd/erase.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { etcdLeaser } from '../storage/etcd/leaser.ts';
 import { startMaintenance } from '../storage/etcd/maintenance.ts';
@@ -22,12 +24,21 @@ export function withStorage(
 ): Member {
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
-  const engine = openEtcdEngine(client, { type: 'raft', log, lost, noRoom: (need) => member.noRoom(need) });
+  const hasDiskRoom = (nodeId: string, bytes: number) => member.hasDiskRoom(nodeId, bytes);
+  const erase = (): Promise<boolean> =>
+    eraseDeleted(client, { log, hasDiskRoom, isWanted: () => engine.isWriter });
+  const engine = openEtcdEngine(client, {
+    type: 'raft',
+    log,
+    lost,
+    erase,
+    noRoom: (need) => member.noRoom(need),
+  });
   const maintenance = startMaintenance(client, {
     engine,
     env,
     quotaBytes: OWN_QUOTA_BYTES,
-    hasDiskRoom: (nodeId, bytes) => member.hasDiskRoom(nodeId, bytes),
+    hasDiskRoom,
     onLocalStatus: memberReporter(env.metrics, cluster.nodeId),
   });
   // The lease in a copy's data names the original's active node, which would take the requests that it forwards.

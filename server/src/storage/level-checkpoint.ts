@@ -50,7 +50,7 @@ async function linkFiles(from: string, to: string): Promise<readonly FileSize[]>
   const links = [
     linked(name, bytes),
     ...logs.map((log) => linked(log)),
-    ...[...tables].map(([number, size]) => linked(`${String(number).padStart(6, '0')}.ldb`, size)),
+    ...[...tables].map(([number, table]) => linked(`${String(number).padStart(6, '0')}.ldb`, table.bytes)),
   ];
   // After a failure the folder is deleted, so no link may still be under way.
   await Promise.allSettled(links);

@@ -25,6 +25,9 @@ const BLOCK_CACHE_BYTES = 4 * MIB;
 /** Each block of an open table has a key in memory: 5 MB for a GB of data. */
 const BLOCK_BYTES = 16 * 1024;
 
+/** Behind every key. */
+export const LAST_KEY = '\u{10ffff}';
+
 export type Database = ClassicLevel<string, Uint8Array>;
 export type DatabaseFolder = {
   readonly path: string;

@@ -18,6 +18,7 @@ export const BLOCK_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;
 export const FULL = 1;
 const FIRST = 2;
+const MIDDLE = 3;
 export const LAST = 4;
 const MASK_DELTA = 0xa282ead8;
 /** CRC-32C (Castagnoli), reflected. */
@@ -25,6 +26,19 @@ const crc32c = crcOf(0x82f63b78);
 
 function mask(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0;
+}
+
+/** The bytes that append `data` to a log of `offset` bytes. */
+export function encodeRecord(data: Buffer, offset: number, isFirst = true): Buffer {
+  const left = BLOCK_BYTES - (offset % BLOCK_BYTES);
+  if (left < HEADER_BYTES) return Buffer.concat([Buffer.alloc(left), encodeRecord(data, 0)]);
+  const length = Math.min(data.length, left - HEADER_BYTES);
+  const isLast = length === data.length;
+  const record = Buffer.concat([Buffer.alloc(HEADER_BYTES), data.subarray(0, length)]);
+  record.writeUInt16LE(length, 4);
+  record.writeUInt8(isFirst ? (isLast ? FULL : FIRST) : isLast ? LAST : MIDDLE, 6);
+  record.writeUInt32LE(mask(crc32c(record.subarray(6))));
+  return isLast ? record : Buffer.concat([record, encodeRecord(data.subarray(length), 0, false)]);
 }
 
 /** Throws Fault when a log in the LevelDB folder `path` lost something before its end. */

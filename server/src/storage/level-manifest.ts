@@ -3,20 +3,31 @@
  * version edit: fields of a tag and its values (LevelDB, db/version_edit.cc). Checksums are left to whoever opens the database.
  */
 import { Fault } from '@holdfast/core/base/refusal';
-import { BLOCK_BYTES, FULL, HEADER_BYTES, LAST } from './level-log.ts';
+import { BLOCK_BYTES, encodeRecord, FULL, HEADER_BYTES, LAST } from './level-log.ts';
+
+type TableFile = {
+  readonly level: number;
+  readonly bytes: number;
+  readonly first: string;
+  readonly last: string;
+};
 
 export type Manifest = {
   /** Up to the end of its last whole record. LevelDB may be appending another. */
   readonly bytes: number;
-  /** Sizes by file number. */
-  readonly tables: ReadonlyMap<number, number>;
+  /** By file number. */
+  readonly tables: ReadonlyMap<number, TableFile>;
   /** The logs from this file number on hold writes that are in no table. */
   readonly firstLog: number;
 };
 
 const LOG_NUMBER = 2;
+const COMPACTION_KEY = 5;
 const DELETED_FILE = 6;
 const NEW_FILE = 7;
+const LEVELS = 7;
+/** A sequence number and a type follow each key. */
+const KEY_SUFFIX_BYTES = 8;
 
 /** The values behind each tag: `n` is a varint, `b` a varint length and as many bytes. */
 const VALUES: ReadonlyMap<number, string> = new Map([
@@ -24,7 +35,7 @@ const VALUES: ReadonlyMap<number, string> = new Map([
   [LOG_NUMBER, 'n'],
   [3, 'n'], // Next file number.
   [4, 'n'], // Last sequence number.
-  [5, 'nb'], // Level, and the key at which its next compaction starts.
+  [COMPACTION_KEY, 'nb'], // Level, and the key at which its next compaction starts.
   [DELETED_FILE, 'nn'], // Level, file number.
   [NEW_FILE, 'nnnbb'], // Level, file number, size, first key, last key.
   [9, 'n'], // Previous log number, which is always 0.
@@ -32,19 +43,30 @@ const VALUES: ReadonlyMap<number, string> = new Map([
 
 /** Throws Fault for a manifest that LevelDB has not written. */
 export function readManifest(content: Buffer): Manifest {
-  const tables = new Map<number, number>();
+  const tables = new Map<number, TableFile>();
   let firstLog = 0;
   let bytes = 0;
   for (const { edit, end } of editsIn(content)) {
     // An edit lists its deleted files first, so a table that only moves to another level stays.
-    for (const [tag, first = 0, file = 0, size = 0] of fieldsIn(edit)) {
-      if (tag === LOG_NUMBER) firstLog = first;
+    for (const { tag, numbers, keys } of fieldsIn(edit)) {
+      const [level = 0, file = 0, size = 0] = numbers;
+      const [first = '', last = ''] = keys;
+      if (tag === LOG_NUMBER) firstLog = numbers[0] ?? 0;
       if (tag === DELETED_FILE) tables.delete(file);
-      if (tag === NEW_FILE) tables.set(file, size);
+      if (tag === NEW_FILE) tables.set(file, { level, bytes: size, first, last });
     }
     bytes = end;
   }
   return { bytes, tables, firstLog };
+}
+
+/** With one more edit, after which the next compaction of each level starts at the empty key. */
+export function withoutCompactionKeys(content: Buffer): Buffer {
+  const { bytes } = readManifest(content);
+  const fields = Array.from({ length: LEVELS }, (_, level) =>
+    Buffer.concat([Buffer.of(COMPACTION_KEY, level, KEY_SUFFIX_BYTES), Buffer.alloc(KEY_SUFFIX_BYTES)]),
+  );
+  return Buffer.concat([content.subarray(0, bytes), encodeRecord(Buffer.concat(fields), bytes)]);
 }
 
 function* editsIn(content: Buffer): Generator<{ readonly edit: Buffer; readonly end: number }> {
@@ -63,8 +85,7 @@ function* editsIn(content: Buffer): Generator<{ readonly edit: Buffer; readonly 
   }
 }
 
-/** Each field as its tag and its values. Bytes are given by their length. */
-function* fieldsIn(edit: Buffer): Generator<readonly number[]> {
+function* fieldsIn(edit: Buffer): Generator<{ tag: number; numbers: number[]; keys: string[] }> {
   let at = 0;
   const varint = (): number => {
     let value = 0;
@@ -79,11 +100,16 @@ function* fieldsIn(edit: Buffer): Generator<readonly number[]> {
     const tag = varint();
     const kinds = VALUES.get(tag);
     if (kinds === undefined) throw new Fault(`LevelDB's manifest has the unknown field ${tag}`);
-    const values = [...kinds].map((kind) => {
+    const numbers: number[] = [];
+    const keys: string[] = [];
+    for (const kind of kinds) {
       const value = varint();
-      if (kind === 'b') at += value;
-      return value;
-    });
-    yield [tag, ...values];
+      if (kind === 'n') numbers.push(value);
+      else {
+        keys.push(edit.toString('utf8', at, at + value - KEY_SUFFIX_BYTES));
+        at += value;
+      }
+    }
+    yield { tag, numbers, keys };
   }
 }

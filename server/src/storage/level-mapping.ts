@@ -20,14 +20,18 @@ export function decideMapping(...folders: readonly string[]): Promise<void> {
   return decided;
 }
 
+/** Throws where the binding lacks the switch. */
+export async function disableMapping(): Promise<void> {
+  const [library] = /\/.*classic.level[^/\n]*\.node$/m.exec(await readFile('/proc/self/maps', 'utf8')) ?? [];
+  if (library === undefined) return;
+  const { default: koffi } = await import('koffi');
+  koffi.load(library).func(SWITCH, 'void', ['int'])(0);
+}
+
 async function readPlainly(folders: readonly string[]): Promise<void> {
   const files = await Promise.all(
     folders.map((folder) => readdir(folder, { recursive: true }).catch(() => [])),
   );
   const tables = files.flat().filter((file) => file.endsWith('.ldb'));
-  if (tables.length < TABLES_MIN || !hasDescriptorsForTables()) return;
-  const [library] = /\/.*classic.level[^/\n]*\.node$/m.exec(await readFile('/proc/self/maps', 'utf8')) ?? [];
-  if (library === undefined) return;
-  const { default: koffi } = await import('koffi');
-  koffi.load(library).func(SWITCH, 'void', ['int'])(0);
+  if (tables.length >= TABLES_MIN && hasDescriptorsForTables()) await disableMapping();
 }

@@ -25,7 +25,6 @@ import {
   FencedError,
   type FencingToken,
   type Key,
-  keyAfter,
   type Need,
   NoRoom,
   type Range,
@@ -39,7 +38,15 @@ import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { HeldFiles } from './held-files.ts';
 import { linkDatabase } from './level-checkpoint.ts';
-import { type Database, type DatabaseFolder, openDatabase, prepareFolder } from './level-files.ts';
+import { eraseDeleted } from './level-erase.ts';
+import {
+  type Database,
+  type DatabaseFolder,
+  LAST_KEY,
+  openDatabase,
+  prepareFolder,
+  syncPath,
+} from './level-files.ts';
 import { rangeOf } from './level-range.ts';
 import { write } from './level-write.ts';
 import { diskBytes, passingProblem, Room, Spare, sizesFor } from './room.ts';
@@ -59,9 +66,6 @@ const RETRY_MS_MAX = 60_000;
 const UNFLUSHED_BYTES_MAX = MIB;
 
 const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
-
-/** Behind every key. */
-const LAST_KEY = '\u{10ffff}';
 
 type LevelOptions = {
   /** The name that the engine reports. */
@@ -94,7 +98,7 @@ export async function openLevelTable(
     // The WAL has had the room for it.
     write: (writes) => engine.commit(writes, fence, 'urgent'),
     flush: () => engine.flush(),
-    compact: () => engine.compact(),
+    compact: async () => void (await engine.compact()),
     link: (folder) => engine.link(folder),
     close: () => engine.close(),
   };
@@ -131,6 +135,9 @@ class LevelEngine implements StorageEngine {
   #closed = false;
   /** Commits one after the other: behind one that was cut off in LevelDB's log, another would not be found again. */
   readonly #commits = new Mutex();
+  /** Whoever needs several takes `#compactions`, `#flushes` and `#commits` in this order. */
+  readonly #compactions = new Mutex();
+  readonly #flushes = new Mutex();
   /** Why writing has stopped for now. */
   #stopped: string | undefined;
   /** When the folder was last opened again, and the pause before the next time; monotonic ms. */
@@ -207,7 +214,11 @@ class LevelEngine implements StorageEngine {
   }
 
   /** Makes every earlier commit durable, in tables. LevelDB syncs none of its logs but the newest. */
-  async flush(): Promise<void> {
+  flush(): Promise<void> {
+    return this.#flushes.run(() => this.#flushDurably());
+  }
+
+  async #flushDurably(): Promise<void> {
     if (this.#isFlushed) return;
     this.#isFlushed = true;
     try {
@@ -230,15 +241,20 @@ class LevelEngine implements StorageEngine {
   }
 
   /** Removes deleted rows from the files, and gives their disk space back. */
-  async compact(): Promise<void> {
-    // The first table of a new database goes straight to the lowest level, with all the deleted rows that were in the log.
-    // LevelDB rewrites it only when a newer table overlaps it, and deleting a key that is not there makes one.
-    await this.#read((database) => database.compactRange('', ''));
-    const [first, second] = await this.range({ from: '', limit: 2, keysOnly: true });
-    const absent = first && keyAfter(first.key);
-    if (absent !== undefined && absent !== second?.key)
-      await this.commit([{ key: absent, value: undefined }], { token: this.#fence }, 'urgent');
-    await this.#read((database) => database.compactRange('', LAST_KEY));
+  compact(): Promise<boolean> {
+    return this.#compactions.run(async () => {
+      // A later flush would repeat the last write, which may name a deleted row.
+      await this.flush();
+      await eraseDeleted({
+        path: this.#folder.path,
+        compactRange: (from, to) => this.#read((database) => database.compactRange(from, to)),
+        reopen: (...work) =>
+          this.#flushes.run(() => this.#commits.run(() => this.#reopenForErasure(...work))),
+      });
+      await this.#held?.release();
+      await syncPath(this.#folder.path);
+      return true;
+    });
   }
 
   async close(): Promise<void> {
@@ -317,14 +333,24 @@ class LevelEngine implements StorageEngine {
     await this.#reopen(this.#undo);
   }
 
-  #reopen(undo: readonly Write[]): Promise<void> {
-    this.#changing ??= this.#changeDatabase(undo).finally(() => {
+  async #reopenForErasure(keys: readonly Key[], whileClosed?: () => Promise<void>): Promise<void> {
+    if (this.#closed) throw new Fault('the storage is closed');
+    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#torn !== undefined || !(await this.takes(0, 'ordinary')))
+      throw new NoRoom(this.#stopped ?? 'no space left on device');
+    const values = await this.#read((database) => database.getMany([...keys]));
+    this.#undo = keys.map((key, index): Write => ({ key, value: values[index] }));
+    await this.#reopen(this.#undo, whileClosed);
+  }
+
+  #reopen(undo: readonly Write[], whileClosed?: () => Promise<void>): Promise<void> {
+    this.#changing ??= this.#changeDatabase(undo, whileClosed).finally(() => {
       this.#changing = undefined;
     });
     return this.#changing;
   }
 
-  async #changeDatabase(undo: readonly Write[]): Promise<void> {
+  async #changeDatabase(undo: readonly Write[], whileClosed?: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       if (this.#reading > 0) {
@@ -333,6 +359,7 @@ class LevelEngine implements StorageEngine {
         });
       }
       await this.#database.close();
+      await whileClosed?.();
       this.#database = await openDatabase(this.#folder, this.#room);
       await write(this.#database, undo, true);
       this.#torn = undefined;

@@ -61,7 +61,10 @@ export const R19: Invariant = {
         if (after.oldest > before.oldest && after.oldest <= after.head.index) {
           checkRow(world, disk, generation, after.oldest);
         }
-        const isUnasked = after.oldest > before.oldest && after.oldest > lastPurge(world, after.head);
+        const purge = lastPurge(world, after.head);
+        // A purge that follows a Merkle sync, or is repeated, takes the later WAL entries too.
+        const isAsked = after.oldest <= purge || (purge > 0 && before.oldest >= purge);
+        const isUnasked = after.oldest > before.oldest && !isAsked;
         if (isUnasked && world.scenario.logRetainedBytesMax === undefined) {
           world.violate('R19', `${disk.name} dropped log records although the budget is far away`);
         }

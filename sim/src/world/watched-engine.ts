@@ -114,7 +114,7 @@ export class WatchedEngine implements StorageEngine {
     });
   }
 
-  compact(): Promise<void> {
+  compact(): Promise<boolean> {
     return this.#parts.store.compact();
   }
 

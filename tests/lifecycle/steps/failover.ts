@@ -1,4 +1,5 @@
 /** The primary dies, often with writes that the DR secondary lacks, and that one takes over. */
+import { loseFilter } from '../lost-filter.ts';
 import type { Step } from '../step.ts';
 import { obstacleToTakeover } from './switchover.ts';
 
@@ -20,10 +21,12 @@ export const failover: Step = {
       await other.stop('SIGKILL');
       await clients.work(await primary.active(), random);
     }
+    const decideFilter = isBehind ? await loseFilter(deployment) : undefined;
     await primary.stop('SIGKILL');
     if (isBehind) await other.resume();
     await deployment.workflow('failover');
     deployment.swap();
     clients.model.rollBack(replicated);
+    await decideFilter?.();
   },
 };

@@ -148,9 +148,10 @@ export class FolderEngine implements StorageEngine {
     });
   }
 
-  async compact(): Promise<void> {
+  async compact(): Promise<boolean> {
     for (const generation of [...this.#stores.keys()])
       await this.#read(generation, (store) => store.compact(), undefined);
+    return true;
   }
 
   async close(): Promise<void> {

@@ -62,6 +62,8 @@ export type ReplicationDeps = {
   readonly otherNodes?: () => readonly Member[];
   /** What backups still need of the log. */
   readonly logReaders?: () => Promise<readonly Follower[]>;
+  /** Deletes the mounts that a paths filter withholds from the stranded sets. Whether they had any. */
+  readonly purgeStranded?: () => Promise<boolean>;
   /** Identity of this cluster, known while it is unsealed. */
   readonly identity: () => { readonly clusterId: string; readonly clusterName?: string } | undefined;
   /** Closes the gate and ends the node's jobs, runs `change`, then starts the jobs of the new role and opens the gate. */

@@ -13,21 +13,29 @@ const HOUSEKEEPING_MS = 5000;
 
 /** Runs until `scope` ends. `followers` tells what the secondaries still need of the WAL. */
 export function runHousekeeping(
-  { deps, log, guard, keys }: DrParts,
+  { deps, log, guard, keys, stranded }: DrParts,
   scope: Scope,
   followers: () => Promise<readonly Follower[]>,
 ): void {
   const { env, barrier, config } = deps;
   let isPurging = false;
+  const deleteCopies = async () => {
+    const hadAny = (await deps.purgeStranded?.()) === true;
+    if (hadAny) await stranded.recount();
+    return hadAny;
+  };
   // Beside the other work, which must not wait for a compaction.
   const purge = (readers: readonly Follower[]) => {
     isPurging = true;
-    const purged = purgeWhenDue(barrier, readers).finally(() => {
+    const purged = purgeWhenDue(barrier, readers, deleteCopies).finally(() => {
       isPurging = false;
     });
     scope.run(
-      (signal) => orAborted(purged, signal),
-      (error) => log.write('error', 'could not purge the WAL; retrying', { error: String(error) }),
+      async (signal) => {
+        const result = await orAborted(purged, signal);
+        if (result !== undefined) log.write('info', 'purged the data of filtered mounts', { result });
+      },
+      (error) => log.write('warn', 'could not purge the WAL; retrying', { error: String(error) }),
     );
   };
   repeat(scope, env.timers, HOUSEKEEPING_MS, {

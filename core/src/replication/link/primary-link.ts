@@ -27,6 +27,8 @@ export type PrimaryLink = {
   readonly identity: StoredCertificate;
   /** The X25519 pair to which the primary encrypts root keys for this secondary. */
   readonly packageKey: StoredKeyPair;
+  /** A performance primary has revoked these credentials. A cluster that replaces it may not know that. */
+  readonly isRevoked?: true;
 };
 
 /** The primary's advertised addresses, or the one from the activation token until it has advertised any. */

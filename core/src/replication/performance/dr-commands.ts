@@ -1,7 +1,10 @@
 /** What the commands of DR replication mean for a cluster's performance role. */
+import { getJson } from '../../barrier/json-entry.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Response } from '../../logical/request.ts';
+import { PROMOTION_KEY, type Promotion } from '../dr/rows.ts';
 import type { RoleMachine } from './role-machine.ts';
+import type { RoleRow } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
 /** Runs `enable`, which gives this cluster the DR role `as`. */
@@ -23,6 +26,20 @@ export async function disablingDr(roles: RoleMachine, disable: () => Promise<Res
   const wasCopy = isCopy(roles);
   const response = await disable();
   return isCopy(roles) && !wasCopy ? warned(response, PERFORMANCE_TEXT.copy) : response;
+}
+
+/** Runs `promote`. A failover may lose changes of filters. */
+export async function promotingDr(roles: RoleMachine, promote: () => Promise<Response>): Promise<Response> {
+  const response = await promote();
+  const { mode } = roles.row();
+  if (mode === 'disabled') return response;
+  const promotion = await roles.deps.barrier.read((tx) => getJson<Promotion>(tx, PROMOTION_KEY));
+  return promotion?.planned ? response : warned(response, failoverWarning(mode));
+}
+
+/** For the DR failover of a cluster with this performance role. */
+export function failoverWarning(mode: Exclude<RoleRow['mode'], 'disabled'>): string {
+  return mode === 'primary' ? PERFORMANCE_TEXT.filtersMayBeLost : PERFORMANCE_TEXT.filterMayBeOutdated;
 }
 
 function isCopy(roles: RoleMachine): boolean {

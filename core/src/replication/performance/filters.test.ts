@@ -4,46 +4,15 @@ import type { Json } from '../../logical/request.ts';
 import { mountPrefix } from '../../mounts/mount.ts';
 import { filterKey, findFilter } from '../../mounts/paths-filter.ts';
 import { findMount } from '../../mounts/table.ts';
-import { performanceStatus, Regions } from '../../testing/regions.ts';
+import { performanceStatus } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
-import { LAYOUT_PAIRS, LAYOUTS, type Layout } from '../../testing/stores.ts';
+import { LAYOUT_PAIRS, LAYOUTS } from '../../testing/stores.ts';
+import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
+import { data, FILTER, isOnDisk, mount, mounted, SECRET, withFilter } from './testing/filters.ts';
+import { addDrSecondary, reopen, restore, statusOf } from './testing/steps.ts';
 
-const FILTER = `${PERFORMANCE}/primary/paths-filter`;
-const SECRET = 'name-of-a-european-secret';
-
-const mount = (site: Site, path: string, more: Json = {}) =>
-  site.write(`sys/mounts/${path}`, { type: 'kv', ...more });
 const errors = async (site: Site, path: string, body: Json) =>
   (await site.send('update', path, body)).text('errors');
-const data = async (site: Site, path: string) => (await site.read(path)).at('data');
-const mounted = async (site: Site) =>
-  Object.keys((await data(site, 'sys/mounts')) as Json).filter(
-    (path) => !/^(sys|identity|cubbyhole)\//.test(path),
-  );
-
-function isOnDisk({ volume }: Site, needle: string): boolean {
-  const tables = [volume.root, ...[...volume.tables.values()].map(({ disk }) => disk)];
-  const rows = tables.flatMap((table) => [...table.rows.entries('', undefined)].flat());
-  const files = [...volume.files.keys()].map((path) => volume.bytesOf(path));
-  return [...rows, ...files].some((content) => Buffer.from(content).includes(needle));
-}
-
-/** The primary has `kv/` and `eu/`, which has one secret. */
-async function withFilter(filter?: Json, layouts: readonly Layout[] = LAYOUTS) {
-  const regions = new Regions();
-  regions.layouts = layouts;
-  const frames: Buffer[] = [];
-  regions.network.onFrame = (frame) => frames.push(Buffer.from(frame));
-  const [a, b] = [await regions.add('a'), await regions.add('b')];
-  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
-  for (const path of ['kv', 'eu']) await mount(a, path);
-  await a.write(`eu/${SECRET}`, { value: 'eu' });
-  await a.write('kv/name-of-a-global-secret', { value: 'global' });
-  if (filter !== undefined) await a.write(`${FILTER}/b`, filter);
-  await regions.join(a, b);
-  const wasSent = (needle: string) => frames.some((frame) => frame.includes(needle));
-  return { regions, a, b, clock: regions.env.clock, wasSent };
-}
 
 test('the endpoints take both vocabularies, and refuse what they would not obey', async () => {
   const { a, b } = await withFilter();
@@ -143,8 +112,11 @@ for (const layouts of LAYOUT_PAIRS)
     await regions.inSync(b, d);
     assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(d, SECRET)], [true, true]);
     await a.write(`${FILTER}/b`, { mode: 'deny', paths: 'eu' });
+    await regions.inStep(a, b);
+    assert.equal(await statusOf(b, 'filter_purge'), 'pending');
     await clock.advance(15_000);
     assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(d, SECRET)], [false, false]);
+    assert.equal(await statusOf(b, 'filter_purge'), b.volume.files.size > 0 ? 'erased' : 'deleted');
 
     const before = regions.network.bytesBetween(a.address, b.address);
     await a.send('delete', `${FILTER}/b`);
@@ -155,6 +127,30 @@ for (const layouts of LAYOUT_PAIRS)
     assert.deepEqual((await b.send('list', 'eu')).at('data.keys'), [SECRET, `${SECRET}-2`]);
     assert.ok(regions.network.bytesBetween(a.address, b.address) - before < 20_000);
     await regions.inSync(b, d);
+  });
+
+for (const layout of LAYOUTS)
+  test(`a purge outlasts a restart, and reaches stranded sets and a DR secondary that was away (${layout})`, async () => {
+    const { regions, a, b, clock } = await withFilter(undefined, [layout]);
+    const snapshot = await snapshotOf(b.vault.core);
+    await a.write(`eu/${SECRET}-2`, { value: 'streamed' });
+    await b.write('cubbyhole/name-of-a-stranded-write', { value: 'local' });
+    await regions.inStep(a, b);
+    const { ledger } = b.vault.core.barrier;
+    await ledger.truncateBefore(ledger.head().index + 1);
+    await restore(regions, b, snapshot);
+    await regions.inStep(a, b);
+    const d = await addDrSecondary(regions, b, 'd');
+    await regions.part(b, d);
+    await a.write(`${FILTER}/b`, { mode: 'deny', paths: 'eu' });
+    await regions.inStep(a, b);
+    await reopen(regions, b, b.keys.unseal);
+    await clock.advance(40_000);
+    assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(b, 'name-of-a-stranded-write')], [false, true]);
+    regions.network.heal(b.address, d.address);
+    await regions.inSync(b, d);
+    await clock.advance(10_000);
+    assert.equal(isOnDisk(d, SECRET), false);
   });
 
 test('a promoted filtered secondary lacks exactly the filtered mounts, until it disables them', async () => {

@@ -23,7 +23,7 @@ import {
   filterKey,
   findFilter,
   resolveFilter,
-  storeFilter,
+  reviseFilter,
 } from '../../mounts/paths-filter.ts';
 import { prefixEnd } from '../../storage/engine.ts';
 import type { PerformanceDeps } from './deps.ts';
@@ -50,7 +50,7 @@ export async function changeFilter(
     return { data, warnings: removalWarnings(data.removed) };
   }
   if (filter === undefined) tx.delete(filterKey(id));
-  else await storeFilter(tx, filter);
+  else await reviseFilter(tx, filter);
   return NO_CONTENT;
 }
 

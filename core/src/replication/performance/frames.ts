@@ -8,6 +8,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import { FRAME_KEY_BYTES_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import type { Position } from '../../ledger/ledger.ts';
 import { type MountSet, mountSet } from '../../mounts/mount-set.ts';
+import { FILTERS_MAX, type PathsFilter } from '../../mounts/paths-filter.ts';
 import {
   readStrandedAnswer,
   readStrandedRequest,
@@ -58,6 +59,8 @@ export type Hello = Greeting & {
   readonly instanceId: string;
   /** Of `epoch`, as in a `Claim`. */
   readonly proof: Bytes;
+  /** As in its link. */
+  readonly isRevoked: boolean;
 };
 
 export type Welcome = Greeting & {
@@ -70,8 +73,13 @@ export type Welcome = Greeting & {
   readonly strict: boolean;
 };
 
-/** `isFinal`: the same hello would be refused again. */
-export type Refuse = { readonly kind: 'refuse'; readonly isFinal: boolean; readonly reason: string };
+/** `isFinal`: the same hello would be refused again. `unknownAt`: the primary's head, if it has no such secondary. */
+export type Refuse = {
+  readonly kind: 'refuse';
+  readonly isFinal: boolean;
+  readonly reason: string;
+  readonly unknownAt?: WalPoint | undefined;
+};
 
 /** In place of a hello: a promoted secondary tells its former primary of the newest epoch that it knows. */
 export type Announce = { readonly kind: 'announce'; readonly secondaryId: string; readonly claim: Claim };
@@ -91,13 +99,21 @@ export type Follow = {
   readonly kind: 'follow';
   readonly position: Position | undefined;
   readonly keyring: Bytes;
+  /** The paths filter that it was last told, and those in its shared data. */
+  readonly applied: PathsFilter | undefined;
+  readonly filters: readonly PathsFilter[];
 };
 
 /** The primary's WAL does not continue the secondary's position. Changes follow from the next `check` on. */
 export type Restart = { readonly kind: 'restart'; readonly keyring: Bytes; readonly history: History };
 
-/** From here on the primary sends the mounts that are in both sets. */
-export type Mounts = { readonly kind: 'mounts'; readonly filter: MountSet; readonly held: MountSet };
+/** From here on the primary sends the mounts that are in both sets. `filter` is the mount set of `stored`. */
+export type Mounts = {
+  readonly kind: 'mounts';
+  readonly filter: MountSet;
+  readonly held: MountSet;
+  readonly stored: PathsFilter | undefined;
+};
 
 /** A position in the primary's WAL, and its `last_performance_wal` there. */
 export type Mark = { readonly position: Position; readonly lastShared: number };
@@ -198,7 +214,8 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
         .number(hello.walEpoch.counter)
         .text(hello.walEpoch.id)
         .text(hello.instanceId)
-        .bytes(hello.proof);
+        .bytes(hello.proof)
+        .flag(hello.isRevoked);
     },
     read: (from) => ({
       kind: 'hello',
@@ -210,6 +227,7 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
       walEpoch: { counter: from.number(), id: from.text() },
       instanceId: from.text(),
       proof: from.bytes(),
+      isRevoked: from.more && from.flag(),
     }),
   },
   welcome: {
@@ -229,17 +247,28 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   },
   refuse: {
     number: 3,
-    write: (to, { isFinal, reason }) => to.flag(isFinal).text(reason),
-    read: (from) => ({ kind: 'refuse', isFinal: from.flag(), reason: readShown(from) }),
+    write: (to, { isFinal, reason, unknownAt }) =>
+      writeOptional(to.flag(isFinal).text(reason), unknownAt, (point) => writePoint(to, point)),
+    read: (from) => ({
+      kind: 'refuse',
+      isFinal: from.flag(),
+      reason: readShown(from),
+      unknownAt: from.more && from.flag() ? readPoint(from) : undefined,
+    }),
   },
   follow: {
     number: 4,
-    write: (to, { keyring, position }) =>
-      writeOptional(to.bytes(keyring), position, (known) => writePosition(to, known)),
+    write: (to, { keyring, position, applied, filters }) => {
+      writeOptional(to.bytes(keyring), position, (known) => writePosition(to, known));
+      writeOptional(to, applied, (filter) => writeFilter(to, filter));
+      to.list(filters, (filter) => writeFilter(to, filter));
+    },
     read: (from) => ({
       kind: 'follow',
       keyring: from.bytes(),
       position: from.flag() ? readPosition(from) : undefined,
+      applied: from.more && from.flag() ? readFilter(from) : undefined,
+      filters: from.more ? from.list(FILTERS_MAX, () => readFilter(from)) : [],
     }),
   },
   restart: {
@@ -249,8 +278,14 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   },
   mounts: {
     number: 6,
-    write: (to, { filter, held }) => writeMountSet(writeMountSet(to, filter), held),
-    read: (from) => ({ kind: 'mounts', filter: readMountSet(from), held: readMountSet(from) }),
+    write: (to, { filter, held, stored }) =>
+      writeOptional(writeMountSet(writeMountSet(to, filter), held), stored, (one) => writeFilter(to, one)),
+    read: (from) => ({
+      kind: 'mounts',
+      filter: readMountSet(from),
+      held: readMountSet(from),
+      stored: from.more && from.flag() ? readFilter(from) : undefined,
+    }),
   },
   changes: {
     number: 7,
@@ -485,4 +520,26 @@ function readMountSet(from: FrameReader): MountSet {
     kind,
     from.list(LISTED_MOUNTS_MAX, () => from.text()),
   );
+}
+
+function writeFilter(
+  to: FrameWriter,
+  { id, revision = '', mode, paths, mounts, disabled }: PathsFilter,
+): void {
+  to.text(id)
+    .text(revision)
+    .flag(mode === 'allow');
+  to.list(paths, (path) => to.text(path));
+  writeMountSet(to, mounts).list(disabled, (uuid) => to.text(uuid));
+}
+
+function readFilter(from: FrameReader): PathsFilter {
+  return {
+    id: readShown(from),
+    revision: from.text() || undefined,
+    mode: from.flag() ? 'allow' : 'deny',
+    paths: from.list(LISTED_MOUNTS_MAX, () => from.text(FRAME_KEY_BYTES_MAX)),
+    mounts: readMountSet(from),
+    disabled: from.list(LISTED_MOUNTS_MAX, () => from.text()),
+  };
 }

@@ -18,11 +18,13 @@ import {
 import { Conflicts } from './conflicts.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Hello } from './frames.ts';
+import { undecidedFilters } from './lost-filters.ts';
 import { RoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
 import type { CallResult } from './secondary/secondary-role.ts';
 import { healthOf, statusOf } from './status.ts';
+import { filterPurge } from './withheld.ts';
 
 export class Performance {
   readonly roles: RoleMachine;
@@ -110,7 +112,16 @@ export class Performance {
   async status(): Promise<PerformanceStatus> {
     const status = await statusOf(this.roles);
     if (status.mode === 'disabled' || status.mode === 'bootstrapping' || this.isPartial()) return status;
-    return { ...status, ...(await this.#conflicts.list()) };
+    const conflicts = await this.#conflicts.list();
+    const { barrier } = this.roles.deps;
+    const undecided = await barrier.read(undecidedFilters);
+    const purge = await barrier.read(filterPurge);
+    return {
+      ...status,
+      ...conflicts,
+      ...(undecided.length > 0 && { undecided_filters: undecided }),
+      ...(purge && { filter_purge: purge }),
+    };
   }
 
   enablePrimary(primaryClusterAddr: string): Promise<Response> {

@@ -15,13 +15,18 @@ import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { FEATURES_PREFIX } from '../../ledger/features.ts';
 import { localizeDurabilityIndex } from '../../mounts/durability.ts';
+import { REVISIONS_PREFIX } from '../../mounts/filter-revisions.ts';
 import { beginMigration, layoutOf } from '../../mounts/layout.ts';
+import { mountPrefix } from '../../mounts/mount.ts';
+import { difference, heldMounts, type MountSet, storeHeldMounts } from '../../mounts/mount-set.ts';
 import { FILTERS_PREFIX } from '../../mounts/paths-filter.ts';
 import { resolveRestoredFilters } from '../../mounts/restored-filters.ts';
 import type { RestoreHooks } from '../dr/commands/restore.ts';
 import { keepPresentShares } from '../dr/keys/restored-shares.ts';
 import { takeCopyNote } from '../dr/restores.ts';
 import { deleteAll } from '../dr/rows.ts';
+import { departuresBy } from './departures/detect.ts';
+import { addDeparture } from './departures/rows.ts';
 import type { PerformanceDeps } from './deps.ts';
 import {
   EPOCHS_KEY,
@@ -34,6 +39,7 @@ import {
   storeRole,
 } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
+import { withheldMounts } from './withheld.ts';
 
 const ROWS_PER_PAGE = 500;
 
@@ -87,7 +93,7 @@ async function carryMembership(
     role: await loadRole(tx),
     progress: await loadProgress(tx),
     epochs: await tx.get(EPOCHS_KEY),
-    rows: await rowsBelow(tx, [ROWS_PREFIX, FILTERS_PREFIX, FEATURES_PREFIX]),
+    rows: await rowsBelow(tx, [ROWS_PREFIX, FILTERS_PREFIX, REVISIONS_PREFIX, FEATURES_PREFIX]),
   }));
   await restored.transact(async (tx) => {
     tx.delete(READ_ONLY_KEY);
@@ -99,7 +105,7 @@ async function carryMembership(
     // The snapshot may be older than `primary/enable`.
     await localizeDurabilityIndex(tx);
     await beginMigration(tx);
-    for (const prefix of [ROWS_PREFIX, FILTERS_PREFIX]) await deleteAll(tx, prefix);
+    for (const prefix of [ROWS_PREFIX, FILTERS_PREFIX, REVISIONS_PREFIX]) await deleteAll(tx, prefix);
     for (const [key, value] of rows) tx.put(key, value);
     await resolveRestoredFilters(tx, present, paceOf(env));
     if (epochs !== undefined) tx.put(EPOCHS_KEY, epochs);
@@ -108,8 +114,32 @@ async function carryMembership(
       storeProgress(tx, { ...progress, position: undefined, lastShared: 0, partial, completeAt });
   });
   if (role.mode !== 'secondary') return;
+  await removeWithheld({ barrier: restored, env }, await present.read(withheldMounts));
   await keepPresentShares(present, restored);
   await restored.transact(async (tx) => restored.followSet(tx));
+}
+
+/** The snapshot may be older than the filter. The departures revoke the leases of these mounts, and ask for the purge. */
+async function removeWithheld(
+  deps: Pick<PerformanceDeps, 'barrier' | 'env'>,
+  withheld: MountSet,
+): Promise<void> {
+  const { barrier } = deps;
+  const held = difference(await barrier.read(heldMounts), withheld);
+  for (const departure of await barrier.read((tx) =>
+    departuresBy(deps, tx, { writes: [], held, partial: false }),
+  )) {
+    const prefix = mountPrefix({ ...departure, local: false });
+    await barrier.transact((tx) => addDeparture(tx, departure));
+    for (let after: string | undefined = prefix; after !== undefined; ) {
+      after = await barrier.transact(async (tx): Promise<string | undefined> => {
+        const keys = await tx.scan(prefix, ROWS_PER_PAGE, after);
+        for (const key of keys) tx.delete(key);
+        return keys.at(-1);
+      });
+    }
+  }
+  await barrier.transact(async (tx) => storeHeldMounts(tx, held));
 }
 
 async function rowsBelow(tx: ReadTx, prefixes: readonly string[]): Promise<ReadonlyMap<string, Bytes>> {

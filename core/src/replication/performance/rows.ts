@@ -12,6 +12,7 @@ import type { Env } from '../../base/env.ts';
 import { isAhead } from '../../base/steady-clock.ts';
 import { type Feature, featureKey } from '../../ledger/features.ts';
 import type { Position } from '../../ledger/ledger.ts';
+import type { PathsFilter } from '../../mounts/paths-filter.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/registry.ts';
 import type { Enrolment } from '../link/enroll/resolve.ts';
@@ -22,6 +23,7 @@ export const FEATURE: Feature = 'performance-replication';
 /** What a cluster stores about its place in the set. A restore keeps these rows as they are. */
 export const ROWS_PREFIX = 'local/replication/performance/';
 export const ROLE_KEY = `${ROWS_PREFIX}role`;
+const APPLIED_FILTER_KEY = `${ROWS_PREFIX}filter`;
 /** Apart from the role: the ledger of a cluster that is joining accepts only own entries. */
 const BOOTSTRAP_KEY = 'own/replication/performance/bootstrap';
 export const EPOCHS_KEY = 'shared/core/performance/epochs';
@@ -141,6 +143,16 @@ export async function loadProgress(tx: ReadTx): Promise<Progress> {
 export function storeProgress(tx: Tx, progress: Progress | undefined): void {
   if (progress === undefined) tx.delete(PROGRESS_KEY);
   else putJson(tx, PROGRESS_KEY, progress);
+}
+
+/** The filter that this secondary was last told. It arrives ahead of its shared entry. */
+export function loadAppliedFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
+  return getFrozenJson<PathsFilter>(tx, APPLIED_FILTER_KEY);
+}
+
+export function storeAppliedFilter(tx: Tx, filter: PathsFilter | undefined): void {
+  if (filter === undefined) tx.delete(APPLIED_FILTER_KEY);
+  else putJson(tx, APPLIED_FILTER_KEY, filter);
 }
 
 /** How old the shared data is at most, ms; undefined when that is unknown. */

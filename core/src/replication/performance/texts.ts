@@ -21,6 +21,18 @@ export const PERFORMANCE_TEXT = {
   filtersOnPrimary: 'paths filters are managed on the performance primary, and this cluster is not one',
   filterParameter: (name: string) =>
     `the parameter ${name} would be ignored: a paths filter takes mode, paths and dry_run, in the body of a write`,
+  filterUndecided: (id: string) =>
+    `The secondary "${id}" had a stricter paths filter than the primary knew of, which stays in effect until an operator decides.`,
+  decideFilter:
+    'Read the filter on the primary, then write it to keep or change it, or delete it to replicate every mount.',
+  filtersMayBeLost:
+    'The latest changes of paths filters may be lost. A filter that a performance secondary has received stays in effect, and is listed in "undecided_filters" of the performance status when that secondary connects. Check all filters and "known_secondaries" now.',
+  filterMayBeOutdated:
+    'Until this performance secondary reaches its primary, it may serve mounts that the latest changes of paths filters have removed.',
+  notOnDrSecondary:
+    'No DR secondary is connected. If one is promoted before it has this change, check the paths filters and "known_secondaries" there.',
+  revokedAgain: (id: string) =>
+    `The secondary "${id}" was revoked again: this cluster had lost its revocation.`,
   otherSecondaryId: (id: string) =>
     `this secondary has the id "${id}"; ask the primary about other secondaries`,
   disabledPartial:

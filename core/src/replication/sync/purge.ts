@@ -2,12 +2,15 @@
  * Removes deleted data from the WAL and from the files of the storage, without waiting for retention. The request is a
  * replicated entry, so the clusters that follow this WAL do the same.
  */
+import type { FilterPurge } from '@holdfast/api/performance-status';
 import type { BarrierControl } from '../../barrier/barrier.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { Tx } from '../../barrier/store.ts';
+import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Follower } from './retention.ts';
 
 type Purge = { readonly through: number };
+/** Version 0.2.0 stored no result, and may have left data in the files. Its last purge is repeated. */
+type Purged = Purge & { readonly result?: Exclude<FilterPurge, 'pending'> };
 
 const PURGE_KEY = 'local/core/wal-purge';
 /** The last request that this cluster has carried out. */
@@ -20,18 +23,40 @@ export function requestPurge(tx: Tx, index: number): void {
   putJson(tx, PURGE_KEY, { through: index } satisfies Purge);
 }
 
-/** Carries out the last request, once no live follower needs its WAL entries. A compaction can take minutes. */
-export async function purgeWhenDue(barrier: BarrierControl, followers: readonly Follower[]): Promise<void> {
+/** Of the last request; undefined when there was none. */
+export async function purgeState(tx: ReadTx): Promise<FilterPurge | undefined> {
+  const asked = tx.isOutsideSet ? undefined : await getJson<Purge>(tx, PURGE_KEY);
+  if (asked === undefined) return undefined;
+  const done = await getJson<Purged>(tx, PURGED_KEY);
+  return (done?.through === asked.through && done.result) || 'pending';
+}
+
+/**
+ * Carries out the last request, once no live follower needs its WAL entries, and gives the result. A compaction can take
+ * minutes. `deleteCopies` deletes the data from this cluster's own entries, and tells whether there was any.
+ */
+export async function purgeWhenDue(
+  barrier: BarrierControl,
+  followers: readonly Follower[],
+  deleteCopies: () => Promise<boolean>,
+): Promise<Purged['result']> {
   const { ledger } = barrier;
-  if (ledger.repairing()) return;
-  const due = await barrier.read(async (tx) => {
-    const asked = tx.isOutsideSet ? undefined : await getJson<Purge>(tx, PURGE_KEY);
-    return asked && asked.through !== (await getJson<Purge>(tx, PURGED_KEY))?.through ? asked : undefined;
-  });
-  if (due === undefined) return;
+  if (ledger.repairing()) return undefined;
+  const due = await barrier.read(async (tx) =>
+    (await purgeState(tx)) === 'pending' ? getJson<Purge>(tx, PURGE_KEY) : undefined,
+  );
+  if (due === undefined) return undefined;
   const through = Math.min(due.through, ledger.head().index);
-  if (followers.some(({ needs = 0, silentMs }) => silentMs <= SILENT_MS_MAX && needs <= through)) return;
-  if (ledger.oldest() <= through) await ledger.truncateBefore(through + 1);
-  await ledger.compact();
-  await barrier.transact(async (tx) => putJson(tx, PURGED_KEY, due));
+  const live = followers.filter(({ silentMs }) => silentMs <= SILENT_MS_MAX);
+  const needed = Math.min(...live.map(({ needs = 0 }) => needs));
+  if (needed <= through) return undefined;
+  await ledger.inbox?.drain();
+  // Own entries share the files of later WAL entries. A request that came by a Merkle sync has had its data in quarantine.
+  const hadCopies = (await deleteCopies()) || (ledger.frozen() && ledger.oldest() > through);
+  const kept = hadCopies ? Math.min(needed, ledger.head().index + 1) : through + 1;
+  if (ledger.repairing()) return undefined;
+  if (ledger.oldest() < kept) await ledger.truncateBefore(kept);
+  const result = (await ledger.compact()) ? 'erased' : 'deleted';
+  await barrier.transact(async (tx) => putJson(tx, PURGED_KEY, { ...due, result } satisfies Purged));
+  return result;
 }

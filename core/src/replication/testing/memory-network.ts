@@ -112,8 +112,8 @@ class MemoryConnection implements Connection {
 }
 
 export class MemoryNetwork {
-  /** Sees every frame that is sent, in either direction. */
-  onFrame: ((frame: Bytes) => void) | undefined;
+  /** Sees every frame that is sent, in either direction, with the address that has opened its connection. */
+  onFrame: ((frame: Bytes, dialler: string) => void) | undefined;
   readonly #timers: Timers;
   readonly #hosts = new Map<string, Host>();
   #closeHeld: Promise<void> | undefined;
@@ -237,7 +237,7 @@ export class MemoryNetwork {
       throw new Fault('unknown certificate authority');
     const up = new Pipe();
     const down = new Pipe();
-    for (const pipe of [up, down]) pipe.onFrame = (frame) => this.onFrame?.(frame);
+    for (const pipe of [up, down]) pipe.onFrame = (frame) => this.onFrame?.(frame, from);
     const held = () => this.#held.has(pair(from, to));
     const client = new MemoryConnection(to, theirs.identity.certificate, up, down, held);
     const server = new MemoryConnection(from, material.identity.certificate, down, up, held);

@@ -1,5 +1,5 @@
 /** etcd's command line. */
-import { memberFlags } from '../../storage/etcd/flags.ts';
+import { memberFlags, WAL_FILES } from '../../storage/etcd/flags.ts';
 import { LEARNERS_MAX } from './plan.ts';
 import { SOCKETS } from './sockets.ts';
 import { minorOf } from './versions.ts';
@@ -35,7 +35,7 @@ export function etcdFlags(version: string, launch: Launch, performanceMultiplier
     // The reconciler guards the quorum. etcd's own check refuses even a learner while any voter is down.
     '--strict-reconfig-check=false',
     '--enable-grpc-gateway=false',
-    '--max-wals=2',
+    `--max-wals=${WAL_FILES}`,
     '--logger=zap',
     '--log-outputs=stderr',
     '--log-level=warn',

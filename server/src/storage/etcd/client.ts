@@ -133,6 +133,11 @@ export class EtcdClient {
     );
   }
 
+  /** The same at the member behind one endpoint. */
+  async compactAt(endpoint: string, revision: number): Promise<void> {
+    await this.#at(endpoint, 'compact', { revision, physical: true }, { timeoutMs: MAINTENANCE_MS_MAX });
+  }
+
   /** The member answers nothing else meanwhile. */
   async defragment(endpoint: string, options: CallOptions = {}): Promise<void> {
     await this.#at(endpoint, 'defragment', {}, { timeoutMs: MAINTENANCE_MS_MAX, ...options });

@@ -1,6 +1,8 @@
 /** The storage engine in etcd. A commit is one transaction (writer.ts), or is staged if it does not fit into one (staging.ts). */
+
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';
+import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
   type Entry,
@@ -42,6 +44,8 @@ export type EngineOptions = {
   readonly noRoom?: (need: Need) => string | undefined;
   /** Told when etcd lacks what this engine has seen. Commits are refused until the next `acquire`. */
   readonly lost?: (reason: string) => void;
+  /** As `StorageEngine.compact`. Absent where the members are someone else's. */
+  readonly erase?: () => Promise<boolean>;
 };
 
 /** What exists while this engine may write. */
@@ -58,6 +62,7 @@ export class EtcdEngine extends RemoteEngine {
   readonly #layout: Layout;
   readonly #views: Views;
   readonly #ranges: RangeReader;
+  readonly #erasures = new Mutex();
   #writing: Writing | undefined;
   /** What ordinary commits may still add, bytes, and why not more. */
   #room = { bytes: Number.POSITIVE_INFINITY, why: '' };
@@ -89,6 +94,10 @@ export class EtcdEngine extends RemoteEngine {
     // The caller's measurement may lack the latest commits: etcd writes its database in batches.
     this.#room = { bytes: bytes - this.#added, why };
     this.#added = 0;
+  }
+
+  compact(): Promise<boolean> {
+    return this.#erasures.run(async () => (await this.#options.erase?.()) ?? false);
   }
 
   override retreat(): void {

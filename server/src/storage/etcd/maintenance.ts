@@ -73,6 +73,14 @@ export function startMaintenance(client: EtcdClient, options: MaintenanceOptions
   return new Maintainer(client, options);
 }
 
+/** Whether the cluster serves through the defragmentation of `member`, which goes on voting but answers no client. */
+export function mayPause(member: EtcdStatus, members: readonly EtcdStatus[]): boolean {
+  const isCovered = members.some(
+    (other) => other.header?.memberId !== member.header?.memberId && !other.isLearner,
+  );
+  return isCovered || member.dbSizeInUse < QUICK_BYTES;
+}
+
 class Maintainer {
   readonly #client: EtcdClient;
   readonly #options: MaintenanceOptions;
@@ -223,12 +231,8 @@ class Maintainer {
     // What a compaction freed counts as in use until later writes, and under the alarm there are none.
     if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;
     if (alarmed || dbSize > quota * CROWDED_PART) return free > dbSize / 10;
-    // The member goes on voting, but serves no client meanwhile.
-    const isCovered = members.some(
-      (other) => other.header?.memberId !== member.header?.memberId && !other.isLearner,
-    );
     const isWorthwhile = free > Math.max(dbSizeInUse, Math.min(WORTHWHILE_BYTES, quota / 4));
-    return isWorthwhile && allAnswered && (isCovered || dbSizeInUse < QUICK_BYTES);
+    return isWorthwhile && allAnswered && mayPause(member, members);
   }
 
   async #compact(revision: number, { inUse }: Survey): Promise<void> {

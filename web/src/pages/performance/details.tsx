@@ -1,4 +1,5 @@
 /** The status of performance replication in every role, with readiness and topology. */
+import { FILTER_PURGE_TEXT } from '@holdfast/api/paths-filter';
 import {
   type PerformancePrimaryStatus,
   type PerformanceSecondaryStatus,
@@ -34,6 +35,12 @@ export default function Details() {
               <p>{status.problem}</p>
             </Notice>
           )}
+          {status.undecided_filters?.map((id) => (
+            <Notice key={id} tone="warning" title={`The mount filter of ${id} needs a decision.`}>
+              That secondary had a stricter filter than the primary knew of, and it stays in effect. On the
+              primary, edit the filter under Secondaries and save it.
+            </Notice>
+          ))}
           {status.conflicts?.map(({ kind, path, local_path }) => (
             <Notice
               key={kind + path + local_path}
@@ -212,6 +219,9 @@ function setRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatus):
       value: status.epoch === null ? 'unknown' : numberText(status.epoch),
       help: 'Increases with every promotion. The primary with the higher epoch wins.',
     },
+    ...(status.filter_purge
+      ? [{ term: 'Filtered data', value: FILTER_PURGE_TEXT[status.filter_purge] }]
+      : []),
     {
       term: 'Stranded writes',
       value:

@@ -11,7 +11,7 @@ import { numberText } from '../../components/time.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { usePlace } from '../../use-place.ts';
-import { choiceOf, PATHS_FILTER, whyIncomplete } from './filter.ts';
+import { choiceOf, filterText, PATHS_FILTER, whyIncomplete } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { PrimaryLayout } from './layout.tsx';
 
@@ -45,10 +45,16 @@ function FilterForm({ id, stored }: { readonly id: string; readonly stored: Show
   return (
     <Form
       submit="Review the change"
-      why={choice.changed ? whyIncomplete(choice.value) : 'Nothing was changed.'}
+      why={choice.changed || stored.undecided ? whyIncomplete(choice.value) : 'Nothing was changed.'}
       act={async () => setDryRun(dataOf<FilterDryRun>(await send(true)))}
       cancel={<ButtonLink to={SECONDARIES}>Cancel</ButtonLink>}
     >
+      {stored.undecided && (
+        <Notice tone="warning" title="This filter needs your decision.">
+          <p>It includes a stricter filter that this primary lacked. Save it to keep it, or change it.</p>
+          <p>Before: {filterText(stored.undecided.previous)}</p>
+        </Notice>
+      )}
       <FilterFields choice={choice} />
       <ConfirmDialog
         open={dryRun !== undefined}

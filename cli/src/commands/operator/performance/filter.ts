@@ -142,7 +142,14 @@ function pathOf(id: string): string {
 
 function filtersTable(filters: Readonly<Record<string, ShownFilter>>): string {
   const rows = Object.entries(filters).map(([id, { mode, paths }]) => [id, mode, paths.join(', ')]);
-  return table([['Secondary', 'Mode', 'Paths'], ...rows]);
+  const notes = Object.entries(filters).flatMap(([id, { undecided }]) =>
+    undecided ? undecidedText(id, undecided.previous) : [],
+  );
+  return [table([['Secondary', 'Mode', 'Paths'], ...rows]), ...notes].join('\n\n');
+}
+
+function undecidedText(id: string, { mode, paths }: ShownFilter): string {
+  return `The filter of ${id} includes a stricter one that this primary lacked. Before, it was: ${mode} ${paths.join(', ') || 'nothing'}. Run "filter set" to keep or change it, or "filter delete" to lift it.`;
 }
 
 async function printChange(
@@ -153,7 +160,7 @@ async function printChange(
 ): Promise<ExitCode> {
   const failure = `Error changing the filter of ${id}`;
   if (!call.flags['dry-run']) {
-    await orFail(failure, answer);
+    for (const warning of (await orFail(failure, answer))?.warnings ?? []) call.terminal.warn(warning);
     if (call.terminal.format === 'table') call.terminal.output(success);
     return 0;
   }

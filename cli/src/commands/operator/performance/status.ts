@@ -1,4 +1,5 @@
 /** `operator performance status`: the role, the lag, and the secondaries. */
+import { FILTER_PURGE_TEXT } from '@holdfast/api/paths-filter';
 import {
   type PerformancePrimaryStatus,
   type PerformanceSecondaryEntry,
@@ -93,12 +94,18 @@ function secondaryRows(status: PerformanceSecondaryStatus): Rows {
 }
 
 function memberRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatus): Rows {
+  const undecided = status.undecided_filters;
   const stranded = `${status.stranded_sets}: run "operator performance put-back" on the primary`;
   return [
     ['Epoch', String(status.epoch ?? 'unknown')],
     ['Merkle Root', status.merkle_root],
     ...given('Reindex', status.reindex_stage),
     ...given('Stranded Sets', status.stranded_sets === 0 ? undefined : stranded),
+    ...given(
+      'Undecided Filters',
+      undecided && `${undecided.join(', ')}: run "operator performance filter show" on the primary`,
+    ),
+    ...given('Filtered Data', status.filter_purge && FILTER_PURGE_TEXT[status.filter_purge]),
   ];
 }
 

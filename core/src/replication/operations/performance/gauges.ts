@@ -27,6 +27,8 @@ export function publishGauges(
     known_secondaries: primary?.secondaries.length,
     connected_secondaries: connected?.length,
     stranded_sets: member?.stranded_sets,
+    undecided_filters: primary && (primary.undecided_filters?.length ?? 0),
+    purge_pending: member && !secondary?.partial ? Number(member.filter_purge === 'pending') : undefined,
     verdict: readiness && CHECK_STATES.indexOf(readiness.state),
   };
   for (const [name, value] of Object.entries(values))

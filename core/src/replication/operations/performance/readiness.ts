@@ -14,6 +14,7 @@ import {
 import type { DeviceState } from '../../../audit/broker.ts';
 import { durationText, timeOrNull } from '../../dr/facts/words.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
+import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { counted } from '../facts/words.ts';
 import { DAMAGE_REMEDY, go, stop, warn, worstOf } from '../readiness/check.ts';
 
@@ -226,6 +227,9 @@ function hostChecks(
       isFailing
         ? failure('audit', path, 'The audit device fails on this cluster.', auditRemedy)
         : go('audit', path, 'The audit device works.'),
+    ),
+    ...(status.undecided_filters ?? []).map((id) =>
+      warn('filter', id, PERFORMANCE_TEXT.filterUndecided(id), PERFORMANCE_TEXT.decideFilter),
     ),
     ...(audit.length === 0 ? [go('audit', '', 'No audit device is enabled.')] : []),
     ...(conflicts.length === 0 ? [go('mounts', '', 'No local mount hides a shared one.')] : conflicts),

@@ -10,6 +10,8 @@ import { durationText } from '../../dr/facts/words.ts';
 import { canCarryOver, presentConflict } from '../../dr/keys/lost-rekey.ts';
 import { lostRekeyText } from '../../dr/keys/texts.ts';
 import type { Peer } from '../../dr/rows.ts';
+import { failoverWarning } from '../../performance/dr-commands.ts';
+import { loadRole } from '../../performance/rows.ts';
 import { clusterView, otherOf, peerOf } from '../facts/peers.ts';
 import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
@@ -80,7 +82,9 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
     possible: obstacles.length === 0 ? 'yes' : 'force',
     summary: INTENTS[workflow](here, there) + leaseWaitText(situation, dr.grantor.remainingMs()),
     obstacles,
-    loss: lossOf(situation, rejoins) + (rejoins ? await lostRekeyWarning(dr) : ''),
+    loss:
+      lossOf(situation, rejoins) +
+      (rejoins ? await lostRekeyWarning(dr) : await filterWarning(dr, situation)),
     needs: rejoins ? ['dr_operation_token', 'primary_token'] : ['dr_operation_token'],
     steps: stepViews({ workflow, self, other: primary, done }, 'pending'),
   };
@@ -135,6 +139,14 @@ async function lostRekeyWarning(dr: DrContext): Promise<string> {
   if (conflict?.state !== 'open') return '';
   const { reason, remedy } = lostRekeyText(conflict, canCarryOver(conflict));
   return ` The last attempt stopped at a lost rekey, and so will this one. ${reason} ${remedy}`;
+}
+
+async function filterWarning({ deps }: DrContext, { workflow, view }: Situation): Promise<string> {
+  const { ledger } = deps.barrier;
+  const isUnreadable = ledger.repairing() || ledger.integrity.isDamaged;
+  if (workflow !== 'failover' || view.contact?.sealed || isUnreadable) return '';
+  const { mode } = await deps.barrier.read(loadRole);
+  return mode === 'disabled' ? '' : ` ${failoverWarning(mode)}`;
 }
 
 function lossOf(situation: Situation, rejoins: boolean): string {

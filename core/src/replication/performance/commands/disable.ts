@@ -15,6 +15,7 @@ import {
   loadProgress,
   loadRole,
   SECONDARIES_PREFIX,
+  storeAppliedFilter,
   storeDisabled,
   storeProgress,
 } from '../rows.ts';
@@ -34,6 +35,7 @@ export function disable(roles: RoleMachine, as: 'primary' | 'secondary'): Promis
       await deleteAll(tx, SECONDARIES_PREFIX);
       await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
       storeProgress(tx, undefined);
+      storeAppliedFilter(tx, undefined);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, undefined);
       await storeDisabled(tx);

@@ -13,6 +13,7 @@ import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/i
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
+import { unreplicatedWarning } from '../primary/dr-cover.ts';
 import type { PrimaryRole } from '../primary/primary-role.ts';
 import type { RoleMachine } from '../role-machine.ts';
 import {
@@ -108,7 +109,7 @@ export async function revokeSecondary(roles: RoleMachine, tx: Tx, id: string): P
   if (isFormer) await FORMER_SECONDARIES.remove(tx, id);
   if (!isFormer || (await SECONDARIES.find(tx, id)) !== undefined) await SECONDARIES.remove(tx, id);
   tx.afterCommit(() => primary.disconnect(id));
-  return accepted(PERFORMANCE_TEXT.revokedKeepsKeys);
+  return accepted(PERFORMANCE_TEXT.revokedKeepsKeys, await unreplicatedWarning(roles.deps));
 }
 
 /** With a new CA. Refusal 400 for an address that cannot be dialled. */

@@ -15,7 +15,15 @@ import {
 } from '../fencing/newer-primary.ts';
 import { loadPromotion, lossText, storePromotion } from '../fencing/promotion.ts';
 import type { RoleMachine } from '../role-machine.ts';
-import { currentEpoch, loadEpochs, loadProgress, openEpoch, storeProgress, storeRole } from '../rows.ts';
+import {
+  currentEpoch,
+  loadEpochs,
+  loadProgress,
+  openEpoch,
+  storeAppliedFilter,
+  storeProgress,
+  storeRole,
+} from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { primaryRow } from './primary.ts';
 import { secondaryOf } from './secondary.ts';
@@ -47,6 +55,7 @@ export function promote(
       const above = (newer?.epoch ?? (await followedEpoch(tx))).counter;
       openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);
       storeProgress(tx, undefined);
+      storeAppliedFilter(tx, undefined);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, {
         time: Math.floor(env.clock.now()),
@@ -60,6 +69,10 @@ export function promote(
     });
     env.log.named('replication').write('info', 'this cluster was promoted to performance primary');
     const promotion = await barrier.read(loadPromotion);
-    return accepted(WARNING.promote, promotion && lossText(promotion.loss));
+    return accepted(
+      WARNING.promote,
+      promotion && lossText(promotion.loss),
+      promotion?.loss.kind === 'nothing' ? undefined : PERFORMANCE_TEXT.filtersMayBeLost,
+    );
   });
 }

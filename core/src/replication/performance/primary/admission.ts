@@ -18,19 +18,24 @@ const ELSEWHERE_MS: number = 3 * HEARTBEAT_MS;
 
 /** `pin` is that of the peer's certificate. Undefined when the secondary is admitted. */
 export async function admit(
+  { barrier, env, recordEvent }: PerformanceDeps,
   tx: Tx,
   row: PrimaryRow,
   hello: Hello,
   pin: string,
-  now: number,
 ): Promise<Refuse | undefined> {
   const enrolled = await SECONDARIES.find(tx, hello.secondaryId);
-  if (enrolled?.pin !== pin) return refuse(TEXT.unknownSecondary);
+  if (enrolled?.pin !== pin) return { ...refuse(TEXT.unknownSecondary), unknownAt: barrier.ledger.head() };
   if (hello.setId !== row.setId) return refuse(TEXT.wrongSet);
   const packageKey = toBase64(hello.packageKey);
-  if (enrolled.usedBy === undefined && now > enrolled.expires) return refuse(TEXT.expired);
+  if (enrolled.usedBy === undefined && env.clock.now() > enrolled.expires) return refuse(TEXT.expired);
   if ((enrolled.usedBy ?? hello.memberId) !== hello.memberId) return refuse(TEXT.usedByOther);
   if ((enrolled.packageKey ?? packageKey) !== packageKey) return refuse(TEXT.otherPackageKey);
+  if (hello.isRevoked) {
+    await SECONDARIES.remove(tx, enrolled.id);
+    tx.afterCommit(() => recordEvent('secondary-revoked', 'warn', TEXT.revokedAgain(enrolled.id)));
+    return refuse(TEXT.unknownSecondary);
+  }
   if (compareEpochs(hello.epoch, await currentEpoch(tx)) > 0) return refuse(TEXT.staleEpoch);
   // After the restore of an older snapshot, `shared/` holds entries that must not leave this cluster.
   if ((await loadMigration(tx)) !== undefined) return { ...refuse(TEXT.migrating), isFinal: false };

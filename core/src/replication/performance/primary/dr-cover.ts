@@ -47,6 +47,12 @@ export async function awaitDrCover(
   await awaitService(deps, signal);
 }
 
+/** For a restriction that is written while every DR secondary is away. */
+export async function unreplicatedWarning({ dr }: PerformanceDeps): Promise<string | undefined> {
+  const hasSecondary = (await dr.keys.members()).some(({ isSecondary }) => isSecondary);
+  return hasSecondary && dr.guard.following().length === 0 ? PERFORMANCE_TEXT.notOnDrSecondary : undefined;
+}
+
 function demandsOf({ barrier }: PerformanceDeps, keys: readonly string[]): Promise<readonly Demand[]> {
   return barrier.read(async (tx) => {
     const demands: Demand[] = [];

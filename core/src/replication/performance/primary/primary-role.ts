@@ -36,6 +36,7 @@ import {
   type Welcome,
 } from '../frames.ts';
 import { greetingOf } from '../greeting.ts';
+import { keepReportedFilters } from '../lost-filters.ts';
 import { ownMember, remembered, type SetMember } from '../members.ts';
 import { currentEpoch, NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
 import { admit, obstacleTo } from './admission.ts';
@@ -275,7 +276,7 @@ export class PrimaryRole {
     const id = hello.secondaryId;
     const refusal =
       obstacleTo(deps, hello, this.session(id)) ??
-      (await deps.barrier.transact((tx) => admit(tx, this.row, hello, pin, deps.env.clock.now())));
+      (await deps.barrier.transact((tx) => admit(deps, tx, this.row, hello, pin)));
     if (refusal !== undefined) {
       this.#log.write('warn', 'refused a performance secondary', { secondary: id, reason: refusal.reason });
       return sendLast(channel, refusal);
@@ -286,6 +287,7 @@ export class PrimaryRole {
     // A connection that only tries the link, or fetches the root key, leaves the secondary's session alone.
     if (first === undefined) return;
     const follow = expectFrame(first, 'follow');
+    await keepReportedFilters(deps, hello, follow);
     const parts = {
       deps,
       source: this.#source,

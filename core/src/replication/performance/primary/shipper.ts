@@ -20,7 +20,14 @@ import { unsupported } from '../../../ledger/features.ts';
 import type { Head, Ledger, Position } from '../../../ledger/ledger.ts';
 import type { Selection } from '../../../ledger/partial-index.ts';
 import { decodeRecord } from '../../../ledger/record.ts';
-import { heldMounts, intersection, type MountSet, sameMounts } from '../../../mounts/mount-set.ts';
+import {
+  ALL_MOUNTS,
+  heldMounts,
+  intersection,
+  type MountSet,
+  sameMounts,
+} from '../../../mounts/mount-set.ts';
+import { findFilter } from '../../../mounts/paths-filter.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';
@@ -28,7 +35,6 @@ import { hashAt } from '../../sync/fork.ts';
 import type { TrieRequest, TrieResponse } from '../../sync/frames.ts';
 import { serveTrieRequest } from '../../sync/server.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { mountsFor } from '../filters.ts';
 import type { Channel, Frame, Hello, Mark } from '../frames.ts';
 import { loadEpochs } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
@@ -41,6 +47,7 @@ const BATCH_WRITES_MAX = RECORD_OPS_MAX / 2;
 
 /** What the secondary was last told that it gets. */
 type Offer = {
+  readonly revision: string | undefined;
   readonly filter: MountSet;
   readonly held: MountSet;
   readonly mounts: MountSet;
@@ -189,16 +196,18 @@ export class Shipper {
 
   /** Reads the filter, and announces it if it has changed. The caller holds the order. */
   async #currentOffer(): Promise<Offer> {
-    const { filter, held } = await this.#deps.barrier.read(async (tx) => ({
-      filter: await mountsFor(tx, this.#hello.secondaryId),
+    const { stored, held } = await this.#deps.barrier.read(async (tx) => ({
+      stored: await findFilter(tx, this.#hello.secondaryId),
       held: await heldMounts(tx),
     }));
+    const { mounts: filter = ALL_MOUNTS, revision } = stored ?? {};
     const last = this.#offer;
-    if (last !== undefined && sameMounts(last.filter, filter) && sameMounts(last.held, held)) return last;
+    const isSame = last !== undefined && sameMounts(last.filter, filter) && sameMounts(last.held, held);
+    if (isSame && last.revision === revision) return last;
     const mounts = intersection(filter, held);
-    const offer = { filter, held, mounts, selection: selectionOf(mounts) };
+    const offer = { revision, filter, held, mounts, selection: selectionOf(mounts) };
     this.#offer = offer;
-    await this.#send({ kind: 'mounts', filter, held });
+    await this.#send({ kind: 'mounts', filter, held, stored });
     return offer;
   }
 

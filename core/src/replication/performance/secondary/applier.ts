@@ -4,20 +4,29 @@
  * Invariant: unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had
  * them at the stored position.
  */
+
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
 import { isSetKey } from '../../../barrier/set-keys.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { opBytesMax } from '../../../ledger/record.ts';
 import { heldMounts, type MountSet, sameMounts, storeHeldMounts } from '../../../mounts/mount-set.ts';
+import type { PathsFilter } from '../../../mounts/paths-filter.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Departures } from '../departures/departures.ts';
 import type { Mark } from '../frames.ts';
-import { loadProgress, type Progress, type SetEpoch, storeProgress } from '../rows.ts';
+import {
+  loadAppliedFilter,
+  loadProgress,
+  type Progress,
+  type SetEpoch,
+  storeAppliedFilter,
+  storeProgress,
+} from '../rows.ts';
 
 /** Room is left for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
-const BYTES_MAX = RECORD_BYTES_MAX - 2 * 1024 * 1024;
+const BYTES_MAX = RECORD_BYTES_MAX - 3 * 1024 * 1024;
 /** A position that advances without writes is stored after this many WAL entries, so it stays in the primary's WAL. */
 const UNSTORED_ENTRIES_MAX = 1000;
 
@@ -27,25 +36,41 @@ export class Applier {
   readonly #departures: Departures | undefined;
   #stored: Progress;
   #storedHeld: MountSet;
+  #storedFilter: PathsFilter | undefined;
   /** As they will be after the next commit. */
   #progress: Progress;
   #held: MountSet;
+  #filter: PathsFilter | undefined;
   #writes: StoredWrite[] = [];
   #bytes = 0;
   /** After a restart of the stream: the primary's set keyring, until the first write or a matching check. */
   #restartKeyring: Bytes | undefined;
 
-  private constructor(barrier: BarrierControl, progress: Progress, held: MountSet, departures?: Departures) {
+  private constructor(
+    barrier: BarrierControl,
+    progress: Progress,
+    held: MountSet,
+    filter: PathsFilter | undefined,
+    departures?: Departures,
+  ) {
     this.#barrier = barrier;
     this.#departures = departures;
     this.#stored = progress;
     this.#progress = progress;
     this.#storedHeld = held;
     this.#held = held;
+    this.#storedFilter = filter;
+    this.#filter = filter;
   }
 
   static async load(barrier: BarrierControl, departures?: Departures): Promise<Applier> {
-    return new Applier(barrier, await barrier.read(loadProgress), await barrier.read(heldMounts), departures);
+    return new Applier(
+      barrier,
+      await barrier.read(loadProgress),
+      await barrier.read(heldMounts),
+      await barrier.read(loadAppliedFilter),
+      departures,
+    );
   }
 
   /** What is durable, or needs no commit to be true. */
@@ -71,6 +96,7 @@ export class Applier {
   reset(): void {
     this.#progress = this.progress;
     this.#held = this.#storedHeld;
+    this.#filter = this.#storedFilter;
     this.#writes = [];
     this.#bytes = 0;
     this.#restartKeyring = undefined;
@@ -83,6 +109,10 @@ export class Applier {
 
   hold(mounts: MountSet): void {
     this.#held = mounts;
+  }
+
+  applyFilter(filter: PathsFilter | undefined): void {
+    if (JSON.stringify(filter) !== JSON.stringify(this.#filter)) this.#filter = filter;
   }
 
   /** Adds the writes of one frame. They join the waiting ones if one commit takes both. */
@@ -130,6 +160,7 @@ export class Applier {
     const isDue =
       this.#writes.length > 0 ||
       !sameMounts(this.#held, this.#storedHeld) ||
+      this.#filter !== this.#storedFilter ||
       next.partial !== stored.partial ||
       next.position?.epoch.id !== stored.position?.epoch.id ||
       Math.abs((next.position?.index ?? 0) - (stored.position?.index ?? 0)) >= UNSTORED_ENTRIES_MAX;
@@ -137,7 +168,7 @@ export class Applier {
   }
 
   async #commit(progress: Progress): Promise<void> {
-    const held = this.#held;
+    const [held, filter] = [this.#held, this.#filter];
     const heldChanges = !sameMounts(held, this.#storedHeld);
     // Requests must stop before they can read a mixture.
     if (progress.partial) this.#stored = { ...this.#stored, partial: true };
@@ -146,10 +177,12 @@ export class Applier {
       this.#barrier.replicate(writes, (tx) => {
         storeProgress(tx, progress);
         if (heldChanges) storeHeldMounts(tx, held);
+        if (filter !== this.#storedFilter) storeAppliedFilter(tx, filter);
       });
     await (this.#departures?.around({ writes, held, partial: progress.partial }, commit) ?? commit());
     this.#stored = progress;
     this.#storedHeld = held;
+    this.#storedFilter = filter;
     this.#writes = [];
     this.#bytes = 0;
   }

@@ -14,7 +14,7 @@ import { ABILITIES } from '../../link/program.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { proofOf } from '../fencing/claim.ts';
 import { followedEpoch, loadNewerPrimary, promotedText } from '../fencing/newer-primary.ts';
-import { type Channel, CODEC, type EpochReport, type Welcome } from '../frames.ts';
+import { type Channel, CODEC, type EpochReport, type Refuse, type Welcome } from '../frames.ts';
 import { greetingOf } from '../greeting.ts';
 import { compareEpochs, loadProgress, NO_EPOCH, type Progress, type SetEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
@@ -69,7 +69,12 @@ export function connect(
   member: Member,
   followed: Followed,
   signal: Signal,
-  options: { readonly wantsRootKey?: boolean; readonly addresses?: readonly string[] } = {},
+  options: {
+    readonly wantsRootKey?: boolean;
+    readonly addresses?: readonly string[];
+    /** Told when the primary that this cluster followed has revoked it. */
+    readonly revoked?: () => void;
+  } = {},
 ): Promise<Connected> {
   const { link } = member;
   const handshake = async (channel: Channel, address: string): Promise<Connected> => {
@@ -83,12 +88,16 @@ export function connect(
       walEpoch: followed.walEpoch,
       instanceId: deps.identity(member.setId).instanceId,
       proof: proofOf(deps.barrier, member.setId, followed.epoch),
+      isRevoked: link.isRevoked === true,
     } as const;
     await channel.sendWithin(hello, CONNECT_MS_MAX);
     const answer = await channel.receiveWithin(CONNECT_MS_MAX);
+    if (answer?.kind === 'refuse' && isRevocation(answer, followed)) options.revoked?.();
     if (answer?.kind === 'refuse') throw new RefusedByPrimary(answer.reason, answer.isFinal);
     if (answer?.kind === 'epoch-report') throw new PrimaryStopped(answer, followed.epoch);
     const welcome = expectFrame(answer, 'welcome');
+    // A primary of version 0.2.0 does not read that part of the hello.
+    if (link.isRevoked) throw new RefusedByPrimary(PERFORMANCE_TEXT.unknownSecondary, true);
     if (isFormerPrimary(welcome, followed)) throw new RefusedByPrimary(PERFORMANCE_TEXT.staleEpoch, false);
     // `fetchRootKey` has its own refusal, which is final.
     if (welcome.strict && !options.wantsRootKey && !(await mayTakeStrictShares(deps)))
@@ -117,4 +126,11 @@ async function mayTakeStrictShares({ barrier, seal, dr }: PerformanceDeps): Prom
 function isFormerPrimary({ epoch, head }: Welcome, followed: Followed): boolean {
   const order = compareEpochs(epoch, followed.epoch);
   return order === 0 ? compareEpochs(head.epoch, followed.position?.epoch ?? NO_EPOCH) < 0 : order < 0;
+}
+
+/** A primary with another history may never have known this secondary. */
+function isRevocation({ unknownAt }: Refuse, { position }: Followed): boolean {
+  return (
+    position !== undefined && unknownAt?.epoch.id === position.epoch.id && unknownAt.index >= position.index
+  );
 }

@@ -24,6 +24,7 @@ import { NotConverging } from '../../sync/run.ts';
 import { CallBodies } from '../call-bodies.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Check, Frame, Mark, Mounts, Pong } from '../frames.ts';
+import { reportedFilters } from '../lost-filters.ts';
 import { MemberExchange, ownMember } from '../members.ts';
 import { RisingIndex } from '../rising-index.ts';
 import { stalenessOf } from '../rows.ts';
@@ -138,7 +139,8 @@ export class FollowerSession {
       if (this.#scope.signal.aborted) return;
       await this.#stranded.load(this.connected.welcome.clusterId, applier.progress.position?.index ?? 0);
       const keyring = (await barrier.read((tx) => tx.get(SET_KEYRING_KEY))) ?? EMPTY;
-      await this.#send({ kind: 'follow', position: applier.progress.position, keyring });
+      const filters = await barrier.read((tx) => reportedFilters(tx, this.#parts.secondaryId));
+      await this.#send({ kind: 'follow', position: applier.progress.position, keyring, ...filters });
       this.#spawn((signal) => this.#pingRegularly(signal));
       this.#spawn((signal) => this.#acknowledge(signal));
       for (;;) {
@@ -242,9 +244,10 @@ export class FollowerSession {
     this.#hasMark = true;
   }
 
-  #takeMounts({ filter, held }: Mounts): void {
+  #takeMounts({ filter, held, stored }: Mounts): void {
     const { applier, barrier, deps } = this.#parts;
     applier.hold(intersection(applier.held, filter));
+    applier.applyFilter(stored);
     const mounts = intersection(filter, held);
     const compared = union(held, complement(filter));
     this.#offer?.index.close();

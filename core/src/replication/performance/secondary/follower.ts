@@ -78,10 +78,8 @@ export class Follower {
     for (let waitMs = RECONNECT_MS_MIN; ; waitMs = Math.min(2 * waitMs, RECONNECT_MS_MAX)) {
       let pauseMs = waitMs;
       try {
-        const only = this.#successor === undefined ? {} : { addresses: [this.#successor] };
-        this.#successor = undefined;
         const followed = await followedIn(barrier);
-        await this.#follow(await connect(deps, this.#member, followed, signal, only), followed, signal);
+        await this.#follow(await this.#connect(followed, signal), followed, signal);
         waitMs = RECONNECT_MS_MIN;
         pauseMs = waitMs;
         if (!signal.aborted) this.#report('the primary closed the connection');
@@ -97,6 +95,21 @@ export class Follower {
         if (error instanceof NotConverging) pauseMs = NOT_CONVERGING_MS;
       }
       await deps.env.timers.sleep(pauseMs, signal);
+    }
+  }
+
+  async #connect(followed: Followed, signal: Signal): Promise<Connected> {
+    const only = this.#successor === undefined ? {} : { addresses: [this.#successor] };
+    this.#successor = undefined;
+    let isRevoked = false;
+    const revoked = () => {
+      isRevoked = true;
+    };
+    try {
+      return await connect(this.#parts.deps, this.#member, followed, signal, { ...only, revoked });
+    } catch (error) {
+      if (isRevoked) await this.#store({ ...this.link, isRevoked });
+      throw error;
     }
   }
 
@@ -130,17 +143,19 @@ export class Follower {
   }
 
   /** The address that answered is dialled first from now on. */
-  async #remember({ address, welcome }: Connected, addresses: readonly string[]): Promise<void> {
-    const before = this.#member.link;
-    const link: PrimaryLink = {
-      ...before,
+  #remember({ address, welcome }: Connected, addresses: readonly string[]): Promise<void> {
+    return this.#store({
+      ...this.link,
       primaryAddress: address,
       knownAddresses: addresses.flatMap((advertised) => dialAddress(advertised) ?? []),
       primaryClusterId: welcome.clusterId,
       primaryApiAddress: welcome.apiAddress,
       primaryClusterName: welcome.clusterName,
-    };
-    if (JSON.stringify(link) === JSON.stringify(before)) return;
+    });
+  }
+
+  async #store(link: PrimaryLink): Promise<void> {
+    if (JSON.stringify(link) === JSON.stringify(this.link)) return;
     await this.#parts.storeLink(link);
     this.#member = { ...this.#member, link };
   }

@@ -1,32 +1,67 @@
-/** A mount that a filter takes from this cluster also leaves its stranded sets of performance replication. */
+/** A mount that a filter takes from this cluster also leaves its stranded and quarantined sets. */
+
 import type { Store } from '../../../barrier/store.ts';
-import type { Pace } from '../../../base/pace.ts';
+import { type Pace, paceOf } from '../../../base/pace.ts';
 import { encodeRecord } from '../../../ledger/record.ts';
+import { mountPrefix } from '../../../mounts/mount.ts';
 import { ALL_MOUNTS, type MountSet, sameMounts } from '../../../mounts/mount-set.ts';
+import { MOUNT_TABLES, sharedMountsIn } from '../../../mounts/part-search.ts';
+import { Batch } from '../../dr/stranded/batch.ts';
 import {
   deleteReplaced,
   deleteStrandedRecord,
   findStranded,
   listQuarantined,
+  listStranded,
   putStrandedRecord,
   putStrandedSet,
   type StrandedSet,
 } from '../../dr/stranded/stranded.ts';
 import { ownStrandedRows, recordsIn, replacedIn } from '../../dr/stranded/stranded-rows.ts';
+import type { PerformanceDeps } from '../deps.ts';
 import { selectionOf } from '../selection.ts';
+import { ownFilter, withheldMounts } from '../withheld.ts';
 import { performanceSets } from './keeper.ts';
 
+/** For the sets that the primary reads, as soon as it has named the filter. */
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {
   if (sameMounts(filter, ALL_MOUNTS)) return;
   const quarantined = (await store.read(listQuarantined)).filter(({ cause }) => cause === 'performance');
   for (const set of [...(await store.read(performanceSets)), ...quarantined])
-    if (!sameMounts(set.filter ?? ALL_MOUNTS, filter)) await filterSet(store, set, filter, pace);
+    if (!sameMounts(set.filter ?? ALL_MOUNTS, filter))
+      await filterSet(store, { ...set, filter }, selectionOf(filter).includes, pace);
 }
 
-/** The description changes last, so the next connection repeats an interrupted pass. */
-async function filterSet(store: Store, set: StrandedSet, filter: MountSet, pace: Pace): Promise<void> {
-  const { id } = set;
-  const { includes } = selectionOf(filter);
+/** For a purge: deletes the shared and local entries of withheld mounts from every set. Whether there were any. */
+export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Promise<boolean> {
+  const sets = [...(await barrier.read(listStranded)), ...(await barrier.read(listQuarantined))];
+  if (sets.length === 0) return false;
+  const pace = paceOf(env);
+  // An allow list also leaves out mounts that this cluster no longer knows. Their entries stay.
+  const uuids = await barrier.read(async (tx) => [
+    ...(await sharedMountsIn(tx, await withheldMounts(tx), pace)).map(({ uuid }) => uuid),
+    ...((await ownFilter(tx))?.disabled ?? []),
+  ]);
+  const parts = MOUNT_TABLES.flatMap((table) => [false, true].map((local) => ({ table, local })));
+  const prefixes = new Set(uuids.flatMap((uuid) => parts.map((part) => mountPrefix({ ...part, uuid }))));
+  let hadAny = false;
+  const includes = (key: string) => {
+    const isWithheld = prefixes.has(`${key.split('/', 3).join('/')}/`);
+    hadAny ||= isWithheld;
+    return !isWithheld;
+  };
+  for (const set of sets) await filterSet(barrier, set, includes, pace);
+  return hadAny;
+}
+
+/** The description changes last, so an interrupted pass is repeated. */
+async function filterSet(
+  store: Store,
+  set: StrandedSet,
+  includes: (key: string) => boolean,
+  pace: Pace,
+): Promise<void> {
+  const { id, filter } = set;
   const rows = ownStrandedRows(store);
   const left = { records: 0, operations: 0 };
   for await (const record of recordsIn(rows, { ...set, records: 0 })) {
@@ -40,13 +75,20 @@ async function filterSet(store: Store, set: StrandedSet, filter: MountSet, pace:
       if (ops.length > 0) putStrandedRecord(tx, id, record.index, encodeRecord({ ...record, ops }));
     });
   }
-  for await (const { key } of replacedIn(rows, set)) {
-    if (!includes(key)) await store.transact((tx) => deleteReplaced(tx, id, key));
+  const batch = new Batch((entries) =>
+    store.transact(async (tx) => {
+      for (const { key } of entries) await deleteReplaced(tx, id, key);
+    }),
+  );
+  for await (const entry of replacedIn(rows, set)) {
+    if (!includes(entry.key)) await batch.add(entry);
     await pace();
   }
+  await batch.flush();
   await store.transact(async (tx) => {
     // An operator may have dropped it meanwhile.
     const current = await findStranded(tx, id);
-    if (current !== undefined) putStrandedSet(tx, { ...current, ...left, filter }, undefined);
+    if (current !== undefined)
+      putStrandedSet(tx, { ...current, ...left, ...(filter && { filter }) }, undefined);
   });
 }

@@ -10,9 +10,11 @@ import { type Core, type SystemContext, systemRoute } from '../../../kernel/core
 import type { Json, Response } from '../../../logical/request.ts';
 import { incompleteText, type StrandedSet } from '../../../replication/dr/stranded/stranded.ts';
 import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
+import { keepLostFilter } from '../../../replication/performance/lost-filters.ts';
 import { Left } from './put-back/left.ts';
 import { lostWrites } from './put-back/lost-writes.ts';
-import { casOf, type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
+import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
+import { casOf, type LostWrite, type Plan, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
 import { deniedTo, inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
 import { setJson, wholeId } from './stranded.ts';
 
@@ -130,6 +132,16 @@ async function checkAndSet(
   return { result: 'put-back', reason: '' };
 }
 
+/** Whichever writes are chosen, none may reach a secondary from which the former primary withheld it. */
+async function keepLostFilters(core: Core, kept: KeptSet): Promise<void> {
+  const { performance } = core.replication;
+  if (performance.mode() !== 'primary' || kept.set.cause === 'restore') return;
+  for (const write of await lostWrites(core, kept, { rule: (rule) => rule === PATHS_FILTERS })) {
+    const lost = lostFilterIn(rowsOf(write));
+    if (lost !== undefined) await keepLostFilter(performance.roles.deps, lost);
+  }
+}
+
 export async function putBack({ core, fields, caller }: Call): Promise<Response> {
   const paths = new Set(fields.paths);
   const cas = new Map(Object.entries(fields.cas ?? {}));
@@ -147,6 +159,7 @@ export async function putBack({ core, fields, caller }: Call): Promise<Response>
     throw badRequest(
       `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
+  await keepLostFilters(core, kept);
   const { outcomes, headers } = await mendEach(
     core,
     writes,

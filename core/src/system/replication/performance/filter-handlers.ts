@@ -1,13 +1,17 @@
 /** The handlers of `paths-filter` and `mount-filter`, which differ only in their names for the two modes. */
+
 import type { sysReplicationPerformancePrimaryPathsFilter } from '@holdfast/api/endpoints/sys-replication-performance';
 import type { ShownFilter } from '@holdfast/api/paths-filter';
 import { badRequest } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
 import type { Core, SystemContext, SystemHandler } from '../../../kernel/core.ts';
 import type { Response } from '../../../logical/request.ts';
+import { openFilter } from '../../../mounts/merged-filters.ts';
 import { quoted } from '../../../mounts/mount-path.ts';
-import { allFilters, type FilterRule, findFilter } from '../../../mounts/paths-filter.ts';
+import { allFilters, type FilterRule, findFilter, type PathsFilter } from '../../../mounts/paths-filter.ts';
 import { checkSecondaryId } from '../../../replication/link/enroll/registry.ts';
 import { changeFilter } from '../../../replication/performance/filters.ts';
+import { unreplicatedWarning } from '../../../replication/performance/primary/dr-cover.ts';
 import { PERFORMANCE_TEXT } from '../../../replication/performance/texts.ts';
 
 type FilterEndpoint = (typeof sysReplicationPerformancePrimaryPathsFilter)[number];
@@ -27,8 +31,9 @@ export function filterHandlers(
   return {
     async read({ core, tx, fields }) {
       checkFilterRequest(core, fields.id);
-      const { mode = 'deny', paths = [] } = (await findFilter(tx, fields.id)) ?? {};
-      return { data: { mode: names[mode], paths } satisfies ShownFilter, topLevel: true };
+      const filter = (await findFilter(tx, fields.id)) ?? openFilter(fields.id);
+      const warnings = [`${PERFORMANCE_TEXT.filterUndecided(fields.id)} ${PERFORMANCE_TEXT.decideFilter}`];
+      return { data: shown(filter, names), topLevel: true, ...(filter.undecided && { warnings }) };
     },
     async update(call) {
       const { mode: given = '', paths = [] } = call.fields;
@@ -43,7 +48,7 @@ export function filterHandlers(
 export async function listFilters({ core, tx }: Pick<SystemContext, 'core' | 'tx'>): Promise<Response> {
   mustBePrimary(core);
   const filters = await allFilters(tx);
-  const info = filters.map(({ id, mode, paths }) => [id, { mode, paths } satisfies ShownFilter]);
+  const info = filters.map((filter) => [filter.id, shown(filter, { allow: 'allow', deny: 'deny' })]);
   return { data: { keys: filters.map(({ id }) => id), key_info: Object.fromEntries(info) } };
 }
 
@@ -58,15 +63,34 @@ function mustBePrimary({ replication }: Core): void {
   if (replication.performance.mode() !== 'primary') throw badRequest(PERFORMANCE_TEXT.filtersOnPrimary);
 }
 
-function change({ core, tx, fields, request }: Call, rule?: FilterRule): Promise<Response> {
+function shown(
+  { mode, paths, undecided }: FilterRule & Pick<PathsFilter, 'undecided'>,
+  names: ModeNames,
+): ShownFilter {
+  const rule = { mode: names[mode], paths };
+  if (undecided === undefined) return rule;
+  return {
+    ...rule,
+    undecided: { since: rfc3339(undecided.since), previous: shown(undecided.previous, names) },
+  };
+}
+
+async function change({ core, tx, fields, request }: Call, rule?: FilterRule): Promise<Response> {
   checkFilterRequest(core, fields.id);
   // Ignoring a misspelled `paths` or `dry_run` would send mounts that must stay, or remove mounts that are in use.
   const inUrl = Object.keys(request.query);
   const ignored =
     [...Object.keys(request.body), ...inUrl].find(
-      (name) => !['id', 'mode', 'paths', 'dry_run'].includes(name),
+      (name) => !['id', 'mode', 'paths', 'dry_run', 'undecided'].includes(name),
     ) ??
     (rule && inUrl[0]);
   if (ignored !== undefined) throw badRequest(PERFORMANCE_TEXT.filterParameter(quoted(ignored.slice(0, 64))));
-  return changeFilter(core, tx, { id: fields.id, dryRun: fields.dry_run, ...(rule && { rule }) });
+  const response = await changeFilter(core, tx, {
+    id: fields.id,
+    dryRun: fields.dry_run,
+    ...(rule && { rule }),
+  });
+  const warning =
+    rule && !fields.dry_run && (await unreplicatedWarning(core.replication.performance.roles.deps));
+  return warning ? { warnings: [warning] } : response;
 }

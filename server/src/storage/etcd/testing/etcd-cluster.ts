@@ -11,6 +11,8 @@ import type { Endpoint } from '../link.ts';
 const START_MS_MAX = 60_000;
 
 export type TestCluster = {
+  /** Has `data-<index>` of each member. */
+  readonly folder: string;
   /** Named by the member's index. */
   readonly endpoints: readonly Endpoint[];
   readonly client: EtcdClient;
@@ -61,5 +63,5 @@ export async function startEtcd(
       await stop();
       throw error;
     });
-  return { endpoints, client, signal: (member, signal) => void members[member]?.kill(signal), stop };
+  return { folder, endpoints, client, signal: (member, signal) => void members[member]?.kill(signal), stop };
 }

@@ -1,50 +1,68 @@
-/** Lost changes of paths filters. A filter is put back by its paths, because this cluster may have other mounts there. */
+/** Lost changes of paths filters. One that would let more pass is a conflict: what it sends cannot be called back. */
 import { parseJsonEntry } from '../../../../barrier/json-entry.ts';
 import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
-import { type Mending, onlyRow, type PutBack, sameJson } from '../../../../logical/lost-writes.ts';
-import { difference } from '../../../../mounts/mount-set.ts';
-import { sharedMountsIn } from '../../../../mounts/part-search.ts';
+import { type LostRows, type Mending, onlyRow, type PutBack } from '../../../../logical/lost-writes.ts';
+import { mergeFilters, openFilter, sameRule, withNewMounts } from '../../../../mounts/merged-filters.ts';
 import {
   FILTERS_PREFIX,
+  filterKey,
   findFilter,
   type PathsFilter,
   resolveFilter,
-  storeFilter,
+  reviseFilter,
 } from '../../../../mounts/paths-filter.ts';
-import { mountsFor } from '../../../../replication/performance/filters.ts';
+import { isKnownFilter, noteLostFilter } from '../../../../replication/performance/lost-filters.ts';
+
+const WIDENS = 'it lets mounts pass that are withheld from this secondary';
+
+const FILTERS_PATH = 'replication/performance/primary/paths-filter/';
 
 export const PATHS_FILTERS: PutBack = {
   kind: 'paths-filter',
-  pathOf: (key) =>
-    key.startsWith(FILTERS_PREFIX) ? `replication/performance/primary/paths-filter/${idOf(key)}` : undefined,
+  pathOf: (key) => (key.startsWith(FILTERS_PREFIX) ? FILTERS_PATH + idOf(key) : undefined),
   async plan(at, rows) {
-    const [key, stored] = onlyRow(rows);
-    const lost = stored && parseJsonEntry<PathsFilter>(stored);
-    const here = await findFilter(at.tx, idOf(key));
-    const isSame = sameJson([lost?.mode, lost?.paths], [here?.mode, here?.paths]);
+    const { tx, env, untouched } = at;
+    const { here, lost, merged, isKnown } = await compared(at, rows);
+    const isDeletion = lostFilterIn(rows) === undefined;
+    const isInEffect = sameRule(lost, here) && (isKnown || sameRule(merged, here));
+    const widens = !isInEffect && !sameRule(merged, lost);
+    const isReady = isInEffect || (!widens && (untouched || !isKnown));
     return {
-      action: lost === undefined ? 'delete' : 'write',
-      state: isSame ? 'same' : at.untouched ? 'ready' : 'conflict',
-      apply: async () =>
-        lost === undefined ? at.tx.delete(key) : storeFilter(at.tx, await resolved(at, lost)),
+      action: isDeletion ? 'delete' : 'write',
+      state: isInEffect && !here.undecided ? 'same' : isReady ? 'ready' : 'conflict',
+      ...(widens && { danger: WIDENS }),
+      async apply() {
+        if (isDeletion) return tx.delete(filterKey(lost.id));
+        await reviseFilter(tx, await resolveFilter(tx, lost.id, lost, paceOf(env), lost.paths));
+      },
     };
   },
   async restrictions(at, rows) {
-    const [, stored] = onlyRow(rows);
-    if (stored === undefined) return [];
-    const { id, mounts } = await resolved(at, parseJsonEntry<PathsFilter>(stored));
-    const stillSent = await sharedMountsIn(
-      at.tx,
-      difference(await mountsFor(at.tx, id), mounts),
-      paceOf(at.env),
-    );
-    return stillSent.length > 0 ? [{}] : [];
+    const { here, lost, merged, isKnown } = await compared(at, rows);
+    const isWithheld = here.undecided !== undefined && isKnown;
+    if (!isWithheld && sameRule(merged, here)) return [];
+    const apply = async () => {
+      await noteLostFilter(at.tx, lost);
+      await reviseFilter(at.tx, isWithheld ? { ...here, undecided: undefined } : merged);
+    };
+    // Otherwise an operator has changed the filter who knew of this revision.
+    return [{ apply, isCertain: isWithheld || !isKnown }];
   },
 };
 
-function resolved({ tx, env }: Mending, lost: PathsFilter): Promise<PathsFilter> {
-  return resolveFilter(tx, lost.id, lost, paceOf(env), lost.paths);
+/** Undefined for a deletion. */
+export function lostFilterIn(rows: LostRows): PathsFilter | undefined {
+  const [, stored] = onlyRow(rows);
+  return stored && withNewMounts(parseJsonEntry<PathsFilter>(stored));
+}
+
+async function compared({ tx, env }: Mending, rows: LostRows) {
+  const id = idOf(onlyRow(rows)[0]);
+  const lost = lostFilterIn(rows) ?? openFilter(id);
+  const here = (await findFilter(tx, id)) ?? openFilter(id);
+  const merged = await mergeFilters(tx, here, lost, paceOf(env));
+  return { here, lost, merged, isKnown: await isKnownFilter(tx, lost) };
 }
 
 function idOf(key: string): string {

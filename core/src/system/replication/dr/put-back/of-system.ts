@@ -1,4 +1,5 @@
 /** The rules for the lost writes below `sys/`, but for those to the mount tables. */
+
 import {
   KEY as AUDITED_HEADERS,
   type AuditedHeaders,
@@ -37,6 +38,7 @@ import { UI_HEADERS_KEY } from '../../../config/ui/headers.ts';
 import { POLICY_RULES } from './of-policies.ts';
 import { quotaRules } from './of-quotas.ts';
 import { REKEY } from './of-rekey.ts';
+import { revokedSecondaries } from './of-secondaries.ts';
 import { tokenRules } from './of-tokens.ts';
 
 /** CORS, UI headers and quotas take effect by themselves: the vault watches their keys. */
@@ -67,12 +69,8 @@ export function systemRules(core: Core): readonly LostRule[] {
       'The journal of an import would claim items that this cluster may lack. Run "holdfast operator import" again.',
     ),
     bookkeeping(/^local\/core\/layout\//, 'replication/performance/primary/enable'),
-    staysLost(
-      'performance-secondary',
-      /^local\/replication\/performance\/secondaries\//,
-      'replication/performance/status',
-      'A performance secondary was added or revoked. Compare "known_secondaries" with what you expect, and repeat the command.',
-    ),
+    revokedSecondaries(core),
+    bookkeeping(/^shared\/core\/performance\/filter-revisions\//, 'replication/performance/status'),
     bookkeeping(
       /^(?:local\/replication\/performance\/|(?:local\/core\/(?:set-read-only|held-mounts)|shared\/core\/performance\/epochs)$)/,
       'replication/performance/status',

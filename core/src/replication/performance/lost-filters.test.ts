@@ -1,0 +1,204 @@
+/** No failover, promotion, restore or put-back sends a secondary what its filter withheld. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { putJson } from '../../barrier/json-entry.ts';
+import { UNPACED } from '../../base/pace.ts';
+import { filterKey, resolveFilter } from '../../mounts/paths-filter.ts';
+import type { Regions } from '../../testing/regions.ts';
+import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
+import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
+import { data, FILTER, isOnDisk, mount, mounted, SECRET, withFilter } from './testing/filters.ts';
+import { addDrSecondary, restore, statusOf } from './testing/steps.ts';
+
+const LATER = 'name-of-a-later-secret';
+const deny = (...paths: string[]) => ({ mode: 'deny', paths });
+const allow = (...paths: string[]) => ({ mode: 'allow', paths });
+const undecided = (site: Site) => statusOf(site, 'undecided_filters');
+const pathsOn = async (site: Site) => (await site.read(`${FILTER}/b`)).at('data.paths');
+
+/** A DR secondary of `primary` that gets no further write. */
+async function cutOffSpare(regions: Regions, primary: Site): Promise<Site> {
+  const spare = await addDrSecondary(regions, primary, 'spare');
+  await regions.env.clock.advance(2000);
+  await regions.part(primary, spare);
+  return spare;
+}
+
+async function failOver(regions: Regions, from: Site, to: Site, secondary: Site): Promise<string> {
+  regions.network.cut(from.address, secondary.address);
+  regions.network.reset(from.address, secondary.address);
+  const promoted = await regions.settle(to.operate('promote', { force: true }));
+  await regions.inStep(to, secondary);
+  return promoted.text('warnings');
+}
+
+async function putBack(regions: Regions, site: Site, body: { all: true } | { paths: string[] }) {
+  const sets = (await regions.settle(site.read(`${DR}/put-back`))).rows('data.sets', 'id');
+  for (const id of sets) await regions.settle(site.write(`${DR}/put-back/${id}`, body));
+}
+
+test('a filter that a DR failover has lost stays in effect until an operator decides', async () => {
+  const { regions, a, b, wasSent } = await withFilter();
+  const spare = await cutOffSpare(regions, a);
+  const written = await a.write(`${FILTER}/b`, deny('eu/'));
+  await regions.inStep(a, b);
+  const warnings = await failOver(regions, a, spare, b);
+  await spare.write(`eu/${LATER}`, { value: 'eu' });
+  await regions.inStep(spare, b);
+  assert.deepEqual([await mounted(b), wasSent(LATER)], [['kv/'], false]);
+  assert.match(written.text('warnings'), /No DR secondary is connected/);
+  assert.match(warnings, /paths filters/);
+  assert.deepEqual([await undecided(spare), await undecided(b)], [['b'], ['b']]);
+  assert.deepEqual((await spare.read(`${FILTER}/b`)).at('data.undecided.previous'), deny());
+  const checks = (await spare.read(`${PERFORMANCE}/verdict`)).rows('data.checks', 'name', 'subject', 'state');
+  assert.ok(checks.includes('filter b warn'));
+
+  // The secondary is away for the decision, and reports the filter once more.
+  regions.network.cut(spare.address, b.address);
+  await spare.send('delete', `${FILTER}/b`);
+  regions.network.heal(spare.address, b.address);
+  await regions.inStep(spare, b);
+  assert.deepEqual([await mounted(b), await undecided(spare)], [['eu/', 'kv/'], undefined]);
+});
+
+for (const [rule, to, kept] of [
+  [deny('closed/'), 'closed/app', ['closed/', 'open/app/']],
+  [
+    allow('open/'),
+    'app',
+    ['open/auth/token/', 'open/cubbyhole/', 'open/identity/', 'open/other/', 'open/sys/'],
+  ],
+] as const)
+  test(`a mount stays withheld when its move is lost (${rule.mode})`, async () => {
+    const { regions, a, b, wasSent } = await withFilter();
+    for (const name of ['open', 'closed']) await a.write(`sys/namespaces/${name}`);
+    for (const path of ['app', 'other']) await a.write(`open/sys/mounts/${path}`, { type: 'kv' });
+    await a.write(`${FILTER}/b`, rule);
+    const spare = await cutOffSpare(regions, a);
+    await regions.settle(a.write('sys/remount', { from: 'open/app', to }));
+    await regions.inStep(a, b);
+    await failOver(regions, a, spare, b);
+    await spare.write(`open/app/${LATER}`, { value: 'eu' });
+    await spare.write('open/other/x', { value: 'global' });
+    await regions.inStep(spare, b);
+    assert.deepEqual([wasSent(LATER), await data(b, 'open/other/x')], [false, { value: 'global' }]);
+    assert.deepEqual(await pathsOn(spare), kept);
+  });
+
+test('a lost filter of 0.2.0 withholds a mount that is created again, and so does the present filter', async () => {
+  const { regions, a, b, wasSent } = await withFilter(deny('kv/'));
+  const spare = await cutOffSpare(regions, a);
+  await mount(a, 'gdpr');
+  await a.vault.core.store.transact(async (tx) =>
+    putJson(tx, filterKey('b'), await resolveFilter(tx, 'b', { mode: 'deny', paths: ['gdpr/'] }, UNPACED)),
+  );
+  await regions.inStep(a, b);
+  await failOver(regions, a, spare, b);
+  await mount(spare, 'gdpr');
+  await spare.write(`gdpr/${LATER}`, { value: 'eu' });
+  await regions.inStep(spare, b);
+  assert.deepEqual([await mounted(b), wasSent(LATER)], [['eu/'], false]);
+});
+
+test('a former primary brings the filter of another secondary, which keeps it under a new ID', async () => {
+  const { regions, a, b, wasSent } = await withFilter();
+  const c = await regions.add('c');
+  await regions.join(a, c);
+  for (const site of [b, c]) regions.network.cut(a.address, site.address);
+  await a.write(`${FILTER}/b`, allow('kv/'));
+  const promoted = await regions.settle(c.write(`${PERFORMANCE}/secondary/promote`));
+  assert.match(promoted.text('warnings'), /paths filters/);
+  await regions.settle(a.write(`${PERFORMANCE}/primary/demote`));
+  regions.network.heal(a.address, c.address);
+  await regions.follow(c, a);
+  await regions.follow(c, b);
+  assert.deepEqual([await mounted(b), await undecided(c)], [['kv/'], ['b']]);
+  await c.write(`${FILTER}/b`, allow('kv/'));
+  await c.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'a' });
+  await c.write(`eu/${LATER}`, { value: 'eu' });
+  await regions.follow(c, b, 'renamed');
+  assert.deepEqual([await mounted(b), await undecided(c), wasSent(LATER)], [['kv/'], ['renamed'], false]);
+});
+
+test('a put-back withholds what the lost filter did before it writes a secret, and lifts nothing', async () => {
+  const { regions, a, b, wasSent } = await withFilter(deny('eu/'));
+  const spare = await cutOffSpare(regions, a);
+  regions.network.cut(a.address, b.address);
+  await a.write(`${FILTER}/b`, deny('kv/'));
+  await a.write(`kv/${LATER}`, { value: 'eu' });
+  await failOver(regions, a, spare, b);
+  await regions.rejoin(spare, a);
+  await putBack(regions, spare, { paths: [`kv/${LATER}`] });
+  await putBack(regions, spare, { all: true });
+  assert.deepEqual(await undecided(spare), ['b']);
+  await regions.settle(spare.write(`${DR}/revived/revoke`, { all: true }));
+  await regions.inStep(spare, b);
+  assert.deepEqual(await data(spare, `${FILTER}/b`), deny('eu/', 'kv/'));
+  assert.deepEqual([wasSent(LATER), wasSent(SECRET)], [false, false]);
+});
+
+test('a put-back withholds a mount that was moved off an allow list, and none that was created since', async () => {
+  const { regions, a, b, wasSent } = await withFilter();
+  await a.write('sys/namespaces/open');
+  await a.write('open/sys/mounts/app', { type: 'kv' });
+  await a.write(`${FILTER}/b`, allow('open/'));
+  const spare = await cutOffSpare(regions, a);
+  regions.network.cut(a.address, b.address);
+  await regions.settle(a.write('sys/remount', { from: 'open/app', to: 'app' }));
+  await a.write(`app/${LATER}`, { value: 'eu' });
+  await failOver(regions, a, spare, b);
+  await spare.write('open/sys/mounts/new', { type: 'kv' });
+  await spare.write('open/new/x', { value: 'global' });
+  await regions.rejoin(spare, a);
+  await putBack(regions, spare, { all: true });
+  await regions.inStep(spare, b);
+  assert.deepEqual(await data(spare, `open/app/${LATER}`), { value: 'eu' });
+  assert.deepEqual([wasSent(LATER), await data(b, 'open/new/x')], [false, { value: 'global' }]);
+});
+
+for (const rule of [deny('gdpr/'), allow('draft/')])
+  test(`a mount stays withheld through a restore that lacks it, until the filter is written (${rule.mode})`, async () => {
+    const { regions, a, b } = await withFilter();
+    const without = await snapshotOf(a.vault.core);
+    await mount(a, 'draft');
+    const beforeMove = await snapshotOf(a.vault.core);
+    await regions.settle(a.write('sys/remount', { from: 'draft', to: 'gdpr' }));
+    await mount(a, 'draft');
+    await a.write(`${FILTER}/b`, rule);
+    for (const snapshot of [without, beforeMove]) await restore(regions, a, snapshot);
+    await regions.inStep(a, b);
+    assert.deepEqual([(await mounted(b)).includes('draft/'), await undecided(a)], [false, undefined]);
+    await a.write(`${FILTER}/b`, rule);
+    await regions.until('the mount arrives', async () => (await mounted(b)).includes('draft/'));
+  });
+
+test('a restore on a secondary that is cut off brings no filtered mount back', async () => {
+  const { regions, a, b, clock } = await withFilter();
+  const snapshot = await snapshotOf(b.vault.core);
+  await a.write(`${FILTER}/b`, deny('eu/'));
+  await regions.inStep(a, b);
+  regions.network.cut(a.address, b.address);
+  await restore(regions, b, snapshot);
+  assert.deepEqual([await mounted(b), (await b.read(`eu/${SECRET}`)).status], [['kv/'], 404]);
+  await clock.advance(15_000);
+  assert.equal(isOnDisk(b, SECRET), false);
+});
+
+test('a revocation that a DR failover has lost is repeated when the secondary knows of it, and else is listed', async () => {
+  const { regions, a, b, clock, wasSent } = await withFilter();
+  const c = await regions.add('c');
+  await regions.join(a, c);
+  const spare = await cutOffSpare(regions, a);
+  regions.network.cut(a.address, c.address);
+  for (const id of ['b', 'c']) await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id });
+  await clock.advance(2000);
+  await failOver(regions, a, spare, c);
+  await spare.write(`kv/${LATER}`, { value: 'later' });
+  await regions.rejoin(spare, a);
+  await regions.until('b is revoked', async () => `${await statusOf(spare, 'known_secondaries')}` === 'c');
+  assert.equal(wasSent(LATER), false);
+  const revived = await regions.settle(spare.write(`${DR}/revived/revoke`, { all: true }));
+  assert.deepEqual(revived.rows('data.results', 'kind', 'name'), ['performance-secondary c']);
+  assert.deepEqual(await statusOf(spare, 'known_secondaries'), []);
+  await regions.follow(spare, b);
+});

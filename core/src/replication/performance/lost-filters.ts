@@ -1,0 +1,104 @@
+/**
+ * Changes of paths filters that a failover, a promotion or an old disk has lost (docs/decisions/0093-lost-filters.md).
+ *
+ * Invariant: before a primary sends a secondary any data, it withholds what each filter on that secondary withholds, unless it
+ * has had that revision itself. Only an operator lifts this.
+ */
+import type { ReadTx, Tx } from '../../barrier/store.ts';
+import { paceOf } from '../../base/pace.ts';
+import { addRevision, hasRevision, revisionFrom } from '../../mounts/filter-revisions.ts';
+import { mergeFilters, openFilter, sameRule, withNewMounts } from '../../mounts/merged-filters.ts';
+import {
+  allFilters,
+  findFilter,
+  type PathsFilter,
+  reviseFilter,
+  revisionOf,
+} from '../../mounts/paths-filter.ts';
+import type { PerformanceDeps } from './deps.ts';
+import type { Follow, Hello } from './frames.ts';
+import { loadAppliedFilter, loadEpochs } from './rows.ts';
+import { contains, historyOf } from './stranded/history.ts';
+import { PERFORMANCE_TEXT } from './texts.ts';
+
+type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
+
+/** Of the filters of other secondaries in one frame, as JSON. */
+const REPORTED_LENGTH_MAX: number = 4 * 1024 * 1024;
+
+/** What the secondary `id` tells its primary when it connects. */
+export async function reportedFilters(tx: ReadTx, id: string): Promise<Pick<Follow, 'applied' | 'filters'>> {
+  const filters: PathsFilter[] = [];
+  let length = 0;
+  for (const stored of await allFilters(tx)) {
+    const filter = stored.id === id ? stored : withNewMounts(stored);
+    length += JSON.stringify(filter).length;
+    if (filter.id === id || length <= REPORTED_LENGTH_MAX) filters.push(filter);
+  }
+  return { applied: await loadAppliedFilter(tx), filters };
+}
+
+export async function keepReportedFilters(deps: Deps, hello: Hello, follow: Follow): Promise<void> {
+  const { barrier } = deps;
+  const { ledger } = barrier;
+  const { applied, filters, position } = follow;
+  const history = historyOf(await barrier.read(loadEpochs), ledger.epochs(), ledger.head().index);
+  const isAhead = position !== undefined && !contains(history, { epoch: hello.epoch, position });
+  for (const filter of applied ? [applied, ...filters] : filters) {
+    // Version 0.2.0 records no revisions, so its filters may just be outdated.
+    if (filter.revision === undefined && !isAhead) continue;
+    const isOwn = filter === applied || filter.id === hello.secondaryId;
+    await (isOwn ? keepAppliedFilter : keepLostFilter)(deps, filter);
+  }
+  if (applied === undefined || applied.id === hello.secondaryId) return;
+  // The secondary has an activation token with another ID, and takes its filter along.
+  const former = await barrier.read((tx) => findFilter(tx, applied.id));
+  const revision = revisionFrom([applied.id, revisionOf(applied)]);
+  if (former !== undefined) await keepAppliedFilter(deps, { ...former, id: hello.secondaryId, revision });
+}
+
+/** Narrows this primary's filter by `lost`, from a stranded set or another secondary, once for each revision. */
+export function keepLostFilter(deps: Deps, lost: PathsFilter): Promise<void> {
+  return deps.barrier.transact(async (tx) => {
+    if (await isKnownFilter(tx, lost)) return;
+    await noteLostFilter(tx, lost);
+    await withhold(deps, tx, lost);
+  });
+}
+
+export async function isKnownFilter(tx: ReadTx, filter: PathsFilter): Promise<boolean> {
+  return (await hasRevision(tx, filter.id, revisionOf(filter))) || hasRevision(tx, filter.id, markOf(filter));
+}
+
+export async function noteLostFilter(tx: Tx, lost: PathsFilter): Promise<void> {
+  await addRevision(tx, lost.id, markOf(lost));
+}
+
+/** The IDs of the filters that await an operator's decision. */
+export async function undecidedFilters(tx: ReadTx): Promise<readonly string[]> {
+  return (await allFilters(tx)).filter(({ undecided }) => undecided).map(({ id }) => id);
+}
+
+function keepAppliedFilter(deps: Deps, applied: PathsFilter): Promise<void> {
+  return deps.barrier.transact(async (tx) => {
+    if (await addRevision(tx, applied.id, revisionOf(applied))) await withhold(deps, tx, applied);
+  });
+}
+
+/** It differs from the revision, because the report of the filter's own secondary may withhold more. */
+function markOf(lost: PathsFilter): string {
+  return revisionFrom(revisionOf(lost));
+}
+
+async function withhold({ env, recordEvent }: Deps, tx: Tx, lost: PathsFilter): Promise<void> {
+  const here = (await findFilter(tx, lost.id)) ?? openFilter(lost.id);
+  const merged = await mergeFilters(tx, here, lost, paceOf(env));
+  if (sameRule(merged, here)) return;
+  const { id, mode, paths, undecided = { since: env.clock.now(), previous: { mode, paths } } } = here;
+  await reviseFilter(tx, { ...merged, undecided });
+  tx.afterCommit(() => {
+    const text = `${PERFORMANCE_TEXT.filterUndecided(id)} ${PERFORMANCE_TEXT.decideFilter}`;
+    env.log.named('replication').write('warn', text);
+    recordEvent('filter-undecided', 'warn', text);
+  });
+}

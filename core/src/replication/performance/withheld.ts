@@ -1,0 +1,41 @@
+/** The mounts that its paths filter keeps from this secondary. Its DR secondaries have the same rows. */
+import type { FilterPurge } from '@holdfast/api/performance-status';
+import type { ReadTx } from '../../barrier/store.ts';
+import {
+  complement,
+  heldMounts,
+  includesMount,
+  type MountSet,
+  mountSet,
+  union,
+} from '../../mounts/mount-set.ts';
+import { findFilter, type PathsFilter } from '../../mounts/paths-filter.ts';
+import { purgeState } from '../sync/purge.ts';
+import { DEPARTURES_PREFIX, findDeparture } from './departures/rows.ts';
+import { loadAppliedFilter, loadRole } from './rows.ts';
+
+const DEPARTURES_READ_MAX = 1000;
+
+/** Undefined on any other cluster. A primary of version 0.2.0 sends a filter only as shared data. */
+export async function ownFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
+  const role = await loadRole(tx);
+  if (role.mode !== 'secondary') return undefined;
+  const link = role.link ?? role.forgotten;
+  return (await loadAppliedFilter(tx)) ?? (link && findFilter(tx, link.secondaryId));
+}
+
+/** It never has a mount that is held, so an outdated filter removes nothing that is in use. */
+export async function withheldMounts(tx: ReadTx): Promise<MountSet> {
+  const filter = await ownFilter(tx);
+  return filter ? complement(union(filter.mounts, await heldMounts(tx))) : mountSet('only', []);
+}
+
+/** Undefined where no filter has removed a mount. */
+export async function filterPurge(tx: ReadTx): Promise<FilterPurge | undefined> {
+  const withheld = await withheldMounts(tx);
+  for (const key of await tx.scan(DEPARTURES_PREFIX, DEPARTURES_READ_MAX)) {
+    const uuid = key.slice(DEPARTURES_PREFIX.length);
+    if (includesMount(withheld, uuid) && !(await findDeparture(tx, uuid))?.isPurged) return 'pending';
+  }
+  return purgeState(tx);
+}

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { utf8 } from '@holdfast/core/base/bytes';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { needEtcd } from '../../../../../tools/need.ts';
+import { rewriteFiles } from '../erase.ts';
+import { memberFlags, WAL_FILES } from '../flags.ts';
+import { openEtcdEngine } from '../open.ts';
+import { startEtcd } from '../testing/etcd-cluster.ts';
+
+const GONE = 'name-or-value-that-goes';
+
+test('a deleted row is left only in WAL files that etcd no longer keeps', async (t) => {
+  const etcd = await startEtcd(needEtcd(), 1, memberFlags());
+  t.after(() => etcd.stop());
+  const engine = openEtcdEngine(etcd.client, { type: 'raft' });
+  const fence = await engine.acquire();
+  await engine.commit(
+    [GONE, 'stays'].map((key) => ({ key, value: utf8(key) })),
+    fence,
+  );
+  await engine.commit([{ key: GONE, value: undefined }], fence);
+  const options = { log: testEnv().log, isWanted: () => true, hasDiskRoom: () => true };
+  await assert.rejects(rewriteFiles(etcd.client, { ...options, hasDiskRoom: () => false }), /too full/);
+  assert.equal(await rewriteFiles(etcd.client, options), true);
+
+  const member = join(etcd.folder, 'data-0/member');
+  const files = (kind: string) =>
+    readdirSync(join(member, kind)).flatMap((name) => (name.endsWith(`.${kind}`) ? `${kind}/${name}` : []));
+  const indexIn = (name = '-0') => Number.parseInt(name.slice(name.indexOf('-') + 1), 16);
+  const kept = files('wal').slice(-WAL_FILES);
+  assert.deepEqual(
+    ['snap/db', ...kept].filter((name) => readFileSync(join(member, name)).includes(GONE)),
+    [],
+  );
+  // A snapshot releases the older files.
+  while (indexIn(files('snap').at(-1)) <= indexIn(kept[0])) await sleep(50, undefined, { signal: t.signal });
+  assert.deepEqual(await engine.get('stays'), utf8('stays'));
+});
