@@ -1,6 +1,7 @@
 /** Every measurement by its name, in groups. */
 
 import type { Measurement } from './measurement.ts';
+import { bulkheads } from './measurements/bulkheads.ts';
 import { catchUp } from './measurements/catch-up.ts';
 import { certificates } from './measurements/certificates.ts';
 import { drStalls } from './measurements/dr-stalls.ts';
@@ -55,6 +56,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'filter-change': filterChange,
     certificates,
     mounts,
+    bulkheads,
     stalls,
     'dr-stalls': drStalls,
   },

@@ -8,7 +8,7 @@ export const SIZES = {
   turns: { means: 'most turns of load beside one backup', tiny: 1000 },
   secrets: { means: 'KV v2 secrets of 300 bytes', tiny: 300 },
   records: { means: 'records that a secondary lacks', tiny: 300 },
-  rate: { means: 'writes a second', tiny: 50 },
+  rate: { means: 'requests a second', tiny: 50 },
   connections: { means: 'connections of the load', tiny: 4 },
   namespaces: { means: 'namespaces', tiny: 20 },
   rest: { means: 'seconds without requests', tiny: 1 },

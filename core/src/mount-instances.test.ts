@@ -240,3 +240,14 @@ test('idle mounts add no timers', async () => {
   assert.equal(env.clock.sleeping(), before);
   await vault.close();
 });
+
+test('a step that hangs for one mount runs once, and the job goes on for the next', async () => {
+  const visits: string[] = [];
+  const { vault, env } = await counterVault(async ({ mount, signal }) => {
+    visits.push(mount.path);
+    if (mount.path === 'a/') await forever(signal);
+  });
+  await env.clock.advance(4 * INTERVAL_MS);
+  assert.deepEqual(visits.slice(0, 4), ['a/', 'b/', 'b/', 'b/']);
+  await vault.close();
+});

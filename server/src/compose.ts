@@ -9,6 +9,7 @@ import { loadRegex } from './audit/regex.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { bcrypt } from './crypto/password.ts';
 import type { OpenNode } from './open-node.ts';
+import { capacitiesFor } from './process/capacity.ts';
 import { hostInfo } from './process/host-info.ts';
 import type { ServerLog } from './process/log.ts';
 import type { MetricsRegistry } from './process/metrics.ts';
@@ -172,6 +173,7 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
     strictParsing: start.strictParsing,
     sharesCredentials: start.sharesCredentials,
     requestMsMax: start.defaultMaxRequestMs,
+    ...capacitiesFor(start),
     rawStorageEndpoint: start.rawStorageEndpoint,
     userLockout: start.userLockout,
     safety: start.replication.safety,

@@ -14,7 +14,7 @@ import type { Service } from './cluster/port.ts';
 import { type OpenVault, openVault } from './compose.ts';
 import type { RegistrationConfig } from './config/registration-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
-import { nodeCrypto } from './crypto/node-crypto.ts';
+import { nodeCrypto, threadsOf } from './crypto/node-crypto.ts';
 import { reportDisk } from './disk-metrics.ts';
 import type { Edges } from './edges.ts';
 import { bodiesBytesMaxFor } from './http/body.ts';
@@ -78,6 +78,7 @@ export async function startServer(options: {
     crypto: nodeCrypto(),
     ...sumThread(),
     libraries: threadLibraries,
+    threadsOf,
     log,
     metrics: registry,
     ...(config.entryBytesMax !== undefined && { entryBytesMax: config.entryBytesMax }),

@@ -3,6 +3,7 @@
 import type { Bytes } from './bytes.ts';
 import type { Crypto } from './crypto.ts';
 import type { Libraries } from './libraries.ts';
+import type { Owner } from './shares.ts';
 
 export interface Clock {
   /** Wall clock, milliseconds since 1970, may jump. Only for what people read and for TTLs. */
@@ -65,6 +66,8 @@ export type Env = {
   readonly metrics: Metrics;
   /** Runs `sumOfPiece` of archive/scan-check.ts on another thread. Absent where there is no core for one. */
   readonly sumOnThread?: (piece: Bytes) => Promise<Int32Array>;
+  /** The same `crypto` and `libraries`, whose work on threads counts as that of `owner`. Absent where there are no threads. */
+  readonly threadsOf?: (owner: Owner) => Pick<Env, 'crypto' | 'libraries'>;
   /** `max_entry_size` of the storage, where it is set. */
   readonly entryBytesMax?: number;
   /** Only in the isolated copy of a drill or restore test: what is older, in ms since 1970, exists in the original too. */

@@ -166,8 +166,13 @@ export const HTTP_FORM_BYTES_MAX: number = 1024 * 1024;
 export const HTTP_QUERY_PARAMETERS_MAX = 256;
 /** Most open client connections of one listener. */
 export const HTTP_CONNECTIONS_MAX = 4096;
+/** Requests that tenants share on the main thread, and on all request workers together. */
+export const MAIN_REQUESTS_MAX = 3584;
+export const WORKER_REQUESTS_MAX = 2048;
+/** Those of the main thread that may wait for an external system or for long work. One path gets over 1,000. */
+export const CALLS_MAX = 3072;
 /** Most requests that are handled at the same time; more get 503. */
-export const HTTP_REQUESTS_IN_FLIGHT_MAX = 1024;
+export const HTTP_REQUESTS_IN_FLIGHT_MAX: number = MAIN_REQUESTS_MAX + WORKER_REQUESTS_MAX;
 /** Most bytes of request bodies held at the same time; more get 503. */
 export const HTTP_BODIES_BYTES_MAX: number = 256 * 1024 * 1024;
 /** How long requests in flight may go on after the order to stop, ms. */
@@ -204,7 +209,7 @@ export const PASSWORD_BYTES_MAX = 72;
 export const USER_NAME_BYTES_MAX = 512;
 /** Longest role id and secret id of AppRole, bytes (Vault's limit). */
 export const CREDENTIAL_BYTES_MAX = 4096;
-/** Names whose failed logins are counted; those whose last one is longest ago go first. */
+/** Names whose failed logins are counted. */
 export const LOCKOUT_NAMES_MAX = 20_000;
 /** Most audit devices. */
 export const AUDIT_DEVICES_MAX = 16;

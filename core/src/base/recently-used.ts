@@ -59,8 +59,9 @@ export class RecentlyUsed<V> {
     this.#weight -= link.weight;
   }
 
-  deletePrefix(prefix: string): void {
-    for (const key of this.#links.keys()) if (key.startsWith(prefix)) this.delete(key);
+  /** The value that was unused for longest. */
+  oldest(): V | undefined {
+    return this.#oldest?.value;
   }
 
   clear(): void {

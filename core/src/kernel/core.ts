@@ -28,6 +28,9 @@ import type { SealControl } from '../seal/control.ts';
 import type { InFlight, WorkerRequests } from './in-flight.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
+/** What the tenants of one thread share. */
+export type Capacity = { readonly requests: number; readonly calls: number; readonly bodyBytes: number };
+
 export type CoreConfig = {
   /** `api_addr`, '' when none. */
   readonly apiAddress: string;
@@ -61,6 +64,9 @@ export type CoreConfig = {
   readonly sharesCredentials?: boolean;
   /** `default_max_request_duration`, ms. */
   readonly requestMsMax?: number;
+  /** Of the main thread, and of each request worker. Absent takes the built-in limits. */
+  readonly capacity?: Capacity | undefined;
+  readonly workerCapacity?: Capacity;
   /** Absent takes Vault's defaults. */
   readonly userLockout?: LockoutConfig;
   /** Bound of the log kept for secondaries, bytes; absent takes the built-in one. */

@@ -12,7 +12,9 @@ function attemptOf({ core, target: { declaration, mount }, validated }: Pass): A
   const backend = core.backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
   const user = backend?.userOf?.(validated.fields) ?? '';
   const settings = lockoutSettings(mount, core.config.userLockout);
-  return user === '' || settings.disabled ? undefined : { accessor: mount.accessor, user, settings };
+  return user === '' || settings.disabled
+    ? undefined
+    : { namespace: mount.namespace, accessor: mount.accessor, user, settings };
 }
 
 /** Refusal 403 for a user that is locked out, whatever it brings. */

@@ -52,6 +52,7 @@ export type Step =
   | 'place'
   | 'admitForwarded'
   | 'describe'
+  | 'takeCall'
   | 'ask'
   | 'intend'
   | 'reserveAhead'
@@ -94,7 +95,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   },
   open: {
     before: [],
-    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'place', 'ask'],
+    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'place', 'takeCall', 'ask'],
     inside: [
       'identify',
       'validate',
@@ -122,6 +123,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'validate',
       'auditRequest',
       'place',
+      'takeCall',
       'ask',
       'intend',
       'reserveAhead',
@@ -167,7 +169,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   },
   'read-token': {
     before: [],
-    ahead: ['authenticate', 'authorize', 'spendUse', 'validate', 'ask'],
+    ahead: ['authenticate', 'authorize', 'spendUse', 'validate', 'takeCall', 'ask'],
     inside: [
       'authenticate',
       'authorize',
@@ -184,7 +186,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   },
   'read-open': {
     before: [],
-    ahead: ['identify', 'validate', 'ask'],
+    ahead: ['identify', 'validate', 'takeCall', 'ask'],
     inside: ['identify', 'validate', 'handle', 'grantToken', 'registerLease', 'compose', 'wrap'],
     after: ['auditRequest', 'auditResponse'],
     failed: ['auditRefusal'],
@@ -220,6 +222,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'validate',
       'auditRequest',
       'admitForwarded',
+      'takeCall',
       'ask',
     ],
     inside: [
@@ -237,7 +240,7 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   },
   'forwarded-open': {
     before: [],
-    ahead: ['confirmReplicated', 'identify', 'validate', 'auditRequest', 'admitForwarded', 'ask'],
+    ahead: ['confirmReplicated', 'identify', 'validate', 'auditRequest', 'admitForwarded', 'takeCall', 'ask'],
     inside: [
       'confirmReplicated',
       'identify',

@@ -2,9 +2,10 @@
 import { SharedWrite } from '../barrier/set-keys.ts';
 import type { Store } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
-import { orAborted, type Scope } from '../base/scope.ts';
+import { createScope, orAborted, type Scope } from '../base/scope.ts';
+import { Shares } from '../base/shares.ts';
 import type { Backend, BackendJob } from '../logical/backend.ts';
-import type { JobContext } from '../logical/instance.ts';
+import { type JobContext, ownerOfMount, type PoolSlot } from '../logical/instance.ts';
 import type { Json } from '../logical/request.ts';
 import { holdsNamespace } from '../mounts/builtin.ts';
 import { isWritable, layoutOf } from '../mounts/layout.ts';
@@ -35,6 +36,13 @@ export type MountJobDeps = OutsideDeps & {
 /** The pause of a job that has nothing to do before the next role change, ms. */
 export const DORMANT_MS: number = 24 * 3_600_000;
 
+/** A round waits so long for the step of one mount. Then the step goes on beside it, within its tenant's share. */
+const STEP_WAIT_MS = 2000;
+const LONG_STEPS_MAX = 32;
+
+/** A step gives its share back when its mount ends. */
+const LONG_STEPS: PoolSlot<Shares> = { create: () => new Shares(LONG_STEPS_MAX), evict: () => undefined };
+
 /**
  * Runs one step of `job` for every mount of `backend`, and returns the pause before the next round, ms. A mount whose step
  * fails does not keep the others from theirs; the round then throws the first failure.
@@ -53,7 +61,7 @@ export async function runRound(
     try {
       const access = await accessTo(deps, mount);
       if (access === 'none' || (access === 'read' && job.runs === undefined)) continue;
-      const asked = await runTask<unknown>(deps, job, { mount, isWritable: access === 'write' }, job.step);
+      const asked = await runStep(deps, job, { mount, isWritable: access === 'write' });
       if (typeof asked === 'number') pauseMs = Math.min(pauseMs, asked);
     } catch (failure) {
       failed ??= { failure };
@@ -61,6 +69,38 @@ export async function runRound(
   }
   if (failed !== undefined) throw failed.failure;
   return pauseMs;
+}
+
+/** Gives the pause that the mount asks for. A mount never runs two steps of a job at once. */
+async function runStep(
+  deps: MountJobDeps,
+  job: BackendJob,
+  facts: Pick<JobContext, 'mount' | 'isWritable'>,
+): Promise<unknown> {
+  const { env, scope, mounts } = deps;
+  const long = mounts.of(facts.mount).pool(LONG_STEPS);
+  const owner = ownerOfMount(facts.mount, job.what);
+  if (long.held(owner) > 0 || long.room(owner) === 0) return undefined;
+  const step = runTask<unknown>(deps, job, facts, job.step);
+  const waiting = createScope(scope.signal);
+  const goOn = () => {
+    scope.run(
+      async () => {
+        const asked = await step.finally(long.add(owner));
+        if (typeof asked === 'number' && asked < job.intervalMs) mounts.wakeJobs(facts.mount);
+      },
+      (failure) => warn(env, job, failure),
+    );
+  };
+  try {
+    return await Promise.race([step, env.timers.sleep(STEP_WAIT_MS, waiting.signal).then(goOn, () => step)]);
+  } finally {
+    void waiting.end();
+  }
+}
+
+function warn({ log }: Env, job: BackendJob, failure: unknown): void {
+  log.write('warn', `${job.what} failed; retrying`, { reason: String(failure) });
 }
 
 /** What this cluster may do with the mount's shared data. */
@@ -93,7 +133,7 @@ function runTask<T>(
     if (ended.aborted) return;
     scope.run(
       () => runTask(deps, job, facts, spawned),
-      (failure) => env.log.write('warn', `${job.what} failed; retrying`, { reason: String(failure) }),
+      (failure) => warn(env, job, failure),
     );
   };
   return instance

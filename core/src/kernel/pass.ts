@@ -6,6 +6,7 @@ import { inNamespace } from '../barrier/namespace-view.ts';
 import type { Tx } from '../barrier/store.ts';
 import { type Touched, TrackedTx } from '../barrier/tracked-tx.ts';
 import { AssertionError } from '../base/assert.ts';
+import type { Release } from '../base/shares.ts';
 import type { IdentityChanged } from '../identity/change.ts';
 import type { SecretLease } from '../leases/lease.ts';
 import type { Caller, Context, Route } from '../logical/context.ts';
@@ -19,6 +20,7 @@ import type { Core, SystemContext } from './core.ts';
 import type { Validated } from './fields.ts';
 import type { RequestMessage } from './forwarding/messages.ts';
 import type { Kind } from './matrix.ts';
+import { envOf } from './mount-env.ts';
 import type { NewLease } from './quotas/lease-quotas.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
@@ -97,6 +99,10 @@ export type Pass = {
   newTokens: TokenEntry[];
   /** Its room under the lease count quotas. */
   reserved: readonly NewLease[] | undefined;
+  /** What it holds of its tenant's shares. */
+  slot: Release | undefined;
+  bodyShare: Release | undefined;
+  callShare: Release | undefined;
   /** The envelope that goes out, or undefined for bare and raw answers. */
   envelope: Json | undefined;
   /** Warnings that steps add to the handler's. */
@@ -139,6 +145,9 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     leaseId: '',
     newTokens: [],
     reserved: undefined,
+    slot: undefined,
+    bodyShare: undefined,
+    callShare: undefined,
     envelope: undefined,
     warnings: [...(request.warnings ?? [])],
     auditedRequest: request.handedOver?.isAudited === true,
@@ -258,6 +267,9 @@ export function effectiveTtls(
   return { defaultLeaseTtlMs, maxLeaseTtlMs };
 }
 
+/** Their handlers give no work to threads, and a cluster may have 100,000 of them. */
+const WITHOUT_THREADS: ReadonlySet<string> = new Set(['kv', 'cubbyhole', 'token', 'approle', 'system']);
+
 /** The handler's view of the pass. */
 export function contextOf(pass: Pass): SystemContext<Endpoint> {
   const { core, target, request } = pass;
@@ -276,7 +288,7 @@ export function contextOf(pass: Pass): SystemContext<Endpoint> {
     mounts,
     caller: pass.caller,
     identityChanged: pass.identityChanged,
-    env: core.env,
+    env: WITHOUT_THREADS.has(target.mount.type) ? core.env : envOf(core.env, instance),
     cipher: core.barrier.cipher,
     defaultLeaseTtlMs,
     maxLeaseTtlMs,

@@ -16,6 +16,7 @@ import { outcomeUnknown, underLeadership } from './leadership-loss.ts';
 import { locate, systemDeclaration } from './locate.ts';
 import { createNamespaceLog } from './namespaces/ignored.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from './pass.ts';
+import { releaseShares, takeSlot } from './request-shares.ts';
 import { answerOf, errorAnswer, refusalOf } from './respond.ts';
 import { isClusterLocal, needsWriteLease, type RoutedRequest } from './routing.ts';
 import { runFailed, runMatrix } from './run-matrix.ts';
@@ -45,6 +46,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
     call.work.clientId = () => auditRecord(pass).clientId?.() ?? '';
     const begun = clock.monotonic();
     try {
+      takeSlot(pass);
       await runMatrix(pass, call.stepAside);
       // The lease may have lapsed before the data was read. The write guard has checked a commit.
       if (needsLease && pass.phase !== 'committed') await admitUnderLease(core, routed, facts);
@@ -52,6 +54,7 @@ export function createPipeline(deps: PipelineDeps): (request: Request) => Promis
       const failure = await underLeadership(pass, afterIntent(pass, thrown));
       throw await runFailed(pass, refusalOf(core, request, failure));
     } finally {
+      releaseShares(pass);
       sampleRoute(pass, begun);
     }
     logNamespace(request);

@@ -13,6 +13,7 @@ import type { EpochStart } from '../logical/context.ts';
 import type { MountInstance } from '../logical/instance.ts';
 import type { Reach, World } from '../logical/reach.ts';
 import { Uncovered } from '../replication/dr/safety/write-guard.ts';
+import { envOf } from './mount-env.ts';
 import { type OutsideDeps, outsideOf } from './namespaces/outside.ts';
 
 /** The deadline unless `max_request_duration` allows more. A shorter setting ends the client's wait, and lets the work finish. */
@@ -76,7 +77,7 @@ export function reachFrom(
         orAborted(
           work({
             instance,
-            env,
+            env: envOf(env, instance),
             outside,
             signal,
             turn: instance.prefix,

@@ -4,6 +4,7 @@ import { EMPTY, utf8 } from '../base/bytes.ts';
 import { jsonBytes } from '../base/json-text.ts';
 import { inTurns, paceOf } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
+import { OverShare } from '../base/shares.ts';
 import { NotActive } from '../ha/state.ts';
 import type { Request } from '../logical/request.ts';
 import { DamagedData } from '../storage/engine.ts';
@@ -16,6 +17,7 @@ import { withNamespaceWarning } from './namespaces/ignored.ts';
 import type { Pass } from './pass.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
+const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
 
 /** These need no token, so a listener may redact fields of them. */
 export const STATUS_PATHS: ReadonlySet<string> = new Set(['sys/health', 'sys/leader', 'sys/seal-status']);
@@ -66,7 +68,8 @@ export function errorAnswer(refusal: Refusal): HttpAnswer {
     ...(refusal instanceof NotActive && { misdirected: true }),
     ...(refusal instanceof ForSuccessor && { successor: refusal.successor }),
     status: refusal.status,
-    headers: JSON_HEADERS,
+    headers:
+      refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS,
     body: jsonBody({ errors: refusal.errors, ...refusal.body }),
   };
 }

@@ -3,6 +3,7 @@
 import { SharedWrite } from '../barrier/set-keys.ts';
 import { type Tx, withoutWrites } from '../barrier/store.ts';
 import type { Refusal } from '../base/refusal.ts';
+import { OverShare } from '../base/shares.ts';
 import { NotActive } from '../ha/state.ts';
 import { IdentityWrite } from '../identity/change.ts';
 import { ReachFirst } from '../logical/reach.ts';
@@ -20,6 +21,7 @@ import { confirmMount } from './locate.ts';
 import { kindOf, MATRIX, type Row, type Step } from './matrix.ts';
 import { enter, hasEffect, type Pass, restart } from './pass.ts';
 import { releaseLeases } from './quotas/lease-steps.ts';
+import { countOverShare } from './request-shares.ts';
 import { inItsTurn } from './serial.ts';
 import { handlerOf, keepIntent, STEPS } from './steps.ts';
 
@@ -49,6 +51,7 @@ export async function runFailed(pass: Pass, first: Refusal): Promise<Refusal> {
   pass.tx = undefined;
   // `auditFailed` records a failure of this write.
   await pass.requestLine?.catch(() => undefined);
+  if (first instanceof OverShare) countOverShare(pass, first);
   let refusal = first;
   for (const step of rowOf(pass).failed) refusal = await FAILURE_STEPS[step](pass, refusal);
   return refusal;
@@ -164,7 +167,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
 async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
   if (steps.length === 0) return;
   let commits = false;
-  await inItsTurn(pass.core, handlerOf(pass), () =>
+  await inItsTurn(pass, handlerOf(pass), () =>
     pass.core.store.transact(transactionOf(pass, steps), (writes) => {
       commits = true;
       if (pass.phase === 'no-effect') pass.phase = 'committing';

@@ -43,6 +43,7 @@ import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditRecord, contextOf, effectiveTtls, isStandbyRead, type Pass } from './pass.ts';
 import { reserveAhead, reserveLeases } from './quotas/lease-steps.ts';
 import { REACH_MS_MAX } from './reach.ts';
+import { takeCall } from './request-shares.ts';
 import { checkRequestSyntax } from './strict-parsing.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 import { refuseUnsupportedHeaders } from './unsupported.ts';
@@ -462,6 +463,7 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   describe,
   ask,
   intend,
+  takeCall,
   reserveAhead,
   handle,
   takeResponse,

@@ -10,7 +10,7 @@ import { namespaceLabel } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
-import { LEASE_EXPIRES_PREFIX, leaseKey, OF_TOKEN, tokenKey } from '../tokens/keys.ts';
+import { LEASE_EXPIRES_PREFIX, leaseExpiryKey, leaseKey, OF_TOKEN, tokenKey } from '../tokens/keys.ts';
 import { cleanRevoked, closeRevoked, revokedTokens, revokeTree } from '../tokens/revoke.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { graceEndOf } from './grace.ts';
@@ -30,6 +30,12 @@ const PAGES_PER_STEP_MAX = 25;
 export const EXPIRY_INTERVAL_MS = 1000;
 /** Steps lie so far apart for each lease that they meet: looking behind a backlog takes a small share of the time. */
 const PAUSE_MS_PER_LEASE = 0.25;
+
+/** While the job is further behind than this, it also looks at what has become due since. */
+const RECENT_MS = 5000;
+
+/** Undefined begins at the start of the index, and says afterwards that nothing more is due. */
+type Cursor = { after: string | undefined };
 
 export type ExpiryStep = {
   /** How much the step did; 0 when there is nothing that it could begin. */
@@ -66,7 +72,8 @@ export async function dueLeases(
 /**
  * Makes the job's step: cleaning behind revoked tokens, revocations of prefixes, ended leases, tidying.
  * Secrets go to the revoker, oldest first, which asks their engines.
- * Those that have to wait for it stay in the index, and the next step looks behind them.
+ * Those that have to wait for it stay in the index, and the next step looks behind them. One tenant's backlog does not
+ * hold up the leases that become due meanwhile.
  */
 export function createExpiry(
   store: Store,
@@ -75,17 +82,19 @@ export function createExpiry(
 ): () => Promise<ExpiryStep> {
   const { clock } = deps.env;
   const withGrace = createGraces(store, deps);
-  let after: string | undefined;
+  const oldest: Cursor = { after: undefined };
+  /** The last key that a look at the recent leases has passed. */
+  let recent = '';
 
   /** What ends within the next interval, behind the last look: at most as many tokens as a step takes, and the secrets between them. */
-  async function look(tx: ReadTx): Promise<readonly DueLease[]> {
+  async function look(tx: ReadTx, cursor: Cursor): Promise<readonly DueLease[]> {
     const found: DueLease[] = [];
     for (let page = 0; page < PAGES_PER_STEP_MAX; page++) {
-      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, LEASES_PER_STEP_MAX, after);
+      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, LEASES_PER_STEP_MAX, cursor.after);
       found.push(...due);
       const last = due[LEASES_PER_STEP_MAX - 1];
-      after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
-      if (after === undefined || due.some(({ id }) => OF_TOKEN.test(id))) break;
+      cursor.after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
+      if (cursor.after === undefined || due.some(({ id }) => OF_TOKEN.test(id))) break;
     }
     return found;
   }
@@ -100,20 +109,34 @@ export function createExpiry(
     });
     if (idle) return { done: 0, pauseMs: EXPIRY_INTERVAL_MS };
     const cleaned = await store.transact((tx) => cleanStep(tx, deps));
-    const found = await withGrace(await store.read(look));
+    const first = await endDue(oldest);
+    const done = cleaned + first.done;
+    const pauseMs = cleaned > 0 ? 0 : first.pauseMs;
+    const now = clock.now();
+    const horizon = leaseExpiryKey(now - RECENT_MS, '');
+    if (oldest.after === undefined || oldest.after >= horizon) return { done, pauseMs };
+    const cursor: Cursor = { after: recent > horizon ? recent : horizon };
+    const second = await endDue(cursor);
+    // A revocation is due at a time just before its commit.
+    recent = cursor.after ?? leaseExpiryKey(now - EXPIRY_INTERVAL_MS, '');
+    return { done: done + second.done, pauseMs: Math.min(pauseMs, second.pauseMs) };
+  };
+
+  async function endDue(cursor: Cursor): Promise<ExpiryStep> {
+    const found = await withGrace(await store.read((tx) => look(tx, cursor)));
     const tokens = found.filter(({ id, expireTime }) => expireTime <= clock.now() && OF_TOKEN.test(id));
     if (tokens.length > 0) await endTokens(store, deps, tokens);
     const secrets = found.filter(({ id }) => !OF_TOKEN.test(id));
     const now = clock.now();
     const begun = secrets.filter((lease) => lease.expireTime <= now && revoker.begin(lease)).length;
-    const done = cleaned + tokens.length + begun;
+    const done = tokens.length + begun;
     // Tokens in their grace must not make the job rest before it has seen what is due behind them.
-    const goesOn = after !== undefined && (begun > 0 || secrets.length < found.length);
+    const goesOn = cursor.after !== undefined && (begun > 0 || secrets.length < found.length);
     if (goesOn || done > begun) return { done, pauseMs: 0 };
     const waitsMs = secrets.map(({ expireTime }) => expireTime - now).filter((ms) => ms > 0);
     const restMs = Math.ceil(found.length * PAUSE_MS_PER_LEASE);
     return { done, pauseMs: Math.max(restMs, Math.min(EXPIRY_INTERVAL_MS, ...waitsMs)) };
-  };
+  }
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Asks engines to take back in the world what leases were given for. Some at a time, and only so many of one role: a
- * database that hangs delays neither tokens nor other databases, however many of them hang. Failures are tried again with
+ * database that hangs delays neither tokens, nor other databases, nor other tenants. Failures are tried again with
  * growing pauses. After six attempts a lease is listed for operators, and the attempts go on.
  */
 import { getJson } from '../barrier/json-entry.ts';
@@ -8,6 +8,7 @@ import type { ReadTx, Store, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { LEASE_REVOKE_ATTEMPTS_MAX } from '../base/limits.ts';
 import { namespaceLabel } from '../base/namespace.ts';
+import { ownerOfPath, Shares } from '../base/shares.ts';
 import { stopwatch } from '../base/stopwatch.ts';
 import { leaseKey } from '../tokens/keys.ts';
 import type { DueLease } from './expiry.ts';
@@ -19,8 +20,9 @@ const RETRY_FIRST_MS = 10_000;
 export const RETRY_MS_MAX = 600_000;
 /** Until a secret that was never confirmed is revoked for the second time. */
 const SECOND_LOOK_MS = 600_000;
-/** Most revocations under way, and most of them of one role. One that has none under way may begin one in any case. */
-const RUNNING_MAX = 64;
+/** Tenants share these: the roles that have a revocation under way, and further revocations of such roles. */
+const ROLES_MAX = 1024;
+const FURTHER_MAX = 128;
 const RUNNING_OF_ROLE_MAX = 8;
 /** More than a database drops between two looks of the expiry job. */
 const WAITING_OF_ROLE_MAX = 1024;
@@ -51,11 +53,11 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   /** By the path that made the secrets. */
   const lines = new Map<string, Line>();
   const taken = new Set<string>();
-  let running = 0;
+  const roles = new Shares(ROLES_MAX);
+  const further = new Shares(FURTHER_MAX);
 
   /** Goes on with the next lease at once, without the expiry job. */
   async function workOff(path: string, line: Line, ended: () => boolean): Promise<void> {
-    running += 1;
     line.running += 1;
     try {
       while (!ended()) {
@@ -65,7 +67,6 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
         await revoke(deps, due, ended).finally(() => taken.delete(id));
       }
     } finally {
-      running -= 1;
       line.running -= 1;
       if (line.running === 0) {
         for (const { id } of line.waiting) taken.delete(id);
@@ -79,12 +80,13 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
       const path = due.id.slice(0, due.id.lastIndexOf('/'));
       const line = lines.get(path) ?? { running: 0, waiting: [] };
       if (taken.has(due.id) || line.waiting.length >= WAITING_OF_ROLE_MAX) return false;
+      const shares = line.running === 0 ? roles : further;
+      const release = line.running < RUNNING_OF_ROLE_MAX ? shares.take(ownerOfPath(due.id)) : undefined;
+      if (release === undefined && line.running === 0) return false;
       lines.set(path, line);
       taken.add(due.id);
       line.waiting.push(due);
-      if (line.running === 0 || (line.running < RUNNING_OF_ROLE_MAX && running < RUNNING_MAX)) {
-        deps.run((ended) => workOff(path, line, ended));
-      }
+      if (release !== undefined) deps.run((ended) => workOff(path, line, ended).finally(release));
       return true;
     },
   };

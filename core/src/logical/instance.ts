@@ -13,7 +13,9 @@ import type { Env, Signal } from '../base/env.ts';
 import type { Slot } from '../base/memory.ts';
 import type { Namespace } from '../base/namespace.ts';
 import type { Outside } from '../base/outside.ts';
-import { type Cache, RecentlyUsed } from '../base/recently-used.ts';
+import type { Cache } from '../base/recently-used.ts';
+import { SharedCache } from '../base/shared-cache.ts';
+import { type Owner, ownerOf } from '../base/shares.ts';
 import type { MountEntry, MountId } from '../mounts/mount.ts';
 import type { Reach } from './reach.ts';
 import type { Json } from './request.ts';
@@ -78,17 +80,25 @@ export type JobContext = {
   readonly spawn: (task: (job: JobContext) => Promise<void>) => void;
 };
 
-/** An LRU cache with one weight limit for all mounts. Each mount sees only its own entries. */
+export function ownerOfMount(
+  { namespace, uuid }: Pick<MountEntry, 'namespace' | 'uuid'>,
+  ...below: Owner
+): Owner {
+  return ownerOf(namespace, uuid, ...below);
+}
+
+/** A cache with one weight limit for all mounts. Each mount sees only its own entries. */
 export function pooledCache<V>(weightMax: number): (instance: MountInstance) => Cache<V> {
-  const slot: PoolSlot<RecentlyUsed<V>> = {
-    create: () => new RecentlyUsed(weightMax),
-    evict: (pool, uuid) => pool.deletePrefix(`${uuid}/`),
+  const slot: PoolSlot<SharedCache<V>> = {
+    create: () => new SharedCache(weightMax),
+    evict: (pool, uuid) => pool.deleteOwner(uuid),
   };
   return (instance) => {
     const prefix = `${instance.uuid}/`;
     return {
       get: (key) => instance.pool(slot).get(prefix + key),
-      set: (key, value, weight) => instance.pool(slot).set(prefix + key, value, weight),
+      set: (key, value, weight) =>
+        instance.pool(slot).set(ownerOfMount(instance), prefix + key, value, weight),
       delete: (key) => instance.pool(slot).delete(prefix + key),
     };
   };

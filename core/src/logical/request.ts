@@ -39,6 +39,8 @@ export type Request = {
   readonly ignoredNamespace?: string;
   /** Parsed JSON body, an empty object when there was none. */
   readonly body: Json;
+  /** Its size as it was sent. */
+  readonly bodyBytes?: number;
   /** What the client should know of how its request was read; goes out with the answer's warnings. */
   readonly warnings?: readonly string[];
   /** The body of a request that brings a snapshot: it is no JSON and may be of any size. */

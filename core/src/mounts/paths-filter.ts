@@ -31,7 +31,7 @@ import {
   withoutMount,
 } from './mount-set.ts';
 import { ofPartOver, sharedMountsIn, sharedMountsOf } from './part-search.ts';
-import type { Change } from './stored-table.ts';
+import type { Change } from './table-shares.ts';
 
 export type FilterRule = {
   readonly mode: 'allow' | 'deny';

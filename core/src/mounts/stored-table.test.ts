@@ -174,3 +174,37 @@ test('a new primary serves from its pages when the disk has no room for the list
   );
   await vault.close();
 });
+
+test('a tenant and its children have one share of the table, and the last room is for the root namespace', async () => {
+  const store = await storeOfFormat1();
+  const inside = (path: string, n: number, size = 10_000) =>
+    numberedMount(3000 + n, {
+      namespace: { id: path.replaceAll('/', '').padEnd(5, '0'), path },
+      description: 'x'.repeat(size),
+    });
+  const put = (mount: MountEntry) => store.transact((tx) => storeMount(tx, mount));
+  const leave = (free: number) =>
+    store.transact(async (tx) => {
+      const key = 'shared/core/mounts-pages/head';
+      putJson(tx, key, {
+        ...(await getJson<object>(tx, key)),
+        bytes: PART_BYTES_MAX - 4 * 1024 * 1024 - free,
+      });
+    });
+  const full = { status: 413, message: /its share of the mount table/ };
+  await assert.rejects(put(inside('a/', 0, 70_000)), { status: 413, message: /limited to 65536 bytes/ });
+  // The first is counted when the list becomes a tree.
+  await put(inside('a/', 0));
+  await put(filling('mounts', false, 1));
+  await leave(45_000);
+  await put(inside('a/x/', 1));
+  await assert.rejects(put(inside('a/y/', 2)), full);
+  await store.transact((tx) => dropMount(tx, inside('a/', 0)));
+  await put(inside('a/y/', 2));
+  await put(inside('b/', 3));
+  await assert.rejects(put(inside('a/', 3)), full, 'a move counts too');
+  await leave(-100_000);
+  await assert.rejects(put(inside('c/', 4, 0)), full);
+  await put(inside('a/x/', 1, 5000));
+  await put(numberedMount(3005));
+});

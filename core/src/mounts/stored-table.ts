@@ -20,11 +20,9 @@ import { Fault, Refusal } from '../base/refusal.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, ORDERS, type Order } from './orders.ts';
 import { leafItems, PageTree, placeOf } from './page-tree.ts';
+import { bytesOf, type Change, changeWeights, checkMountSize, weightItems } from './table-shares.ts';
 
 export type Part = Pick<MountEntry, 'table' | 'local'>;
-
-/** A mount comes (only `after`), goes (only `before`) or changes. */
-export type Change = { readonly before?: MountEntry | undefined; readonly after?: MountEntry | undefined };
 
 export type Writing = {
   readonly pace: Pace;
@@ -143,6 +141,7 @@ export async function changePart(
   change: Change,
   { pace, isAlone }: Writing,
 ): Promise<void> {
+  checkMountSize(change);
   const other = (await isInSet(tx)) ? undefined : { table: part.table, local: !part.local };
   const parts = other === undefined ? [part] : [part, other];
   const bytes = (await bytesOfPart(tx, part)) - bytesOf(change.before) + bytesOf(change.after);
@@ -248,10 +247,6 @@ async function bytesOfPart(tx: ReadTx, part: Part): Promise<number> {
   return form.kind === 'list' ? form.bytes : (await headOf(tx, part)).bytes;
 }
 
-function bytesOf(mount: MountEntry | undefined): number {
-  return mount === undefined ? 0 : utf8(JSON.stringify(mount)).length + 1;
-}
-
 async function changeList(tx: Tx, part: Part, list: List, { before, after }: Change): Promise<void> {
   const { mounts } = list;
   const key = listKey(part);
@@ -270,8 +265,10 @@ async function changeList(tx: Tx, part: Part, list: List, { before, after }: Cha
 
 async function changePages(tx: Tx, part: Part, { before, after }: Change, bytes: number): Promise<void> {
   const tree = treeOf(tx, part);
-  let { lastPage } = await headOf(tx, part);
+  const head = await headOf(tx, part);
+  let { lastPage } = head;
   const fresh = () => ++lastPage;
+  await changeWeights(tree, { before, after }, PART_BYTES_MAX - head.bytes, fresh);
   for (const order of ORDERS) {
     const [oldKey] = (before && itemsOf([before], order)[0]) ?? [];
     const [key, value] = (after && itemsOf([after], order)[0]) ?? [];
@@ -290,7 +287,7 @@ async function turnIntoPages(tx: Tx, part: Part, pace: Pace): Promise<void> {
     await pace();
   }
   let lastPage = 0;
-  await treeOf(tx, part).fill(items, () => ++lastPage, pace);
+  await treeOf(tx, part).fill(items.concat(weightItems(form.mounts)), () => ++lastPage, pace);
   putJson(tx, headKey(part), { bytes: form.bytes, lastPage } satisfies Head);
   tx.put(listKey(part), utf8(NOTICE));
 }

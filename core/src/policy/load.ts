@@ -11,7 +11,8 @@ import { ACL_CACHE_MAX } from '../base/limits.ts';
 import type { Memory, Slot } from '../base/memory.ts';
 import { type Namespace, relativeTo } from '../base/namespace.ts';
 import { inTurns, type Pace, UNPACED } from '../base/pace.ts';
-import { RecentlyUsed } from '../base/recently-used.ts';
+import { SharedCache } from '../base/shared-cache.ts';
+import { ownerOf } from '../base/shares.ts';
 import type { Acl } from './acl.ts';
 import { type AclPart, aclOf, compileRules, type NamedRule, ROOT_ACL, type RuleIndex } from './compile.ts';
 import { policyNames } from './names.ts';
@@ -39,7 +40,7 @@ type Compiled = { readonly parts: readonly AclPart[]; readonly acl: Acl };
 /** `compiled` may still be under way: all who need it wait for the same one. */
 type CompiledSet = { readonly texts: readonly string[]; readonly compiled: Promise<Compiled> };
 
-const COMPILED_BY_NAMES: Slot<RecentlyUsed<CompiledSet>> = { create: () => new RecentlyUsed(ACL_CACHE_MAX) };
+const COMPILED_BY_NAMES: Slot<SharedCache<CompiledSet>> = { create: () => new SharedCache(ACL_CACHE_MAX) };
 
 /** The rules without templates of each parsed policy, for as long as that is cached. All sets with the policy share them. */
 const FIXED_RULES: Slot<WeakMap<ParsedPolicy, Promise<RuleIndex>>> = { create: () => new WeakMap() };
@@ -86,7 +87,7 @@ async function loadSet(tx: ReadTx, memory: Memory, wanted: PolicySet, pace: Pace
   const known = compiledByNames.get(key);
   if (known?.texts.every((text, i) => text === texts[i])) return await known.compiled;
   const compiled = compileParts(memory, wanted, texts, pace).then((parts) => ({ parts, acl: aclOf(parts) }));
-  compiledByNames.set(key, { texts, compiled });
+  compiledByNames.set(ownerOf(tx.namespace, ''), key, { texts, compiled });
   return await compiled;
 }
 

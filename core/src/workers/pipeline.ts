@@ -6,6 +6,7 @@
  */
 import { WrongCredentials } from '../auth/lockout/wrong-credentials.ts';
 import { Refusal } from '../base/refusal.ts';
+import { OverShare } from '../base/shares.ts';
 import { NotActive } from '../ha/state.ts';
 import type { HttpAnswer } from '../kernel/answer.ts';
 import { hasConsistencyHeaders, wantsActiveNode, withIndexHeader } from '../kernel/consistency/headers.ts';
@@ -16,6 +17,7 @@ import { type Located, locate } from '../kernel/locate.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from '../kernel/pass.ts';
 import { sampleRequest, sampleRoute } from '../kernel/pipeline.ts';
 import { type RateLimits, refuseOverLimit, type Verdict, withHeaders } from '../kernel/quotas/rate-limits.ts';
+import { releaseShares, takeSlot } from '../kernel/request-shares.ts';
 import { answerOf, errorAnswer, refusalOf } from '../kernel/respond.ts';
 import type { Router } from '../kernel/router.ts';
 import { runFailed, runMatrix } from '../kernel/run-matrix.ts';
@@ -96,6 +98,7 @@ async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {
   const { clock } = core.env;
   const begun = clock.monotonic();
   try {
+    takeSlot(pass);
     // Long work steps aside, so that no seal waits for it. Only the writer's gate allows that.
     await runMatrix(pass, needsWriter);
   } catch (thrown) {
@@ -106,6 +109,8 @@ async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {
     const refusal = await runFailed(pass, refusalOf(core, request, await underLeadership(pass, thrown)));
     sampleRoute(pass, begun);
     throw refusal;
+  } finally {
+    releaseShares(pass);
   }
   sampleRoute(pass, begun);
   deps.logNamespace(request);
@@ -125,6 +130,8 @@ async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {
 /** A wrong credential counts towards a lockout, and a refusal takes a use of its token. Neither may be lost to a conflict. */
 function isForWriter({ phase, caller }: Pass, failure: unknown): boolean {
   if (phase === 'committed') return false;
+  // Connections are not spread evenly, so only the writer refuses a tenant.
+  if (failure instanceof OverShare) return true;
   if (failure instanceof NeedsWriter || failure instanceof WrongCredentials) return true;
   return failure instanceof Refusal && (caller?.token.numUses ?? 0) > 0;
 }

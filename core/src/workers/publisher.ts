@@ -130,7 +130,7 @@ export class Publisher {
     return {
       rootKey: this.#rootKey,
       start,
-      config: { ...core.config, sanitized: {} },
+      config: { ...core.config, capacity: core.config.workerCapacity, sanitized: {} },
       entryBytesMax: env.entryBytesMax,
       identity: core.identity(),
       head: barrier.ledger.head(),

@@ -13,30 +13,31 @@ import { Worker } from 'node:worker_threads';
 import type { CipherTask } from '@holdfast/core/base/ciphers';
 import type { Asker } from '@holdfast/core/base/crypto';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
+import { MOST, OverShare, type Owner, type Release, Shares } from '@holdfast/core/base/shares';
+import { Turns } from '@holdfast/core/base/turns';
 import { type CipherOperations, cipherOperations } from './cipher-operations.ts';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
 import { nodeLibrary } from './node-library.ts';
-import { Turns } from './turns.ts';
 
 /** At least two, so that a short job never waits for a key that is being made. */
 const THREADS_MAX: number = Math.min(4, Math.max(2, availableParallelism()));
 
-/** How many jobs may wait: of all (see `Turns`), and of one asker or with one key. */
-type Limits = { readonly all: number; readonly own: number };
+/** How many jobs may wait: of all, of which a tenant gets half, and of one asker or with one key. */
+type Limits = { readonly all: Shares; readonly own: number };
 
 /** At 5 ms for a signature of RSA-4096 the last one waits some seconds. */
-const SHORT: Limits = { all: 2048, own: 512 };
+const SHORT: Limits = { all: new Shares(4096), own: 512 };
 /**
- * RSA keys to be made. At a second for RSA-4096 the last one waits less than the 30 s that a request has. Terraform asks for
+ * RSA keys to be made. At a second for RSA-4096 the last one waits less than the 90 s that a request has. Terraform asks for
  * ten at once.
  */
-const GENERATIONS: Limits = { all: 28, own: 10 };
+const GENERATIONS: Limits = { all: new Shares(56), own: 10 };
 /** RSA-2048 takes a tenth of that, and a rollout asks for the certificates of all its pods at once. */
-const SMALL_GENERATIONS: Limits = { all: 256, own: 128 };
+const SMALL_GENERATIONS: Limits = { all: new Shares(512), own: 128 };
 
 /** Bytes that waiting jobs may hold. */
-const WAITING_BYTES_MAX: number = 128 * 1024 * 1024;
+const WAITING_BYTES_MAX: number = 160 * 1024 * 1024;
 /** A thread without work ends after this time, ms: it holds some 20 MB. */
 const IDLE_MS_MAX = 30_000;
 
@@ -66,7 +67,7 @@ type Operations = KeyOperations & CipherOperations;
 type Job = {
   readonly name: keyof Operations;
   readonly input: readonly unknown[];
-  readonly bytes: number;
+  readonly release: Release;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
 };
@@ -76,37 +77,51 @@ type Thread = { readonly worker: Worker; job: Job | undefined; idle: NodeJS.Time
 const threads = new Set<Thread>();
 const short = new Turns<Job>();
 const generations = new Turns<Job>();
-let waitingBytes = 0;
+const waitingBytes = new Shares(WAITING_BYTES_MAX, MOST);
 
 /**
- * Runs one operation on a thread. Refusal 429 when too much of the asker, or with this key, waits, 503 when too much of all
- * does; Fault when the thread broke.
+ * Runs one operation on a thread. Refusal 429 when too much of the asker, or with this key, waits, 503 when its tenant has
+ * used its share; Fault when the thread broke.
  */
 export function onThread<Name extends keyof Operations>(
   name: Name,
   input: Parameters<Operations[Name]>,
   asker?: Asker,
+  owner: Owner = [],
 ): Promise<ReturnType<Operations[Name]>> {
   const [queue, limits] = isLong(name, input)
     ? [generations, input[0] === 'rsa-2048' ? SMALL_GENERATIONS : GENERATIONS]
     : [short, SHORT];
   const copies = input.map(copied);
   const bytes = copies.reduce<number>((sum, part) => sum + bytesOf(part), 0);
-  const turn = asker?.turn ?? keyOf(input);
+  const turn = [...owner, asker?.turn ?? keyOf(input)];
   if (queue.lengthOf(turn) >= limits.own) {
     const whose = name === 'generate' ? 'new keys of this mount' : 'operations with this key';
-    return Promise.reject(new Refusal(429, `too many ${whose} are waiting; try again`));
+    return Promise.reject(new OverShare('key_threads', 429, `too many ${whose} are waiting; try again`));
   }
-  if (!queue.hasRoomFor(turn, limits.all) || (waitingBytes > 0 && waitingBytes + bytes > WAITING_BYTES_MAX)) {
-    return Promise.reject(new Refusal(503, 'too many operations with keys are waiting; try again'));
+  const releaseBytes = limits.all.room(turn) > 0 && waitingBytes.take(turn, bytes);
+  if (!releaseBytes) {
+    return Promise.reject(
+      new OverShare('key_threads', 503, 'too many operations with keys are waiting; try again'),
+    );
   }
+  const releasePlace = limits.all.add(turn);
+  const release = () => {
+    releasePlace();
+    releaseBytes();
+  };
   return new Promise((resolve, reject) => {
-    const job: Job = { name, input: copies, bytes, resolve: resolve as (value: unknown) => void, reject };
+    const job: Job = {
+      name,
+      input: copies,
+      release,
+      resolve: resolve as (value: unknown) => void,
+      reject,
+    };
     queue.add(turn, job, asker?.signal, () => {
-      waitingBytes -= bytes;
+      release();
       reject(new Refusal(503, 'the request was cancelled'));
     });
-    waitingBytes += bytes;
     assign();
   });
 }
@@ -148,7 +163,7 @@ function assign(): void {
     const thread = queue.length === 0 ? undefined : freeThread();
     if (thread === undefined) return;
     const job = queue.next() as Job;
-    waitingBytes -= job.bytes;
+    job.release();
     clearTimeout(thread.idle);
     thread.job = job;
     thread.worker.ref();

@@ -5,6 +5,7 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import type { HashAlgorithm, Keys, KeyType, SignatureScheme } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { directKeys, threadKeys } from './keys.ts';
+import { threadsOf } from './node-crypto.ts';
 
 const direct = directKeys();
 const HASHES: readonly HashAlgorithm[] = [
@@ -248,7 +249,7 @@ describe('threads', () => {
   });
 
   test('a full queue refuses at once, and everything that was taken is done', async () => {
-    const keys = threadKeys();
+    const { keys } = threadsOf(['a/']).crypto;
     const asked = await Promise.allSettled(
       Array.from({ length: 3000 }, (_, n) => keys.generate('ed25519', { turn: `mount ${n % 30}` })),
     );
@@ -278,12 +279,12 @@ describe('threads', () => {
     );
   });
 
-  test('mounts that fill the queue keep no other mount from its key', async () => {
+  test('a tenant whose mounts fill its share keeps no other tenant from its key', async () => {
     const keys = threadKeys();
     const stop = new AbortController();
     const greedy = Promise.allSettled(
       Array.from({ length: 60 }, (_, n) =>
-        keys.generate('rsa-4096', { turn: `greedy ${n % 4}`, signal: stop.signal }),
+        threadsOf(['a/', `mount ${n}`]).crypto.keys.generate('rsa-4096', { turn: '', signal: stop.signal }),
       ),
     );
     assert.ok(keys.read(await keys.generate('rsa-2048', { turn: 'modest' })));

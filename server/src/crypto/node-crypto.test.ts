@@ -7,7 +7,7 @@ import { fromHex, text, toBase64, toHex, utf8 } from '@holdfast/core/base/bytes'
 import type { Certificate } from '@holdfast/core/base/crypto';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { createMessage, decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
-import { nodeCrypto } from './node-crypto.ts';
+import { nodeCrypto, threadsOf } from './node-crypto.ts';
 
 const crypto = nodeCrypto();
 
@@ -146,10 +146,12 @@ describe('passwords', () => {
     assert.equal(await crypto.passwordMatches('correct horse', 'nonsense', ''), false);
   });
 
-  test('a flood of password checks is refused beyond the queue, and the queue is served', async () => {
+  test('a flood of password checks is refused beyond the share of its tenant, and the queue is served', async () => {
     const hash = await crypto.passwordHash('p', 4, { turn: 'test' });
     const results = await Promise.allSettled(
-      Array.from({ length: 300 }, (_, n) => crypto.passwordMatches('p', hash, `192.0.2.${n % 30}`)),
+      Array.from({ length: 300 }, (_, n) =>
+        threadsOf(['mount']).crypto.passwordMatches('p', hash, `192.0.2.${n % 30}`),
+      ),
     );
     const refused = results.filter((result) => result.status === 'rejected');
     assert.equal(results.length - refused.length, 258);

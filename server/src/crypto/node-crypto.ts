@@ -1,7 +1,9 @@
 /** core's cryptography over node:crypto. Server and simulation use the same one. */
 import type { Crypto } from '@holdfast/core/base/crypto';
+import type { Env } from '@holdfast/core/base/env';
+import type { Owner } from '@holdfast/core/base/shares';
 import type { CryptoLibraries } from '../libraries/direct.ts';
-import { threadLibraries } from '../libraries/threaded.ts';
+import { librariesOf, threadLibraries } from '../libraries/threaded.ts';
 import { threadCiphers } from './ciphers.ts';
 import {
   p521FromPkcs8,
@@ -20,8 +22,10 @@ import { aeadKey, crc32, digest, hkdf, longTextMac, macKey, sha256, textMac } fr
 /** Stateless but for the queues of password computations and of work with keys, which all share. */
 export function nodeCrypto(
   libraries: CryptoLibraries = threadLibraries,
-  run: typeof onThread = onThread,
+  runFor: typeof onThread = onThread,
+  owner: Owner = [],
 ): Crypto {
+  const run: typeof onThread = (name, input, asker) => runFor(name, input, asker, owner);
   const { createAuthority, createLeaf, pgpEncrypt, pgpFingerprint } = libraries;
   return {
     keys: threadKeys(run),
@@ -34,8 +38,9 @@ export function nodeCrypto(
     textMac,
     longTextMac,
     hkdf,
-    passwordHash,
-    passwordMatches,
+    passwordHash: (password, cost, asker) => passwordHash(password, cost, asker, owner),
+    passwordMatches: (password, hash, address, signal) =>
+      passwordMatches(password, hash, address, signal, owner),
     p521Generate,
     p521Sign,
     p521Verify,
@@ -49,4 +54,9 @@ export function nodeCrypto(
     pgpEncrypt,
     pgpFingerprint,
   };
+}
+
+export function threadsOf(owner: Owner): Pick<Env, 'crypto' | 'libraries'> {
+  const libraries = librariesOf(owner);
+  return { crypto: nodeCrypto(libraries, onThread, owner), libraries };
 }

@@ -7,14 +7,15 @@
 import type { Asker } from '@holdfast/core/base/crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
-import { Turns } from './turns.ts';
+import { OverShare, type Owner } from '@holdfast/core/base/shares';
+import { Turns } from '@holdfast/core/base/turns';
 
 /** Computations at once; libuv has four threads and disk writes need some. */
 const RUNNING_MAX = 2;
 
 type Queue = {
   readonly waiting: Turns<() => void>;
-  /** At about 60 ms each the last one waits eight seconds, and twice that while the other queue is full, too. */
+  /** A tenant gets half. At about 60 ms each its last one waits eight seconds, and longer while others wait too. */
   readonly lengthMax: number;
   readonly ownMax: number;
   readonly isFull: string;
@@ -23,7 +24,7 @@ type Queue = {
 
 const CHECKS: Queue = {
   waiting: new Turns(),
-  lengthMax: 256,
+  lengthMax: 512,
   /** More people than this who log in at once from behind one proxy need X-Forwarded-For. */
   ownMax: 32,
   isFull: 'too many password checks are waiting',
@@ -32,7 +33,7 @@ const CHECKS: Queue = {
 
 const HASHES: Queue = {
   waiting: new Turns(),
-  lengthMax: 256,
+  lengthMax: 512,
   /** A script that creates all users of a team at once stays below. */
   ownMax: 128,
   isFull: 'too many new passwords are waiting; try again',
@@ -48,8 +49,13 @@ let running = 0;
 let turnOf = CHECKS;
 
 /** bcrypt hash of `password` with `cost` (4..31). Refusal 429 or 503 as in `Crypto`. */
-export function passwordHash(password: string, cost: number, { turn, signal }: Asker): Promise<string> {
-  return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), turn, signal);
+export function passwordHash(
+  password: string,
+  cost: number,
+  { turn, signal }: Asker,
+  owner: Owner = [],
+): Promise<string> {
+  return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), [...owner, turn], signal);
 }
 
 /** Whether `password` belongs to `encoded`. False for a malformed hash. Refusal 429 or 503 as in `Crypto`. */
@@ -58,11 +64,17 @@ export function passwordMatches(
   encoded: string,
   remoteAddress: string,
   signal?: Signal,
+  owner: Owner = [],
 ): Promise<boolean> {
-  return limited(CHECKS, async () => (await bcrypt()).compare(password, encoded), remoteAddress, signal);
+  return limited(
+    CHECKS,
+    async () => (await bcrypt()).compare(password, encoded),
+    [...owner, remoteAddress],
+    signal,
+  );
 }
 
-async function limited<T>(queue: Queue, work: () => Promise<T>, who: string, signal?: Signal): Promise<T> {
+async function limited<T>(queue: Queue, work: () => Promise<T>, who: Owner, signal?: Signal): Promise<T> {
   if (running < RUNNING_MAX) running += 1;
   else await place(queue, who, signal);
   try {
@@ -82,9 +94,10 @@ function next(): (() => void) | undefined {
   return from.waiting.next();
 }
 
-function place({ waiting, ...limits }: Queue, who: string, signal: Signal | undefined): Promise<void> {
-  if (waiting.lengthOf(who) >= limits.ownMax) throw new Refusal(429, limits.isFullOfOwn);
-  if (!waiting.hasRoomFor(who, limits.lengthMax)) throw new Refusal(503, limits.isFull);
+function place({ waiting, ...limits }: Queue, who: Owner, signal: Signal | undefined): Promise<void> {
+  if (waiting.lengthOf(who) >= limits.ownMax)
+    throw new OverShare('password_threads', 429, limits.isFullOfOwn);
+  if (!waiting.hasRoomFor(who, limits.lengthMax)) throw new OverShare('password_threads', 503, limits.isFull);
   return new Promise((resolve, reject) => {
     waiting.add(who, resolve, signal, () => reject(new Refusal(503, 'the request was cancelled')));
   });

@@ -20,6 +20,7 @@ import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/logical/request';
 import type { Budget } from './budget.ts';
 import type { HttpRequest } from './messages.ts';
+import { reserveFor } from './reserve.ts';
 
 /** Memory that a byte of a body costs while it is handled (text, values, records), and a share for all else. */
 const MEMORY_PER_BODY_BYTE = 32;
@@ -145,7 +146,8 @@ export function readBody(
     };
     const keep = (chunk: Uint8Array): Refusal | undefined => {
       if (bytesMax > 0 && length + chunk.length > bytesMax) return bodyTooLarge();
-      if (!budget.take(chunk.length)) return tooManyBodies();
+      if (!budget.take(chunk.length) && !budget.take(chunk.length, reserveFor(request).bodyBytes))
+        return tooManyBodies();
       length += chunk.length;
       return received.add(chunk) ? undefined : tooManyBodies();
     };

@@ -19,10 +19,13 @@ export class Budget {
     this.#thread = thread;
   }
 
-  /** False when there is no room. It adds before it checks, so two threads cannot both take the last unit. */
-  take(amount: number): boolean {
+  /**
+   * False when there is no room, even with `reserve` beyond the limit.
+   * It adds before it checks, so two threads cannot both take the last unit.
+   */
+  take(amount: number, reserve = 0): boolean {
     this.add(amount);
-    if (this.held() <= this.#max) return true;
+    if (this.held() <= this.#max + reserve) return true;
     this.give(amount);
     return false;
   }

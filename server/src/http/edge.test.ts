@@ -299,7 +299,7 @@ test('a client that goes away in the middle of its body harms nobody', async () 
   assert.equal(edge.requests.length, 1);
 });
 
-test('a client that goes away while its request is handled frees its place', async () => {
+test('a full node serves only probes and operators, and a client that goes away frees its place', async () => {
   const arrived = gate();
   const finish = gate();
   await using edge = await openEdge({
@@ -318,6 +318,13 @@ test('a client that goes away while its request is handled frees its place', asy
     const refused = await exchange(edge.port, 'GET', '/v1/b');
     assert.equal(refused?.status, 503);
     assert.equal(refused?.headers['retry-after'], '1');
+    for (const [method, path, status] of [
+      ['GET', 'sys/health?standbyok=true', 200],
+      ['POST', 'sys/namespaces/api-lock/lock/a', 200],
+      ['POST', 'sys/leases/renew', 503],
+      ['GET', 'a/sys/mounts', 503],
+    ] as const)
+      assert.equal((await exchange(edge.port, method, `/v1/${path}`))?.status, status, path);
   }
   finish.open();
   while (edge.front.inFlight() > 0) await new Promise((resolve) => setImmediate(resolve));

@@ -12,6 +12,8 @@ import { Agent, request as open } from 'node:https';
 import { type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { type Owner, ownerOfPath } from '@holdfast/core/base/shares';
+import { FairQueue } from '@holdfast/core/base/turns';
 import type { Elsewhere } from '@holdfast/core/kernel/answer';
 import { clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
@@ -27,7 +29,7 @@ import {
 } from './forward-protocol.ts';
 import type { HttpRequest, HttpResponse } from './messages.ts';
 import { Reachability } from './reachability.ts';
-import { takesBody } from './read-request.ts';
+import { API_PREFIX, takesBody } from './read-request.ts';
 
 export type Place = Extract<Elsewhere, { readonly kind: 'forward' }> & {
   /** Of another cluster: SHA-256 of the public key info that it must show, hex. */
@@ -56,7 +58,10 @@ export type Forwarder = {
   isCutOff(place: Place): boolean;
 };
 
-/** Requests that one standby has under way at the same time; more wait for a connection. */
+/**
+ * Requests that one standby has under way at the same time; more wait in turns. One that takes LOOK_MS no longer counts: the
+ * active node limits those by tenant.
+ */
 const CONNECTIONS_MAX = 512;
 /** Of a connection that carries no request, ms. */
 const IDLE_MS = 60_000;
@@ -67,6 +72,7 @@ const LOOK_MS = 1_000;
 export function createForwarder(log: Log): Forwarder {
   let known: { readonly place: Place; readonly agent: Agent } | undefined;
   const reachability = new Reachability(log);
+  const queue = new FairQueue(CONNECTIONS_MAX);
 
   const agentFor = (place: Place): Agent => {
     if (
@@ -84,16 +90,27 @@ export function createForwarder(log: Log): Forwarder {
   };
 
   return {
-    send: (place, outgoing) =>
-      exchange(agentFor(place), place, outgoing, reachability.attempt(place.to.clusterAddress)),
+    send(place, outgoing) {
+      const agent = agentFor(place);
+      return queue.run(namedOwner(outgoing.request), (stepAside) =>
+        outgoing.response.destroyed
+          ? Promise.reject(new Refusal(503, 'the request was cancelled'))
+          : exchange(agent, place, outgoing, reachability.attempt(place.to.clusterAddress), stepAside),
+      );
+    },
     isCutOff: ({ to }) => reachability.isCutOff(to.clusterAddress),
   };
+}
+
+/** A standby node reads no mount table. Header and path begin with the tenant all the same. */
+function namedOwner({ headers, url = '' }: HttpRequest): Owner {
+  const namespace = String(headers['x-vault-namespace'] ?? '').replace(/\/?$/, '/');
+  return ownerOfPath((namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
 }
 
 function agentOf({ material, pin, to }: Place): Agent {
   return new Agent({
     keepAlive: true,
-    maxSockets: CONNECTIONS_MAX,
     maxFreeSockets: CONNECTIONS_MAX,
     timeout: IDLE_MS,
     scheduling: 'lifo',
@@ -121,6 +138,7 @@ function exchange(
   place: Place,
   outgoing: Outgoing,
   connected: (reason: string | undefined) => void,
+  takesLong: () => void,
 ): Promise<IncomingMessage | undefined> {
   const { request, response, body } = outgoing;
   return new Promise((resolve, reject) => {
@@ -142,6 +160,7 @@ function exchange(
       sent.destroy();
     };
     const looking = setInterval(() => {
+      if (isOpen) takesLong();
       outgoing.isCurrent().then(
         (current) => current || sent.destroy(),
         () => sent.destroy(),

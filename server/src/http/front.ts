@@ -25,6 +25,7 @@ import { clientAddress } from './forwarded-for.ts';
 import type { HttpRequest, HttpResponse } from './messages.ts';
 import { readTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
+import { reserveFor } from './reserve.ts';
 import type { Relayed } from './run-request.ts';
 import { awaitStart, type Start } from './starting.ts';
 import type { Ui } from './ui.ts';
@@ -145,7 +146,7 @@ export function createFront(deps: FrontDeps): Front {
     };
     // A request that a worker has begun may stand in the audit log already, and has to end there.
     if (way.handedOver !== undefined) requestsInFlight.add(1);
-    else if (!requestsInFlight.take(1)) {
+    else if (!requestsInFlight.take(1) && !requestsInFlight.take(1, reserveFor(request).requests)) {
       extra['retry-after'] = '1';
       deps.metrics.increment('vault.core.requests_shed');
       send(refusalAnswer(new Refusal(503, 'too many requests in flight, try again')));

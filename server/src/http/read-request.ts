@@ -72,6 +72,7 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
     method,
     path: operation === 'list' && !path.endsWith('/') ? `${path}/` : path,
     body,
+    bodyBytes: incoming.body.length,
     warnings,
     query: rest,
     token: token(incoming),

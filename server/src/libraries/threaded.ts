@@ -1,11 +1,21 @@
 /** The libraries of a server, which load and run on a thread. */
+
+import type { Owner } from '@holdfast/core/base/shares';
+import { FairQueue } from '@holdfast/core/base/turns';
 import { Thread } from '../threads/thread.ts';
 import type { directLibraries } from './direct.ts';
 
-/** A call takes some milliseconds, so the last one waits some seconds. An idle thread holds some 20 MB. */
+/** An idle thread holds some 20 MB. */
 const thread = new Thread<typeof directLibraries>('libraries', { callsMax: 2048, idleMsMax: 30_000 });
 
 export const threadLibraries: typeof directLibraries = librariesOn(thread);
+
+/** A call takes some milliseconds, and the thread serves them in order. So those of mounts reach it a few at a time. */
+const queue = new FairQueue(32);
+
+export function librariesOf(owner: Owner): typeof directLibraries {
+  return librariesOn({ call: (name, ...input) => queue.run(owner, () => thread.call(name, ...input)) });
+}
 
 export function librariesOn(thread: Pick<Thread<typeof directLibraries>, 'call'>): typeof directLibraries {
   return {

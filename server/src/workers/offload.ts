@@ -5,6 +5,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
+import { OverShare, type Owner, type Resource } from '@holdfast/core/base/shares';
 import { copied, onThread } from '../crypto/key-threads.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { librariesOn, threadLibraries } from '../libraries/threaded.ts';
@@ -17,6 +18,12 @@ export type Offloaded =
 export type Outcome =
   | { readonly kind: 'done'; readonly value: unknown }
   | { readonly kind: 'refusal'; readonly status: number; readonly errors: readonly string[] }
+  | {
+      readonly kind: 'over-share';
+      readonly resource: Resource;
+      readonly status: number;
+      readonly message: string;
+    }
   | { readonly kind: 'fault' | 'error'; readonly message: string };
 
 /** On the main thread. Never rejects. */
@@ -28,6 +35,8 @@ export async function runOffloaded(work: Offloaded): Promise<Outcome> {
         : Reflect.apply(threadLibraries[work.name], undefined, work.input);
     return { kind: 'done', value: await running };
   } catch (error) {
+    if (error instanceof OverShare)
+      return { kind: 'over-share', resource: error.resource, status: error.status, message: error.message };
     if (error instanceof Refusal) return { kind: 'refusal', status: error.status, errors: error.errors };
     return { kind: error instanceof Fault ? 'fault' : 'error', message: messageOf(error) };
   }
@@ -43,15 +52,18 @@ export class Offloader {
     this.#send = send;
   }
 
-  env(): Pick<Env, 'crypto' | 'libraries'> {
+  env(owner: Owner = []): Pick<Env, 'crypto' | 'libraries' | 'threadsOf'> {
     const libraries = librariesOn({
       call: (name, ...input) => this.#run({ kind: 'libraries', name, input }),
     });
     const crypto = nodeCrypto(libraries, (name, input, asker) =>
       // A signal cannot be sent, so a cancelled request leaves its job in the queue.
-      this.#run({ kind: 'keys', call: [name, copied(input) as typeof input, asker && { turn: asker.turn }] }),
+      this.#run({
+        kind: 'keys',
+        call: [name, copied(input) as typeof input, asker && { turn: asker.turn }, owner],
+      }),
     );
-    return { crypto, libraries };
+    return { crypto, libraries, threadsOf: (mount) => this.env(mount) };
   }
 
   settle(id: number, outcome: Outcome): void {
@@ -67,6 +79,7 @@ export class Offloader {
     });
     // The main thread has run the function of this name.
     if (outcome.kind === 'done') return outcome.value as Result;
+    if (outcome.kind === 'over-share') throw new OverShare(outcome.resource, outcome.status, outcome.message);
     if (outcome.kind === 'refusal') throw new Refusal(outcome.status, outcome.errors);
     throw outcome.kind === 'fault' ? new Fault(outcome.message) : new Error(outcome.message);
   }

@@ -10,6 +10,9 @@ import { messageOf } from '@holdfast/api/values';
 import type { Store, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { LOCKOUT_NAMES_MAX } from '../../base/limits.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import { SharedCache } from '../../base/shared-cache.ts';
+import { ownerOf } from '../../base/shares.ts';
 import { nowFor } from '../../base/steady-clock.ts';
 import { dropLock, getLock, type Lock, putLock } from './locks.ts';
 import type { LockoutSettings } from './settings.ts';
@@ -18,6 +21,7 @@ import type { LockoutSettings } from './settings.ts';
 export type Attempt = {
   /** Of the mount. */
   readonly accessor: string;
+  readonly namespace?: Namespace | undefined;
   readonly user: string;
   readonly settings: LockoutSettings;
 };
@@ -41,18 +45,9 @@ export interface Lockout {
 type Failures = { readonly count: number; readonly last: number; readonly lockedUntil: number };
 
 export function createLockout(env: Env): Lockout {
-  /** Least recent first: those go when there are too many. */
-  const failures = new Map<string, Failures>();
+  /** Guesses at one mount must not make the node forget those at another. */
+  const failures = new SharedCache<Failures>(LOCKOUT_NAMES_MAX);
   const keyOf = (accessor: string, user: string) => `${accessor}/${user}`;
-
-  function note(key: string, entry: Failures): void {
-    failures.delete(key);
-    failures.set(key, entry);
-    for (const oldest of failures.keys()) {
-      if (failures.size <= LOCKOUT_NAMES_MAX) break;
-      failures.delete(oldest);
-    }
-  }
 
   async function storeLock(store: Store, accessor: string, lock: Lock): Promise<void> {
     try {
@@ -74,9 +69,9 @@ export function createLockout(env: Env): Lockout {
       return until > nowFor(env.clock, since);
     },
 
-    hasFailures: ({ accessor, user }) => failures.has(keyOf(accessor, user)),
+    hasFailures: ({ accessor, user }) => failures.get(keyOf(accessor, user)) !== undefined,
 
-    async failed(store, { accessor, user, settings }, known) {
+    async failed(store, { namespace, accessor, user, settings }, known) {
       const key = keyOf(accessor, user);
       const now = env.clock.now();
       const before = failures.get(key);
@@ -86,7 +81,7 @@ export function createLockout(env: Env): Lockout {
       const count = (again ? before.count : 0) + 1;
       const locks = count >= settings.threshold;
       const until = locks ? now + settings.durationMs : 0;
-      note(key, { count, last: now, lockedUntil: until });
+      failures.set(ownerOf(namespace, accessor), key, { count, last: now, lockedUntil: until });
       if (!locks) return true;
       env.log.named('core').write('warn', 'a user is locked out after too many failed logins', {
         mount_accessor: accessor,

@@ -27,6 +27,7 @@ import { auditRecord, newPass, type Pass, restart } from '../pass.ts';
 import { sampleRoute } from '../pipeline.ts';
 import type { ChargeDeps } from '../quotas/rate-charges.ts';
 import { limitRates, type RateLimits } from '../quotas/rate-limits.ts';
+import { releaseShares, takeSlot } from '../request-shares.ts';
 import { answerOf, errorAnswer, refusalOf } from '../respond.ts';
 import { hasValidIdentifiers, type Router } from '../router.ts';
 import { runFailed, runSteps } from '../run-matrix.ts';
@@ -132,6 +133,7 @@ async function serve(deps: StandbyPipelineDeps, source: ReadSource, pass: Pass):
       sampleRoute(pass, begun);
     }
   } finally {
+    releaseShares(pass);
     leave();
   }
 }
@@ -145,6 +147,7 @@ function clientsMistake(failure: unknown): Refusal {
 async function runHandler({ gate }: StandbyPipelineDeps, pass: Pass, row: Row): Promise<void> {
   const { core, target } = pass;
   const { ahead } = handlerOf(pass);
+  takeSlot(pass);
   if (ahead === undefined) return transact(pass, row.inside);
   try {
     if (ahead.isSeldom) return await transact(pass, row.inside);

@@ -1,4 +1,4 @@
-/** Sessions with databases: one at a time in each lane, kept for a few seconds. */
+/** Sessions with databases: one at a time in each lane, kept for a few seconds. The shares of core bound how many wait. */
 import {
   DatabaseFailure,
   type Databases,
@@ -13,7 +13,6 @@ import { connect } from './threaded.ts';
 
 /** Short, so that a sealed or demoted node soon holds no session, and no firewall forgets an idle one. */
 const IDLE_MS_MAX = 3000;
-const WAITING_MAX = 4096;
 
 type Lane = {
   readonly mutex: Mutex;
@@ -27,11 +26,6 @@ export function createDatabases(): Databases {
   return {
     async session(name, target, signal, work) {
       const lane = lanes.get(name) ?? { mutex: new Mutex(), waiting: 0 };
-      if (lane.waiting >= WAITING_MAX)
-        throw new DatabaseFailure(
-          'unreached',
-          `${WAITING_MAX} requests are already waiting for this database`,
-        );
       lanes.set(name, lane);
       clearTimeout(lane.idle);
       lane.waiting += 1;

@@ -5,7 +5,8 @@
 
 import { toBase64Url } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import type { PoolSlot } from '../../../logical/instance.ts';
+import { SharedCache } from '../../../base/shared-cache.ts';
+import { ownerOfMount, type PoolSlot } from '../../../logical/instance.ts';
 import type { World } from '../../../logical/reach.ts';
 
 export type StartedLogin = {
@@ -31,25 +32,21 @@ type Kept = StartedLogin & { readonly mount: string; readonly until: number };
 type Mount = Pick<World, 'env' | 'instance'>;
 
 const LOGIN_MS_MAX = 10 * 60_000;
-/** Of all mounts together: far more than log in within that time. The oldest one of the same address gives way, or else the oldest. */
+/** Of all mounts together: far more than log in within that time. */
 const LOGINS_MAX = 50_000;
 
-const LOGINS_BY_STATE: PoolSlot<Map<string, Kept>> = {
-  create: () => new Map(),
-  evict(logins, uuid) {
-    for (const [state, { mount }] of logins) if (mount === uuid) logins.delete(state);
-  },
+const LOGINS_BY_STATE: PoolSlot<SharedCache<Kept>> = {
+  create: () => new SharedCache(LOGINS_MAX),
+  evict: (logins, uuid) => logins.deleteOwner(uuid),
 };
 
-function loginsOf({ env, instance }: Mount): Map<string, Kept> {
-  const logins = instance.pool(LOGINS_BY_STATE);
-  const now = env.clock.monotonic();
-  // In the order in which they end.
-  for (const [state, { until }] of logins) {
-    if (until > now) break;
-    logins.delete(state);
-  }
-  return logins;
+function keep({ instance }: Mount, state: string, login: Kept): void {
+  instance.pool(LOGINS_BY_STATE).set(ownerOfMount(instance, login.remoteAddress), state, login);
+}
+
+function find({ env, instance }: Mount, state: string): Kept | undefined {
+  const login = instance.pool(LOGINS_BY_STATE).get(state);
+  return login?.mount === instance.uuid && login.until > env.clock.monotonic() ? login : undefined;
 }
 
 /** An unpredictable text for an address. */
@@ -61,37 +58,27 @@ export function unguessable(env: Env): string {
 export function begin(at: Mount, login: StartedLogin): string {
   const { env, instance } = at;
   const state = `st_${unguessable(env)}`;
-  const logins = loginsOf(at);
-  if (logins.size >= LOGINS_MAX) logins.delete(givingWay(logins, login.remoteAddress));
-  logins.set(state, { ...login, mount: instance.uuid, until: env.clock.monotonic() + LOGIN_MS_MAX });
+  const now = env.clock.monotonic();
+  instance.pool(LOGINS_BY_STATE).deleteExpired(({ until }) => until <= now);
+  keep(at, state, { ...login, mount: instance.uuid, until: now + LOGIN_MS_MAX });
   return state;
-}
-
-function givingWay(logins: ReadonlyMap<string, Kept>, address: string): string {
-  for (const [state, { remoteAddress }] of logins) {
-    if (remoteAddress === address) return state;
-  }
-  const [oldest = ''] = logins.keys();
-  return oldest;
 }
 
 /** Keeps what the browser posted with a login that has begun; false when there is none. */
 export function post(at: Mount, state: string, posted: StartedLogin['posted']): boolean {
-  const logins = loginsOf(at);
   const key = stateOf(state);
-  const login = logins.get(key);
-  if (login?.mount !== at.instance.uuid || posted === undefined) return false;
-  logins.set(key, { ...login, posted });
+  const login = find(at, key);
+  if (login === undefined || posted === undefined) return false;
+  keep(at, key, { ...login, posted });
   return true;
 }
 
 /** The login of `state`, which is then over. */
 export function end(at: Mount, state: string): StartedLogin | undefined {
-  const logins = loginsOf(at);
   const key = stateOf(state);
-  const login = logins.get(key);
-  if (login?.mount !== at.instance.uuid) return undefined;
-  logins.delete(key);
+  const login = find(at, key);
+  if (login === undefined) return undefined;
+  at.instance.pool(LOGINS_BY_STATE).delete(key);
   return login;
 }
 

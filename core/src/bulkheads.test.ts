@@ -1,0 +1,129 @@
+/** Tenants of one vault, of which one has an external server that never answers. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BACKENDS } from './backends.ts';
+import { untilIdle } from './base/testing/env.ts';
+import { accountServer, accountsBackend } from './engines/testing/accounts.ts';
+import type { Capacity } from './kernel/core.ts';
+import { REACH_MS_MAX } from './kernel/reach.ts';
+import { tokenDeps } from './kernel/steps.ts';
+import { createExpiry } from './leases/expiry.ts';
+import type { Json } from './logical/request.ts';
+import { stage } from './testing/stage.ts';
+import { leaseExpiryKey } from './tokens/keys.ts';
+
+/** Roles whose names begin with "hung" hang at the verb `hangsAt`. */
+async function tenants(capacity: Partial<Capacity>, hangsAt = 'create') {
+  const server = accountServer();
+  const hung = { calls: 0 };
+  server.behave = (verb, user) => {
+    if (verb !== hangsAt || !user.startsWith('v-hung')) return 'obeys';
+    hung.calls += 1;
+    return 'hangs';
+  };
+  const config = { capacity: { requests: 1000, calls: 1000, bodyBytes: 100_000, ...capacity } };
+  const staged = await stage({ outside: server, backends: [...BACKENDS, accountsBackend], config });
+  const status = async (path: string, body?: Json) =>
+    (await staged.call(body ? 'update' : 'read', path, body)).status;
+  for (const path of ['sys/namespaces/a', 'sys/namespaces/b', 'a/sys/namespaces/child'])
+    assert.equal(await status(path, {}), 200);
+  for (const namespace of ['', 'a/', 'b/', 'a/child/'])
+    for (const mount of ['db', 'other'])
+      await status(`${namespace}sys/mounts/${mount}`, { type: 'accounts' });
+  /** Sends requests that hang until one is refused, and returns how many wait. */
+  async function saturate(send: () => Promise<number>): Promise<number> {
+    for (let waiting = 0; waiting < 100; waiting++) {
+      const before = hung.calls;
+      let answer: number | undefined;
+      void send().then((found) => {
+        answer = found;
+      });
+      while (answer === undefined && hung.calls === before) await untilIdle();
+      if (answer === undefined) continue;
+      assert.equal(answer, 429);
+      return waiting;
+    }
+    return assert.fail('nothing was refused');
+  }
+  return { ...staged, server, hung, status, saturate, [Symbol.asyncDispose]: () => staged.vault.close() };
+}
+
+for (const resource of ['calls', 'requests'] as const) {
+  test(`a tenant has one share of ${resource} for all its mounts and children, and gets it back`, async (t) => {
+    await using world = await tenants({ [resource]: 14 });
+    const { env, call, status, saturate } = world;
+    const counted = t.mock.method(env.metrics, 'increment');
+    const waiting: number[] = [];
+    for (const mount of ['a/db', 'a/other', 'a/child/db'])
+      waiting.push(await saturate(() => status(`${mount}/creds/hung`)));
+    assert.deepEqual(waiting, [7, 0, 0]);
+    const first = counted.mock.calls.find((one) => one.arguments[0] === 'holdfast.share.refused');
+    assert.deepEqual(first?.arguments[2], { resource, namespace: 'a', mount_point: 'a/db/' });
+    assert.deepEqual([await status('b/db/creds/app'), await status('db/creds/app')], [200, 200]);
+    await env.clock.advance(REACH_MS_MAX);
+    assert.equal(
+      (await call('list', 'a/sys/leases/lookup/other/creds/hung')).status,
+      404,
+      'a refusal stores no lease',
+    );
+    assert.equal(await saturate(() => status('a/other/creds/hung')), 7);
+  });
+}
+
+test('health checks and operators are served when tenants hold every slot', async () => {
+  await using world = await tenants({ requests: 3 });
+  const { status, saturate } = world;
+  for (const mount of ['a/db', 'b/db']) await saturate(() => status(`${mount}/creds/hung`));
+  assert.deepEqual(
+    [
+      await status('db/creds/app'),
+      await status('sys/health'),
+      await status('sys/namespaces/api-lock/lock/a', {}),
+    ],
+    [429, 200, 200],
+  );
+});
+
+test('a role that hangs leaves room for the other roles of its mount', async () => {
+  await using world = await tenants({ calls: 40 });
+  await world.saturate(() => world.status('a/db/creds/hung'));
+  assert.equal(await world.status('a/db/creds/app'), 200);
+});
+
+test('renewals that hang count for the mount of their lease', async () => {
+  await using world = await tenants({ calls: 40 }, 'extend');
+  for (const namespace of ['a/', '']) {
+    const renewal = async (path: string) => {
+      const { lease_id } = (await world.call('read', namespace + path)).json;
+      return () => world.status(`${namespace}sys/leases/renew`, { lease_id });
+    };
+    await world.saturate(await renewal('db/creds/hung'));
+    assert.equal(await (await renewal('other/creds/app'))(), 200);
+  }
+});
+
+test("revocations that hang in one tenant leave another's their parallelism", async () => {
+  await using world = await tenants({}, 'drop');
+  const { env, hung, status } = world;
+  for (let n = 0; n < 80; n++) await status(`a/${n % 2 ? 'db' : 'child/db'}/creds/hung${n % 10}`);
+  await env.clock.advance(5000);
+  for (let n = 0; n < 8; n++) await status('b/db/creds/hung');
+  await env.clock.advance(57_000);
+  const ofFirst = hung.calls;
+  assert.ok(ofFirst >= 10 && ofFirst < 80, String(ofFirst));
+  await env.clock.advance(5000);
+  assert.equal(hung.calls - ofFirst, 8);
+});
+
+test('a lease that becomes due is found in the next step, however long the backlog of others is', async () => {
+  const { env, vault } = await stage();
+  const { store } = vault.core;
+  await store.transact(async (tx) => {
+    for (let n = 0; n < 2600; n++)
+      tx.put(leaseExpiryKey(env.clock.now() - 60_000, `a/db/creds/hung/${n}`), new Uint8Array(0));
+    tx.put(leaseExpiryKey(env.clock.now(), 'b/db/creds/app/1'), new Uint8Array(0));
+  });
+  const step = createExpiry(store, tokenDeps(vault.core), { begin: ({ id }) => id.startsWith('b/') });
+  assert.equal((await step()).done, 1);
+  await vault.close();
+});

@@ -1,0 +1,18 @@
+/** The room beyond the limits of the process that only health checks and the root namespace's operators may use. */
+import { isOperatorPath } from '@holdfast/core/kernel/operator-paths';
+import { STATUS_PATHS } from '@holdfast/core/kernel/respond';
+import type { HttpRequest } from './messages.ts';
+
+type Reserve = { readonly requests: number; readonly bodyBytes: number };
+
+const NONE: Reserve = { requests: 0, bodyBytes: 0 };
+const OPERATORS: Reserve = { requests: 256, bodyBytes: 1024 * 1024 };
+/** Nobody is authenticated yet, so anybody can fill the operators' reserve with slow bodies. A probe has no body. */
+const PROBES: Reserve = { requests: 512, bodyBytes: 0 };
+
+export function reserveFor({ method, url = '', headers }: HttpRequest): Reserve {
+  const path = /^\/v1\/([^?]*)/.exec(url)?.[1] ?? '';
+  if (STATUS_PATHS.has(path) && (method === 'GET' || method === 'HEAD')) return PROBES;
+  const isInRoot = /^\/?(?:root\/?)?$/.test(String(headers['x-vault-namespace'] ?? ''));
+  return isInRoot && isOperatorPath(path) ? OPERATORS : NONE;
+}
