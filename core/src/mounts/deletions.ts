@@ -9,7 +9,8 @@ import { isSetReadOnly } from '../barrier/set-keys.ts';
 import type { ReadTx, Store, Tx } from '../barrier/store.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { namespacePath } from '../base/namespace.ts';
-import { localPrefix, type MountEntry, type MountId, mountPrefix } from './mount.ts';
+import { localPrefix, type MountEntry, type MountId, mountPrefix, parseMountPrefix } from './mount.ts';
+import { ofPartWith } from './part-search.ts';
 
 type Order = {
   /** Storage prefix whose keys go, with trailing slash. */
@@ -22,7 +23,6 @@ type Order = {
 
 /** Most keys deleted in one transaction. */
 const DELETE_KEYS_MAX = 500;
-const ORDERS_LOOKED_AT_MAX = 100;
 
 export const SHARED_ORDERS = 'shared/core/mount-deletions/';
 export const LOCAL_ORDERS = 'local/core/mount-deletions/';
@@ -44,29 +44,19 @@ export function scheduleDeletion(tx: Tx, env: Env, mount: MountEntry): void {
 /** Whether the storage of a removed mount has to stay for now. */
 export type InUse = (tx: ReadTx, storage: string, path: string) => Promise<boolean>;
 
-/** The first orders that can be carried out. A performance secondary gets the deletion of shared data from its primary. */
-async function nextOrder(
-  tx: ReadTx,
-  inUse: InUse,
-): Promise<{ readonly key: string; readonly prefix: string } | undefined> {
-  for (const orders of (await isSetReadOnly(tx)) ? [LOCAL_ORDERS] : ORDERS) {
-    for (const key of await tx.scan(orders, ORDERS_LOOKED_AT_MAX)) {
-      const order = await getJson<Order>(tx, key);
-      if (order !== undefined && !(await inUse(tx, order.prefix, order.path))) {
-        return { key, prefix: order.prefix };
-      }
-    }
-  }
-  return undefined;
-}
-
-/** One bounded step. */
-async function deleteSome(tx: Tx, inUse: InUse): Promise<void> {
-  const order = await nextOrder(tx, inUse);
-  if (order === undefined) return;
-  const doomed = await tx.scan(order.prefix, DELETE_KEYS_MAX);
+/** One bounded step. True while keys are left that can be deleted now. */
+async function deleteSome(tx: Tx, key: string, inUse: InUse): Promise<boolean> {
+  const order = await getJson<Order>(tx, key);
+  if (order === undefined) return false;
+  const { table, uuid } = parseMountPrefix(order.prefix);
+  // A promotion has lost the disable. The mount is back, and uses its local data again.
+  const isBack =
+    !tx.isOutsideSet && (await ofPartWith(tx, { table, local: false }, 'uuid', uuid)) !== undefined;
+  if (!isBack && (await inUse(tx, order.prefix, order.path))) return false;
+  const doomed = isBack ? [] : await tx.scan(order.prefix, DELETE_KEYS_MAX);
   for (const entry of doomed) tx.delete(entry);
-  if (doomed.length < DELETE_KEYS_MAX) tx.delete(order.key);
+  if (doomed.length < DELETE_KEYS_MAX) tx.delete(key);
+  return doomed.length === DELETE_KEYS_MAX;
 }
 
 /**
@@ -78,10 +68,19 @@ export async function deleteRemovedMounts(
   signal?: Signal,
   inUse: InUse = async () => false,
 ): Promise<void> {
-  while (!signal?.aborted) {
-    if ((await store.read((tx) => nextOrder(tx, inUse))) === undefined) return;
-    await store.transact((tx) => deleteSome(tx, inUse));
+  for (let after = ''; !signal?.aborted; ) {
+    const key = await store.read((tx) => orderBehind(tx, after));
+    if (key === undefined) return;
+    if (!(await store.transact((tx) => deleteSome(tx, key, inUse)))) after = key;
   }
+}
+
+/** A performance secondary gets the deletion of shared data from its primary. */
+async function orderBehind(tx: ReadTx, after: string): Promise<string | undefined> {
+  const first = async (orders: string) =>
+    (await tx.scan(orders, 1, after.startsWith(orders) ? after : undefined))[0];
+  const skipsShared = after.startsWith(LOCAL_ORDERS) || (await isSetReadOnly(tx));
+  return (skipsShared ? undefined : await first(SHARED_ORDERS)) ?? first(LOCAL_ORDERS);
 }
 
 /** The uuids of the mounts that these operations of the log remove. */

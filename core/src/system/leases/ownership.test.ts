@@ -1,9 +1,12 @@
 /** Leases belong to a namespace ID and a mount UUID, whatever happens to their paths. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getJson, putJson } from '../../barrier/json-entry.ts';
+import type { SecretLease } from '../../leases/lease.ts';
 import { Regions } from '../../testing/regions.ts';
 import { PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
 import { Team } from '../../testing/teams.ts';
+import { leaseKey } from '../../tokens/keys.ts';
 
 const keysBelow = (site: Site, prefix: string) => site.vault.core.store.read((tx) => tx.scan(prefix, 10));
 
@@ -110,3 +113,23 @@ for (const parent of ['', 'org/']) {
     assert.equal(regions.accounts.accounts.size, 0);
   });
 }
+
+test('the revocation of a mount goes on behind many leases of another at its path, and leaves those alone', async () => {
+  const { site, lease_id, post, world, clock } = await withLease();
+  const { store } = site.vault.core;
+  await store.transact(async (tx) => {
+    const lease = (await getJson<SecretLease>(tx, leaseKey(lease_id))) ?? assert.fail();
+    for (let n = 0; n < 1300; n++)
+      putJson(tx, leaseKey(`db/a/${n}`), { ...lease, id: `db/a/${n}`, storage: 'local/logical/other/' });
+  });
+  world.behave = () => 'refuses';
+  await site.send('delete', 'sys/mounts/db');
+  await clock.advance(3000);
+  assert.equal((await keysBelow(site, 'shared/core/mount-deletions/')).length, 1);
+  const renewable = async (id: string) =>
+    (await post('sys/leases/lookup', { lease_id: id })).at('data.renewable');
+  assert.deepEqual(
+    [await renewable('db/a/0'), await renewable('db/a/999'), await renewable(lease_id)],
+    [true, true, false],
+  );
+});

@@ -1,6 +1,7 @@
 /** Local data below shared objects that a restore or a promotion loses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { putJson } from '../../../barrier/json-entry.ts';
 import { createScope } from '../../../base/scope.ts';
 import { expireTombstones, TOMBSTONES } from '../../../mounts/tombstones.ts';
 import { Regions } from '../../../testing/regions.ts';
@@ -187,4 +188,24 @@ test('a local mount survives a promotion that loses its namespace, and serves af
   );
   await regions.inStep(b, a);
   assert.equal((await a.read('team/here/x')).at('data.v'), 1);
+});
+
+test('an unfinished disable that a promotion loses does not delete the local data of the returned mount', async () => {
+  const { regions, a, b, clock } = await Regions.joined((primary) =>
+    primary.write('sys/mounts/db', { type: 'accounts' }),
+  );
+  const key = `local/logical/${(await a.read('sys/mounts/db')).text('data.uuid')}/user`;
+  await a.read('db/creds/app');
+  regions.network.cut(a.address, b.address);
+  regions.accounts.behave = () => 'refuses';
+  await regions.settle(a.send('delete', 'sys/mounts/db'));
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
+  regions.network.heal(a.address, b.address);
+  await regions.until('a is fenced', async () => Boolean(await statusOf(a, 'fenced')));
+  await regions.follow(b, a);
+  await a.vault.core.store.transact(async (tx) => putJson(tx, key, 'new'));
+  regions.accounts.behave = () => 'obeys';
+  await regions.settle(a.write('sys/leases/revoke-prefix/db'));
+  await clock.advance(3000);
+  assert.deepEqual(await localData(a), [key]);
 });
