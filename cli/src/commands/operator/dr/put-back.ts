@@ -162,17 +162,15 @@ async function putBack(
   const body = { all, prefix, paths, cas: new Map(cas === '' ? [] : paths.map((path) => [path, cas])) };
   const results = (data: TreeMap, ...kinds: string[]) =>
     rowsOf(data.get('results')).filter((row) => kinds.includes(textOf(row.get('result'))));
-  const done = await printAnswer(
-    call,
-    'Error putting writes back',
-    client.write(`${sets}/${id}`, body),
-    (data) => [
-      rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
-      `Writes put back: ${numberOf(data.get('put_back'))}.`,
-      results(data, 'conflict').length > 0 &&
-        'To overwrite a conflict, specify its path and pass its listed value in -cas.',
-      incompleteText(data),
-    ],
-  );
+  const answer = client.write(`${sets}/${id}`, body);
+  const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [
+    rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
+    `Writes put back: ${numberOf(data.get('put_back'))}.`,
+    results(data, 'conflict').length > 0 &&
+      'To overwrite a conflict, specify its path and pass its listed value in -cas.',
+    incompleteText(data),
+  ]);
+  if (call.terminal.format === 'table')
+    for (const warning of (await answer)?.warnings ?? []) call.terminal.warn(warning);
   return results(done, 'conflict', 'failed').length === 0 ? 0 : 2;
 }
