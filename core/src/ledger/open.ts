@@ -13,7 +13,7 @@ import { fetchEntries, scanEntries, settledScan } from './fetch.ts';
 import type { FileCopies } from './file-copy.ts';
 import { BulkFilling } from './filling.ts';
 import { STORE_FORMAT } from './folder/checked-file.ts';
-import { exportFiles } from './folder/export.ts';
+import { awaitExports, exportFiles } from './folder/export.ts';
 import { importFiles } from './folder/import.ts';
 import { applyRecords } from './follow.ts';
 import { Generations } from './generations.ts';
@@ -369,7 +369,9 @@ class EngineLedger implements FollowingLedger {
   async compact(): Promise<boolean> {
     await this.#journal.content.pages?.rewriteNext();
     await this.#checkpointer.write();
-    return (await this.#journal.engine.compact?.()) ?? false;
+    const isErased = (await this.#journal.engine.compact?.()) ?? false;
+    await awaitExports(this.#journal);
+    return isErased;
   }
 
   async beginRepair(): Promise<void> {

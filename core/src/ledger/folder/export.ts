@@ -20,6 +20,8 @@ import { EXPORTS_FOLDER } from './generation-store.ts';
 /** `link` is the path of a hard link, which is opened when its turn comes. */
 type Source = CheckpointFile & ({ readonly link: string } | { readonly memory: Bytes });
 
+const EXPORTS_POLL_MS = 1000;
+
 export async function exportFiles(journal: Journal, checkpointer: Checkpointer): Promise<FileExport> {
   const { pages, rows } = journal.content;
   const folder = journal.engine.folders?.of(rows.generation);
@@ -43,6 +45,17 @@ export async function exportFiles(journal: Journal, checkpointer: Checkpointer):
   } catch (error) {
     await volume.remove(path);
     throw error;
+  }
+}
+
+/** Resolves when the file copies that are under way have ended. Their links keep replaced files on the disk. */
+export async function awaitExports({ engine, content, env }: Journal): Promise<void> {
+  const volume = engine.folders?.of(content.rows.generation).volume;
+  if (volume === undefined) return;
+  const begun = await volume.list(EXPORTS_FOLDER);
+  while ((await volume.list(EXPORTS_FOLDER)).some((name) => begun.includes(name))) {
+    if (env.timers?.sleep === undefined) throw new Fault('a file copy keeps links to the old files');
+    await env.timers.sleep(EXPORTS_POLL_MS);
   }
 }
 

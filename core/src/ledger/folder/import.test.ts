@@ -15,23 +15,26 @@ async function open(disk = new VolumeDisk()) {
   const ledger = await openLedger(engine, await engine.acquire(), env);
   const copies = ledger.fileCopies();
   assert.ok(copies);
-  return { disk, ledger, copies };
+  return { disk, ledger, copies, clock: env.clock };
 }
 
 /** A checkpoint with the bytes of its files, and what its ledger held then. */
 async function exported() {
-  const { ledger, copies } = await open();
+  const { ledger, copies, clock } = await open();
   await write(ledger, Object.fromEntries(Array.from({ length: 900 }, (_, i) => [`shared/k${i}`, `${i}`])));
   await write(ledger, { 'shared/core/features/performance-replication': 'in use' });
   const files = await copies.export();
   const expected = await contents(ledger);
   await write(ledger, { 'shared/k1': 'later', 'shared/k2': undefined });
-  await ledger.compact();
+  const compacted = ledger.compact();
+  assert.equal(await Promise.race([compacted, clock.advance(1000)]), undefined, 'the links keep old files');
   const bytes = new Map<string, Bytes>();
   for (const file of files.checkpoint.files) {
     if (file.bytes > 0) bytes.set(file.name, (await files.next(file.bytes)).slice());
   }
   await files.release();
+  await clock.advance(1000);
+  assert.equal(await compacted, true);
   return { checkpoint: files.checkpoint, bytes, expected };
 }
 

@@ -98,6 +98,8 @@ test('an allow list passes system mounts and new mounts at its paths, but no mou
   await regions.inStep(a, b);
   assert.deepEqual([await mounted(b), wasSent(SECRET)], [[], false]);
   assert.deepEqual(await data(a, `${FILTER}/b`), { mode: 'allow', paths: [] });
+  await regions.env.clock.advance(3000);
+  assert.equal(await statusOf(b, 'filter_purge'), undefined, 'a disabled mount starts no purge');
 });
 
 for (const layouts of LAYOUT_PAIRS)

@@ -21,7 +21,10 @@ export async function playSet(set: PerformanceSet): Promise<void> {
   const { scenario, scheduler } = environment;
   const first = set.regions.slice(0, REGIONS_AT_START);
   const primary = set.machine('a');
+  // These requests are not repeated, so no request worker may die during them.
+  environment.busy = false;
   await enablePrimary(set, primary);
+  environment.busy = true;
   for (const region of first)
     if (!(await join(set, primary, region))) throw new Error(`${region.name} did not join the set`);
   await Promise.all(first.filter(hasDr).map(({ world }) => setUp(world)));

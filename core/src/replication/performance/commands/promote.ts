@@ -15,15 +15,7 @@ import {
 } from '../fencing/newer-primary.ts';
 import { loadPromotion, lossText, storePromotion } from '../fencing/promotion.ts';
 import type { RoleMachine } from '../role-machine.ts';
-import {
-  currentEpoch,
-  loadEpochs,
-  loadProgress,
-  openEpoch,
-  storeAppliedFilter,
-  storeProgress,
-  storeRole,
-} from '../rows.ts';
+import { currentEpoch, loadEpochs, loadProgress, openEpoch, storeProgress, storeRole } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { primaryRow } from './primary.ts';
 import { secondaryOf } from './secondary.ts';
@@ -55,7 +47,6 @@ export function promote(
       const above = (newer?.epoch ?? (await followedEpoch(tx))).counter;
       openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);
       storeProgress(tx, undefined);
-      storeAppliedFilter(tx, undefined);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, {
         time: Math.floor(env.clock.now()),

@@ -1,4 +1,5 @@
 /** What has become of a shared mount that may have left. Only a disable, a filter or an operator ends its local data. */
+
 import type { ReadTx } from '../../../barrier/store.ts';
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
 import { isHidden } from '../../../mounts/hidden.ts';
@@ -7,6 +8,7 @@ import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
 import { ofPartWith } from '../../../mounts/part-search.ts';
 import { isDiscarded } from '../../../mounts/retained.ts';
 import { hasTombstone, isNamespaceDeleted } from '../../../mounts/tombstones.ts';
+import { ownFilter } from '../withheld.ts';
 import { type Departure, sharedId } from './rows.ts';
 
 export type Fate =
@@ -25,6 +27,18 @@ export async function fateOf(tx: ReadTx, departure: Departure, isVerified: boole
   if (wasAbsent) return { kind: 'absent' };
   // An allow list also lacks the mounts that the primary has lost, and arrives before the table that shows this.
   return { kind: held.kind === 'except' || isVerified ? 'ended' : 'undecided' };
+}
+
+/** Whether a filter has taken it. An allow list also drops each mount that is disabled, which is worth no purge. */
+export async function isFiltered(tx: ReadTx, departure: Departure): Promise<boolean> {
+  const { uuid } = departure;
+  if (includesMount(await heldMounts(tx), uuid)) return false;
+  const filter = await ownFilter(tx);
+  if (filter?.mode !== 'allow' || filter.disabled.includes(uuid)) return true;
+  return (
+    (await ofPartWith(tx, sharedId(departure), 'uuid', uuid)) !== undefined ||
+    !(await isDeleted(tx, departure))
+  );
 }
 
 async function isDeleted(tx: ReadTx, { uuid, isDisabled }: Departure): Promise<boolean> {

@@ -14,7 +14,7 @@ import { revokedPrefixes } from '../../../tokens/revoked-prefixes.ts';
 import { endSuspension, suspendTokens } from '../../../tokens/suspension.ts';
 import { requestPurge } from '../../sync/purge.ts';
 import type { PerformanceHooks } from '../deps.ts';
-import { fateOf } from './fate.ts';
+import { fateOf, isFiltered } from './fate.ts';
 import {
   awaitsRevocation,
   type Departure,
@@ -106,7 +106,7 @@ export async function clearStep(tx: Tx, ledger: Ledger, departure: Departure): P
   const shared = await tx.scan(mountPrefix(sharedId(departure)), DELETED_KEYS_MAX);
   if (shared.length === 0) {
     deleteDeparture(tx, departure);
-    if (!includesMount(await heldMounts(tx), departure.uuid)) requestPurge(tx, ledger.head().index);
+    if (await isFiltered(tx, departure)) requestPurge(tx, ledger.head().index);
     return 'next';
   }
   // On a secondary the changes and repairs from the primary delete them.
@@ -119,7 +119,7 @@ export async function clearStep(tx: Tx, ledger: Ledger, departure: Departure): P
 async function purgeShared(tx: Tx, ledger: Ledger, departure: Departure): Promise<void> {
   if (departure.isPurged || includesMount(await heldMounts(tx), departure.uuid)) return;
   if ((await tx.scan(mountPrefix(sharedId(departure)), 1)).length > 0) return;
-  requestPurge(tx, ledger.head().index);
+  if (await isFiltered(tx, departure)) requestPurge(tx, ledger.head().index);
   storeDeparture(tx, { ...departure, isPurged: true });
 }
 
