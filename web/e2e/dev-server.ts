@@ -1,6 +1,6 @@
 /** A server in dev mode: in memory, initialised and unsealed, with a KV v2 engine at secret/. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../tools/cluster/node.ts';
@@ -13,10 +13,12 @@ export class DevServer implements AsyncDisposable {
   readonly folder: string;
   readonly #process: ChildProcess;
 
-  private constructor(port: number, rootToken: string, folder: string) {
+  private constructor(port: number, rootToken: string, folder: string, config: string) {
     this.address = `http://127.0.0.1:${port}`;
     this.rootToken = rootToken;
     this.folder = folder;
+    const file = join(folder, 'config.hcl');
+    writeFileSync(file, config);
     this.#process = spawn(
       join(ROOT, 'bin', 'holdfast'),
       [
@@ -25,14 +27,15 @@ export class DevServer implements AsyncDisposable {
         `-dev-root-token-id=${rootToken}`,
         `-dev-listen-address=127.0.0.1:${port}`,
         '-dev-no-store-token',
+        ...(config === '' ? [] : [`-config=${file}`]),
       ],
       { stdio: 'ignore', env: { ...process.env, HOME: folder } },
     );
   }
 
-  static async start(): Promise<DevServer> {
+  static async start(config = ''): Promise<DevServer> {
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-web-dev-'));
-    const server = new DevServer(await freePort(), 'root-of-the-browser-test', folder);
+    const server = new DevServer(await freePort(), 'root-of-the-browser-test', folder, config);
     await until('the dev server answers', async () => {
       const answer = await fetch(`${server.address}/v1/sys/health`).catch(() => undefined);
       return answer?.status === 200;

@@ -4,13 +4,16 @@ import { after, test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
+import { freePort } from '../../tools/cluster/ports.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
-const [server, browser] = await Promise.all([DevServer.start(), openChromium()]);
+const chrooted = `127.0.0.1:${await freePort()}`;
+const LISTENER = `listener "tcp" {\n address = "${chrooted}"\n tls_disable = true\n chroot_namespace = "kiosk"\n}`;
+const [server, browser] = await Promise.all([DevServer.start(LISTENER), openChromium()]);
 after(async () => {
   await browser.close();
   await server[Symbol.asyncDispose]();
@@ -350,4 +353,20 @@ test('a lock shows its key once, and the key unlocks', async () => {
   await admin.confirm('Unlock');
   await admin.see('Children of shop');
   assert.deepEqual(admin.complaints, []);
+});
+
+test('a listener with a chroot shows that namespace and its children, also to a root token', async () => {
+  const visitor = await Visitor.open(browser, `http://${chrooted}`);
+  await visitor.see('This cluster has no such namespace.');
+  await server.call('POST', 'sys/namespaces/kiosk');
+  await server.call('POST', 'kiosk/sys/namespaces/till');
+  await server.call('POST', 'kiosk/till/sys/mounts/receipts', { type: 'kv' });
+  await logIn(visitor, server.rootToken);
+  await visitor.heading('Overview');
+  assert.equal(namespaceOf(visitor), 'kiosk');
+  await switchTo(visitor, 'till');
+  assert.equal(namespaceOf(visitor), 'kiosk/till');
+  await visitor.walk('/secrets?namespace=kiosk/till');
+  await visitor.see('receipts');
+  await visitor.close();
 });

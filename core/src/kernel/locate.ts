@@ -44,6 +44,7 @@ export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts
   const help = asksForHelp(given);
   // Only an active node may read the mount table.
   if (help || !path.startsWith('sys/')) admit(core, { path, declaration: undefined }, facts);
+  if (given.listener.chroot !== undefined && facts.node !== 'active') confineToStatus(deps, given, facts);
   const entered =
     enterWithoutStorage(given, facts.node !== 'active' || isStatus(deps.router, given)) ??
     (await core.store.read((tx) => enterNamespace(tx, given)));
@@ -57,6 +58,15 @@ export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts
     return { request, target: { ...target, kind: 'open' } };
   }
   return { request, target: await (help ? helpTarget(deps, request) : targetOf(deps, entered, facts)) };
+}
+
+/** A node that cannot read namespaces serves the root namespace. On a listener with a chroot it serves only its status. */
+function confineToStatus({ core, router }: HelpDeps, request: Request, facts: RoutingFacts): void {
+  if (isStatus(router, request)) return;
+  const { path, operation } = request;
+  if (systemDeclaration(router, path, operation)?.states?.includes(facts.node))
+    throw new Refusal(404, ROOT_ONLY);
+  admit(core, { path, declaration: undefined }, facts);
 }
 
 /** The status of the node is the same in every namespace, and needs no storage. */

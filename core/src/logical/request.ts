@@ -80,6 +80,8 @@ export type Request = {
     readonly requestMsMax?: number | undefined;
     /** Members that status answers leave empty here. */
     readonly redacted?: readonly string[];
+    /** `chroot_namespace`, with a trailing slash. Header and path count from there, and nothing outside it is served. */
+    readonly chroot?: string | undefined;
   };
 };
 
@@ -205,4 +207,9 @@ export const NO_CONTENT: Response = { status: 204 };
 
 export function isRead({ operation }: Request): boolean {
   return operation === 'read' || operation === 'list';
+}
+
+/** For clients that turn a path from the root into a header, such as the Web UI. */
+export function chrootField({ listener: { chroot } }: Request): Json {
+  return chroot === undefined ? {} : { chroot_namespace: chroot };
 }

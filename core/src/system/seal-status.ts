@@ -1,7 +1,7 @@
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { DatabaseUnreachable } from '../ha/database-monitor.ts';
 import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
-import type { Json } from '../logical/request.ts';
+import { chrootField, type Json } from '../logical/request.ts';
 import type { SealStatus } from '../seal/control.ts';
 import { standingOf } from './standing.ts';
 
@@ -67,8 +67,8 @@ export function autoSealFields({ auto }: SealStatus): Json {
   };
 }
 
-const read: SystemHandler<typeof sysSealStatus> = async ({ core }) => ({
-  bare: sealStatusJson(core, await statusOf(core)),
+const read: SystemHandler<typeof sysSealStatus> = async ({ core, request }) => ({
+  bare: { ...sealStatusJson(core, await statusOf(core)), ...chrootField(request) },
 });
 
 /** While a database is away a node tells what it knows of its seal. */

@@ -197,6 +197,7 @@ export class Site {
     token = this.keys.root,
     wrapTtlMs?: number,
     headers: Readonly<Record<string, string>> = {},
+    chroot?: string,
   ): Promise<Answer> {
     const request: Request = {
       id: `request ${path}`,
@@ -211,7 +212,7 @@ export class Site {
       remoteAddress: '127.0.0.1',
       remotePort: 50_000,
       headers,
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false, chroot },
     };
     const { handle } = this.vault;
     const answer = await (this.workers?.handle(request, handle) ?? handle(request));

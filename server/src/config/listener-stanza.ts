@@ -4,6 +4,7 @@ import { messageOf } from '@holdfast/api/values';
 import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
 import { REQUEST_BODY_BYTES_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
+import { isNamespaceName } from '@holdfast/core/namespaces/names';
 import { accountId } from './accounts.ts';
 import {
   API_PORT,
@@ -84,6 +85,8 @@ export type ListenerConfig = {
   /** Whether `sys/metrics` is served here: beside the rest of the API, alone, or not at all. */
   readonly metrics: 'served' | 'alone' | 'hidden';
   readonly statusEndpointsDisabled: boolean;
+  /** The namespace that stands for the root here, with a trailing slash. */
+  readonly chroot?: string;
   readonly responseHeaders: ResponseHeaders;
   /** The stanza as it was written, for sys/config/state/sanitized. */
   readonly raw: Readonly<Record<string, unknown>>;
@@ -298,6 +301,7 @@ function readSwitches(reader: BlockReader, findings: Findings) {
   return {
     requireRequestHeader: reader.bool('require_request_header')?.value ?? false,
     statusEndpointsDisabled: reader.bool('disable_replication_status_endpoints')?.value ?? false,
+    ...readChroot(reader, findings),
     unauthenticatedMetrics,
     redacted,
     metrics: alone ? 'alone' : hidden ? 'hidden' : 'served',
@@ -338,14 +342,19 @@ function ignoreProxyProtocol(reader: BlockReader): undefined {
   reader.ignored('proxy_protocol_authorized_addrs', why);
 }
 
-function rejectOthers(reader: BlockReader): void {
-  const namespace = reader.given('chroot_namespace');
-  if (namespace !== undefined && !/^(?:root)?\/?$/.test(namespace.value)) {
-    reader.refused(
-      'chroot_namespace',
-      'a listener cannot be limited to a namespace; set X-Vault-Namespace in a proxy in front of it',
+function readChroot(reader: BlockReader, findings: Findings): Pick<ListenerConfig, 'chroot'> {
+  const given = reader.given('chroot_namespace');
+  const path = given?.value.replace(/^\/?(?:root(?:\/|$))?|\/$/g, '');
+  if (given === undefined || !path) return {};
+  if (!path.split('/').every(isNamespaceName))
+    findings.problem(
+      given.place,
+      '"chroot_namespace" must be the path of a namespace, such as "payments/eu"',
     );
-  }
+  return { chroot: `${path}/` };
+}
+
+function rejectOthers(reader: BlockReader): void {
   reader.ignored('disable_request_limiter', 'limits of connections and requests are always on');
   const misplaced = 'it belongs at the top of the file; a listener has "cluster_address"';
   reader.unobeyed('cluster_addr', reader.string('cluster_addr'), isOneInterface, misplaced);

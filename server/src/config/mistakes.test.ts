@@ -181,8 +181,8 @@ test('a mistake in a listener is reported with its place and a hint', () => {
       '4:1: "proxy_protocol_authorized_addrs": "proxy" is neither an IP address nor a CIDR range',
     ],
     [
-      'chroot_namespace = "ns1"',
-      '3:1: "chroot_namespace" in listener "tcp" is not supported: a listener cannot be limited to a namespace; set X-Vault-Namespace in a proxy in front of it',
+      'chroot_namespace = "ns1/../ns2"',
+      '3:1: "chroot_namespace" must be the path of a namespace, such as "payments/eu"',
     ],
     [
       'telemetry { unauthenticated_metrics = true }',

@@ -103,8 +103,10 @@ export function createApiCalls(deps: {
       const sent = isHeld ? await body() : held && (await inTurns(joined([held]), pace));
       return { request, response, origin, body: sent, isCurrent };
     };
-    const noForwarding = !deps.forwards || (request.headers['x-vault-no-request-forwarding'] ?? '') !== '';
-    const url = request.url ?? '';
+    // Another node's `api_addr` may be a listener without this chroot, where the same path is another secret.
+    const url = rules.chroot === undefined ? (request.url ?? '') : undefined;
+    const wantsRedirect = (request.headers['x-vault-no-request-forwarding'] ?? '') !== '';
+    const noForwarding = !deps.forwards || (wantsRedirect && url !== undefined);
     const inCluster = (): Promise<Answer | Relayed> => {
       if (handler.elsewhere === undefined) return here();
       if (call.way.believed !== undefined) return here().then(orMisdirected);
@@ -169,6 +171,7 @@ function parse(
         statusEndpointsDisabled: rules.statusEndpointsDisabled,
         unauthenticatedMetrics: rules.unauthenticatedMetrics,
         redacted: rules.redacted,
+        ...(rules.chroot !== undefined && { chroot: rules.chroot }),
         ...(rules.requestMsMax !== undefined && { requestMsMax: rules.requestMsMax }),
       },
     },

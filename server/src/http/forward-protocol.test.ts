@@ -32,3 +32,11 @@ test('only certificates, serial and time limit may be missing, and nothing may b
   for (const text of [undefined, '', 'null', '[]', '{', '"a"']) assert.equal(readOrigin(text), undefined);
   assert.ok(readOrigin(JSON.stringify({ ...example, later: 1 })) !== undefined);
 });
+
+test('an origin with a chroot has none of the fields that earlier versions require', () => {
+  const text = JSON.stringify({ chroot: 'red/', origin: example });
+  const origin = readOrigin(text);
+  assert.equal(origin?.rules.chroot, 'red/');
+  assert.equal(writeOrigin(origin), text);
+  assert.equal(readOrigin(JSON.stringify({ chroot: null, origin: example })), undefined);
+});

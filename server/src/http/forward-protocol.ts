@@ -2,6 +2,8 @@
  * How a standby hands a request to the active node: as HTTP/1.1 over the cluster port, with one more header. The header tells
  * who sent the request and under which rules it came in (docs/formats/forwarding.md).
  */
+
+import { isObject } from '@holdfast/api/values';
 import { HTTP_HEAD_BYTES_MAX } from '@holdfast/core/base/limits';
 import type { HandedOver } from '@holdfast/core/logical/request';
 import type { ListenerConfig, RequestLimits } from '../config/listener-stanza.ts';
@@ -29,6 +31,7 @@ export type Rules = Pick<
   | 'statusEndpointsDisabled'
   | 'unauthenticatedMetrics'
   | 'redacted'
+  | 'chroot'
   | 'requireRequestHeader'
   | 'forwardedFor'
   | 'metrics'
@@ -93,13 +96,15 @@ export function writeOrigin({ method, way, rules }: Origin): string {
     metricsOpen: rules.unauthenticatedMetrics,
     redacted: rules.redacted,
   };
-  return JSON.stringify(written);
+  // A version without `chroot` would ignore one more field, and serve the root namespace. It refuses this form.
+  return JSON.stringify(rules.chroot === undefined ? written : { chroot: rules.chroot, origin: written });
 }
 
 /** Undefined for what no standby writes. */
 export function readOrigin(text: string | undefined): Origin | undefined {
-  const written = parse(text);
-  if (written === undefined) return undefined;
+  const value = parse(text);
+  const { chroot, origin: written } = isObject(value) && 'chroot' in value ? value : { origin: value };
+  if (!isWritten(written) || (chroot !== undefined && typeof chroot !== 'string')) return undefined;
   return {
     method: written.method,
     way: {
@@ -117,6 +122,7 @@ export function readOrigin(text: string | undefined): Origin | undefined {
       statusEndpointsDisabled: written.statusDisabled,
       unauthenticatedMetrics: written.metricsOpen,
       redacted: written.redacted,
+      ...(chroot !== undefined && { chroot }),
       ...DECIDED,
     },
   };
@@ -152,10 +158,9 @@ function areTexts(value: unknown): boolean {
   return Array.isArray(value) && value.every((one) => typeof one === 'string');
 }
 
-function parse(text: string | undefined): Written | undefined {
+function parse(text: string | undefined): unknown {
   try {
-    const value: unknown = JSON.parse(text ?? '');
-    return isWritten(value) ? value : undefined;
+    return JSON.parse(text ?? '');
   } catch {
     // JSON.parse says only by throwing that something is no JSON.
     return undefined;

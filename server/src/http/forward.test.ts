@@ -315,3 +315,20 @@ test('a node that steps down while it has a request sends it on', async () => {
     );
   }
 });
+
+test('a chroot goes with the request, and its client is never redirected', async () => {
+  const lead: Lead = { active: undefined };
+  const settings = { chroot_namespace: '/red/app' };
+  await using active = await openNode(lead, material);
+  await using standby = await openNode(lead, material, { settings });
+  const elsewhere = async () => ({ kind: 'redirect', apiAddress: active.apiAddress }) as const;
+  await using cutOff = await openNode(lead, material, { settings, node: { elsewhere } });
+  lead.active = active;
+  const options = { headers: ['X-Vault-No-Request-Forwarding: true'] };
+  assert.equal((await exchange(standby.edge.port, 'GET', '/v1/secret/a', options))?.status, 200);
+  assert.equal((await exchange(cutOff.edge.port, 'GET', '/v1/secret/a'))?.status, 503);
+  assert.deepEqual(
+    active.edge.requests.map(({ listener }) => listener.chroot),
+    ['red/app/'],
+  );
+});

@@ -17,8 +17,8 @@ export async function runAtSuccessor(
   options: {
     readonly forwarder: Forwarder;
     readonly noForwarding: boolean;
-    /** Path and query as they came. */
-    readonly url: string;
+    /** Path and query as they came. Undefined when the client must not be redirected. */
+    readonly url: string | undefined;
     /** Longest wait for an answer of the successor, ms. */
     readonly msMax: number;
     readonly inCluster: () => Promise<HttpAnswer | Relayed>;

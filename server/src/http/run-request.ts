@@ -25,8 +25,8 @@ export async function runRequest(options: {
   readonly handler: RequestHandler;
   readonly forwarder: Forwarder;
   readonly head: { readonly method: string; readonly path: string; readonly noForwarding: boolean };
-  /** Path and query as they came. */
-  readonly url: string;
+  /** Path and query as they came. Undefined when the client must not be redirected. */
+  readonly url: string | undefined;
   readonly here: () => Promise<HttpAnswer>;
   readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
 }): Promise<HttpAnswer | Relayed> {
@@ -72,7 +72,12 @@ function isSame(now: Elsewhere | undefined, before: Elsewhere): boolean {
 }
 
 /** 307 keeps method and body. */
-export function redirect(apiAddress: string, url: string): HttpAnswer {
+export function redirect(apiAddress: string, url: string | undefined): HttpAnswer {
+  if (url === undefined)
+    throw new Refusal(
+      503,
+      'the request cannot be forwarded to the active node, and a listener with "chroot_namespace" never redirects',
+    );
   if (apiAddress === '') throw new Refusal(503, 'the active node cannot be reached, and has no "api_addr"');
   const location = `${apiAddress.replace(/\/+$/, '')}${url}`;
   return { status: 307, headers: { location }, body: new Uint8Array(0) };

@@ -1,7 +1,7 @@
 /** Calls of declared endpoints from the browser. The token of the session goes as a header, never in the URL. */
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
-import { namespaceStore } from '../session/namespace.ts';
+import { namespaceHeader, namespaceStore } from '../session/namespace.ts';
 import { currentToken, forgetSession } from '../session/session.ts';
 import { endpointRequest, type FieldValues, type HttpRequest } from './endpoint-request.ts';
 import { ServerError } from './server-error.ts';
@@ -72,7 +72,7 @@ async function exchange<T>(
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
-  const namespace = options.namespace ?? namespaceStore.get();
+  const namespace = namespaceHeader(options.namespace ?? namespaceStore.get());
   // No valid name changes by this, and a header cannot hold every character.
   if (namespace !== '') headers['X-Vault-Namespace'] = encodeURI(namespace);
   if (options.wrapTtl !== undefined) headers['X-Vault-Wrap-TTL'] = options.wrapTtl;

@@ -10,6 +10,7 @@ import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { type Answer, call, type Json } from '../api/call.ts';
 import { isUnanswered, ServerError } from '../api/server-error.ts';
 import { resumeCeremony } from '../session/ceremony.ts';
+import { chrootStore, learnChroot } from '../session/namespace.ts';
 import { clearSecrets, keepSecret, secretsStore } from '../session/secrets.ts';
 import { learnServerTime } from '../session/server-clock.ts';
 import { forgetSession, sessionStore } from '../session/session.ts';
@@ -61,6 +62,11 @@ export const saidStore: Store<readonly string[]> = createStore<readonly string[]
 
 /** For the next answer. */
 let patienceMs = PATIENCE_MS_MIN;
+
+type Outcome = { readonly json?: Json; readonly error?: ServerError };
+
+/** A listener with a chroot has no replication status, and would audit each refusal. */
+const UNASKED: Outcome = {};
 
 const ALL_OK = {
   standbycode: 200,
@@ -118,7 +124,7 @@ export async function refresh(): Promise<void> {
   const [seal, health, replication] = await Promise.all([
     ask(() => call(sysSealStatus, 'read', {}, options)),
     ask(() => call(sysHealth, 'read', ALL_OK, options)),
-    ask(() => call(sysReplicationStatus, 'read', {}, options)),
+    chrootStore.get() === '' ? ask(() => call(sysReplicationStatus, 'read', {}, options)) : UNASKED,
   ]);
   const told = health.json === undefined ? undefined : parseHealth(health.json);
   // Without its status a standby would pass for a cluster with a login, and lead the visitor away from the link they opened.
@@ -136,10 +142,12 @@ export async function refresh(): Promise<void> {
     clusterStore.set({ ...before, lag, reachable: false });
     return;
   }
+  learnChroot(seal.json);
   if (isUnsure) return;
   if (told?.time !== undefined) learnServerTime(told.time, sent, Date.now());
   const at = performance.now();
-  const redacted = replication.error?.errors.some((line) => line.includes('disabled path')) ?? false;
+  const isDisabled = replication.error?.errors.some((line) => line.includes('disabled path')) ?? false;
+  const redacted = isDisabled || chrootStore.get() !== '';
   const dr = drOf(replication.json);
   const last = redacted || seal.json['sealed'] === true ? undefined : before;
   const isLost = dr === undefined && last?.dr !== undefined;
@@ -164,9 +172,7 @@ function drOf(status: Json | undefined): DrStatus | undefined {
   return typeof dr === 'object' && dr !== null ? parseDr({ ...dr }) : undefined;
 }
 
-async function ask(
-  question: () => Promise<{ readonly data: Json }>,
-): Promise<{ readonly json?: Json; readonly error?: ServerError }> {
+async function ask(question: () => Promise<{ readonly data: Json }>): Promise<Outcome> {
   try {
     return { json: (await question()).data };
   } catch (error) {

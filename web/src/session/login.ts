@@ -5,7 +5,7 @@ import { tokenLookupSelf, tokenRenewSelf, tokenRevokeSelf } from '@holdfast/api/
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type Answer, call, type Json } from '../api/call.ts';
 import { ServerError } from '../api/server-error.ts';
-import { parseNamespace } from './namespace.ts';
+import { chrootStore, isWithin, learnChroot, parseNamespace } from './namespace.ts';
 import {
   beginSession,
   forgetSession,
@@ -60,11 +60,13 @@ export async function resumeSession(): Promise<void> {
 
 async function lookUp(token: string): Promise<Session> {
   const { data } = await call(tokenLookupSelf, 'read', {}, { token, ...OF_TOKEN });
+  learnChroot(data);
+  const own = parseNamespace(String(data['namespace_path'] ?? ''));
   return {
     token,
     displayName: typeof data['display_name'] === 'string' ? data['display_name'] : 'token',
     identity: identityOf(data, token),
-    namespace: parseNamespace(String(data['namespace_path'] ?? '')),
+    namespace: isWithin(own, chrootStore.get()) ? own : chrootStore.get(),
     policies: Array.isArray(data['policies']) ? data['policies'].map(String) : [],
     expires: typeof data['expire_time'] === 'string' ? Date.parse(data['expire_time']) : undefined,
     renewable: data['renewable'] === true,

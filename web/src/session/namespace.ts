@@ -9,6 +9,20 @@ export const namespaceStore: Store<string> = createStore('');
 /** That of the session's token. It outlives the session, so that the next login is offered there. */
 export const homeStore: Store<string> = createStore('');
 
+/** The listener's `chroot_namespace`. The page names namespaces from the real root, as the server's responses do. */
+export const chrootStore: Store<string> = createStore('');
+
+/** From a response that has the field on such a listener. */
+export function learnChroot(data: Readonly<Record<string, unknown>>): void {
+  chrootStore.set(parseNamespace(String(data['chroot_namespace'] ?? '')));
+}
+
+/** The value of X-Vault-Namespace. */
+export function namespaceHeader(namespace: string): string {
+  const chroot = chrootStore.get();
+  return isWithin(namespace, chroot) ? namespace.slice(chroot.length).replace(/^\//, '') : namespace;
+}
+
 /** Counts the namespaces that this tab created, deleted or unlocked. */
 export const namespacesChanged: Store<number> = createStore(0);
 

@@ -59,7 +59,9 @@ async function ownCapabilities(client: Client, path: string): Promise<Secret | u
       .forPreflight()
       .read('auth/token/lookup-self')
       .catch(() => undefined);
-    const home = textOf(own?.data?.get('namespace_path'));
+    const home = textOf(own?.data?.get('namespace_path')).slice(
+      textOf(own?.data?.get('chroot_namespace')).length,
+    );
     if (own === undefined || home === client.namespace || !client.namespace.startsWith(home)) throw error;
     const namespace = client.namespace.slice(home.length);
     return client.inNamespace(home).write('sys/capabilities-self', { ...body, namespace }, 'POST');

@@ -1,10 +1,10 @@
 /**
- * Which namespace a request is for: X-Vault-Namespace, then the first segments of its path. A request about a token or a lease
- * goes to the namespace of that, as in Vault, where the caller's policies decide as for any other request.
+ * Which namespace a request is for: the listener's, X-Vault-Namespace, then the first segments of its path. A request about a token
+ * or a lease goes to the namespace of that, as in Vault, where the caller's policies decide as for any other request.
  */
 import { inNamespace } from '../../barrier/namespace-view.ts';
 import type { ReadTx } from '../../barrier/store.ts';
-import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
+import { type Namespace, namespacePath, namespaceSuffixOf } from '../../base/namespace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { featureKey } from '../../ledger/features.ts';
 import type { Request } from '../../logical/request.ts';
@@ -55,7 +55,7 @@ async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected):
   const inRoot = mayLeaveRoot(given) ? undefined : await mountOf(tx, given);
   if (inRoot !== undefined) return { request: given, found: inRoot };
   const named = headerPath(given);
-  if ((await tx.get(featureKey('namespaces'))) === undefined) {
+  if (given.listener.chroot === undefined && (await tx.get(featureKey('namespaces'))) === undefined) {
     const request = named === '' ? given : { ...given, ignoredNamespace: named.slice(0, -1) };
     return { request, found: await mountOf(tx, request) };
   }
@@ -84,17 +84,18 @@ export async function confirmNamespace(tx: ReadTx, request: Request): Promise<vo
   );
 }
 
-/** The namespace that the header names, with a trailing slash; '' for the root. */
+/** The namespace that listener and header name, with a trailing slash; '' for the root. */
 function headerPath(request: Request): string {
   const sent = request.headers['x-vault-namespace'] ?? namedByProvider(request);
-  if (sent === undefined) return '';
+  const { chroot = '' } = request.listener;
+  if (sent === undefined) return chroot;
   const names = sent
     .slice(0, HEADER_CHARACTERS_MAX)
     .split('/')
     .map((name) => name.trim())
     .filter((name) => name !== '');
   if (names[0] === 'root') names.shift();
-  return names.map((name) => `${name}/`).join('');
+  return chroot + names.map((name) => `${name}/`).join('');
 }
 
 /** An OIDC provider that posts its response sends no header. The namespace is in the redirect URI, or in the state. */
@@ -134,7 +135,9 @@ function namespaceIdOfToken(text: string): string | undefined {
 async function redirected(tx: ReadTx, request: Request): Promise<Request> {
   const { path, namespace } = request;
   const to = (other: Namespace | undefined, there = path): Request =>
-    other?.id === namespace?.id ? request : { ...inside(request, other, there), isRedirected: true };
+    other?.id === namespace?.id || leavesChroot(request, other)
+      ? request
+      : { ...inside(request, other, there), isRedirected: true };
   if (path.startsWith(ABOUT_MOUNT)) {
     const { chain, rest } = await descendShown(tx, namespace, path.slice(ABOUT_MOUNT.length));
     const last = chain.at(-1);
@@ -145,6 +148,12 @@ async function redirected(tx: ReadTx, request: Request): Promise<Request> {
   if (subject.id === undefined) return to(undefined);
   const other = await namespaceById(tx, subject.id);
   return other && (await isServed(tx, other)) ? to(other) : request;
+}
+
+/** The token of an ancestor works on such a listener, so it can also look up, renew and revoke itself there. */
+function leavesChroot({ listener: { chroot = '' }, path }: Request, to: Namespace | undefined): boolean {
+  const target = namespacePath(to);
+  return !target.startsWith(chroot) && !(ABOUT_CALLER.test(path) && chroot.startsWith(target));
 }
 
 function inside(request: Request, namespace: Namespace | undefined, path: string): Request {

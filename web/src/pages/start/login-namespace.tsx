@@ -4,8 +4,14 @@ import { useSearchParams } from 'wouter';
 import { namespaceTrouble } from '../../api/namespace-trouble.ts';
 import type { Reading } from '../../api/use-read.ts';
 import { TextField } from '../../components/field.tsx';
-import { namespaceOfQuery, namespaceStore, parseNamespace } from '../../session/namespace.ts';
-import { useNamespace } from '../../session/use-store.ts';
+import {
+  chrootStore,
+  namespaceLabel,
+  namespaceOfQuery,
+  namespaceStore,
+  parseNamespace,
+} from '../../session/namespace.ts';
+import { useNamespace, useStore } from '../../session/use-store.ts';
 
 const TROUBLE = {
   unknown: 'This cluster has no such namespace.',
@@ -26,7 +32,8 @@ export function LoginNamespace({ listing, fixed }: Props) {
   const namespace = useNamespace();
   const [search, setSearch] = useSearchParams();
   const [typed, setTyped] = useState(namespace);
-  const trouble = namespace === '' ? undefined : namespaceTrouble(listing);
+  const chroot = useStore(chrootStore);
+  const trouble = namespace + chroot === '' ? undefined : namespaceTrouble(listing);
   const change = (text: string): void => {
     setTyped(text);
     namespaceStore.set(parseNamespace(text));
@@ -45,7 +52,7 @@ export function LoginNamespace({ listing, fixed }: Props) {
       value={parseNamespace(typed) === namespace ? typed : namespace}
       onChange={change}
       onBlur={note}
-      placeholder="root"
+      placeholder={namespaceLabel(chroot)}
       error={trouble && TROUBLE[trouble]}
     />
   );

@@ -2,17 +2,21 @@
 import { sysInternalUiResultantAcl } from '@holdfast/api/endpoints/sys-internal';
 import { permissionDenied } from '../../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
-import type { Response } from '../../../logical/request.ts';
+import { chrootField, type Response } from '../../../logical/request.ts';
 import { aclBelow } from '../../../policy/acl-below.ts';
 import { descendantNamed } from '../../namespaces/given.ts';
 
-async function read({ caller, fields }: SystemContext<typeof sysInternalUiResultantAcl>): Promise<Response> {
+async function read({
+  caller,
+  fields,
+  request,
+}: SystemContext<typeof sysInternalUiResultantAcl>): Promise<Response> {
   if (caller === undefined) throw permissionDenied();
   const { root, exact_paths, glob_paths } = aclBelow(
     caller.acl,
     descendantNamed(fields.namespace),
   ).resultant();
-  return { data: root ? { root } : { root, exact_paths, glob_paths } };
+  return { data: { root, ...(!root && { exact_paths, glob_paths }), ...chrootField(request) } };
 }
 
 export const internalUiResultantAclRoute = systemRoute(sysInternalUiResultantAcl, { read });
