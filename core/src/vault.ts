@@ -219,9 +219,13 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const standbyDeps = { core, gate, router: handlers, rateLimits };
   const handle: Vault['handle'] = (request) => {
     const reads = node.standbyReads();
-    return reads?.isServing() && !isAboutNode(handlers, request.path, request.operation)
-      ? readOnStandby(standbyDeps, reads, request)
-      : limited(request);
+    if (reads?.isServing() && !isAboutNode(handlers, request.path, request.operation))
+      return readOnStandby(standbyDeps, reads, request);
+    // A rate limit holds from the response to its write on. Probes and operators never wait for the storage here.
+    const loading = request.path.startsWith('sys/') ? undefined : node.serving()?.edge.current();
+    return loading === undefined
+      ? limited(request)
+      : Promise.allSettled([loading]).then(() => limited(request));
   };
 
   // The leader loop starts the seal of a cluster node, once this vault is its current one.
