@@ -11,6 +11,7 @@ import type { Deployment } from './deployment.ts';
 import { finalCheck, remainingSteps } from './final-check.ts';
 import { runUnderLoad } from './load.ts';
 import { formatMoves } from './plan.ts';
+import { checkRegionalLogin } from './regional-login.ts';
 import { checkRetained } from './retained.ts';
 import { prepare, type Start, setUp } from './setup.ts';
 import type { Move } from './step.ts';
@@ -100,6 +101,7 @@ async function checkAndWork(deployment: Deployment, random: Random): Promise<voi
   await deployment.inSync();
   await deployment.verifyPerformance(due);
   await checkRetained(deployment);
+  await checkRegionalLogin(deployment);
 }
 
 function unexplained(deployment: Deployment, explains: readonly RegExp[]): readonly string[] {

@@ -13,6 +13,7 @@ import type { World } from '../chaos/world.ts';
 import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
 import { Deployment } from './deployment.ts';
+import { setUpRegionalLogin } from './regional-login.ts';
 import { eventually, Server } from './server.ts';
 import type { Shape } from './shapes.ts';
 
@@ -96,6 +97,7 @@ export async function setUp(deployment: Deployment): Promise<void> {
   await clients.populate(await primary.active());
   if (joinsAfter === 'data') await onAll(grow);
   await replicate(deployment);
+  await setUpRegionalLogin(deployment);
   if (joinsAfter === 'replication') await onAll(grow);
 }
 

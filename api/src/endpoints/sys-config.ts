@@ -31,14 +31,15 @@ allows all.`,
 export const sysConfigGroupPolicyApplication = declare({
   backend: 'sys',
   path: 'config/group-policy-application',
-  synopsis: 'Shows where the policies of groups apply.',
-  description: 'The policies of a group apply to its members from the same namespace and from its ancestors.',
+  synopsis: 'Sets where the policies of groups apply.',
+  description:
+    'By default the policies of a group apply to its members from the same namespace and from its ancestors. In the mode "any" they apply to all.',
   fields: {
-    group_policy_application_mode: { type: 'string', description: 'Only "within_namespace_hierarchy".' },
+    group_policy_application_mode: { type: 'string', description: '"within_namespace_hierarchy" or "any".' },
   },
   operations: {
     read: { summary: 'Show the mode.', access: 'token' },
-    update: { summary: 'Confirm the mode.', access: 'token', status: 204, onPerformanceSecondary: 'forward' },
+    update: { summary: 'Set the mode.', access: 'token', status: 204, onPerformanceSecondary: 'forward' },
   },
 });
 

@@ -217,7 +217,7 @@ function externalPolicies({ memberships }: Caller): string {
   if (memberships === undefined) return '';
   const byNamespace = memberships
     .filter(({ policies }) => policies.length > 0)
-    .map(({ namespace, policies }) => [namespace.id, policies]);
+    .map(({ namespace, policies }) => [namespaceId(namespace), policies]);
   return byNamespace.length === 0
     ? ''
     : jsonMember('external_namespace_policies', JSON.stringify(Object.fromEntries(byNamespace)));

@@ -27,6 +27,7 @@ type Area = {
 const AREAS: readonly Area[] = [
   { logical: 'shared/core/policy/', root: 'shared/logical/', mount: 'system', folder: 'policy/' },
   { logical: 'shared/core/quotas/', root: 'shared/logical/', mount: 'system', folder: 'quotas/' },
+  { logical: 'local/core/quotas/', root: 'local/logical/', mount: 'system', folder: 'quotas/' },
   { logical: 'shared/identity/', root: 'shared/logical/', mount: 'identity', folder: '' },
   { logical: 'local/identity/', root: 'local/logical/', mount: 'identity', folder: '' },
   { logical: 'shared/token/roles/', root: 'shared/auth/', mount: 'token', folder: 'roles/' },

@@ -15,10 +15,12 @@ export type Login = {
   readonly groupAliases?: readonly string[] | undefined;
 };
 
+export type AliasName = Pick<Login, 'mountAccessor' | 'name'>;
+
 export type IdentityChange =
   | ({ readonly kind: 'login' } & Login)
-  /** An entity for a local alias. The alias itself stays on the secondary. */
-  | { readonly kind: 'entity' }
+  /** An entity for a local alias. The alias itself stays on the secondary. Version 0.2.0 neither sends nor heeds `id`. */
+  | { readonly kind: 'entity'; readonly id?: string }
   /** A self-enrollment in login MFA. */
   | { readonly kind: 'enrollment'; readonly entityId: string; readonly secrets: MfaSecrets }
   | {
@@ -40,5 +42,14 @@ export class IdentityWrite extends Refusal {
       'the identity change of this request has not reached this performance secondary yet; try again',
     );
     this.change = change;
+  }
+}
+
+/** The same for the entity of a new local alias. */
+export class EntityNeeded extends IdentityWrite {
+  readonly alias: AliasName;
+  constructor(alias: AliasName) {
+    super({ kind: 'entity' });
+    this.alias = alias;
   }
 }

@@ -26,6 +26,8 @@ export type Entity = {
   readonly aliases: readonly Alias[];
   /** Ids of the entities that ended in this one: their tokens are its tokens. */
   readonly mergedEntityIds?: readonly string[];
+  /** The local aliases of other clusters that merges were told to keep, the latest last. */
+  readonly keptAliasIds?: readonly string[];
   /** ms since 1970. */
   readonly creationTime: number;
   readonly lastUpdateTime: number;
@@ -91,8 +93,7 @@ function aliasAt({ aliases }: Entity, key: string): Alias | undefined {
 }
 
 /** A new entity, not stored yet; it gets a name of its own when none is given. */
-export function newEntity(env: Env, name = ''): Entity {
-  const id = uuid(env.entropy);
+export function newEntity(env: Env, name = '', id: string = uuid(env.entropy)): Entity {
   const now = env.clock.now();
   return {
     id,

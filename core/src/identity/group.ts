@@ -8,7 +8,7 @@ import { GROUPS_OF_ENTITY_MAX } from '../base/limits.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { policyNames } from '../policy/names.ts';
-import { indexAncestorMembers, type Members } from './ancestor-members.ts';
+import { indexForeignMembers, type Members } from './foreign-members.ts';
 import { forgetMembers } from './gone-members.ts';
 import {
   entityGroupKey,
@@ -42,7 +42,7 @@ export type Group = {
   /** Of internal groups. Those of external groups have rows of their own (`memberEntityIds` reads both). */
   readonly memberEntityIds: readonly string[];
   readonly memberGroupIds: readonly string[];
-  /** Those from ancestor namespaces, which the two lists leave out. */
+  /** Those from other namespaces, which the two lists leave out. */
   readonly ancestorMembers?: Members['ancestorMembers'];
   /** ms since 1970. */
   readonly creationTime: number;
@@ -137,7 +137,7 @@ export async function saveGroup(
   await moveAlias(tx, group, before);
   await moveMembers(tx, pace, before?.memberEntityIds ?? [], entities, (id) => entityGroupKey(id, group.id));
   await moveMembers(tx, pace, before?.memberGroupIds ?? [], groups, (id) => groupParentKey(id, group.id));
-  indexAncestorMembers(tx, group.id, before?.ancestorMembers, group.ancestorMembers);
+  indexForeignMembers(tx, group.id, before?.ancestorMembers, group.ancestorMembers);
   putJson(tx, groupKey(group.id), {
     ...group,
     policies,
@@ -150,7 +150,7 @@ export async function saveGroup(
 /** Removes the group from its members, from the groups it is in, and itself. */
 export async function deleteGroup(tx: Tx, group: Group, pace: Pace = UNPACED): Promise<void> {
   await forgetMembers(tx, group.id, group.memberEntityIds);
-  indexAncestorMembers(tx, group.id, group.ancestorMembers);
+  indexForeignMembers(tx, group.id, group.ancestorMembers);
   for (const id of group.memberGroupIds) tx.delete(groupParentKey(id, group.id));
   for (const parent of await groupsOf(tx, await parentIds(tx, group.id))) {
     const memberGroupIds = parent.memberGroupIds.filter((id) => id !== group.id);

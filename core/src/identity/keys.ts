@@ -13,13 +13,15 @@
  *   group-alias/<id>               the id of the group that the alias belongs to
  *   group-factor/<accessor>/<name> likewise, by mount and by what the auth method calls the group
  *   group-parent/<group>/<parent>  membership of groups in groups
- *   group-open/<group>             it has members from ancestor namespaces (ancestor-members.ts)
+ *   group-open/<group>             it has members from other namespaces (foreign-members.ts)
+ *   group-source/<ns>/<group>      among them is a group of that namespace
  *   mfa/…                          login MFA (mfa/), which also has entries below `local/identity/mfa/` on every cluster
  *
  * Below `local/identity/`, besides the codes of OIDC providers, only on a cluster that has been in a performance replication set:
  *
  *   entity/<id>                    what this cluster adds to the entity (local-aliases.ts)
  *   alias/<id>, factor/…           as above, for local aliases. The entity may have been merged or deleted since
+ *   reserved/<accessor>/<name>     the ID of the entity that the primary is asked to create for a new local alias
  */
 import { toBase64Url, utf8 } from '../base/bytes.ts';
 
@@ -60,6 +62,7 @@ export const GROUP_PARENTS = `${ROOT}group-parent/`;
 export const groupParentKey = (groupId: string, parentId = ''): string =>
   `${GROUP_PARENTS}${groupId}/${parentId}`;
 export const OPEN_GROUPS = `${ROOT}group-open/`;
+export const GROUP_SOURCES = `${ROOT}group-source/`;
 
 export const LOCAL_ROOT = 'local/identity/';
 
@@ -67,3 +70,5 @@ export const LOCAL_ROOT = 'local/identity/';
 export const localKey = (key: string): string => LOCAL_ROOT + key.slice(ROOT.length);
 export const LOCAL_ENTITIES: string = localKey(ENTITIES);
 export const localEntityKey = (id: string): string => LOCAL_ENTITIES + id;
+export const reservedKey = (mountAccessor: string, name: string): string =>
+  `${LOCAL_ROOT}reserved/${mountAccessor}/${encoded(name)}`;

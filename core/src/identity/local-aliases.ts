@@ -20,6 +20,7 @@ type Owner = {
   readonly id: string;
   readonly aliases: readonly Alias[];
   readonly mergedEntityIds?: readonly string[];
+  readonly keptAliasIds?: readonly string[];
 };
 
 const NO_ROW: LocalRow = { aliases: [], logins: {} };
@@ -31,11 +32,15 @@ export function localRow(tx: ReadTx, entityId: string): Promise<LocalRow | undef
 /** The shared `entity` as this cluster sees it. */
 export async function withLocalAliases<E extends Owner>(tx: ReadTx, entity: E): Promise<E> {
   let { aliases } = entity;
+  const local: Alias[] = [];
   for (const id of idsOf(entity)) {
     const row = await localRow(tx, id);
-    if (row !== undefined) aliases = [...aliases.map((alias) => withLogin(alias, row)), ...row.aliases];
+    if (row === undefined) continue;
+    aliases = aliases.map((alias) => withLogin(alias, row));
+    // Templates take the first alias of a mount, which is the entity's own.
+    local.unshift(...(id === entity.id ? row.aliases : row.aliases.map((alias) => mergedFrom(alias, id))));
   }
-  return aliases === entity.aliases ? entity : { ...entity, aliases };
+  return aliases === entity.aliases ? entity : { ...entity, aliases: [...aliases, ...keptOf(local, entity)] };
 }
 
 /** Makes `aliases` the local ones of `entity`, in place of its own and those of the entities merged into it. */
@@ -44,7 +49,10 @@ export async function storeLocalAliases(tx: Tx, entity: Owner, aliases: readonly
     const { logins } = await dropLocalRow(tx, id);
     storeRow(tx, id, { aliases: id === entity.id ? aliases : [], logins });
   }
-  for (const key of aliases.flatMap(aliasKeys)) putJson(tx, localKey(key), entity.id);
+  for (const key of aliases.flatMap(aliasKeys)) {
+    await takeFromAbsent(tx, key, entity.id);
+    putJson(tx, localKey(key), entity.id);
+  }
 }
 
 /** Removes the row of an entity with its index rows, and returns it. */
@@ -75,6 +83,32 @@ export async function storeLoginMetadata(
 /** The entity's own ID is last, so that its row has the last word. */
 function idsOf({ id, mergedEntityIds = [] }: Owner): readonly string[] {
   return [...mergedEntityIds, id];
+}
+
+function mergedFrom(alias: Alias, entityId: string): Alias {
+  return { ...alias, mergedFromCanonicalIds: [...(alias.mergedFromCanonicalIds ?? []), entityId] };
+}
+
+/** Without those that a merge has given up for another alias on their mount. */
+function keptOf(aliases: readonly Alias[], { keptAliasIds }: Owner): readonly Alias[] {
+  if (keptAliasIds === undefined) return aliases;
+  const rank = ({ id }: Alias) => keptAliasIds.lastIndexOf(id);
+  return aliases.filter(
+    (alias) =>
+      !aliases.some((other) => other.mountAccessor === alias.mountAccessor && rank(other) > rank(alias)),
+  );
+}
+
+/** An entity that comes back must not claim a name whose user has got another entity meanwhile. */
+async function takeFromAbsent(tx: Tx, key: string, takerId: string): Promise<void> {
+  const id = await getJson<string>(tx, localKey(key));
+  if (id === undefined || id === takerId) return;
+  const row = await dropLocalRow(tx, id);
+  const aliases = row.aliases.filter((alias) => !aliasKeys(alias).includes(key));
+  storeRow(tx, id, { ...row, aliases });
+  for (const kept of aliases.flatMap(aliasKeys).map(localKey)) {
+    if ((await tx.get(kept)) === undefined) putJson(tx, kept, id);
+  }
 }
 
 function withLogin(alias: Alias, { logins }: LocalRow): Alias {

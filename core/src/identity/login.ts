@@ -4,7 +4,7 @@
  */
 
 import { isSetReadOnly } from '../barrier/set-keys.ts';
-import type { ReadTx, Tx } from '../barrier/store.ts';
+import type { Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import { permissionDenied } from '../base/refusal.ts';
 import { type IdentityChange, type IdentityChanged, IdentityWrite, type Login } from './change.ts';
@@ -23,6 +23,7 @@ import { externalGroupChanges, joinExternalGroup, leaveExternalGroup } from './g
 import { storeLoginMetadata } from './local-aliases.ts';
 import { usableMethod } from './mfa/methods.ts';
 import { addSecrets } from './mfa/secrets.ts';
+import { createReserved, takeReserved } from './reserved-entity.ts';
 
 /** `identityChanged` is set when the performance primary has made this request's change. */
 export type LoginCall = {
@@ -55,7 +56,7 @@ export async function entityOfLogin(call: LoginCall, login: Login, isLocal = fal
   // No group has an alias on a local mount, so the names need not leave this cluster.
   const known =
     groupAliases && (await keepGroups(call, entity.id, mountAccessor, isLocal ? [] : groupAliases));
-  const isNew = found === undefined || call.identityChanged?.createdEntityId === entity.id;
+  const isNew = found === undefined || (!isLocal && call.identityChanged?.createdEntityId === entity.id);
   return { entityId: entity.id, isNew, policies: await policiesOf(tx, entity), groupAliases: known ?? [] };
 }
 
@@ -79,18 +80,6 @@ export async function keepGroups(
   return known;
 }
 
-/** On a performance secondary, the stored entity that the primary creates for a local alias. Undefined on other clusters. */
-export async function entityFromPrimary(
-  tx: ReadTx,
-  changed: IdentityChanged | undefined,
-): Promise<Entity | undefined> {
-  if (!(await isSetReadOnly(tx))) return undefined;
-  const id = changed?.createdEntityId;
-  const entity = id === undefined ? undefined : await entityOfToken(tx, id);
-  if (entity === undefined) throw new IdentityWrite({ kind: 'entity' });
-  return entity;
-}
-
 /** On the performance primary. */
 export async function applyIdentityChange(
   tx: Tx,
@@ -102,11 +91,8 @@ export async function applyIdentityChange(
       const { entityId, isNew } = await entityOfLogin({ tx, env }, change);
       return isNew ? { createdEntityId: entityId } : {};
     }
-    case 'entity': {
-      const entity = newEntity(env);
-      await saveEntity(tx, entity, undefined);
-      return { createdEntityId: entity.id };
-    }
+    case 'entity':
+      return createReserved(tx, env, change.id);
     case 'enrollment': {
       const entity = await entityOfToken(tx, change.entityId);
       if (entity === undefined || entity.disabled) throw permissionDenied();
@@ -131,7 +117,8 @@ async function createFor(
 ): Promise<Entity> {
   if (!isLocal && (await isSetReadOnly(tx))) throw new IdentityWrite({ ...login, kind: 'login' });
   const { mountAccessor, name, metadata, customMetadata = null } = login;
-  const before = await entityFromPrimary(tx, identityChanged);
+  const before = await takeReserved(tx, login, identityChanged);
+  if (before?.disabled) throw permissionDenied();
   const alias = newAlias(env, { mountAccessor, name, metadata, customMetadata, local: isLocal });
   const entity = { ...(before ?? newEntity(env)), aliases: [...(before?.aliases ?? []), alias] };
   await saveEntity(tx, entity, before);

@@ -120,9 +120,9 @@ async function authenticate(pass: Pass): Promise<void> {
   if (!mayEnter(pass.caller, pass)) throw deniedByPolicy();
 }
 
-/** A token counts in its own namespace and its descendants. */
-function mayEnter({ token }: Caller, { request }: Pass): boolean {
-  return isWithin(request.namespace, token.namespace);
+/** A token counts in its own namespace and its descendants, and wherever a group of its entity does. */
+function mayEnter({ token, memberships }: Caller, { request }: Pass): boolean {
+  return isWithin(request.namespace, token.namespace) || memberships !== undefined;
 }
 
 /** Why a request without a caller goes no further. */

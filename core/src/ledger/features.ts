@@ -6,7 +6,9 @@
 import type { Key } from '../storage/engine.ts';
 
 export type Feature =
+  | 'group-policy-any'
   | 'lease-count-quotas'
+  | 'local-quotas'
   | 'login-mfa'
   | 'namespaces'
   | 'performance-replication'
@@ -14,7 +16,9 @@ export type Feature =
 
 /** Those that this version supports. */
 export const FEATURES: readonly Feature[] = [
+  'group-policy-any',
   'lease-count-quotas',
+  'local-quotas',
   'login-mfa',
   'namespaces',
   'performance-replication',
@@ -23,17 +27,24 @@ export const FEATURES: readonly Feature[] = [
 
 export const FEATURES_PREFIX: Key = 'shared/core/features/';
 
+const LOCAL_PREFIX: Key = 'local/core/features/';
+
 /** Sorted names. A newer version may have stored some that are no `Feature`. */
 export type Features = readonly string[];
 
+/** Its data is below `local/`, so a performance secondary starts it by itself, and the other clusters of the set need not know it. */
+export function isLocalFeature(feature: string): boolean {
+  return feature.startsWith('local-');
+}
+
 export function featureKey(feature: string): Key {
-  return FEATURES_PREFIX + feature;
+  return (isLocalFeature(feature) ? LOCAL_PREFIX : FEATURES_PREFIX) + feature;
 }
 
 /** The features in use after a write of `key`. It returns `before` itself when nothing changes. */
 export function featuresAfter(before: Features, key: Key, isStored: boolean): Features {
-  if (!key.startsWith(FEATURES_PREFIX)) return before;
-  const name = key.slice(FEATURES_PREFIX.length);
+  if (!key.startsWith(FEATURES_PREFIX) && !key.startsWith(LOCAL_PREFIX)) return before;
+  const name = key.slice(key.lastIndexOf('/') + 1);
   if (before.includes(name) === isStored) return before;
   return isStored ? [...before, name].sort() : before.filter((other) => other !== name);
 }
@@ -41,4 +52,9 @@ export function featuresAfter(before: Features, key: Key, isStored: boolean): Fe
 /** Those of `used` that are not among `supported`. */
 export function unsupported(used: Features, supported: Features): Features {
   return used.filter((name) => !supported.includes(name));
+}
+
+/** The same for a performance secondary. */
+export function unsupportedInSet(used: Features, supported: Features): Features {
+  return unsupported(used, supported).filter((name) => !isLocalFeature(name));
 }

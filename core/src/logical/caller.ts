@@ -12,14 +12,16 @@ import { TOKEN_DEPTH_MAX } from '../base/limits.ts';
 import type { Memory } from '../base/memory.ts';
 import { isWithin, namespacePath, relativeTo, sameNamespace } from '../base/namespace.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
+import { permissionDenied } from '../base/refusal.ts';
 import type { StringMap } from '../identity/alias.ts';
-import { type Membership, membershipsOnTheWay, type Person } from '../identity/descendant-groups.ts';
-import { type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
+import { entityOfToken, type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
+import { type Membership, membershipsOnTheWay, onTheWayTo, type Person } from '../identity/foreign-groups.ts';
 import { findMountInCluster } from '../mounts/table.ts';
 import type { Acl } from '../policy/acl.ts';
 import { aclBelow } from '../policy/acl-below.ts';
 import { emptyAcl } from '../policy/compile.ts';
 import { loadAcl } from '../policy/load.ts';
+import { policyNames } from '../policy/names.ts';
 import type { TemplateAlias, TemplateIdentity } from '../policy/template.ts';
 import { tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -27,8 +29,8 @@ import type { Caller } from './context.ts';
 
 /**
  * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
- * namespace, and the Acl answers for paths in that of `tx`. Outside the token's namespace and its descendants it grants nothing.
- * In a descendant, the policies of the entity's groups there and on the way there join them.
+ * namespace, and the Acl answers for paths in that of `tx`. They grant nothing outside the token's namespace and its descendants.
+ * The policies of the entity's groups in other namespaces join them (identity/foreign-groups.ts).
  */
 export async function callerOf(
   tx: ReadTx,
@@ -37,11 +39,21 @@ export async function callerOf(
   tokenText: string,
   pace: Pace = UNPACED,
 ): Promise<Caller> {
+  if (entry.entityId === '' && entry.parent !== '') await checkCreator(tx, entry);
   const identity = entry.entityId === '' ? undefined : await identityOfLogin(tx, entry);
   return await callerWith(tx, memory, { token: entry, tokenText }, identity, pace);
 }
 
-/** The same when the identity is known. */
+/** A child in another namespace cannot inherit its parent's entity. Refusal 403 while that is disabled or gone, as for any child. */
+async function checkCreator(tx: ReadTx, entry: TokenEntry): Promise<void> {
+  const { parent } = await loginToken(tx, entry);
+  const creator = parent === '' ? undefined : await getFrozenJson<TokenEntry>(tx, tokenKey(parent));
+  if (!creator?.entityId) return;
+  const entity = await entityOfToken(inNamespace(tx, creator.namespace), creator.entityId);
+  if (entity === undefined || entity.disabled) throw permissionDenied();
+}
+
+/** `callerOf` when the identity is known. */
 export async function callerWith(
   tx: ReadTx,
   memory: Memory,
@@ -52,9 +64,7 @@ export async function callerWith(
   const inherited = entry.noIdentityPolicies ? [] : (identity?.policies ?? []);
   const policies = inherited.length === 0 ? entry.policies : [...new Set([...entry.policies, ...inherited])];
   const { namespace } = entry;
-  if (!isWithin(tx.namespace, namespace)) return { token: entry, tokenText, policies, acl: emptyAcl() };
-  const isBelow = !sameNamespace(tx.namespace, namespace);
-  const person = isBelow && !entry.noIdentityPolicies && identity && { ...identity, namespace };
+  const person = !entry.noIdentityPolicies && identity && { ...identity, namespace };
   const memberships = person ? await membershipsOnTheWay(tx, person, pace) : [];
   const acl = await aclWith(
     tx,
@@ -75,15 +85,27 @@ export async function aclWith(
   pace: Pace,
 ): Promise<Acl> {
   const { namespace, policies, template } = own;
-  const below =
-    template &&
-    memberships.map((one) => ({
-      namespace: one.namespace,
-      names: one.policies,
-      identity: templateIn(one.namespace, template, memberships),
-    }));
-  const acl = await loadAcl(inNamespace(tx, namespace), memory, policies, template, pace, below);
-  return aclBelow(acl, relativeTo(namespace, namespacePath(tx.namespace)));
+  const isInside = isWithin(tx.namespace, namespace);
+  if (!isInside && memberships.length === 0) return emptyAcl();
+  const ofGroups = template
+    ? memberships.map((one) => ({
+        namespace: one.namespace,
+        names: one.policies,
+        identity: templateIn(one.namespace, { namespace, template }, memberships),
+      }))
+    : [];
+  if (isInside && memberships.every((one) => isWithin(one.namespace, namespace))) {
+    const acl = await loadAcl(inNamespace(tx, namespace), memory, policies, template, pace, ofGroups);
+    return aclBelow(acl, relativeTo(namespace, namespacePath(tx.namespace)));
+  }
+  // Some groups are above or beside the token, so all paths count from the root.
+  const ofToken =
+    isInside && template ? [{ namespace, names: policyNames(policies), identity: template }] : [];
+  const acl = await loadAcl(inNamespace(tx, undefined), memory, [], template, pace, [
+    ...ofToken,
+    ...ofGroups,
+  ]);
+  return aclBelow(acl, namespacePath(tx.namespace));
 }
 
 /** What the templates of an engine in the namespace of `tx` see of the caller. Undefined without an entity. */
@@ -93,24 +115,20 @@ export async function templateOfCaller(
 ): Promise<TemplateIdentity | undefined> {
   if (!caller?.token.entityId) return undefined;
   const { template } = await identityOfLogin(tx, caller.token);
-  return sameNamespace(tx.namespace, caller.token.namespace)
-    ? template
-    : templateIn(tx.namespace, template, caller.memberships ?? []);
+  return templateIn(tx.namespace, { namespace: caller.token.namespace, template }, caller.memberships ?? []);
 }
 
-/** An identity as a descendant sees it. Groups further down are left out, so a tenant cannot fill its parent's templates. */
+/** An identity as `namespace` sees it. Groups further down are left out, so a tenant cannot fill its parent's templates. */
 function templateIn(
   namespace: Person['namespace'],
-  { entity, groups }: TemplateIdentity,
+  { namespace: home, template }: Pick<Person, 'namespace' | 'template'>,
   memberships: readonly Membership[],
 ): TemplateIdentity {
-  const here = memberships.find((one) => sameNamespace(one.namespace, namespace));
-  const between = memberships.filter((one) => one !== here && isWithin(namespace, one.namespace));
-  const above = [...groups, ...between.flatMap((one) => one.groups)];
-  return {
-    entity,
-    groups: [...(here?.groups ?? []), ...above.map((group) => ({ ...group, isOfAncestor: true as const }))],
-  };
+  const seen = [{ namespace: home, groups: template.groups }, ...onTheWayTo(namespace, memberships)];
+  const groupsOf = (isHere: boolean) =>
+    seen.filter((one) => sameNamespace(one.namespace, namespace) === isHere).flatMap(({ groups }) => groups);
+  const foreign = groupsOf(false).map((group) => ({ ...group, isForeign: true as const }));
+  return { entity: template.entity, groups: [...groupsOf(true), ...foreign] };
 }
 
 /** The identity of a token that has an entity. Refusal 403 when that is disabled or gone. */

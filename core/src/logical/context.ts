@@ -5,7 +5,7 @@ import type { BarrierCipher } from '../barrier/cipher.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Env } from '../base/env.ts';
 import type { IdentityChanged } from '../identity/change.ts';
-import type { Membership } from '../identity/descendant-groups.ts';
+import type { Membership } from '../identity/foreign-groups.ts';
 import type { Feature } from '../ledger/features.ts';
 import type { Epoch } from '../ledger/ledger.ts';
 import type { MountEntry } from '../mounts/mount.ts';
@@ -28,7 +28,7 @@ export type Caller = {
   readonly acl: Acl;
   /** Token policies and identity policies together. */
   readonly policies: readonly string[];
-  /** Its groups in the namespaces from below the token's down to the request's. Absent when it has none. */
+  /** Its groups in other namespaces that count for the request. Absent when it has none. */
   readonly memberships?: readonly Membership[];
 };
 

@@ -16,7 +16,7 @@ import { parseMountConfig } from './config.ts';
 import { scheduleDeletion } from './deletions.ts';
 import { descendShown, isHidden, lackingMountOver } from './hidden.ts';
 import { parseLockout } from './lockout.ts';
-import { type MountEntry, mountRequestPath, splitTable } from './mount.ts';
+import { type MountEntry, splitTable } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
 import { quotasFollowMount } from './quotas.ts';
 import { unlistRetainedIn } from './retained.ts';
@@ -192,7 +192,7 @@ export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promi
   await deps.revokeLeases(tx, entry);
   // Quotas below the path of a hidden mount may be those of a local one.
   if (!(await isHidden(tx, entry))) {
-    await quotasFollowMount(tx, mountRequestPath(entry));
+    await quotasFollowMount(tx, entry);
   }
   await dropMount(tx, entry, writing);
   scheduleDeletion(tx, deps.env, entry);
@@ -252,7 +252,7 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   const { entry, moved } = await planMove(tx, from, to);
   await deps.revokeLeases(tx, entry, moved);
   await storeMount(tx, moved, writing);
-  await quotasFollowMount(tx, mountRequestPath(entry), mountRequestPath(moved));
+  await quotasFollowMount(tx, entry, moved);
   return moved;
 }
 

@@ -29,11 +29,6 @@ export function stemOf(quota: QuotaScope): string {
   return quota.path.endsWith('*') ? quota.path.slice(0, -1) : `${quota.path}/`;
 }
 
-/** An owner has at most one of two such quotas. */
-export function haveSameTarget(a: QuotaScope, b: QuotaScope): boolean {
-  return a.path === b.path && a.role?.toLowerCase() === b.role?.toLowerCase();
-}
-
 export class QuotaIndex<Q extends QuotaScope> {
   readonly quotas: readonly Q[];
   /** By stem in lower case. */

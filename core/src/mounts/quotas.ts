@@ -3,13 +3,16 @@
  * with their mounts, and go with their mounts and namespaces.
  *
  * A quota is at `shared/core/quotas/<type>/<name>` in its owner's view. QuotaConfig is at `shared/core/quotas/config` in the root.
+ * A performance secondary stores those of its local mounts below `local/core/quotas/` (docs/decisions/0095-local-mounts-and-tenants.md).
  */
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import { inNamespace, logicalKey } from '../barrier/namespace-view.ts';
-import { isSetReadOnly } from '../barrier/set-keys.ts';
+import { isInSet, isSetReadOnly } from '../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
-import { builtinUuid, isWithin, type Namespace } from '../base/namespace.ts';
+import { builtinUuid, isWithin, type Namespace, namespacePath, sameNamespace } from '../base/namespace.ts';
 import { descend, IDS } from '../namespaces/registry.ts';
+import { type MountEntry, mountRequestPath } from './mount.ts';
+import { MOUNT_TABLES, ofPartWith } from './part-search.ts';
 
 /** What a quota is about. */
 export type QuotaScope = {
@@ -26,9 +29,15 @@ export type QuotaScope = {
   readonly role?: string;
   /** The auth mount of `path`, below which a lease's path may be in any case. */
   readonly caselessIn?: string;
+  /** The UUID of the mount of `path`, if that is local. A version that ignores it limits the path on every cluster. */
+  readonly localMount?: string;
 };
 
-export type Quota = QuotaScope & { readonly name: string };
+export type Quota = QuotaScope & {
+  readonly name: string;
+  /** Stored on this cluster only. */
+  readonly isLocal?: true;
+};
 
 export type Grouping = 'ip' | 'none' | 'entity_then_ip' | 'entity_then_none';
 
@@ -59,12 +68,13 @@ export type QuotaConfig = {
 
 export const QUOTA_TYPES: readonly QuotaType[] = ['rate-limit', 'lease-count'];
 
-/** What begins the key of everything here. */
-export const QUOTAS = 'shared/core/quotas/';
+const QUOTAS = 'shared/core/quotas/';
+const LOCAL_QUOTAS = 'local/core/quotas/';
 
 export const CONFIG = `${QUOTAS}config`;
 
 const OF_NAMESPACES = `shared/logical/${builtinUuid('system', '')}`;
+const LOCAL_OF_NAMESPACES = `local/logical/${builtinUuid('system', '')}`;
 
 /** Vault's: what operators need in trouble, and what monitors ask. */
 const DEFAULT: QuotaConfig = {
@@ -89,57 +99,133 @@ export function setQuotaConfig(tx: Tx, config: QuotaConfig): void {
   putJson(tx, CONFIG, config);
 }
 
-/** Without a name it is the prefix of all quotas of the type. */
-export function quotaKey(type: QuotaType, name = ''): string {
-  return `${QUOTAS}${type}/${name}`;
+export function quotaFolder(type: QuotaType, isLocal = false): string {
+  return `${isLocal ? LOCAL_QUOTAS : QUOTAS}${type}/`;
 }
 
-export function getQuota<T extends QuotaType>(
+export function quotaKey(type: QuotaType, { name, isLocal }: Pick<Quota, 'name' | 'isLocal'>): string {
+  return quotaFolder(type, isLocal) + name;
+}
+
+export function isQuotaKey(key: string, type: QuotaType): boolean {
+  const isLocal = key.startsWith(LOCAL_QUOTAS);
+  return (isLocal || key.startsWith(QUOTAS)) && key.startsWith(quotaFolder(type, isLocal));
+}
+
+/** Sorted. */
+export async function quotaNames(tx: ReadTx, type: QuotaType): Promise<readonly string[]> {
+  const [local, shared] = [await tx.list(quotaFolder(type, true)), await tx.list(quotaFolder(type))];
+  return local.length === 0 ? shared : [...new Set([...local, ...shared])].sort();
+}
+
+/** The primary does not know the names of local quotas, so two may have one name. It then means the local one. */
+export async function getQuota<T extends QuotaType>(
   tx: ReadTx,
   type: T,
   name: string,
 ): Promise<Quotas[T] | undefined> {
-  return getJson<Quotas[T]>(tx, quotaKey(type, name));
+  const local = await getJson<Quotas[T]>(tx, quotaKey(type, { name, isLocal: true }));
+  return local ?? getJson<Quotas[T]>(tx, quotaKey(type, { name }));
 }
 
-/** Those that the namespace of `tx` owns. */
+/** Those that the namespace of `tx` owns, and that apply on this cluster. A local one replaces a shared one with its target. */
 export async function listQuotas<T extends QuotaType>(tx: ReadTx, type: T): Promise<readonly Quotas[T][]> {
-  const quotas: Quotas[T][] = [];
-  for (const name of await tx.list(quotaKey(type))) {
-    const quota = await getQuota(tx, type, name);
-    if (quota !== undefined) quotas.push(quota);
+  const local = await storedQuotas(tx, type, true);
+  const quotas = [...local];
+  for (const quota of await storedQuotas(tx, type, false)) {
+    const isReplaced = local.some((own) => haveSameTarget(own, quota));
+    if (!isReplaced && !(await isOfOtherCluster(tx, quota))) quotas.push(quota);
   }
   return quotas;
+}
+
+/** An owner has at most one of two such quotas. */
+export function haveSameTarget(a: QuotaScope, b: QuotaScope): boolean {
+  return (
+    a.path === b.path &&
+    sameNamespace(a.namespace, b.namespace) &&
+    a.role?.toLowerCase() === b.role?.toLowerCase()
+  );
+}
+
+/** Whether it limits a local mount that this cluster does not have. */
+export async function isOfOtherCluster(tx: ReadTx, { localMount }: Quota): Promise<boolean> {
+  if (localMount === undefined || !(await isInSet(tx))) return false;
+  for (const table of MOUNT_TABLES) {
+    if ((await ofPartWith(tx, { table, local: true }, 'uuid', localMount)) !== undefined) return false;
+  }
+  return true;
 }
 
 /** The ID of the namespace below the root whose quotas of `type` change with the stored `key`, or which may be gone. */
 export function namespaceChangedBy(key: string, type: QuotaType): string | undefined {
   if (key.startsWith(IDS)) return key.slice(IDS.length);
-  const owned = key.startsWith(OF_NAMESPACES) ? logicalKey(key) : undefined;
-  return owned?.key.startsWith(quotaKey(type)) ? owned.id : undefined;
+  const mayOwn = key.startsWith(OF_NAMESPACES) || key.startsWith(LOCAL_OF_NAMESPACES);
+  const owned = mayOwn ? logicalKey(key) : undefined;
+  return owned && isQuotaKey(owned.key, type) ? owned.id : undefined;
 }
 
 /**
- * A mount or a namespace went from `from` (`team/secret/`) to `to`, or away: so do its quotas. One goes too when its mount
- * leaves the owner's reach. A performance secondary leaves the primary's alone.
+ * A mount was `moved`, or removed: so are its quotas. One goes too when its mount leaves the owner's reach. A performance
+ * secondary leaves the shared ones alone. Of those that it set for a local mount while it was the primary, it moves a copy.
  */
-export async function quotasFollowMount(tx: Tx, from: string, to?: string): Promise<void> {
-  if (await isSetReadOnly(tx)) return;
-  const target = to === undefined ? undefined : (await descend(tx, undefined, to)).chain.at(-1);
-  const namespace = target && { id: target.id, path: target.path };
-  for (const owner of [undefined, ...(await descend(tx, undefined, from)).chain]) {
+export function quotasFollowMount(tx: Tx, mount: MountEntry, moved?: MountEntry): Promise<void> {
+  return moveQuotas(tx, { namespace: mount.namespace, path: mountRequestPath(mount) }, moved);
+}
+
+export function deleteQuotasOfNamespace(tx: Tx, namespace: Namespace): Promise<void> {
+  return moveQuotas(tx, { namespace, path: namespace.path }, undefined);
+}
+
+async function moveQuotas(tx: Tx, from: QuotaScope, moved: MountEntry | undefined): Promise<void> {
+  const isSecondary = await isSetReadOnly(tx);
+  const [to, namespace] = [moved && mountRequestPath(moved), moved?.namespace];
+  for (const owner of [undefined, ...(await descend(tx, undefined, namespacePath(from.namespace))).chain]) {
     const owned = inNamespace(tx, owner);
     for (const type of QUOTA_TYPES) {
-      for (const quota of await listQuotas(owned, type)) {
-        if (!quota.path.startsWith(from)) continue;
-        const key = quotaKey(type, quota.name);
+      for (const quota of await quotasBelow(owned, type, from, isSecondary)) {
+        const key = quotaKey(type, quota);
         if (to === undefined || !isWithin(namespace, owner)) {
           owned.delete(key);
         } else {
-          const path = to + quota.path.slice(from.length);
+          const path = to + quota.path.slice(from.path.length);
           putJson(owned, key, { ...quota, path, namespace, ...(quota.caselessIn && { caselessIn: to }) });
         }
       }
     }
   }
+}
+
+/** Each as this cluster can store it. */
+async function quotasBelow(
+  tx: ReadTx,
+  type: QuotaType,
+  { namespace, path }: QuotaScope,
+  isSecondary: boolean,
+): Promise<readonly Quota[]> {
+  const local = await storedQuotas(tx, type, true);
+  // A local mount and a namespace may have one path, and so may a lost namespace and a new one.
+  const isBelow = (quota: Quota) => sameNamespace(quota.namespace, namespace) && quota.path.startsWith(path);
+  const found: Quota[] = local.filter(isBelow);
+  for (const quota of await storedQuotas(tx, type, false)) {
+    if (!isBelow(quota) || (await isOfOtherCluster(tx, quota))) continue;
+    const isReplaced = local.some((own) => own.name === quota.name || haveSameTarget(own, quota));
+    if (!isSecondary) found.push(quota);
+    else if (quota.localMount !== undefined && !isReplaced) found.push({ ...quota, isLocal: true });
+  }
+  return found;
+}
+
+async function storedQuotas<T extends QuotaType>(
+  tx: ReadTx,
+  type: T,
+  isLocal: boolean,
+): Promise<readonly Quotas[T][]> {
+  const folder = quotaFolder(type, isLocal);
+  const quotas: Quotas[T][] = [];
+  for (const name of await tx.list(folder)) {
+    const quota = await getJson<Quotas[T]>(tx, folder + name);
+    if (quota !== undefined) quotas.push(quota);
+  }
+  return quotas;
 }

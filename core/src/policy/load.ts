@@ -9,7 +9,7 @@ import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { ACL_CACHE_MAX } from '../base/limits.ts';
 import type { Memory, Slot } from '../base/memory.ts';
-import { type Namespace, relativeTo } from '../base/namespace.ts';
+import { type Namespace, namespaceId, namespacePath, relativeTo } from '../base/namespace.ts';
 import { inTurns, type Pace, UNPACED } from '../base/pace.ts';
 import { SharedCache } from '../base/shared-cache.ts';
 import { ownerOf } from '../base/shares.ts';
@@ -21,9 +21,9 @@ import { getPolicy } from './policies.ts';
 import { isTemplated, type ParsedPolicy } from './policy.ts';
 import type { TemplateIdentity } from './template.ts';
 
-/** Policies that a token has in a descendant of its namespace, and what their templates see. */
+/** Policies that a token has through groups, in the namespace of its Acl or below, and what their templates see. */
 export type DescendantPolicies = {
-  readonly namespace: Namespace;
+  readonly namespace: Namespace | undefined;
   readonly names: readonly string[];
   readonly identity: TemplateIdentity;
 };
@@ -66,9 +66,11 @@ export async function loadAcl(
   if (below.length === 0) return own.acl;
   const parts = [...own.parts];
   for (const { namespace, ...set } of below) {
-    const prefix = relativeTo(tx.namespace, namespace.path);
+    const prefix = relativeTo(tx.namespace, namespacePath(namespace));
     const loaded = await loadSet(inNamespace(tx, namespace), memory, { ...set, prefix }, pace);
-    parts.push(...loaded.parts.map((part) => ({ ...part, namespace })));
+    // A part without a namespace is the token's own, so the root is named too.
+    const named = { id: namespaceId(namespace), path: namespacePath(namespace) };
+    parts.push(...loaded.parts.map((part) => ({ ...part, namespace: named })));
   }
   return aclOf(parts);
 }

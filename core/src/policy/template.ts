@@ -20,8 +20,8 @@ export type TemplateIdentity = {
     readonly id: string;
     readonly name: string;
     readonly metadata: Readonly<Record<string, string>>;
-    /** Of an ancestor of the template's namespace. Only its ID selects it, as in Vault. */
-    readonly isOfAncestor?: true;
+    /** Of another namespace than the template. Only its ID selects it, as in Vault. */
+    readonly isForeign?: true;
   }[];
 };
 
@@ -98,7 +98,7 @@ function groupValue(selector: readonly string[], groups: TemplateIdentity['group
   if (by !== 'ids' && by !== 'names') return undefined;
   const text = rest.join('.');
   for (const group of groups) {
-    const key = by === 'ids' ? group.id : group.isOfAncestor ? '' : group.name;
+    const key = by === 'ids' ? group.id : group.isForeign ? '' : group.name;
     if (key === '' || !text.startsWith(`${key}.`)) continue;
     const value = memberValue(group, text.slice(key.length + 1).split('.'));
     // Otherwise it may be the name of another group, which goes on behind this dot.

@@ -6,7 +6,7 @@ import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { badRequest } from '../base/refusal.ts';
 import type { RaftCluster } from '../ha/raft.ts';
-import { type Feature, type Features, featureKey } from '../ledger/features.ts';
+import { type Feature, type Features, featureKey, isLocalFeature } from '../ledger/features.ts';
 import type { DrContext } from './dr/context.ts';
 import { listSecondaries } from './dr/known-secondaries.ts';
 import { buildOf } from './link/program.ts';
@@ -44,7 +44,7 @@ export class VersionGate {
     const readers = [
       ...(await this.#nodes()),
       ...(await this.#drSecondaries(tx)),
-      ...(await this.#performanceSecondaries(tx)),
+      ...(isLocalFeature(feature) ? [] : await this.#performanceSecondaries(tx)),
     ];
     return readers
       .filter(({ features }) => !features?.includes(feature))

@@ -2,7 +2,7 @@
 import { inNamespace } from '../barrier/namespace-view.ts';
 import { CAPABILITY_PATHS_MAX } from '../base/limits.ts';
 import type { Slot } from '../base/memory.ts';
-import { isWithin } from '../base/namespace.ts';
+import { namespaceId, sameNamespace } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { accessPath } from '../kernel/access-question.ts';
@@ -49,7 +49,7 @@ export async function capabilitiesOn(
   return { data, topLevel: true };
 }
 
-/** For a path in a descendant of the token's namespace, whose groups may have its entity. `acls` are by namespace ID. */
+/** For a path in another namespace than the token's, whose groups may have its entity. `acls` are by namespace ID. */
 async function throughGroups(
   call: Call,
   token: TokenEntry,
@@ -60,11 +60,11 @@ async function throughGroups(
   const { core } = call;
   const { chain, rest } = await descend(call.tx, call.tx.namespace, path);
   const namespace = chain.at(-1) ?? call.tx.namespace;
-  if (!namespace || namespace.id === token.namespace?.id || !isWithin(namespace, token.namespace))
-    return undefined;
+  if (sameNamespace(namespace, token.namespace) && chain.length === 0) return undefined;
   const tx = inNamespace(call.tx, namespace);
-  const acl = acls.get(namespace.id) ?? (await callerOf(tx, core.memory, token, '', paceOf(core.env))).acl;
-  acls.set(namespace.id, acl);
+  const acl =
+    acls.get(namespaceId(namespace)) ?? (await callerOf(tx, core.memory, token, '', paceOf(core.env))).acl;
+  acls.set(namespaceId(namespace), acl);
   return acl.capabilities(await asHandled({ ...call, tx }, rest));
 }
 

@@ -2,14 +2,15 @@
 
 import { tokenLookup, tokenLookupAccessor, tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
 import { inNamespace } from '../../barrier/namespace-view.ts';
-import { relativeTo } from '../../base/namespace.ts';
+import { namespaceId, relativeTo, sameNamespace } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
-import { surveyMemberships } from '../../identity/descendant-groups.ts';
 import { entityOfToken, identityOf } from '../../identity/entity.ts';
+import { surveyMemberships } from '../../identity/group-survey.ts';
 import { type Context, route } from '../../logical/context.ts';
-import type { Json, Response } from '../../logical/request.ts';
+import { chrootField, type Json, type Response } from '../../logical/request.ts';
+import { policyNames } from '../../policy/names.ts';
 import { tokenGraceEnd } from '../../tokens/grace.ts';
 import { lookupByAccessor, lookupToken, lookupTokenById, tokenNow } from '../../tokens/lookup.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
@@ -54,6 +55,7 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
     policies: entry.policies,
     path: relativeTo(entry.namespace, entry.path),
     ...(entry.namespace && { namespace_path: entry.namespace.path }),
+    ...chrootField(call.request),
     meta: Object.keys(entry.metadata).length > 0 ? entry.metadata : null,
     display_name: entry.displayName,
     num_uses: entry.numUses,
@@ -91,11 +93,12 @@ async function identityPolicies(
   if (entity === undefined) return {};
   const person = { ...(await identityOf(tx, entity)), namespace };
   const external: Record<string, readonly string[]> = {};
-  for await (const way of surveyMemberships(tx, person, paceOf(call.env), CHILDREN_SHOWN_MAX)) {
-    const last = way.at(-1);
-    if (last?.policies.length) external[last.namespace.id] = last.policies;
+  let { policies } = person;
+  for (const one of (await surveyMemberships(tx, person, paceOf(call.env), CHILDREN_SHOWN_MAX)).memberships) {
+    if (sameNamespace(one.namespace, namespace)) policies = policyNames([...policies, ...one.policies]);
+    else if (one.policies.length > 0) external[namespaceId(one.namespace)] = one.policies;
   }
-  const own = person.policies.length > 0 ? person.policies : null;
+  const own = policies.length > 0 ? policies : null;
   if (own === null && Object.keys(external).length === 0) return {};
   return { identity_policies: own, external_namespace_policies: external };
 }

@@ -28,7 +28,8 @@ import {
   saveEntity,
 } from '../../identity/entity.ts';
 import { ALIASES, localKey } from '../../identity/keys.ts';
-import { entityFromPrimary, type LoginCall } from '../../identity/login.ts';
+import type { LoginCall } from '../../identity/login.ts';
+import { takeReserved } from '../../identity/reserved-entity.ts';
 import { type Context, type Route, route, withSubject } from '../../logical/context.ts';
 import { parseCustomMetadata } from '../../logical/custom-metadata.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
@@ -60,7 +61,13 @@ const onAlias = {
     const alias = entity && aliasOn(entity, mountAccessor, name);
     if (entity !== undefined && alias !== undefined) {
       // By its name an alias is written whole, as in Vault; by its id only what is given changes.
-      return change(tx, env, { entity, alias }, { ...fields, custom_metadata: fields.custom_metadata ?? {} });
+      const found = { entity, alias };
+      const response = await change(tx, env, found, {
+        ...fields,
+        custom_metadata: fields.custom_metadata ?? {},
+      });
+      const warnings = overwritten(found, fields);
+      return warnings.length === 0 ? response : { ...response, warnings };
     }
     return create(call, name, mount, fields);
   },
@@ -110,6 +117,23 @@ async function subject({ tx, fields }: Context<typeof identityEntityAlias>): Pro
   return subjectOfAliases(tx, [found?.alias, mountAccessor ? { mountAccessor } : undefined]);
 }
 
+/** What a write takes away that may have been meant to create an alias. */
+function overwritten({ entity, alias }: Found, given: Given): readonly string[] {
+  const exists = `The alias ${JSON.stringify(alias.name)} already existed`;
+  const isMoved = (given.canonical_id || given.entity_id || entity.id) !== entity.id;
+  const isCleared = given.custom_metadata === undefined && Object.keys(alias.customMetadata ?? {}).length > 0;
+  return [
+    ...(isMoved
+      ? [
+          `${exists}, and was taken from the entity ${entity.id}. Its logins no longer get that entity's policies, groups and MFA secrets.`,
+        ]
+      : []),
+    ...(isCleared
+      ? [`${exists}, and its custom_metadata was removed. Write to its ID to keep omitted fields.`]
+      : []),
+  ];
+}
+
 async function findAlias(tx: ReadTx, id: string): Promise<Found | undefined> {
   const entity = await entityByAliasId(tx, id);
   const alias = entity?.aliases.find((candidate) => candidate.id === id);
@@ -141,7 +165,7 @@ async function create(
   const canonicalId = given.canonical_id || given.entity_id;
   const before = canonicalId
     ? await getEntity(tx, canonicalId)
-    : await entityFromPrimary(tx, identityChanged);
+    : await takeReserved(tx, { mountAccessor, name }, identityChanged);
   if (canonicalId && before === undefined) throw badRequest('invalid canonical ID');
   const entity = before ?? newEntity(env);
   if (hasAliasOn(entity, mountAccessor)) {

@@ -1,6 +1,7 @@
 /** identity/entity/merge. */
 
 import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
+import { isInSet } from '../../barrier/set-keys.ts';
 import type { Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
@@ -9,22 +10,45 @@ import type { Alias } from '../../identity/alias.ts';
 import { deleteEntity, type Entity, getEntity, saveEntity } from '../../identity/entity.ts';
 import { inheritMemberships } from '../../identity/group.ts';
 import { inheritSecrets } from '../../identity/mfa/secrets.ts';
-import { route } from '../../logical/context.ts';
+import { type Context, route, withSubject } from '../../logical/context.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
+import { SHARED_SUBJECT, type Subject } from '../../logical/subject.ts';
 import { type Mounts, mountOf, mountsOf } from './shown.ts';
 
-export const entityMergeRoute = route(identityEntityMerge, {
+const mergeRoute = route(identityEntityMerge, {
   update: async ({ tx, env, fields }) => {
     const { to_entity_id: toId, from_entity_ids: fromIds = [], conflicting_alias_ids_to_keep: kept } = fields;
     if (!toId) throw badRequest('missing entity id to merge to');
     if (fromIds.length === 0) throw badRequest('missing entity ids to merge from');
     const to = await getEntity(tx, toId);
     if (to === undefined) throw badRequest('entity id to merge to is invalid');
-    await merge(tx, env, to, [...new Set(fromIds)], kept ?? [], fields.force === true);
-    return NO_CONTENT;
+    const warnings = await merge(tx, env, to, [...new Set(fromIds)], kept ?? [], fields.force === true);
+    return { ...NO_CONTENT, warnings };
   },
 });
 
+export const entityMergeRoute = withSubject(mergeRoute, checkLocalAliases);
+
+/** Only a performance secondary knows its local aliases, so it refuses their conflicts before it forwards a merge. */
+async function checkLocalAliases({
+  tx,
+  request,
+  fields,
+}: Context<typeof identityEntityMerge>): Promise<Subject> {
+  const { to_entity_id: toId, from_entity_ids: fromIds, conflicting_alias_ids_to_keep: kept = [] } = fields;
+  const to = toId && request.forwarded === undefined ? await getEntity(tx, toId) : undefined;
+  if (to === undefined) return SHARED_SUBJECT;
+  const others: Entity[] = [];
+  for (const id of new Set(fromIds)) {
+    const from = id === to.id ? undefined : await getEntity(tx, id);
+    if (from === undefined) return SHARED_SUBJECT;
+    if (from.aliases.some(({ local }) => local)) others.push(from);
+  }
+  await aliasesAfter(tx, to, others, kept);
+  return SHARED_SUBJECT;
+}
+
+/** Returns the warnings. */
 async function merge(
   tx: Tx,
   env: Env,
@@ -32,7 +56,7 @@ async function merge(
   fromIds: readonly string[],
   kept: readonly string[],
   force: boolean,
-): Promise<void> {
+): Promise<readonly string[]> {
   if (fromIds.length > 1 && kept.length > 1) {
     throw badRequest(
       'aliases conflicts cannot be resolved with multiple from entity ids - merge one entity at a time',
@@ -45,10 +69,7 @@ async function merge(
     if (from === undefined) throw badRequest('entity id to merge from is invalid');
     others.push(from);
   }
-  if (kept.length === 0) refuseClashes(to, others, await mountsOf(tx, to.aliases));
-
-  let aliases = to.aliases;
-  for (const from of others) aliases = mergedAliases(aliases, from, kept);
+  const aliases = await aliasesAfter(tx, to, others, kept);
   const ended = others.flatMap((from) => [...(from.mergedEntityIds ?? []), from.id]);
   const pace = paceOf(env);
   for (const from of others) {
@@ -61,7 +82,36 @@ async function merge(
     await deleteEntity(tx, from);
   }
   const mergedEntityIds = [...(to.mergedEntityIds ?? []), ...ended];
-  await saveEntity(tx, { ...to, aliases, mergedEntityIds, lastUpdateTime: env.clock.now() }, to);
+  const elsewhere = (await isInSet(tx)) ? kept.filter((id) => !aliases.some((alias) => alias.id === id)) : [];
+  const keptAliasIds = [...[...others, to].flatMap((one) => one.keptAliasIds ?? []), ...elsewhere];
+  const merged = { aliases, mergedEntityIds, ...(keptAliasIds.length > 0 && { keptAliasIds }) };
+  await saveEntity(tx, { ...to, ...merged, lastUpdateTime: env.clock.now() }, to);
+  return others.flatMap((from) => changedAccess(from, to));
+}
+
+/** The users of `from` get the policies and the state of `to`, as in Vault. */
+function changedAccess(from: Entity, to: Entity): readonly string[] {
+  const named = `The entity ${JSON.stringify(from.name)}`;
+  const lost = from.policies.filter((name) => !to.policies.includes(name));
+  const state = to.disabled
+    ? `${named} was merged into a disabled entity, so its logins and tokens no longer work.`
+    : `${named} was disabled. Its logins and tokens now work again.`;
+  return [
+    ...(lost.length > 0
+      ? [`${named} had policies that a merge does not carry over: ${lost.join(', ')}.`]
+      : []),
+    ...(from.disabled === to.disabled ? [] : [state]),
+  ];
+}
+
+async function aliasesAfter(
+  tx: Tx,
+  to: Entity,
+  others: readonly Entity[],
+  kept: readonly string[],
+): Promise<readonly Alias[]> {
+  if (kept.length === 0) refuseClashes(to, others, await mountsOf(tx, to.aliases));
+  return others.reduce((aliases, from) => mergedAliases(aliases, from, kept), to.aliases);
 }
 
 /** One alias for each auth method: of two, the one that the request keeps. Refusal 400 when it keeps neither. */

@@ -54,13 +54,13 @@ export const entityNamesRoute = route(identityEntityNames, {
 });
 
 export const entityIdRoute = route(identityEntityId, {
-  read: async ({ tx, fields }) => show(tx, await getEntity(tx, fields.id)),
+  read: async ({ tx, env, fields }) => show(tx, env, await getEntity(tx, fields.id)),
   update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
   delete: async ({ env, tx, fields }) => remove(env, tx, await getEntity(tx, fields.id)),
 });
 
 export const entityNameRoute = route(identityEntityName, {
-  read: async ({ tx, fields }) => show(tx, await entityByName(tx, fields.name)),
+  read: async ({ tx, env, fields }) => show(tx, env, await entityByName(tx, fields.name)),
   update: async ({ tx, env, fields }) =>
     save(tx, env, checkedId(await entityByName(tx, fields.name), fields.id), fields),
   delete: async ({ env, tx, fields }) => remove(env, tx, await entityByName(tx, fields.name)),
@@ -119,8 +119,8 @@ async function save(tx: Tx, env: Env, before: Entity | undefined, given: Given):
   return before === undefined ? { data: { aliases: null, id: entity.id, name: entity.name } } : NO_CONTENT;
 }
 
-async function show(tx: ReadTx, entity: Entity | undefined): Promise<Response> {
-  return entity === undefined ? {} : { data: await shownEntity(tx, entity) };
+async function show(tx: ReadTx, env: Env, entity: Entity | undefined): Promise<Response> {
+  return entity === undefined ? {} : shownEntity(tx, entity, paceOf(env));
 }
 
 async function remove(env: Env, tx: Tx, entity: Entity | undefined): Promise<Response> {

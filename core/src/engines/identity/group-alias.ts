@@ -107,7 +107,19 @@ async function save(tx: Tx, env: Env, owner: Group | undefined, given: Given): P
   const before = asked ?? owner;
   const group: Group = before ?? { ...newGroup(env), type: 'external' };
   await saveGroup(tx, { ...group, alias, lastUpdateTime: now }, before);
-  return { data: { canonical_id: group.id, id: alias.id } };
+  const data = { canonical_id: group.id, id: alias.id };
+  const replaced = group.alias;
+  return replaced === undefined || replaced.id === alias.id
+    ? { data }
+    : { data, warnings: [replacedText(replaced)] };
+}
+
+function replacedText({ id, name, mountAccessor }: GroupAlias): string {
+  return (
+    `A group has one alias, so this one replaced ${JSON.stringify(name)} on ${mountAccessor} (ID ${id}). ` +
+    'Current members stay until they log in at the mount of the new alias. ' +
+    'To use both names, create an external group for each, and add those to an internal group.'
+  );
 }
 
 async function externalGroup(tx: ReadTx, id: string): Promise<Group> {

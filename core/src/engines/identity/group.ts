@@ -11,28 +11,43 @@ import type { ReadTx, Tx } from '../../barrier/store.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { resolveMembers } from '../../identity/ancestor-members.ts';
-import { deleteGroup, type Group, getGroup, groupByName, newGroup, saveGroup } from '../../identity/group.ts';
+import { hasIdleMembers, resolveMembers } from '../../identity/foreign-members.ts';
+import {
+  deleteGroup,
+  type Group,
+  getGroup,
+  groupByName,
+  groupsAbove,
+  newGroup,
+  saveGroup,
+} from '../../identity/group.ts';
 import { GROUPS } from '../../identity/keys.ts';
-import { route } from '../../logical/context.ts';
+import { allEnforcements } from '../../identity/mfa/enforcements.ts';
+import { type Context, route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { listed } from './listed.ts';
 import { checkedMetadata } from './metadata.ts';
 import { checkedId, checkedName } from './name.ts';
 import { groupInfo, shownGroup } from './shown.ts';
 
+type Call = Pick<Context, 'tx' | 'env' | 'caller'>;
+
+const IDLE_MEMBERS =
+  'Members from outside this namespace and its ancestors get the policies of this group only while group_policy_application_mode is "any".';
+
 export const groupRoute = route(identityGroup, {
-  update: async ({ tx, env, fields }) => {
-    if (fields.id !== undefined && fields.id !== '') return changeById(tx, env, fields.id, fields);
+  update: async (call) => {
+    const { tx, fields } = call;
+    if (fields.id !== undefined && fields.id !== '') return changeById(call, fields.id, fields);
     const named = fields.name ? await groupByName(tx, fields.name) : undefined;
-    return save(tx, env, named, fields);
+    return save(call, named, fields);
   },
 });
 
 export const groupIdsRoute = route(identityGroupIds, {
-  list: listed(GROUPS, async (tx, id) => {
+  list: listed(GROUPS, async (tx, id, pace) => {
     const group = await getGroup(tx, id);
-    return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group) }];
+    return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group, pace) }];
   }),
 });
 
@@ -44,15 +59,15 @@ export const groupNamesRoute = route(identityGroupNames, {
 });
 
 export const groupIdRoute = route(identityGroupId, {
-  read: async ({ tx, fields }) => show(tx, await getGroup(tx, fields.id)),
-  update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
+  read: async ({ tx, env, fields }) => show(tx, env, await getGroup(tx, fields.id)),
+  update: (call) => changeById(call, call.fields.id, call.fields),
   delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id)),
 });
 
 export const groupNameRoute = route(identityGroupName, {
-  read: async ({ tx, fields }) => show(tx, await groupByName(tx, fields.name)),
-  update: async ({ tx, env, fields }) =>
-    save(tx, env, checkedId(await groupByName(tx, fields.name), fields.id), fields),
+  read: async ({ tx, env, fields }) => show(tx, env, await groupByName(tx, fields.name)),
+  update: async (call) =>
+    save(call, checkedId(await groupByName(call.tx, call.fields.name), call.fields.id), call.fields),
   delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name)),
 });
 
@@ -65,14 +80,14 @@ type Given = {
   readonly member_group_ids: readonly string[] | undefined;
 };
 
-async function changeById(tx: Tx, env: Env, id: string, given: Given): Promise<Response> {
-  const before = await getGroup(tx, id);
+async function changeById(call: Call, id: string, given: Given): Promise<Response> {
+  const before = await getGroup(call.tx, id);
   if (before === undefined) throw badRequest('invalid group ID');
-  return save(tx, env, before, given);
+  return save(call, before, given);
 }
 
 /** Makes a group, which is told, or changes the one given, which is not. */
-async function save(tx: Tx, env: Env, before: Group | undefined, given: Given): Promise<Response> {
+async function save({ tx, env, caller }: Call, before: Group | undefined, given: Given): Promise<Response> {
   const base = before ?? newGroup(env);
   const type = groupType(given.type, before);
   if (type === 'external') {
@@ -88,11 +103,12 @@ async function save(tx: Tx, env: Env, before: Group | undefined, given: Given): 
     name: checkedName(given.name, base.name),
     metadata: checkedMetadata('group', given.metadata, base.metadata),
     policies: given.policies ?? base.policies,
-    ...(await resolveMembers(tx, members, before, paceOf(env))),
+    ...(await resolveMembers(tx, members, before, caller?.token, paceOf(env))),
     lastUpdateTime: env.clock.now(),
   };
   await saveGroup(tx, group, before, paceOf(env));
-  return before === undefined ? { data: { id: group.id, name: group.name } } : NO_CONTENT;
+  const response = before === undefined ? { data: { id: group.id, name: group.name } } : NO_CONTENT;
+  return (await hasIdleMembers(tx, group)) ? { ...response, warnings: [IDLE_MEMBERS] } : response;
 }
 
 function groupType(given: string | undefined, before: Group | undefined): Group['type'] {
@@ -102,11 +118,17 @@ function groupType(given: string | undefined, before: Group | undefined): Group[
   return type;
 }
 
-async function show(tx: ReadTx, group: Group | undefined): Promise<Response> {
-  return group === undefined ? {} : { data: await shownGroup(tx, group) };
+async function show(tx: ReadTx, env: Env, group: Group | undefined): Promise<Response> {
+  return group === undefined ? {} : shownGroup(tx, group, paceOf(env));
 }
 
 async function remove(env: Env, tx: Tx, group: Group | undefined): Promise<Response> {
-  if (group !== undefined) await deleteGroup(tx, group, paceOf(env));
-  return NO_CONTENT;
+  if (group === undefined) return NO_CONTENT;
+  const ids = new Set([group.id, ...(await groupsAbove(tx, [group.id]))]);
+  const lifted = (await allEnforcements(tx)).filter(({ groupIds }) => groupIds.some((id) => ids.has(id)));
+  await deleteGroup(tx, group, paceOf(env));
+  const warnings = lifted.map(
+    ({ name }) => `The login enforcement "${name}" no longer requires MFA through this group.`,
+  );
+  return { ...NO_CONTENT, warnings };
 }

@@ -4,7 +4,7 @@
  */
 import type { Endpoint } from '@holdfast/api';
 import type { ReadTx } from '../../barrier/store.ts';
-import { paceOf } from '../../base/pace.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
 import type { Handler } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
 import type { Json } from '../../logical/request.ts';
@@ -17,7 +17,7 @@ const PAGE_ENTRIES = 100;
 /** A handler that lists what the entries below `prefixes` say, in the order of their names. */
 export function listed<E extends Endpoint>(
   prefixes: string | readonly string[],
-  rowsOf: (tx: ReadTx, name: string) => Promise<readonly Row[]>,
+  rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,
 ): Handler<E> {
   return reaching<E, undefined, Json>({
     ask: async () => undefined,
@@ -30,7 +30,7 @@ export function listed<E extends Endpoint>(
       let infos: Record<string, Json> | undefined;
       for (let at = 0; at < names.length; at += PAGE_ENTRIES) {
         const page = names.slice(at, at + PAGE_ENTRIES);
-        for (const { key, info } of await readAll((tx) => rowsOfPage(tx, page, rowsOf))) {
+        for (const { key, info } of await readAll((tx) => rowsOfPage(tx, page, pace, rowsOf))) {
           keys.push(key);
           if (info === undefined) continue;
           infos ??= Object.create(null) as Record<string, Json>;
@@ -47,9 +47,10 @@ export function listed<E extends Endpoint>(
 async function rowsOfPage(
   tx: ReadTx,
   names: readonly string[],
-  rowsOf: (tx: ReadTx, name: string) => Promise<readonly Row[]>,
+  pace: Pace,
+  rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,
 ): Promise<readonly Row[]> {
   const rows: Row[] = [];
-  for (const name of names) rows.push(...(await rowsOf(tx, name)));
+  for (const name of names) rows.push(...(await rowsOf(tx, name, pace)));
   return rows;
 }

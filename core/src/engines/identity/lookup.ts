@@ -1,5 +1,6 @@
 /** identity/lookup/entity and identity/lookup/group. */
 import { identityLookupEntity, identityLookupGroup } from '@holdfast/api/endpoints/identity';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { entityByAliasId, entityByFactors, entityByName, getEntity } from '../../identity/entity.ts';
 import { getGroup, groupByAliasId, groupByFactors, groupByName } from '../../identity/group.ts';
@@ -7,26 +8,26 @@ import { type Context, route } from '../../logical/context.ts';
 import { shownEntity, shownGroup } from './shown.ts';
 
 export const lookupEntityRoute = route(identityLookupEntity, {
-  update: async ({ tx, fields }) => {
+  update: async ({ tx, env, fields }) => {
     const entity = await found(criterion(fields), {
       id: (id) => getEntity(tx, id),
       name: (name) => entityByName(tx, name),
       aliasId: (id) => entityByAliasId(tx, id),
       factors: (accessor, name) => entityByFactors(tx, accessor, name),
     });
-    return entity === undefined ? {} : { data: await shownEntity(tx, entity) };
+    return entity === undefined ? {} : shownEntity(tx, entity, paceOf(env));
   },
 });
 
 export const lookupGroupRoute = route(identityLookupGroup, {
-  update: async ({ tx, fields }) => {
+  update: async ({ tx, env, fields }) => {
     const group = await found(criterion(fields), {
       id: (id) => getGroup(tx, id),
       name: (name) => groupByName(tx, name),
       aliasId: (id) => groupByAliasId(tx, id),
       factors: (accessor, name) => groupByFactors(tx, accessor, name),
     });
-    return group === undefined ? {} : { data: await shownGroup(tx, group) };
+    return group === undefined ? {} : shownGroup(tx, group, paceOf(env));
   },
 });
 

@@ -2,10 +2,11 @@
 
 import type { ReadTx } from '../../barrier/store.ts';
 import { namespaceId } from '../../base/namespace.ts';
+import type { Pace } from '../../base/pace.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Alias } from '../../identity/alias.ts';
-import { ancestorMemberIds } from '../../identity/ancestor-members.ts';
-import type { Entity } from '../../identity/entity.ts';
+import { type Entity, identityOf } from '../../identity/entity.ts';
+import { foreignMemberIds } from '../../identity/foreign-members.ts';
 import {
   type Group,
   type GroupAlias,
@@ -13,9 +14,13 @@ import {
   memberEntityIds,
   parentIds,
 } from '../../identity/group.ts';
-import type { Json } from '../../logical/request.ts';
+import { foreignParents, type Survey, surveyMemberships } from '../../identity/group-survey.ts';
+import type { Json, Response } from '../../logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../mounts/mount.ts';
 import { mountByAccessor } from '../../mounts/table.ts';
+
+const INCOMPLETE =
+  'Some groups of other namespaces are not listed: there are too many, or a paths filter withholds them from this cluster.';
 
 /** Go has no value for these while they are empty, and clients of Vault have seen `null` ever since. */
 function orNull<T extends object | null>(value: T): T | null {
@@ -59,12 +64,16 @@ export function shownAlias(mounts: Mounts, alias: Alias, canonicalId: string): J
   };
 }
 
-export async function shownEntity(tx: ReadTx, entity: Entity): Promise<Json> {
+export async function shownEntity(tx: ReadTx, entity: Entity, pace: Pace): Promise<Response> {
   const { direct, inherited } = await groupsOfEntity(tx, entity.id);
-  const directIds = direct.map((group) => group.id);
-  const inheritedIds = inherited.map((group) => group.id);
+  const person = { ...(await identityOf(tx, entity)), namespace: tx.namespace };
+  const survey = await surveyMemberships(tx, person, pace);
+  const directIds = [...direct.map(({ id }) => id), ...survey.memberships.flatMap((one) => one.directIds)];
+  const isDirect = new Set(directIds);
+  const others = [...inherited, ...survey.memberships.flatMap(({ groups }) => groups)].map(({ id }) => id);
+  const inheritedIds = [...new Set(others)].filter((id) => !isDirect.has(id));
   const mounts = await mountsOf(tx, entity.aliases);
-  return {
+  const data = {
     aliases: entity.aliases.map((alias) => shownAlias(mounts, alias, entity.id)),
     creation_time: rfc3339(entity.creationTime),
     direct_group_ids: directIds,
@@ -79,6 +88,11 @@ export async function shownEntity(tx: ReadTx, entity: Entity): Promise<Json> {
     namespace_id: namespaceId(tx.namespace),
     policies: entity.policies,
   };
+  return withSurvey(data, survey);
+}
+
+function withSurvey(data: Json, { isComplete }: Pick<Survey, 'isComplete'>): Response {
+  return isComplete ? { data } : { data, warnings: [INCOMPLETE] };
 }
 
 export function shownGroupAlias(mounts: Mounts, alias: GroupAlias, canonicalId: string): Json {
@@ -95,8 +109,9 @@ export function shownGroupAlias(mounts: Mounts, alias: GroupAlias, canonicalId: 
   };
 }
 
-export async function shownGroup(tx: ReadTx, group: Group): Promise<Json> {
-  return {
+export async function shownGroup(tx: ReadTx, group: Group, pace: Pace): Promise<Response> {
+  const foreign = await foreignParents(tx, group.id, pace);
+  const data = {
     alias:
       group.alias === undefined
         ? {}
@@ -106,20 +121,21 @@ export async function shownGroup(tx: ReadTx, group: Group): Promise<Json> {
     last_update_time: rfc3339(group.lastUpdateTime),
     member_entity_ids: orNull((await allEntityIds(tx, group)).toSorted()),
     member_group_ids: orNull(
-      [...group.memberGroupIds, ...(await ancestorMemberIds(tx, group, 'group'))].sort(),
+      [...group.memberGroupIds, ...(await foreignMemberIds(tx, group, 'group'))].sort(),
     ),
     metadata: group.metadata,
     modify_index: group.modifyIndex,
     name: group.name,
     namespace_id: namespaceId(tx.namespace),
-    parent_group_ids: orNull(await parentIds(tx, group.id)),
+    parent_group_ids: orNull([...(await parentIds(tx, group.id)), ...foreign.ids]),
     policies: orNull(group.policies),
     type: group.type,
   };
+  return withSurvey(data, foreign);
 }
 
 async function allEntityIds(tx: ReadTx, group: Group): Promise<readonly string[]> {
-  return [...(await memberEntityIds(tx, group)), ...(await ancestorMemberIds(tx, group, 'entity'))];
+  return [...(await memberEntityIds(tx, group)), ...(await foreignMemberIds(tx, group, 'entity'))];
 }
 
 function aliasRow(mounts: Mounts, { id, name, mountAccessor }: Alias | GroupAlias): Json {
@@ -159,11 +175,12 @@ export function groupAliasInfo(mounts: Mounts, alias: GroupAlias, canonicalId: s
 }
 
 /** One row of key_info in lists of groups. */
-export async function groupInfo(tx: ReadTx, group: Group): Promise<Json> {
+export async function groupInfo(tx: ReadTx, group: Group, pace: Pace): Promise<Json> {
   return {
     ...(group.alias && { alias: aliasRow(await mountsOf(tx, [group.alias]), group.alias) }),
     name: group.name,
     num_member_entities: (await allEntityIds(tx, group)).length,
-    num_parent_groups: (await parentIds(tx, group.id)).length,
+    num_parent_groups:
+      (await parentIds(tx, group.id)).length + (await foreignParents(tx, group.id, pace)).ids.length,
   };
 }

@@ -2,6 +2,7 @@
 import type { OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import { EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
+import { isUuid } from '../../base/ids.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { IdentityChange, IdentityChanged } from '../../identity/change.ts';
 import type { ForwardedCaller } from '../../logical/forwarded.ts';
@@ -77,7 +78,7 @@ const CHANGES: readonly Check[] = [
     customMetadata: optional(isTextMap),
     groupAliases: optional(isTexts),
   }),
-  shaped({ kind: oneOf('entity') }),
+  shaped({ kind: oneOf('entity'), id: optional((value) => typeof value === 'string' && isUuid(value)) }),
   shaped({
     kind: oneOf('enrollment'),
     entityId: isText,

@@ -2,9 +2,12 @@
  * A performance secondary's side of forwarding. A call is made once, outside of every transaction and of the gate, and returns
  * when its effects have arrived here.
  */
+
+import { inNamespace } from '../../barrier/namespace-view.ts';
 import { assert } from '../../base/assert.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { IdentityWrite } from '../../identity/change.ts';
+import { EntityNeeded, type IdentityWrite } from '../../identity/change.ts';
+import { reserveEntity } from '../../identity/reserved-entity.ts';
 import type { Json } from '../../logical/request.ts';
 import type { CallResult } from '../../replication/performance/secondary/secondary-role.ts';
 import { admit, routingFacts } from '../admission.ts';
@@ -75,7 +78,14 @@ export function takeResponse(pass: Pass): void {
 /** Has the primary make the identity change that `needed` names. Throws `needed` if that does not arrive in time. */
 export async function changeIdentity(pass: Pass, needed: IdentityWrite, stepAside: StepAside): Promise<void> {
   const { core, request, target } = pass;
-  const message: IdentityMessage = { ...originOf(request), change: needed.change };
+  const change =
+    needed instanceof EntityNeeded
+      ? await core.store.transact((tx) =>
+          reserveEntity(inNamespace(tx, request.namespace), core.env, needed.alias),
+        )
+      : needed.change;
+  if (change === undefined) return;
+  const message: IdentityMessage = { ...originOf(request), change };
   const result = await call(
     pass,
     stepAside,

@@ -9,7 +9,7 @@ import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
 import type { Signal } from '../../base/env.ts';
 import { builtinUuid, type Namespace, sameNamespace } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
-import { unindexNextGroup } from '../../identity/ancestor-members.ts';
+import { unindexNextGroup } from '../../identity/foreign-members.ts';
 import { featureKey } from '../../ledger/features.ts';
 import { isServed } from '../../mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../mounts/catalog.ts';
@@ -17,7 +17,7 @@ import { type MountDeps, unmount } from '../../mounts/lifecycle.ts';
 import { FIRST_NAMESPACE_SLOT, type MountEntry, slotIn, slotOf } from '../../mounts/mount.ts';
 import { EVERY_MOUNT } from '../../mounts/orders.ts';
 import { MOUNT_TABLES, ofPartBehind } from '../../mounts/part-search.ts';
-import { quotasFollowMount } from '../../mounts/quotas.ts';
+import { deleteQuotasOfNamespace } from '../../mounts/quotas.ts';
 import { isDiscarded, retain, retainableOf, unlistRetained } from '../../mounts/retained.ts';
 import { addTombstone, isNamespaceDeleted } from '../../mounts/tombstones.ts';
 import { childNames, deletingIds, dropNamespace, namespaceById } from '../../namespaces/registry.ts';
@@ -37,7 +37,7 @@ export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise
     await unmount(inNamespace(tx, undefined), deps, mount);
     return 'again';
   }
-  await quotasFollowMount(tx, entry.path);
+  await deleteQuotasOfNamespace(tx, entry);
   dropNamespace(tx, entry);
   await addTombstone(tx, 'namespace', id, { parentId: entry.parentId });
   return 'done';

@@ -10,9 +10,10 @@ import { createScope, type Scope } from '../../base/scope.ts';
 import type { EncodedRecord } from '../../ledger/ledger.ts';
 import { decodeRecord } from '../../ledger/record.ts';
 import { applying, dependsOnRole } from '../../mounts/quota-index.ts';
-import { type LeaseQuota, namespaceChangedBy, quotaKey } from '../../mounts/quotas.ts';
+import { isQuotaKey, type LeaseQuota, namespaceChangedBy } from '../../mounts/quotas.ts';
 import { descend, NAMESPACES } from '../../namespaces/registry.ts';
 import { LEASE_PREFIX } from '../../tokens/keys.ts';
+import { QUOTA_FEATURES } from './in-use.ts';
 import { quotaLabels } from './labels.ts';
 import { subjectOfLease } from './lease-tally.ts';
 import { OwnedQuotas, type OwnerDeps } from './owned-quotas.ts';
@@ -37,8 +38,6 @@ type Claim = { readonly lease: NewLease; readonly owned: OwnedQuotas; readonly q
 const COUNT_WAIT_MS_MAX = 5000;
 
 const COUNTING = 'the leases of a lease count quota are still being counted; try again';
-
-const ROOT_QUOTAS = quotaKey('lease-count');
 
 export class LeaseQuotas {
   readonly #deps: OwnerDeps;
@@ -73,7 +72,8 @@ export class LeaseQuotas {
 
   /** False on a cluster that has never had such a quota. */
   isInUse(): boolean {
-    return this.#deps.barrier.ledger.features().includes('lease-count-quotas');
+    const used = this.#deps.barrier.ledger.features();
+    return QUOTA_FEATURES['lease-count'].some((feature) => used.includes(feature));
   }
 
   /** Reserves all of `leases` in place of `before`. Refusal 429 when a quota has no room, 503 while its leases are being counted. */
@@ -187,7 +187,7 @@ export class LeaseQuotas {
   #changed(keys: readonly string[], records: readonly EncodedRecord[]): void {
     if (!this.isInUse()) return;
     for (const key of keys) {
-      if (key.startsWith(ROOT_QUOTAS)) this.#of(undefined).rules.invalidate();
+      if (isQuotaKey(key, 'lease-count')) this.#of(undefined).rules.invalidate();
       const id = namespaceChangedBy(key, 'lease-count');
       if (id === undefined) continue;
       if (key.startsWith(NAMESPACES)) this.#forget(id);

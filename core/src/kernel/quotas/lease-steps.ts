@@ -3,15 +3,13 @@ import type { ReadTx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import { base62 } from '../../base/ids.ts';
 import { namespacePath, withNamespaceSuffix } from '../../base/namespace.ts';
-import { featureKey } from '../../ledger/features.ts';
 import { authLeaseId } from '../../tokens/keys.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
 import { RANDOM_LETTERS } from '../../tokens/token-text.ts';
 import { contextOf, type Pass } from '../pass.ts';
+import { mayHaveQuotas } from './in-use.ts';
 import type { NewLease } from './lease-quotas.ts';
 import { roleOfToken } from './lease-source.ts';
-
-const FEATURE_KEY = featureKey('lease-count-quotas');
 
 /** Before a call that creates a secret outside, or that the performance primary commits: room for all that will follow it. */
 export function reserveAhead(pass: Pass): Promise<void> | undefined {
@@ -61,7 +59,7 @@ async function reserve(
   const { core, tx, request } = pass;
   assert(tx !== undefined, 'leases are reserved in a transaction');
   // An activation token is wrapped, and a full quota must not keep a secondary from joining.
-  if (request.path.startsWith('sys/replication/') || (await tx.get(FEATURE_KEY)) === undefined) return;
+  if (request.path.startsWith('sys/replication/') || !(await mayHaveQuotas(tx, 'lease-count'))) return;
   const leases = await leasesOf(tx);
   await core.leaseQuotas.reserve(leases, pass.reserved ?? [], path);
   pass.reserved = leases;

@@ -6,7 +6,6 @@ import { inNamespace, storedKey } from '../../barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../../barrier/store.ts';
 import { type Namespace, namespacePath } from '../../base/namespace.ts';
 import { Refusal } from '../../base/refusal.ts';
-import { featureKey } from '../../ledger/features.ts';
 import type { Request } from '../../logical/request.ts';
 import { mountRequestPath } from '../../mounts/mount.ts';
 import { applying, dependsOnRole, hasSuffix, type QuotaIndex } from '../../mounts/quota-index.ts';
@@ -20,6 +19,7 @@ import { validateFields } from '../fields.ts';
 import { enterNamed, enterNamespace } from '../namespaces/enter.ts';
 import type { Match, Router } from '../router.ts';
 import { tokenDeps } from '../steps.ts';
+import { mayHaveQuotas } from './in-use.ts';
 import { quotaLabels } from './labels.ts';
 import type { Charge } from './rate-counts.ts';
 
@@ -59,7 +59,7 @@ export async function chargesOf(
     for (const owner of [undefined, ...place.owners]) {
       const index = owner === undefined ? root : await limitsOf(owner);
       for (const limit of index.quotas.length === 0 ? [] : await limitsAt(deps, index, place)) {
-        const key = storedKey(owner, quotaKey('rate-limit', limit.name));
+        const key = storedKey(owner, quotaKey('rate-limit', limit));
         if (!charges.has(key))
           charges.set(key, chargeOf(owner, limit, request, await entityOf(deps, limit, request)));
       }
@@ -95,7 +95,7 @@ async function placesOf(tx: ReadTx, given: Request): Promise<readonly Place[]> {
   const all = entered.request.isRedirected ? [await enterNamed(tx, given), entered] : [entered];
   const places: Place[] = [];
   for (const { request, found } of all) {
-    const mayOwn = request.namespace && (await tx.get(featureKey('rate-limit-scopes'))) !== undefined;
+    const mayOwn = request.namespace && (await mayHaveQuotas(tx, 'rate-limit'));
     places.push({ request, found, owners: (mayOwn && (await liveChain(tx, request.namespace))) || [] });
   }
   return places;
@@ -167,9 +167,9 @@ async function entityOf(
 }
 
 function chargeOf(owner: Namespace | undefined, limit: RateLimit, request: Request, entity: string): Charge {
-  const { name, rate, secondaryRate = rate, intervalMs, blockMs, groupBy } = limit;
+  const { rate, secondaryRate = rate, intervalMs, blockMs, groupBy } = limit;
   return {
-    key: storedKey(owner, quotaKey('rate-limit', name)),
+    key: storedKey(owner, quotaKey('rate-limit', limit)),
     labels: quotaLabels(owner, limit),
     group: entity || (groupBy?.endsWith('none') ? '' : request.remoteAddress),
     groupsMax: owner === undefined ? GROUPS_MAX : NAMESPACE_GROUPS_MAX,

@@ -6,11 +6,19 @@ import type { Namespace } from '../../base/namespace.ts';
 import { featureKey } from '../../ledger/features.ts';
 import type { Request } from '../../logical/request.ts';
 import { QuotaIndex } from '../../mounts/quota-index.ts';
-import { listQuotas, namespaceChangedBy, QUOTAS, quotaConfig, type RateLimit } from '../../mounts/quotas.ts';
+import {
+  CONFIG,
+  isQuotaKey,
+  listQuotas,
+  namespaceChangedBy,
+  quotaConfig,
+  type RateLimit,
+} from '../../mounts/quotas.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';
 import { enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
 import { errorAnswer, jsonBody, refusalOf } from '../respond.ts';
+import { mayHaveQuotas, QUOTA_FEATURES } from './in-use.ts';
 import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate-charges.ts';
 import { type Charge, RateCounts } from './rate-counts.ts';
 
@@ -25,18 +33,18 @@ export type Verdict = {
 /** `hasOwners`: namespaces may have limits of their own. */
 export type LoadedRules = RateRules & { readonly hasOwners: boolean };
 
-const FEATURE_KEY = featureKey('rate-limit-scopes');
+const SETTINGS: readonly string[] = [CONFIG, ...QUOTA_FEATURES['rate-limit'].map(featureKey)];
 
 export async function loadRateRules(tx: ReadTx): Promise<LoadedRules> {
   return {
     config: await quotaConfig(tx),
     root: new QuotaIndex(await listQuotas(tx, 'rate-limit')),
-    hasOwners: (await tx.get(FEATURE_KEY)) !== undefined,
+    hasOwners: await mayHaveQuotas(tx, 'rate-limit'),
   };
 }
 
 export function changesRateRules(key: string): boolean {
-  return key.startsWith(QUOTAS) || key === FEATURE_KEY;
+  return isQuotaKey(key, 'rate-limit') || SETTINGS.includes(key);
 }
 
 export class RateLimits {
@@ -63,7 +71,7 @@ export class RateLimits {
     for (const key of keys) {
       const id = namespaceChangedBy(key, 'rate-limit');
       if (id !== undefined) this.#owned.delete(id);
-      if (id !== undefined || key.startsWith(QUOTAS)) this.#counts.forget(key);
+      if (id !== undefined || isQuotaKey(key, 'rate-limit')) this.#counts.forget(key);
     }
   }
 
@@ -81,7 +89,8 @@ export class RateLimits {
     } catch (failure) {
       // The node has left its role meanwhile, or the request is about the node and may need no storage.
       const isAboutNode =
-        request.path.startsWith('sys/') && request.headers['x-vault-namespace'] === undefined;
+        request.path.startsWith('sys/') &&
+        (request.headers['x-vault-namespace'] ?? request.listener.chroot) === undefined;
       if (this.#rules === undefined || isAboutNode) return plainCharges(rules, request);
       throw failure;
     }

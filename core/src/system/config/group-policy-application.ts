@@ -1,19 +1,26 @@
-/** sys/config/group-policy-application. There is one mode, so nothing is stored. */
+/** sys/config/group-policy-application. */
 import { sysConfigGroupPolicyApplication } from '@holdfast/api/endpoints/sys-config';
+import { putJson } from '../../barrier/json-entry.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { ANY_MODE_KEY, isAnyMode } from '../../identity/policy-mode.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
 
-const MODE = 'within_namespace_hierarchy';
+const DEFAULT = 'within_namespace_hierarchy';
 
 export const groupPolicyApplicationRoute = systemRoute(sysConfigGroupPolicyApplication, {
-  read: async () => ({ data: { group_policy_application_mode: MODE } }),
-  async update({ fields: { group_policy_application_mode: mode } }) {
-    if (mode === MODE) return NO_CONTENT;
-    throw badRequest(
-      mode === 'any'
-        ? 'the mode "any" is not supported: a token works only in its namespace and its descendants, so log in to a common parent namespace'
-        : `group_policy_application_mode must be "${MODE}"`,
-    );
+  read: async ({ tx }) => ({
+    data: { group_policy_application_mode: (await isAnyMode(tx)) ? 'any' : DEFAULT },
+  }),
+  async update({ tx, useFeature, fields: { group_policy_application_mode: mode } }) {
+    if (mode === 'any') {
+      await useFeature('group-policy-any');
+      putJson(tx, ANY_MODE_KEY, true);
+    } else if (mode === DEFAULT) {
+      tx.delete(ANY_MODE_KEY);
+    } else {
+      throw badRequest(`group_policy_application_mode must be "${DEFAULT}" or "any"`);
+    }
+    return NO_CONTENT;
   },
 });

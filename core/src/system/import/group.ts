@@ -5,8 +5,8 @@ import type { Tx } from '../../barrier/store.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { subjectOfAliases } from '../../engines/identity/alias-mounts.ts';
-import { resolveMembers } from '../../identity/ancestor-members.ts';
 import { getEntity } from '../../identity/entity.ts';
+import { resolveMembers } from '../../identity/foreign-members.ts';
 import {
   type Group,
   getGroup,
@@ -24,14 +24,14 @@ const MOVED_MAX = 1000;
 
 export const groupRoute = withSubject(
   systemRoute(sysImportGroup, {
-    async update({ tx, env, fields }) {
+    async update({ tx, env, fields, caller }) {
       const identity = identityOf(fields);
       const type = fields.type === 'external' ? 'external' : 'internal';
       const before = await getGroup(tx, identity.id);
       if (before !== undefined && before.type !== type) throw badRequest('group type cannot be changed');
       const present = new Set(before && (await memberEntityIds(tx, before)));
       const given = { entity: fields.member_entity_ids ?? [], group: fields.member_group_ids ?? [] };
-      const resolved = await resolveMembers(tx, given, before, paceOf(env));
+      const resolved = await resolveMembers(tx, given, before, caller?.token, paceOf(env));
       if (type === 'external' && resolved.ancestorMembers)
         throw badRequest('an external group has no members from other namespaces');
       const wanted = new Set(resolved.memberEntityIds);

@@ -5,8 +5,16 @@ import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { getQuota, quotaKey } from '../../mounts/quotas.ts';
-import { omittedScope, scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
+import { getQuota, listQuotas, quotaNames } from '../../mounts/quotas.ts';
+import {
+  deleteQuota,
+  omittedScope,
+  readWarnings,
+  scopeOf,
+  shownScope,
+  subjectOfQuota,
+  writeQuota,
+} from './scope.ts';
 
 type Call = SystemContext<typeof sysQuotasLeaseCount>;
 
@@ -15,16 +23,17 @@ const TYPE = 'lease-count';
 const COUNTING = 'The leases of this quota are still being counted.';
 
 export const quotasLeaseCountsRoute = systemRoute(sysQuotasLeaseCounts, {
-  list: async ({ tx }) => ({ data: { keys: await tx.list(quotaKey(TYPE)) } }),
+  list: async ({ tx }) => ({ data: { keys: await quotaNames(tx, TYPE) } }),
 });
 
 async function read({ core, tx, fields }: Call): Promise<Response> {
   const quota = await getQuota(tx, TYPE, fields.name);
   if (quota === undefined) return {};
-  const counter = await core.leaseQuotas.counter(tx.namespace, quota.name);
+  const applies = (await listQuotas(tx, TYPE)).some(({ name }) => name === quota.name);
+  const counter = applies ? await core.leaseQuotas.counter(tx.namespace, quota.name) : null;
   return {
     data: { ...shownScope(tx, TYPE, quota), counter: counter ?? null, max_leases: quota.maxLeases },
-    ...(counter === undefined && { warnings: [COUNTING] }),
+    warnings: [...(await readWarnings(tx, TYPE, quota)), ...(counter === undefined ? [COUNTING] : [])],
   };
 }
 
@@ -37,16 +46,19 @@ async function update(call: Call): Promise<Response> {
     throw badRequest(
       `a write replaces the whole quota: repeat ${omitted}, or give an empty value to widen it`,
     );
-  await storeQuota(core, tx, TYPE, { name, ...(await scopeOf(core, tx, TYPE, fields)), maxLeases });
-  return NO_CONTENT;
-}
-
-async function remove({ tx, fields }: Call): Promise<Response> {
-  tx.delete(quotaKey(TYPE, fields.name));
-  return NO_CONTENT;
+  const warnings = await writeQuota(core, tx, TYPE, {
+    name,
+    ...(await scopeOf(core, tx, TYPE, fields)),
+    maxLeases,
+  });
+  return { ...NO_CONTENT, warnings };
 }
 
 export const quotasLeaseCountRoute = withSubject(
-  systemRoute(sysQuotasLeaseCount, { read, update, delete: remove }),
-  ({ tx, fields }: Call) => subjectOfQuota(tx, TYPE, fields),
+  systemRoute(sysQuotasLeaseCount, {
+    read,
+    update,
+    delete: ({ tx, fields }) => deleteQuota(tx, TYPE, fields.name),
+  }),
+  (call: Call) => subjectOfQuota(call, TYPE),
 );

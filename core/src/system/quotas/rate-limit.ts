@@ -6,8 +6,16 @@ import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
 import { quoted } from '../../mounts/mount-path.ts';
-import { type Grouping, getQuota, quotaKey, type RateLimit } from '../../mounts/quotas.ts';
-import { omittedScope, scopeOf, shownScope, storeQuota, subjectOfQuota } from './scope.ts';
+import { type Grouping, getQuota, quotaNames, type RateLimit } from '../../mounts/quotas.ts';
+import {
+  deleteQuota,
+  omittedScope,
+  readWarnings,
+  scopeOf,
+  shownScope,
+  subjectOfQuota,
+  writeQuota,
+} from './scope.ts';
 
 type Call = SystemContext<typeof sysQuotasRateLimit>;
 
@@ -16,7 +24,7 @@ const TYPE = 'rate-limit';
 const GROUPINGS: readonly Grouping[] = ['ip', 'none', 'entity_then_ip', 'entity_then_none'];
 
 export const quotasRateLimitsRoute = systemRoute(sysQuotasRateLimits, {
-  list: async ({ tx }) => ({ data: { keys: await tx.list(quotaKey(TYPE)) } }),
+  list: async ({ tx }) => ({ data: { keys: await quotaNames(tx, TYPE) } }),
 });
 
 async function read({ tx, fields }: Call): Promise<Response> {
@@ -31,6 +39,7 @@ async function read({ tx, fields }: Call): Promise<Response> {
       rate: quota.rate,
       secondary_rate: quota.secondaryRate ?? 0,
     },
+    warnings: await readWarnings(tx, TYPE, quota),
   };
 }
 
@@ -45,7 +54,7 @@ async function update(call: Call): Promise<Response> {
   const scope = await scopeOf(core, tx, TYPE, fields);
   // Only a warning, because releases accepted such a write.
   const omitted = await omittedScope(call, TYPE);
-  await storeQuota(core, tx, TYPE, {
+  const warnings = await writeQuota(core, tx, TYPE, {
     name,
     ...scope,
     rate,
@@ -53,10 +62,10 @@ async function update(call: Call): Promise<Response> {
     blockMs,
     ...grouping,
   });
-  if (omitted === undefined) return NO_CONTENT;
+  if (omitted === undefined) return { ...NO_CONTENT, warnings };
   return {
     ...NO_CONTENT,
-    warnings: [`A write replaces the whole quota, so it is no longer limited to ${omitted}.`],
+    warnings: [...warnings, `A write replaces the whole quota, so it is no longer limited to ${omitted}.`],
   };
 }
 
@@ -78,12 +87,11 @@ function groupingOf(fields: Call['fields'], rate: number): Pick<RateLimit, 'grou
   return { groupBy, secondaryRate: secondary || rate };
 }
 
-async function remove({ tx, fields }: Call): Promise<Response> {
-  tx.delete(quotaKey(TYPE, fields.name));
-  return NO_CONTENT;
-}
-
 export const quotasRateLimitRoute = withSubject(
-  systemRoute(sysQuotasRateLimit, { read, update, delete: remove }),
-  ({ tx, fields }: Call) => subjectOfQuota(tx, TYPE, fields),
+  systemRoute(sysQuotasRateLimit, {
+    read,
+    update,
+    delete: ({ tx, fields }) => deleteQuota(tx, TYPE, fields.name),
+  }),
+  (call: Call) => subjectOfQuota(call, TYPE),
 );

@@ -1,29 +1,34 @@
 /** What both types of quota share: their `path`, `role` and `inheritable`, and how they are stored. */
-import { putJson } from '../../barrier/json-entry.ts';
+import { getJson, putJson } from '../../barrier/json-entry.ts';
 import { inNamespace } from '../../barrier/namespace-view.ts';
+import { isSetReadOnly } from '../../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { namespacePath, relativeTo } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Feature } from '../../ledger/features.ts';
-import type { Json } from '../../logical/request.ts';
-import { type Subject, subjectOfMounts } from '../../logical/subject.ts';
+import type { Context } from '../../logical/context.ts';
+import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
+import { LOCAL_SUBJECT, type Subject, subjectOfMounts } from '../../logical/subject.ts';
 import { builtinMount } from '../../mounts/builtin.ts';
 import { backendAt } from '../../mounts/catalog.ts';
+import { descendShown } from '../../mounts/hidden.ts';
 import { type MountEntry, mountRequestPath, pathInNamespace } from '../../mounts/mount.ts';
 import { quoted } from '../../mounts/mount-path.ts';
-import { haveSameTarget, isInheritable } from '../../mounts/quota-index.ts';
+import { isInheritable } from '../../mounts/quota-index.ts';
 import {
   getQuota,
+  haveSameTarget,
+  isOfOtherCluster,
   listQuotas,
   type Quota,
   type QuotaScope,
   type Quotas,
   type QuotaType,
+  quotaFolder,
   quotaKey,
 } from '../../mounts/quotas.ts';
 import { findMount } from '../../mounts/table.ts';
-import { descend } from '../../namespaces/registry.ts';
 
 type ScopeFields = {
   readonly path: string;
@@ -64,6 +69,7 @@ export async function scopeOf(
     ...(namespace && { namespace }),
     ...(inherited !== isInheritable({ path }) && { inheritable: inherited }),
     ...(role !== '' && { role }),
+    ...(found?.mount.local && { localMount: found.mount.uuid }),
     ...(isCaseless && { caselessIn: mountRequestPath(found.mount) }),
   };
 }
@@ -86,11 +92,61 @@ export async function omittedScope(
   return omitted.map(([name, value]) => `${name}=${quoted(value)}`).join(' ') || undefined;
 }
 
-/** Another quota of the same owner with the same path and role. */
+/** Another quota of the same owner with the same path and role. A local one may replace a shared one. */
 export async function rivalOf(tx: ReadTx, type: QuotaType, quota: Quota): Promise<Quota | undefined> {
   return (await listQuotas(tx, type)).find(
-    (other) => other.name !== quota.name && haveSameTarget(other, quota),
+    (other) => other.name !== quota.name && (other.isLocal || !quota.isLocal) && haveSameTarget(other, quota),
   );
+}
+
+/** A client's write. A quota is local if a performance secondary has set it for a local mount. Returns the warnings. */
+export async function writeQuota<T extends QuotaType>(
+  core: Core,
+  tx: Tx,
+  type: T,
+  quota: Quotas[T],
+): Promise<readonly string[]> {
+  const before = await getQuota(tx, type, quota.name);
+  const isSecondary = await isSetReadOnly(tx);
+  if (quota.localMount !== undefined && (isSecondary || before?.isLocal)) {
+    await storeQuota(core, tx, type, { ...quota, isLocal: true });
+    return namesakeWarnings(tx, type, quota.name);
+  }
+  if (before?.isLocal) {
+    if (isSecondary)
+      throw badRequest(
+        'this quota limits a local mount, and is stored on this cluster only: delete it before you give its name to a replicated quota',
+      );
+    tx.delete(quotaKey(type, before));
+  }
+  await storeQuota(core, tx, type, quota);
+  return [];
+}
+
+export async function deleteQuota(tx: Tx, type: QuotaType, name: string): Promise<Response> {
+  const quota = await getQuota(tx, type, name);
+  if (quota !== undefined) tx.delete(quotaKey(type, quota));
+  return { ...NO_CONTENT, warnings: await namesakeWarnings(tx, type, name) };
+}
+
+/** What a read of the quota cannot show in Vault's fields. */
+export async function readWarnings(tx: ReadTx, type: QuotaType, quota: Quota): Promise<readonly string[]> {
+  if (quota.isLocal) return namesakeWarnings(tx, type, quota.name);
+  if (await isOfOtherCluster(tx, quota))
+    return ['This quota limits a local mount of another cluster, and does not apply here.'];
+  const rival = await rivalOf(tx, type, quota);
+  return rival?.isLocal
+    ? [`On this cluster the local quota ${quoted(rival.name)} applies in its place.`]
+    : [];
+}
+
+async function namesakeWarnings(tx: ReadTx, type: QuotaType, name: string): Promise<readonly string[]> {
+  const shared = await getJson<Quota>(tx, quotaKey(type, { name }));
+  if (shared === undefined || (await isOfOtherCluster(tx, shared))) return [];
+  const path = quoted(relativeTo(tx.namespace, shared.path));
+  return [
+    `A replicated quota for the path ${path} has the same name. This request concerns only the local one.`,
+  ];
 }
 
 /** Refusal 400 when the owner has one like it, or too many, and while a node or secondary would ignore it. */
@@ -103,33 +159,40 @@ export async function storeQuota<T extends QuotaType>(
   const rival = await rivalOf(tx, type, quota);
   if (rival !== undefined)
     throw badRequest(`quota rule with similar properties exists under the name ${quoted(rival.name)}`);
-  const names = await tx.list(quotaKey(type));
+  const names = await tx.list(quotaFolder(type, quota.isLocal));
   const max = tx.namespace === undefined ? ROOT_QUOTAS_MAX : NAMESPACE_QUOTAS_MAX;
   if (names.length >= max && !names.includes(quota.name))
     throw badRequest(`the limit of ${max} ${type.replace('-', ' ')} quotas is reached`);
   const feature = featureOf(tx, quota);
   if (feature !== undefined) await core.replication.versionGate.use(inNamespace(tx, undefined), feature);
-  putJson(tx, quotaKey(type, quota.name), quota);
+  putJson(tx, quotaKey(type, quota), quota);
 }
 
-/** Quotas are shared, so a performance secondary cannot set one for a local mount, or for a namespace that it lacks. */
+/** A performance secondary serves its local quotas. It cannot name a mount or a namespace that it lacks. */
 export async function subjectOfQuota(
-  tx: ReadTx,
+  {
+    tx,
+    request,
+    fields,
+  }: Pick<Context, 'tx' | 'request'> & { readonly fields: { readonly name: string; readonly path: string } },
   type: QuotaType,
-  { name, path }: { readonly name: string; readonly path: string },
 ): Promise<Subject> {
   const mountAt = async (given: string) => {
     const { namespace, found } = await placeOf(tx, given);
     return found?.mount ?? (namespace && builtinMount(namespace, 'system'));
   };
-  const stored = await getQuota(tx, type, name);
+  const stored = await getQuota(tx, type, fields.name);
+  if (stored?.isLocal) return LOCAL_SUBJECT;
+  // Only the primary knows which mount a shared quota is about.
+  const limited = request.forwarded && stored && !(await isOfOtherCluster(tx, stored)) ? stored : undefined;
   return subjectOfMounts(
-    await mountAt(path),
-    stored && (await mountAt(relativeTo(tx.namespace, stored.path))),
+    await mountAt(request.operation === 'delete' ? '' : fields.path),
+    limited && (await mountAt(relativeTo(tx.namespace, limited.path))),
   );
 }
 
 function featureOf({ namespace }: ReadTx, quota: Quotas[QuotaType]): Feature | undefined {
+  if (quota.isLocal) return 'local-quotas';
   if ('maxLeases' in quota) return 'lease-count-quotas';
   return (namespace ?? quota.role ?? quota.groupBy) === undefined ? undefined : 'rate-limit-scopes';
 }
@@ -137,7 +200,7 @@ function featureOf({ namespace }: ReadTx, quota: Quotas[QuotaType]): Feature | u
 /** The namespace that `given` leads into, the rest with a trailing slash, and its mount. */
 async function placeOf(tx: ReadTx, given: string) {
   const bare = given.trim().replace(/^\/+|\/+$/g, '');
-  const { chain, rest: inside } = await descend(tx, tx.namespace, bare === '' ? '' : `${bare}/`);
+  const { chain, rest: inside } = await descendShown(tx, tx.namespace, bare === '' ? '' : `${bare}/`);
   const last = chain.at(-1);
   if (last?.isDeleting)
     throw badRequest(`the namespace ${quoted(relativeTo(tx.namespace, last.path))} is being deleted`);

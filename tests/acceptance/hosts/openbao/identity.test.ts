@@ -6,6 +6,7 @@ const ONE_ALIAS = 'OpenBao says that it deletes the alias that is not kept, and 
 const OLD_NAME = 'a persona is what an alias was called once, and no entity';
 const COUNTED = 'modify_index counts the changes that somebody asked for, not those that one makes of others';
 const UNUSED = 'a key that never signed is not published after the algorithm was changed';
+const WARNS = 'a warning names what the write takes away';
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 
 const MOUNTS: readonly Compared[] = [
@@ -44,7 +45,7 @@ const ENTITIES: readonly Compared[] = [
   'GET identity/entity-alias/id/$alias',
   'POST identity/entity-alias {"id":"$alias","name":"ann"}',
   'GET identity/entity-alias/id/$alias',
-  'POST identity/entity-alias {"name":"ann","mount_accessor":"$up"}',
+  ['POST identity/entity-alias {"name":"ann","mount_accessor":"$up"}', WARNS],
   'GET identity/entity-alias/id/$alias',
   'GET identity/alias/id/$alias',
   'GET identity/persona/id/$alias',
@@ -86,7 +87,10 @@ const MERGING: readonly Compared[] = [
   'POST identity/entity/merge {"to_entity_id":"$to","from_entity_ids":["$from","$third"]}',
   'POST identity/entity/merge {"to_entity_id":"$to","from_entity_ids":["$from","$third"],"conflicting_alias_ids_to_keep":["a","b"]}',
   'POST identity/entity/merge {"to_entity_id":"$to","from_entity_ids":"$from","conflicting_alias_ids_to_keep":"none"}',
-  'POST identity/entity/merge {"to_entity_id":"$to","from_entity_ids":"$from","conflicting_alias_ids_to_keep":"$kept"}',
+  [
+    'POST identity/entity/merge {"to_entity_id":"$to","from_entity_ids":"$from","conflicting_alias_ids_to_keep":"$kept"}',
+    WARNS,
+  ],
   ['GET identity/entity/id/$to', ONE_ALIAS],
   'GET identity/entity/id/$from',
   'GET identity/entity-alias/id/$kept',
@@ -179,7 +183,7 @@ const TOKENS: readonly Compared[] = [
   'POST auth/token/lookup {"token":"$token"}',
   'POST sys/capabilities {"token":"$token","path":"a/b"}',
   'heir=data.id POST identity/entity {"name":"heir","policies":"heir"}',
-  'POST identity/entity/merge {"to_entity_id":"$heir","from_entity_ids":"$cay"}',
+  ['POST identity/entity/merge {"to_entity_id":"$heir","from_entity_ids":"$cay"}', WARNS],
   'as:$token GET auth/token/lookup-self',
   'POST identity/entity/id/$heir {"disabled":true}',
   'as:$token GET auth/token/lookup-self',

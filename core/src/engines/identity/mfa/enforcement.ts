@@ -14,10 +14,14 @@ import {
   putEnforcement,
 } from '../../../identity/mfa/enforcements.ts';
 import { usableMethod } from '../../../identity/mfa/methods.ts';
-import { type Context, route } from '../../../logical/context.ts';
+import { type Context, route, withSubject } from '../../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
+import { SHARED_SUBJECT } from '../../../logical/subject.ts';
 import { mountByAccessor, mountsBehind } from '../../../mounts/table.ts';
 import { namespaceFields } from './method.ts';
+
+type Call = Context<typeof mfaEnforcement>;
+type List = (typeof LISTS)[number];
 
 /** Each login reads all of them. */
 const ENFORCEMENTS_MAX = 1024;
@@ -44,7 +48,7 @@ export const mfaEnforcementsRoute = route(mfaEnforcements, {
   },
 });
 
-export const mfaEnforcementRoute = route(mfaEnforcement, {
+const enforcementRoute = route(mfaEnforcement, {
   async read({ tx, fields }) {
     const enforcement = await enforcementByName(tx, fields.name);
     return enforcement === undefined ? {} : { data: shown(tx, enforcement) };
@@ -56,37 +60,59 @@ export const mfaEnforcementRoute = route(mfaEnforcement, {
   },
 });
 
+/** Only a performance secondary knows its local mounts, so it checks the mounts of a write before it forwards that. */
+export const mfaEnforcementRoute = withSubject(enforcementRoute, async (call: Call) => {
+  const { tx, request, fields } = call;
+  if (request.operation === 'update' && request.forwarded === undefined) {
+    const before = await enforcementByName(tx, fields.name);
+    for (const list of LISTS.filter(isOfMounts)) await checkItems(call, list, before?.[list[0]]);
+  }
+  return SHARED_SUBJECT;
+});
+
 /** An enforcement that is imported keeps its ID, and may cover what is not here yet. */
-export async function writeEnforcement(
-  { tx, env, fields, useFeature }: Context<typeof mfaEnforcement>,
-  importedId?: string,
-): Promise<Response> {
+export async function writeEnforcement(call: Call, importedId?: string): Promise<Response> {
+  const { tx, env, request, fields, useFeature } = call;
   const { name } = fields;
   if (!fields.mfa_method_ids?.length) throw badRequest('missing method ids');
   if (LISTS.slice(1).every(([, field]) => fields[field] === undefined)) throw badRequest(NO_TARGET);
   const before = await enforcementByName(tx, name);
   if (before === undefined && (await tx.list(ENFORCEMENTS)).length >= ENFORCEMENTS_MAX)
     throw badRequest(`the limit of ${ENFORCEMENTS_MAX} login enforcements is reached`);
-  const pace = paceOf(env);
   let enforcement: Enforcement = {
     ...NO_LISTS,
     ...before,
     id: importedId ?? before?.id ?? uuid(env.entropy),
     name,
   };
-  for (const [list, field, find, missing] of LISTS) {
-    const items = new Set(fields[field] ?? enforcement[list]);
-    // What was deleted since the last write may stay: a client sends back what it has read.
-    const known = new Set(list === 'methodIds' ? [] : importedId === undefined ? enforcement[list] : items);
-    for (const item of items) {
-      if (!known.has(item) && (await find(tx, item)) === undefined) throw badRequest(missing);
-      await pace();
-    }
-    enforcement = { ...enforcement, [list]: [...items] };
+  for (const list of LISTS) {
+    const [property, field] = list;
+    const isTrusted = importedId !== undefined || (request.forwarded !== undefined && isOfMounts(list));
+    if (property === 'methodIds') await checkItems(call, list);
+    else if (!isTrusted) await checkItems(call, list, enforcement[property]);
+    enforcement = { ...enforcement, [property]: [...new Set(fields[field] ?? enforcement[property])] };
   }
   await useFeature('login-mfa');
   await putEnforcement(tx, enforcement);
   return NO_CONTENT;
+}
+
+function isOfMounts([property]: List): boolean {
+  return property === 'accessors' || property === 'types';
+}
+
+/** What is `stored` may stay although it was deleted since: a client sends back what it has read. */
+async function checkItems(
+  { tx, env, fields }: Call,
+  [, field, find, missing]: List,
+  stored: readonly string[] = [],
+): Promise<void> {
+  const pace = paceOf(env);
+  const known = new Set(stored);
+  for (const item of new Set(fields[field])) {
+    if (!known.has(item) && (await find(tx, item)) === undefined) throw badRequest(missing);
+    await pace();
+  }
 }
 
 function shown(tx: ReadTx, enforcement: Enforcement): Json {

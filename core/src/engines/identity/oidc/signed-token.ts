@@ -16,7 +16,7 @@ type Facts = {
 };
 
 /** The subject of a token is an entity of the issuer's namespace: its ID may mean somebody else there. */
-export const OTHER_NAMESPACE = "the token's entity belongs to a parent namespace; log in to this namespace";
+export const OTHER_NAMESPACE = "the token's entity belongs to another namespace; log in to this namespace";
 
 export function standardClaims({ namespace, issuer, clientId, entityId, now, ttlMs }: Facts): Json {
   return {

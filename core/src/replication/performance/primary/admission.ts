@@ -3,7 +3,7 @@
 import type { Tx } from '../../../barrier/store.ts';
 import { toBase64 } from '../../../base/bytes.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import { unsupported } from '../../../ledger/features.ts';
+import { unsupportedInSet } from '../../../ledger/features.ts';
 import { loadMigration } from '../../../mounts/layout.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import { tooOldText } from '../../link/program.ts';
@@ -54,7 +54,7 @@ export function obstacleTo(
   hello: Hello,
   session: SessionView | undefined,
 ): Refuse | undefined {
-  const lacking = unsupported(deps.barrier.ledger.features(), hello.features);
+  const lacking = unsupportedInSet(deps.barrier.ledger.features(), hello.features);
   if (lacking.length > 0) return refuse(tooOldText('the secondary', lacking));
   if (stopsReads(deps.dr.guard)) return { ...refuse(TEXT.outOfService), isFinal: false };
   // Two clones of one secondary must not take turns.

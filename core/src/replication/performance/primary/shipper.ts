@@ -16,7 +16,7 @@ import { LINK_SILENCE_MS_MAX, RECORD_OPS_MAX, SHIP_BYTES_MAX } from '../../../ba
 import { Mutex } from '../../../base/mutex.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { unsupported } from '../../../ledger/features.ts';
+import { unsupportedInSet } from '../../../ledger/features.ts';
 import type { Head, Ledger, Position } from '../../../ledger/ledger.ts';
 import type { Selection } from '../../../ledger/partial-index.ts';
 import { decodeRecord } from '../../../ledger/record.ts';
@@ -221,7 +221,7 @@ export class Shipper {
 
   #send(frame: Frame): Promise<void> {
     // The feature may have come into use since the handshake, and the frame may hold its data.
-    const lacking = unsupported(this.#ledger.features(), this.#hello.features);
+    const lacking = unsupportedInSet(this.#ledger.features(), this.#hello.features);
     if (lacking.length > 0) return Promise.reject(new Fault(tooOldText('the secondary', lacking)));
     if (this.#ledger.integrity.isIndexLost) return this.#refuseDamaged();
     return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX);

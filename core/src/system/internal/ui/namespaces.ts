@@ -1,10 +1,11 @@
 /** sys/internal/ui/namespaces: the descendants in which the caller has any right. */
 
 import { sysInternalUiNamespaces } from '@holdfast/api/endpoints/sys-internal';
-import { relativeTo } from '../../../base/namespace.ts';
+import { isWithin, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { permissionDenied } from '../../../base/refusal.ts';
-import { surveyMemberships } from '../../../identity/descendant-groups.ts';
+import { onTheWayTo } from '../../../identity/foreign-groups.ts';
+import { surveyMemberships } from '../../../identity/group-survey.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import { aclWith, identityOfLogin } from '../../../logical/caller.ts';
 import type { Caller } from '../../../logical/context.ts';
@@ -42,8 +43,12 @@ async function aclsOfGroups({ tx, env, core }: Call, { token, policies }: Caller
   if (token.entityId === '' || token.noIdentityPolicies) return { byPath, reached };
   const pace = paceOf(env);
   const person = { ...(await identityOfLogin(tx, token)), namespace: token.namespace, policies };
-  for await (const way of surveyMemberships(tx, person, pace)) {
-    const path = relativeTo(tx.namespace, way.at(-1)?.namespace.path ?? '');
+  const { memberships } = await surveyMemberships(tx, person, pace);
+  for (const { namespace } of memberships) {
+    if (!isWithin(namespace, tx.namespace)) continue;
+    const path = relativeTo(tx.namespace, namespacePath(namespace));
+    const way = onTheWayTo(namespace, memberships);
+    await pace();
     const acl = await aclWith(tx, core.memory, person, way, pace);
     byPath.set(path, acl);
     if (acl.reaches(path)) for (let at = path; at !== ''; at = parentOf(at)) reached.add(at);

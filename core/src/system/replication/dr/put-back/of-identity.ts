@@ -8,7 +8,6 @@ import type { ReadTx, Tx } from '../../../../barrier/store.ts';
 import type { Bytes } from '../../../../base/bytes.ts';
 import { type Pace, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
-import { memberFolder } from '../../../../identity/ancestor-members.ts';
 import {
   deleteEntity,
   type Entity,
@@ -19,6 +18,7 @@ import {
   saveLocalAliases,
   sharedEntity,
 } from '../../../../identity/entity.ts';
+import { memberFolder } from '../../../../identity/foreign-members.ts';
 import {
   deleteGroup,
   type Group,
@@ -91,7 +91,7 @@ export const MEMBER_RULES: readonly LostRule[] = [
     plan: planLocalAliases,
     restrictions: localAliasRestrictions,
   },
-  bookkeeping(/^local\/identity\/(?:alias|factor|oidc)\//, 'entity'),
+  bookkeeping(/^local\/identity\/(?:alias|factor|oidc|reserved)\//, 'entity'),
   bookkeeping(/^shared\/identity\/(?:entity-name|alias|factor|merged)\//, 'entity'),
   bookkeeping(/^shared\/identity\/(?:group-\w+|entity-group|gone-group)\//, 'group'),
 ];

@@ -7,14 +7,13 @@ import {
   type LostRows,
   type LostRule,
   type Mending,
-  namedRows,
   onlyRow,
   type PutBack,
   sameJson,
   settingRow,
   unlessDeleted,
 } from '../../../../logical/lost-writes.ts';
-import { CONFIG, QUOTA_TYPES, type Quotas, type QuotaType, quotaKey } from '../../../../mounts/quotas.ts';
+import { CONFIG, QUOTA_TYPES, type Quotas, type QuotaType, quotaFolder } from '../../../../mounts/quotas.ts';
 import { liveChain } from '../../../../namespaces/registry.ts';
 import { rivalOf, storeQuota } from '../../../quotas/scope.ts';
 
@@ -22,14 +21,20 @@ type Stored = Quotas[QuotaType];
 
 export function quotaRules(core: Core): readonly LostRule[] {
   return [
-    ...QUOTA_TYPES.map((type) => quotas(core, type)),
+    ...QUOTA_TYPES.flatMap((type) => [quotas(core, type, false), quotas(core, type, true)]),
     settingRow(CONFIG, 'quotas/config', unlessDeleted),
   ];
 }
 
-function quotas(core: Core, type: QuotaType): PutBack {
+function quotas(core: Core, type: QuotaType, isLocal: boolean): PutBack {
+  const folder = quotaFolder(type, isLocal);
+  // A shared quota may have the same name, and is another write.
+  const suffix = isLocal ? '/local' : '';
   return {
-    ...namedRows('quota', quotaKey(type), `quotas/${type}/`),
+    kind: 'quota',
+    pathOf: (key) =>
+      key.startsWith(folder) ? `quotas/${type}/${key.slice(folder.length)}${suffix}` : undefined,
+    locate: async (_at, rows) => `quotas/${type}/${onlyRow(rows)[0].slice(folder.length)}`,
     async plan(at, rows) {
       const copy = await copyRows(at, rows);
       const lost = lostQuota(rows);

@@ -18,6 +18,7 @@ import { PROOFS_PREFIX, readBackups, SETTINGS_PREFIX } from '../../../../backup/
 import { type Settings, shareFiles } from '../../../../backup/settings.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../../barrier/json-entry.ts';
 import { badRequest } from '../../../../base/refusal.ts';
+import { ANY_MODE_KEY } from '../../../../identity/policy-mode.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import {
   bookkeeping,
@@ -53,6 +54,7 @@ export function systemRules(core: Core): readonly LostRule[] {
     settingRow(CORS_KEY, 'config/cors', async ({ tx }) =>
       (await tx.get(CORS_KEY)) === undefined ? [] : [{}],
     ),
+    groupPolicyMode(core),
     settingRow(ROTATION_CONFIG, 'rotate/config', unlessDeleted),
     backupSchedules(core),
     REKEY,
@@ -75,12 +77,28 @@ export function systemRules(core: Core): readonly LostRule[] {
       /^(?:local\/replication\/performance\/|(?:local\/core\/(?:set-read-only|held-mounts)|shared\/core\/performance\/epochs)$)/,
       'replication/performance/status',
     ),
-    bookkeeping(/^shared\/core\/features\//, 'features'),
+    bookkeeping(/^(?:shared|local)\/core\/features\//, 'features'),
     bookkeeping(/^local\/backup\//, 'replication/dr/backup/status'),
     bookkeeping(/^local\/core\/mended\//, 'replication/dr/put-back'),
     bookkeeping(/^(?:shared\/core\/epochs$|local\/core\/restores\/)/, 'replication/dr/status'),
     bookkeeping(/^shared\/core\/version-history$/, 'version-history'),
   ];
+}
+
+function groupPolicyMode({ replication }: Core): PutBack {
+  return {
+    ...settingRow(ANY_MODE_KEY, 'config/group-policy-application', ifPresent),
+    async plan(at, rows) {
+      const copy = await copyRows(at, rows);
+      return {
+        ...copy,
+        async apply() {
+          if (copy.action === 'write') await replication.versionGate.use(at.tx, 'group-policy-any');
+          await copy.apply();
+        },
+      };
+    },
+  };
 }
 
 function auditDevices({ audit }: Core): Collection<AuditEntry> {

@@ -110,6 +110,7 @@ export const BEFORE: readonly Request[] = [
   post('sys/audit/gone', { type: 'file', options: { file_path: '/gone' } }),
   post('sys/config/auditing/request-headers/x-gone'),
   post('sys/config/ui/headers/X-Gone', { values: ['1'] }),
+  post('sys/config/group-policy-application', { group_policy_application_mode: 'any' }),
   post('sys/config/cors', { allowed_origins: '*' }),
   post('sys/quotas/rate-limit/gone', { path: 'old', rate: 1000 }),
   post('sys/quotas/lease-count/gone', { path: 'old', max_leases: 1000 }),
@@ -329,6 +330,9 @@ export const LOST: readonly Step[] = [
   tightens('DELETE sys/config/auditing/request-headers/x-gone'),
   tightens('POST sys/config/cors', { allowed_origins: 'https://app.test' }),
   tightens('DELETE sys/config/cors'),
+  tightens('POST sys/config/group-policy-application', {
+    group_policy_application_mode: 'within_namespace_hierarchy',
+  }),
   tightens('POST sys/config/ui/headers/X-Frame-Options', { values: ['DENY'] }),
   tightens('DELETE sys/config/ui/headers/X-Gone'),
   tightens('POST sys/policies/acl/narrow', grant('list')),

@@ -35,7 +35,6 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ],
   'It stores nothing: it computes an answer, keeps its state in memory, or always refuses.': [
     ...of('sys', 'decode-token generate-root/attempt rekey/init rekey-recovery-key/init sealwrap/rewrap'),
-    ...of('sys', 'config/group-policy-application'),
     ...below(
       'replication/performance',
       `primary/enable primary/demote primary/disable primary/secondary-token primary/revoke-secondary

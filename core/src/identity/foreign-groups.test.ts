@@ -1,6 +1,7 @@
-/** Entities and groups as members of groups in descendant namespaces. */
+/** Entities and groups as members of groups in other namespaces. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Regions } from '../testing/regions.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 import { entriesOf, Team } from '../testing/teams.ts';
 
@@ -45,9 +46,15 @@ test("a group's policies reach a member of an ancestor in the group's namespace 
   const staff = await group(root, 'staff', { member_entity_ids: id });
   const readers = await group(red, 'readers', { member_group_ids: staff, policies: 'reader' });
   assert.deepEqual(await readable(ann), ['red']);
-  await group(app, 'readers', { member_group_ids: readers, policies: 'reader' });
+  const inApp = await group(app, 'readers', { member_group_ids: readers, policies: 'reader' });
   assert.deepEqual(await readable(ann), ['red', 'red/app']);
 
+  const entity = await root.read(`identity/entity/id/${id}`);
+  assert.deepEqual(
+    [entity.at('data.direct_group_ids'), entity.at('data.inherited_group_ids')],
+    [[staff], [readers, inApp]],
+  );
+  assert.deepEqual((await root.read('identity/group/name/staff')).at('data.parent_group_ids'), [readers]);
   const shown = await red.read('identity/group/name/readers');
   const redId = (await site.read('sys/namespaces/red')).text('data.id');
   assert.deepEqual([shown.at('data.member_group_ids'), shown.at('data.namespace_id')], [[staff], redId]);
@@ -66,18 +73,21 @@ test('a group gives nothing above or beside its namespace, whatever its policies
   const site = await new Sites().add('a');
   const { root, red, blue, ann, id } = await company(site);
   await red.write('sys/policies/acl/up', { policy: 'path "../kv/*" { capabilities = ["read"] }' });
-  await group(red, 'all', { member_entity_ids: id, policies: 'admin,up' });
+  const all = await group(red, 'all', { member_entity_ids: id, policies: 'admin,up' });
   assert.deepEqual(await readable(ann), ['red', 'red/app']);
 
   await blue.write('sys/auth/approle', { type: 'approle' });
   const bob = await logIn(blue, 'bob');
-  for (const team of [root, red]) {
-    const refused = await team.send('update', 'identity/group/name/x', { member_entity_ids: bob.id });
-    assert.equal(refused.status, 400);
-  }
+  const withBob = { member_entity_ids: bob.id, policies: 'reader' };
+  assert.equal((await red.send('update', 'identity/group/name/x', withBob)).status, 400);
+  for (const operator of [root, root.in('red')])
+    assert.match(
+      (await operator.write('identity/group/name/x', withBob)).text('warnings'),
+      /only while .* "any"/,
+    );
   await group(blue, 'own', { member_entity_ids: bob.id, policies: 'reader' });
   assert.deepEqual([await readable(bob.user), await readable(ann)], [['blue'], ['red', 'red/app']]);
-  assert.deepEqual((await root.read(`identity/entity/id/${id}`)).at('data.group_ids'), []);
+  assert.deepEqual((await root.read(`identity/entity/id/${id}`)).at('data.group_ids'), [all]);
 });
 
 test('a merged member counts for its successor, and a deleted namespace leaves no membership', async () => {
@@ -127,9 +137,89 @@ test('an identity token names its namespace, and is only for an entity of that n
   await red.write('sys/auth/approle', { type: 'approle' });
   const bob = await logIn(red, 'bob');
   await group(red, 'all', { member_entity_ids: [id, bob.id], policies: 'admin' });
-  assert.match((await ann.in('red').read('identity/oidc/token/r')).text('errors'), /parent namespace/);
+  assert.match((await ann.in('red').read('identity/oidc/token/r')).text('errors'), /another namespace/);
   const [, payload = ''] = (await bob.user.read('identity/oidc/token/r')).text('data.token').split('.');
   const { iss, namespace } = JSON.parse(atob(payload.replace(/-/g, '+').replace(/_/g, '/')));
   assert.match(iss, /\/v1\/red\/identity\/oidc$/);
   assert.equal(namespace, (await site.read('sys/namespaces/red')).text('data.id'));
+});
+
+const setMode = (site: Site, group_policy_application_mode: string) =>
+  site.write('sys/config/group-policy-application', { group_policy_application_mode });
+
+test('in the mode "any" a group grants and denies in its namespace to members from everywhere', async () => {
+  const site = await new Sites().add('a');
+  const { root, red, blue, app } = await company(site);
+  await blue.write('sys/auth/approle', { type: 'approle' });
+  const { user: bob, id } = await logIn(blue, 'bob');
+  const own = await group(blue, 'own', { member_entity_ids: id, policies: 'admin' });
+  await setMode(site, 'any');
+  assert.deepEqual(await readable(bob), ['blue']);
+  const guests = await group(app, 'guests', { member_group_ids: own, policies: 'reader' });
+  assert.deepEqual(await readable(bob), ['red/app', 'blue']);
+  assert.equal((await bob.in('red/app').send('delete', 'kv/data/a')).status, 403);
+  assert.equal((await bob.in('red').read('sys/internal/ui/mounts/kv')).status, 403);
+
+  // Upward, through a third namespace, and in a circle.
+  const top = await group(root, 'top', { member_group_ids: guests, policies: 'reader,ban' });
+  await group(app, 'guests', { member_group_ids: [own, top] });
+  assert.deepEqual(await readable(bob), ['', 'red/app', 'blue']);
+  assert.deepEqual((await blue.read(`identity/entity/id/${id}`)).at('data.group_ids'), [own, top, guests]);
+  assert.deepEqual((await bob.read('auth/token/lookup-self')).at('data.external_namespace_policies.root'), [
+    'ban',
+    'reader',
+  ]);
+  const may = async (path: string) =>
+    (await root.write('sys/capabilities', { token: bob.token, path })).text('data.capabilities');
+  assert.deepEqual(
+    [await may('kv/data/a'), await may('red/app/kv/data/a'), await may('red/kv/data/a')],
+    ['read', 'read', 'deny'],
+  );
+  await root.write('sys/policies/acl/ban', { policy: 'path "blue/kv/*" { capabilities = ["deny"] }' });
+  assert.deepEqual(await readable(bob), ['', 'red/app']);
+
+  await root.write('sys/namespaces/api-lock/lock/blue');
+  assert.deepEqual(await readable(bob), []);
+  await root.write('sys/namespaces/api-lock/unlock/blue');
+  await app.write('sys/import/entity', { id, name: 'copy' });
+  assert.match(
+    (await red.send('update', 'identity/group', { member_entity_ids: id })).text('errors'),
+    /more than one namespace/,
+  );
+  await setMode(site, 'within_namespace_hierarchy');
+  assert.deepEqual(await readable(bob), ['blue']);
+});
+
+test('the mode "any" holds for a write that a performance secondary forwards', async () => {
+  const { regions, a, b } = await Regions.joined();
+  const { red, blue } = await company(a);
+  await blue.write('sys/auth/approle', { type: 'approle' });
+  await regions.settle(setMode(b, 'any'));
+  const { user, id } = await regions.settle(logIn(new Team(b, 'blue'), 'bob'));
+  await regions.settle(group(new Team(b, 'red'), 'guests', { member_entity_ids: id, policies: 'admin' }));
+  await regions.settle(user.in('red').put('b', 'of bob'));
+  assert.equal(await red.got('b'), 'of bob');
+});
+
+test("tokens created in a descendant work only while their creator's entity does, unless they are orphans", async () => {
+  const { root, red, ann, id } = await company(await new Sites().add('a'));
+  await group(red, 'admins', { member_entity_ids: id, policies: 'admin' });
+  const create = async (by: Team, more = {}) =>
+    by.with(
+      (await by.write('auth/token/create', { policies: ['admin'], ...more })).text('auth.client_token'),
+    );
+  const child = await create(ann.in('red'));
+  const tokens = [
+    child,
+    await create(child),
+    await create(child, { type: 'batch' }),
+    await create(child, { no_parent: true }),
+  ];
+  const statuses = () => Promise.all(tokens.map(async (one) => (await one.read('kv/data/a')).status));
+  await root.write(`identity/entity/id/${id}`, { disabled: true });
+  assert.deepEqual(await statuses(), [403, 403, 403, 200]);
+  await root.write(`identity/entity/id/${id}`, { disabled: false });
+  assert.deepEqual(await statuses(), [200, 200, 200, 200]);
+  await root.send('delete', `identity/entity/id/${id}`);
+  assert.deepEqual(await statuses(), [403, 403, 403, 200]);
 });
