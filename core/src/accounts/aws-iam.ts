@@ -1,5 +1,13 @@
 /** Calls to IAM that the AWS secrets engine and the AWS auth method share. */
-import { type AwsAnswer, AwsFailure, type AwsKeys, type AwsParameters, hasAwsCode } from '../base/aws.ts';
+import {
+  type AwsAnswer,
+  AwsFailure,
+  type AwsKeys,
+  type AwsParameters,
+  hasAwsCode,
+  isAwsOutage,
+} from '../base/aws.ts';
+import { OUTAGE_STATUS } from '../base/outage.ts';
 import { itemsAt, textAt } from '../base/parsed.ts';
 import type { Refusal } from '../base/refusal.ts';
 import type { AwsClient } from '../logical/aws-client.ts';
@@ -39,13 +47,29 @@ export async function listKeys(iam: AwsClient, UserName: string): Promise<readon
     .sort((a, b) => a.createTime - b.createTime);
 }
 
-export async function createKey(iam: AwsClient, UserName: string): Promise<AwsKeys> {
-  return keysIn(await iam('CreateAccessKey', { UserName }), 'AccessKey');
+/** With `priorIds`, the keys that the user has, a lost attempt is repeated after its key is deleted. */
+export async function createKey(
+  iam: AwsClient,
+  UserName: string,
+  priorIds: readonly string[] | undefined,
+): Promise<AwsKeys> {
+  const deleteLost =
+    priorIds &&
+    (async () => {
+      for (const { id } of await listKeys(iam, UserName))
+        if (!priorIds.includes(id)) await deleteKey(iam, UserName, id);
+    });
+  return keysIn(await iam('CreateAccessKey', { UserName }, deleteLost), 'AccessKey');
 }
 
-/** Succeeds for a key that is gone already. */
-export async function deleteKey(iam: AwsClient, UserName: string, AccessKeyId: string): Promise<void> {
-  await iam('DeleteAccessKey', { UserName, AccessKeyId }).catch(unlessGone);
+/** False when IAM does not know the key: it is gone already, or too new. */
+export async function deleteKey(iam: AwsClient, UserName: string, AccessKeyId: string): Promise<boolean> {
+  return (await iam('DeleteAccessKey', { UserName, AccessKeyId }).catch(unlessGone)) !== undefined;
+}
+
+/** Of a request that AWS has failed. */
+export function awsStatus(failure: AwsFailure): number {
+  return isAwsOutage(failure) ? OUTAGE_STATUS : 400;
 }
 
 export function keysIn(answer: AwsAnswer, field: 'AccessKey' | 'Credentials'): AwsKeys {
@@ -74,8 +98,8 @@ export function explained(what: string): (error: unknown) => never {
 }
 
 /** For `catch`: an AwsFailure becomes the refusal that `refusal` makes of its text. */
-export function refusedAs(refusal: (reason: string) => Refusal): (error: unknown) => never {
+export function refusedAs(refusal: (reason: string, status: number) => Refusal): (error: unknown) => never {
   return (error) => {
-    throw error instanceof AwsFailure ? refusal(error.message) : error;
+    throw error instanceof AwsFailure ? refusal(error.message, awsStatus(error)) : error;
   };
 }

@@ -77,10 +77,10 @@ export function withRootKey(
 ): AwsClient {
   if (root.keys.accessKeyId === '' && root.keys.secretAccessKey === '')
     return awsClient(world, { ...access, keys: undefined });
-  return async (action, parameters) => {
+  return async (...asked) => {
     if (!hasOwnKey(root))
-      throw new AwsFailure('unreached', 'the configuration needs both access_key and secret_key');
-    const call = (keys: AwsKeys) => awsClient(world, { ...access, keys })(action, parameters);
+      throw new AwsFailure('refused', 'the configuration needs both access_key and secret_key');
+    const call = (keys: AwsKeys) => awsClient(world, { ...access, keys })(...asked);
     return call(root.keys).catch(async (error: unknown) => {
       if (!awsFailedAs(error, 'denied')) throw error;
       const stored = await latest();
@@ -122,4 +122,10 @@ async function planRoot(at: Mending, rows: LostRows): Promise<PutBackPlan> {
       putJson(view, ROOT_KEY, { keys: lost.keys, time: env.clock.now(), ...previous } satisfies RootKey);
     },
   };
+}
+
+/** The credentials that sign requests after a write, unless that write has brought them. */
+export function keptCredentials(secretKey: string | undefined, keys: AwsKeys): readonly string[] {
+  if (secretKey) return [];
+  return [keys.secretAccessKey === '' ? 'its own AWS credentials' : 'the stored access key'];
 }

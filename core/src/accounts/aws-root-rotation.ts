@@ -8,6 +8,7 @@ import { putJson } from '../barrier/json-entry.ts';
 import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../base/aws.ts';
 import { textAt } from '../base/parsed.ts';
 import { badRequest } from '../base/refusal.ts';
+import { hasElapsed } from '../base/steady-clock.ts';
 import type { AwsClient } from '../logical/aws-client.ts';
 import { sameJson } from '../logical/lost-writes.ts';
 import { reaching, type World } from '../logical/reach.ts';
@@ -15,6 +16,7 @@ import { setPlan } from './agenda.ts';
 import { createKey, deleteKey, explained, listKeys, refusedAs } from './aws-iam.ts';
 import { getRootKey, hasOwnKey, ROOT_KEY, type RootKey } from './aws-root-key.ts';
 import { failure } from './failure.ts';
+import { mayLag } from './lag.ts';
 import { exclusively } from './locks.ts';
 
 /** IAM at the endpoint of the mount. */
@@ -35,7 +37,7 @@ const PAUSE_MS_MAX = 60_000;
 const REQUEST_PAUSES_MAX = 10;
 /** A key that AWS still refuses by then is given up for the previous one. */
 const ACCEPTANCE_MS_MAX = 300_000;
-/** A request that has timed out is no longer carried out by then. */
+/** A request that has timed out is no longer carried out by then, and IAM lists its key. */
 const PENDING_MS = 35_000;
 /** AWS refuses a signature from a clock that differs more. */
 const CLOCK_SKEW_MS = 900_000;
@@ -54,6 +56,7 @@ export function attendRootKey(world: World, readSettings: ReadSettings): Promise
   return exclusively(world, ROOT_KEY, async () => {
     const { iamAs, rotationTime } = await readSettings(world);
     const dueTime = async (root: RootKey) => {
+      if (root.pending !== undefined) return clock.now() + PENDING_MS;
       if (root.previous !== undefined)
         return clock.now() + Math.min(Math.max(clock.now() - root.time, PAUSE_MS_MIN), PAUSE_MS_MAX);
       return hasOwnKey(root) ? rotationTime?.(root) : undefined;
@@ -118,8 +121,9 @@ async function withNewKey(world: World, iamAs: IamAs, root: RootKey): Promise<Ro
   }
   const pending = listed && { pending: { user, time: world.env.clock.now() } };
   const intended = await replace(world, root, { keys, time, ...pending }, PENDING_MS);
-  const created = await createKey(iam, user).catch(async (error: unknown) => {
-    if (error instanceof AwsFailure && error.kind !== 'lost') await replace(world, intended, { keys, time });
+  const created = await createKey(iam, user, listed && [keys.accessKeyId]).catch(async (error: unknown) => {
+    // The key of an earlier attempt may still turn up.
+    if (error instanceof AwsFailure && error.kind !== 'lost') await replace(world, intended, root);
     return explained('error calling CreateAccessKey')(error);
   });
   const next = { keys: created, time: world.env.clock.now(), previous: { keys, user } };
@@ -132,15 +136,24 @@ async function settled(world: World, iamAs: IamAs, root: RootKey): Promise<RootK
   const iam = iamAs(keys);
   if (pending !== undefined) {
     // A much later key is an operator's.
-    for (const { id, createTime } of await listKeys(iam, pending.user))
-      if (id !== keys.accessKeyId && createTime < pending.time + CLOCK_SKEW_MS)
-        await deleteKey(iam, pending.user, id);
-    return replace(world, root, { keys, time });
+    const lost = (await listKeys(iam, pending.user)).find(
+      ({ id, createTime }) => id !== keys.accessKeyId && createTime < pending.time + CLOCK_SKEW_MS,
+    );
+    const isOver =
+      lost === undefined
+        ? hasElapsed(pending.time, PENDING_MS, world.env.clock.now())
+        : await deleteKey(iam, pending.user, lost.id);
+    return isOver ? replace(world, root, { keys, time }) : root;
   }
   if (previous === undefined || !(await world.areKeysReplicated())) return root;
   try {
-    if (previous.user !== undefined) await deleteKey(iam, previous.user, previous.keys.accessKeyId);
-    else await checkKnown(iam);
+    if (previous.user === undefined) await checkKnown(iam);
+    else if (
+      !(await deleteKey(iam, previous.user, previous.keys.accessKeyId)) &&
+      mayLag(world.env, time) &&
+      (await isAccepted(iamAs(previous.keys)))
+    )
+      return root;
   } catch (error) {
     if (!awsFailedAs(error, 'denied')) throw error;
     return world.env.clock.now() < time + ACCEPTANCE_MS_MAX ? root : reverted(world, iamAs, root, previous);
@@ -159,6 +172,13 @@ async function reverted(
     refused: root.keys.accessKeyId,
   });
   return replace(world, root, { keys, time: world.env.clock.now() });
+}
+
+function isAccepted(iam: AwsClient): Promise<boolean> {
+  return checkKnown(iam).then(
+    () => true,
+    (error: unknown) => (awsFailedAs(error, 'denied') ? false : Promise.reject(error)),
+  );
 }
 
 /** A refusal for want of permission also shows that AWS knows the key. */

@@ -1,9 +1,10 @@
 /** What the readers of a password are told about its rotation. */
 import type { ReadTx } from '../barrier/store.ts';
+import { Refusal } from '../base/refusal.ts';
 import type { Context } from '../logical/context.ts';
 import { isWritable } from '../mounts/layout.ts';
 import { getPlan, type Task } from './agenda.ts';
-import { isInDoubt, type Password } from './password.ts';
+import { isInDoubt, type Password, passwordPolicy } from './password.ts';
 
 const ROTATING_ELSEWHERE =
   'A rotation of this password is due or in progress on the performance primary, so the account may already have a newer one.';
@@ -31,4 +32,21 @@ export async function warningsOfPassword(
   if (!(await isWritable(call.tx, call.mount)))
     return leftMs <= 0 || password.pending !== undefined ? [...warnings, ROTATING_ELSEWHERE] : warnings;
   return warnings.length === 0 && (leftMs <= 0 || isInDoubt(call, password)) ? undefined : warnings;
+}
+
+/** No refusal: Terraform may write the policy after the connection. */
+export async function missingPolicyWarnings({
+  tx,
+  fields,
+}: Pick<Context, 'tx'> & { readonly fields: { readonly password_policy: string | undefined } }): Promise<
+  readonly string[]
+> {
+  if (!fields.password_policy) return [];
+  try {
+    await passwordPolicy(tx, fields.password_policy);
+    return [];
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.status !== 400) throw error;
+    return [`New credentials and rotations of this connection will fail: ${error.message}`];
+  }
 }

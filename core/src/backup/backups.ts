@@ -10,6 +10,7 @@ import { Mutex } from '../base/mutex.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Ledger } from '../ledger/ledger.ts';
+import { tryAddress } from '../logical/new-address.ts';
 import type { RestoreOptions } from '../replication/dr/commands/restore.ts';
 import { incompleteText } from '../replication/dr/stranded/stranded.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
@@ -23,6 +24,7 @@ import { ORDERS_PREFIX, PROOFS_PREFIX, readBackups, SETTINGS_PREFIX, type Stored
 import { Schedule } from './schedule.ts';
 import {
   DEFAULTS,
+  endpointWarnings,
   type GivenSettings,
   mergeSettings,
   PLAIN_NAME,
@@ -115,14 +117,20 @@ export class Backups {
         );
       }
       const probe = `${settings.file_prefix}.probe-${uuid(this.#deps.env.entropy)}`;
-      const warnings = await atDestination(this.#deps, settings, (destination) => tryOut(destination, probe));
+      const ofEndpoint = endpointWarnings(before?.settings ?? defaults, given, settings);
+      const warnings = await tryAddress(
+        this.#deps.env,
+        `sys/replication/dr/backup/config/${name}`,
+        ofEndpoint,
+        () => atDestination(this.#deps, settings, (destination) => tryOut(destination, probe)),
+      );
       const proofs = before !== undefined && shareFiles(before.settings, settings) ? before.proofs : {};
       await this.#deps.barrier.transact(async (tx) => {
         putJson(tx, SETTINGS_PREFIX + name, settings);
         putJson(tx, PROOFS_PREFIX + name, proofs);
       });
       this.#begin({ name, settings, proofs, isFullOrdered: before?.isFullOrdered === true });
-      return [...warningsOf(settings), ...warnings];
+      return [...warningsOf(settings), ...ofEndpoint, ...warnings];
     });
   }
 

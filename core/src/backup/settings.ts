@@ -3,6 +3,7 @@ import type { Fields } from '@holdfast/api';
 import type { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { isPrintable } from '../base/printable.ts';
 import { badRequest } from '../base/refusal.ts';
+import { httpDestinations, newAddressWarnings } from '../logical/new-address.ts';
 import type { Json } from '../logical/request.ts';
 
 export type GivenSettings = Partial<Omit<Fields<typeof sysBackupConfig>, 'name'>>;
@@ -152,6 +153,18 @@ export function warningsOf({
   return [
     `no aws_access_key_id is set, so the server signs its requests to ${aws_s3_endpoint} with its own AWS credentials`,
   ];
+}
+
+/** For a write that changes the endpoint and keeps the access key or the session token. */
+export function endpointWarnings(before: Settings, given: GivenSettings, after: Settings): readonly string[] {
+  const destinationsOf = ({ storage_type, aws_s3_endpoint, aws_s3_disable_tls }: Settings) =>
+    httpDestinations(storage_type === 'aws-s3' ? [aws_s3_endpoint] : []).map((one) =>
+      aws_s3_disable_tls ? { ...one, isVerified: false } : one,
+    );
+  const secrets = (['aws_secret_access_key', 'aws_session_token'] as const).map(
+    (name) => given[name] === undefined && after[name] !== '' && `the stored ${name}`,
+  );
+  return newAddressWarnings({ secrets, before: destinationsOf(before), after: destinationsOf(after) });
 }
 
 /** A dot in the name of a bucket does not fit the wildcard certificate of AWS. */

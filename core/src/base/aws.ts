@@ -1,4 +1,4 @@
-/** The Query APIs of AWS. Core chooses the calls and retries them (`logical/aws-client.ts`); the edge signs and sends. */
+/** The Query APIs of AWS. Core chooses the calls and which may be repeated; the edge signs, sends and paces the retries. */
 import type { Signal } from './env.ts';
 
 export type AwsService = 'iam' | 'sts' | 'ec2';
@@ -21,6 +21,8 @@ export type AwsCall = {
   /** A URL, or a host for https. Empty for the endpoint that AWS has for the region. */
   readonly endpoint: string;
   readonly keys: AwsKeys;
+  /** It gets more time than a first attempt. */
+  readonly isRetry?: boolean;
 };
 
 /**
@@ -38,9 +40,14 @@ export interface AmbientAws {
   forget(): void;
 }
 
+/** Pauses after a failed attempt. False when the call gets no further one. */
+export type AwsRetries = (failure: AwsFailure, signal: Signal) => Promise<boolean>;
+
 export interface Aws {
   /** One attempt. Rejects with AwsFailure. */
   call(call: AwsCall, signal: Signal): Promise<AwsAnswer>;
+  /** For one call; a negative maximum is the default. Absent where nothing is retried. */
+  readonly retries?: ((retriesMax: number) => AwsRetries) | undefined;
   readonly ambient?: AmbientAws;
 }
 
@@ -48,10 +55,11 @@ export interface Aws {
 export type AwsFailureKind =
   /** The request was not sent. */
   | 'unreached'
-  /** AWS does not accept the keys. Missing permissions are `refused`. */
+  /** AWS does not accept the keys, or the server has found none. Missing permissions are `refused`. */
   | 'denied'
+  /** AWS is busy, and has done nothing. */
   | 'throttled'
-  /** AWS answered with an error. */
+  /** AWS answered with a final error, or the settings allow no call. */
   | 'refused'
   /** The request was sent, and no answer or a server error came back. */
   | 'lost';
@@ -62,8 +70,11 @@ export class AwsFailure extends Error {
   readonly kind: AwsFailureKind;
   /** AWS's error code, such as `NoSuchEntity`. Empty when AWS gave none. */
   readonly code: string;
-  constructor(kind: AwsFailureKind, message: string, code = '') {
+  /** The Retry-After header. */
+  readonly retryAfter: string | undefined;
+  constructor(kind: AwsFailureKind, message: string, code = '', retryAfter?: string) {
     super(message);
+    this.retryAfter = retryAfter;
     this.kind = kind;
     this.code = code;
   }
@@ -71,6 +82,11 @@ export class AwsFailure extends Error {
 
 export function awsFailedAs(failure: unknown, ...kinds: readonly AwsFailureKind[]): failure is AwsFailure {
   return failure instanceof AwsFailure && kinds.includes(failure.kind);
+}
+
+/** A refused key counts too, unless its secret is wrong: AWS needs some seconds to know a new one. */
+export function isAwsOutage({ kind, code }: AwsFailure): boolean {
+  return kind !== 'refused' && code !== 'SignatureDoesNotMatch';
 }
 
 export function hasAwsCode(failure: unknown, code: string): boolean {

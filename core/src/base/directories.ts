@@ -51,6 +51,8 @@ export type DirectorySession = {
   /** An empty name or password is denied unsent: servers take either for an anonymous bind (RFC 4513 section 5.1). */
   readonly bind: (name: string, password: string) => Promise<void>;
   readonly bindAnonymously: () => Promise<void>;
+  /** The bound account as `dn:DN` or `u:NAME`, where the directory supports WHO_AM_I. */
+  readonly whoAmI: () => Promise<string>;
   /** All matching entries, or a failure. Referrals are not followed. */
   readonly search: (search: Search) => Promise<readonly Entry[]>;
   readonly change: (change: Change) => Promise<void>;
@@ -67,6 +69,9 @@ export interface Directories {
   keyPairProblem(certificate: string, key: string): Promise<string | undefined>;
 }
 
+/** RFC 4532. */
+export const WHO_AM_I = '1.3.6.1.4.1.4203.1.11.3';
+
 /** Result codes of RFC 4511 appendix A. */
 export const RESULT = {
   sizeLimitExceeded: 4,
@@ -77,6 +82,8 @@ export const RESULT = {
   invalidDnSyntax: 34,
   inappropriateAuthentication: 48,
   invalidCredentials: 49,
+  busy: 51,
+  unavailable: 52,
   unwillingToPerform: 53,
   entryAlreadyExists: 68,
 } as const;

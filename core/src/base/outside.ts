@@ -19,6 +19,8 @@ export type HttpQuestion = {
   readonly unverified?: true;
   /** A redirect is the answer: only the server of `url` may give one. */
   readonly followsNoRedirect?: true;
+  /** The body holds a stored secret, so it follows no redirect to another server. */
+  readonly hasSecretBody?: boolean;
   /** Longest answer that is taken, bytes; HTTP_REPLY_BYTES_MAX when absent. */
   readonly replyBytesMax?: number;
 };

@@ -55,9 +55,9 @@ export const ROOT = `root/${DIRECTORY}` as const;
 
 const URLS_MAX = 16;
 const SETTINGS_LENGTH_MAX = 512 * 1024;
-/** For all URLs together, which leaves a request time for its work. */
-const CONNECT_MS_MAX = 20_000;
-const REQUEST_MS_MAX = 25_000;
+/** The longest that a timer takes. `max_request_duration` ends the wait long before. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+const CHOICES = ['tls_min_version', 'tls_max_version', 'dereference_aliases', 'schema'] as const;
 const PAGE_SIZE_MAX = 1_000_000;
 
 // Each declaration has a default, so the result has every field.
@@ -89,6 +89,10 @@ export async function changedConnection(
   );
   const merged: Settings = { ...DEFAULT_SETTINGS, ...before?.settings, ...Object.fromEntries(given) };
   const settings = { ...merged, url: merged.url.toLowerCase() };
+  // Vault shows an empty text for a setting that is newer than its stored configuration.
+  if (settings.tls_max_version === '' && settings.tls_min_version === 'tls13')
+    settings.tls_max_version = 'tls13';
+  for (const name of CHOICES) settings[name] ||= DEFAULT_SETTINGS[name];
   checkSettings(settings);
   return { settings, schedule: await changedSchedule(call, call.fields, before?.schedule) };
 }
@@ -159,7 +163,10 @@ export function urlsIn(field: string, list: string): readonly string[] {
 
 export function targetOf(settings: Settings, url = settings.url): DirectoryTarget {
   const urls = urlsIn('url', url);
-  const share = Math.floor(CONNECT_MS_MAX / Math.max(1, urls.length));
+  const usual = DEFAULT_SETTINGS.connection_timeout;
+  // The URLs share the default, so that the last one gets its turn before a client gives up.
+  const isUsual = settings.connection_timeout === 0 || settings.connection_timeout === usual;
+  const connectMs = isUsual ? usual / Math.max(1, urls.length) : settings.connection_timeout;
   return {
     urls,
     startTls: settings.starttls,
@@ -172,8 +179,8 @@ export function targetOf(settings: Settings, url = settings.url): DirectoryTarge
       minVersion: settings.tls_min_version as TlsVersion,
       maxVersion: settings.tls_max_version as TlsVersion,
     },
-    connectMs: Math.ceil(Math.min(settings.connection_timeout || share, share)),
-    requestMs: Math.min(settings.request_timeout || REQUEST_MS_MAX, REQUEST_MS_MAX),
+    connectMs: Math.ceil(Math.min(connectMs, TIMEOUT_MS_MAX)),
+    requestMs: Math.min(settings.request_timeout || DEFAULT_SETTINGS.request_timeout, TIMEOUT_MS_MAX),
   };
 }
 
@@ -181,7 +188,7 @@ function checkSettings(settings: Settings): void {
   if (JSON.stringify(settings).length > SETTINGS_LENGTH_MAX)
     throw badRequest(`the settings are longer than ${SETTINGS_LENGTH_MAX / 1024} KiB`);
   if (urlsIn('url', settings.url).length === 0) throw badRequest('at least one url must be provided');
-  for (const name of ['tls_min_version', 'tls_max_version', 'dereference_aliases', 'schema'] as const) {
+  for (const name of CHOICES) {
     const choices: readonly string[] = LDAP_SETTINGS[name].choices;
     if (!choices.includes(settings[name]))
       throw badRequest(`invalid '${name}': use one of ${choices.join(', ')}`);

@@ -10,7 +10,7 @@ import type { World } from './reach.ts';
 function account() {
   const aws = new FakeAws({ now: () => 0 });
   const keys = aws.addUser('root');
-  const env = { timers: { sleep: async () => undefined } };
+  const env = { clock: { monotonic: () => 0 } };
   // The client needs nothing else of a world.
   const world = { env, outside: { ...nobodyOutside, aws }, signal: createScope().signal } as unknown as World;
   const client = (access: Partial<AwsAccess> = {}) =>
@@ -18,12 +18,13 @@ function account() {
   return { aws, keys, client };
 }
 
-test('a call is repeated unless it was refused or may have changed something', async () => {
+test('a call is repeated unless it was refused or may have created something', async () => {
   for (const [action, kind, attempts] of [
     ['CreateAccessKey', 'unreached', 4],
     ['CreateAccessKey', 'throttled', 4],
     ['CreateAccessKey', 'lost', 1],
     ['GetUser', 'lost', 4],
+    ['TagUser', 'lost', 4],
     ['GetUser', 'refused', 1],
   ] as const satisfies readonly (readonly [string, AwsFailureKind, number])[]) {
     const { aws, client } = account();
@@ -42,4 +43,14 @@ test("a mount without keys uses the server's, where it may", async () => {
     aws.calls.map(({ region }) => region),
     ['eu-west-1'],
   );
+});
+
+test('a change stays in doubt when its retries are throttled', async () => {
+  const { aws, client } = account();
+  aws.intercept = () => (aws.calls.length === 1 ? 'lost' : 'throttled');
+  await assert.rejects(
+    client()('CreateUser', { UserName: 'new' }, async () => undefined),
+    { kind: 'lost' },
+  );
+  assert.deepEqual([aws.calls.length, aws.users.has('new')], [4, true]);
 });

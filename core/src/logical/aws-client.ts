@@ -1,7 +1,8 @@
-/** How a mount calls AWS: with whose keys, in which region, and how often. */
+/** How a mount calls AWS: with whose keys, in which region, and what may be repeated. */
 import {
   type AmbientAws,
   type AwsAnswer,
+  type AwsCall,
   AwsFailure,
   type AwsKeys,
   type AwsParameters,
@@ -24,44 +25,77 @@ export type AwsAccess = {
   readonly retriesMax: number;
 };
 
-/** Rejects with AwsFailure, and with Refusal 503 for a change while the write lease has lapsed. */
-export type AwsClient = (action: string, parameters?: AwsParameters) => Promise<AwsAnswer>;
+/**
+ * Rejects with AwsFailure, and with Refusal 503 for a change while the write lease has lapsed. The failure is `lost` if any
+ * attempt may have changed the account. After such an attempt a Create action is repeated only with `prepare`, which runs first.
+ */
+export type AwsClient = (
+  action: string,
+  parameters?: AwsParameters,
+  prepare?: () => Promise<void>,
+) => Promise<AwsAnswer>;
 
 type Caller = Pick<World, 'env' | 'outside' | 'signal' | 'instance'>;
 
 const DEFAULT_REGION = 'us-east-1';
-/** As in AWS's SDKs. */
-const RETRIES_DEFAULT = 3;
-/** Their pauses add up to the deadline of a request. */
-const RETRIES_MAX = 10;
-const PAUSE_MS_FIRST = 50;
-const PAUSE_MS_MAX = 5000;
+/** Without `max_retries` no attempt begins later, so that a client hears of a silent endpoint before it gives up. */
+const DEFAULT_RETRIES_MS_MAX = 30_000;
 
-/** A call that changes something is never repeated after it may have had its effect. */
 export function awsClient(world: Caller, access: AwsAccess): AwsClient {
-  const { env, outside, signal } = world;
-  const { service, endpoint } = access;
-  const retries = access.retriesMax < 0 ? RETRIES_DEFAULT : Math.min(access.retriesMax, RETRIES_MAX);
-  return async (action, parameters = {}) => {
-    const { aws } = outside;
-    if (aws === undefined) throw new AwsFailure('unreached', 'this server has no connection to AWS');
-    const ambient = ambientAwsOf(world);
-    const region = access.region || ambient?.region() || DEFAULT_REGION;
-    const keys = access.keys ?? (await orAborted(ambientKeys(ambient, endpoint), signal));
-    const call = { service, action, parameters, region, endpoint, keys };
-    for (let attempt = 0; ; attempt++) {
-      try {
-        return await aws.call(call, signal);
-      } catch (failure) {
-        if (access.keys === undefined && awsFailedAs(failure, 'denied')) ambient?.forget();
-        const mayRepeat =
-          awsFailedAs(failure, 'unreached', 'throttled') ||
-          (awsFailedAs(failure, 'lost') && changesNothing(call));
-        if (!mayRepeat || attempt >= retries) throw failure;
-        await env.timers.sleep(Math.min(PAUSE_MS_FIRST * 3 ** attempt, PAUSE_MS_MAX), signal);
-      }
-    }
+  const { service, retriesMax } = access;
+  return async (action, parameters = {}, prepare) => {
+    let mayHaveChanged = false;
+    const attempt = async (isRetry: boolean) => {
+      if (mayHaveChanged) await prepare?.();
+      return callOnce(world, access, { action, parameters, isRetry });
+    };
+    const mayRepeat = ({ kind }: AwsFailure) => {
+      mayHaveChanged ||= kind === 'lost' && !changesNothing({ service, action });
+      return !mayHaveChanged || prepare !== undefined || !action.startsWith('Create');
+    };
+    return withAwsRetries(world, retriesMax, attempt, mayRepeat).catch((failure: unknown) => {
+      throw mayHaveChanged && failure instanceof AwsFailure
+        ? new AwsFailure('lost', failure.message, failure.code)
+        : failure;
+    });
   };
+}
+
+/** Repeats `attempt` after an AwsFailure, when and as often as the SDK's retry strategy says. */
+export async function withAwsRetries<T>(
+  { env: { clock }, outside, signal }: Caller,
+  retriesMax: number,
+  attempt: (isRetry: boolean) => Promise<T>,
+  mayRepeat: (failure: AwsFailure) => boolean = () => true,
+): Promise<T> {
+  const retries = outside.aws?.retries?.(retriesMax);
+  const began = clock.monotonic();
+  for (let isRetry = false; ; isRetry = true) {
+    try {
+      return await attempt(isRetry);
+    } catch (failure) {
+      if (!(failure instanceof AwsFailure && mayRepeat(failure))) throw failure;
+      const isLate = retriesMax < 0 && clock.monotonic() - began >= DEFAULT_RETRIES_MS_MAX;
+      if (isLate || !(await retries?.(failure, signal))) throw failure;
+    }
+  }
+}
+
+async function callOnce(
+  world: Caller,
+  access: AwsAccess,
+  call: Pick<AwsCall, 'action' | 'parameters' | 'isRetry'>,
+): Promise<AwsAnswer> {
+  const { outside, signal } = world;
+  const { service, endpoint } = access;
+  if (outside.aws === undefined) throw new AwsFailure('refused', 'this server has no connection to AWS');
+  const ambient = ambientAwsOf(world);
+  const region = access.region || ambient?.region() || DEFAULT_REGION;
+  const keys = access.keys ?? (await orAborted(ambientKeys(ambient, endpoint), signal));
+  return outside.aws.call({ ...call, service, region, endpoint, keys }, signal).catch((failure: unknown) => {
+    if (access.keys === undefined && awsFailedAs(failure, 'denied')) ambient?.forget();
+    throw failure;
+  });
 }
 
 /** The only way from a mount to the server's own AWS credentials and region. Undefined when the mount may not use them. */
@@ -72,7 +106,7 @@ function ambientAwsOf({ outside }: Caller): AmbientAws | undefined {
 async function ambientKeys(ambient: AmbientAws | undefined, endpoint: string): Promise<AwsKeys> {
   if (ambient !== undefined) return ambient.keys(endpoint);
   throw new AwsFailure(
-    'unreached',
+    'refused',
     "no access_key is set, and this mount may not use the server's own AWS credentials",
   );
 }

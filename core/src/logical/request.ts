@@ -213,3 +213,8 @@ export function isRead({ operation }: Request): boolean {
 export function chrootField({ listener: { chroot } }: Request): Json {
   return chroot === undefined ? {} : { chroot_namespace: chroot };
 }
+
+/** The answer to a write that returns nothing but its warnings. */
+export function warned(warnings: readonly string[]): Response {
+  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+}

@@ -83,6 +83,15 @@ test('a POST is repeated after a 307, and becomes a GET after a 302', async (t) 
   assert.deepEqual([await post(307), await post(302)], ['POST x', 'GET ']);
 });
 
+test('a body with a stored secret follows no redirect to another server', async (t) => {
+  const other = await serve(t, (_request, response) => response.end());
+  const url = await serve(t, (_request, response) => response.writeHead(307, { location: other }).end());
+  await assert.rejects(
+    httpOutside.http({ method: 'POST', url, body: 'x', hasSecretBody: true }, never),
+    /stored secret is not sent/,
+  );
+});
+
 test('an answer in gzip is unpacked, up to the limit of a plain one', async (t) => {
   const base = await serve(t, ({ url = '', headers }, response) => {
     const packed = gzipSync(

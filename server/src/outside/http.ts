@@ -42,8 +42,10 @@ export const httpOutside: Outside = {
       }
       if (REDIRECTS_AS_GET.has(reply.status)) {
         const { body: _body, bytes: _bytes, ...bare } = withoutHeader(question, 'content-type');
-        question = { ...bare, method: 'GET' };
+        question = { ...bare, method: 'GET', hasSecretBody: false };
       }
+      if (question.hasSecretBody && next.host !== url.host)
+        throw new Fault(`${url.host} redirects to ${next.host}, to which the stored secret is not sent`);
       // A token that was meant for one server is not shown to another.
       if (!`.${next.host}`.endsWith(`.${url.host}`)) question = withoutHeader(question, 'authorization');
       url = next;

@@ -46,7 +46,7 @@ export async function beginOidc(mount: string, role: string, signal: AbortSignal
   const address = String(data['auth_url'] ?? '');
   if (!/^https?:/i.test(address) || !URL.canParse(address)) {
     throw new ServerError(status, [
-      `The server returned no authorization URL. Either the role does not allow the redirect URI ${redirectUri}, or the provider is not responding: see the server log.`,
+      `The server returned no authorization URL. Either the role does not allow the redirect URI ${redirectUri}, or the provider's discovery document is unusable: see the server log.`,
     ]);
   }
   return { url: address, state: new URL(address).searchParams.get('state') ?? '', nonce };

@@ -4,13 +4,15 @@
  */
 
 import { partitionNamed } from '@holdfast/api/aws-partitions';
-import { keysIn } from '../../accounts/aws-iam.ts';
+import { awsStatus, keysIn } from '../../accounts/aws-iam.ts';
 import { getRootKey, type RootKey, withRootKey } from '../../accounts/aws-root-key.ts';
+import { mayLag } from '../../accounts/lag.ts';
 import type { ReadTx } from '../../barrier/store.ts';
-import { AwsFailure, type AwsKeys, type AwsService } from '../../base/aws.ts';
+import { AwsFailure, type AwsKeys, type AwsService, isAwsOutage } from '../../base/aws.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
+import { Outage, statusAfter } from '../../base/outage.ts';
 import { fieldOf, itemsAt, textAt } from '../../base/parsed.ts';
-import { badRequest, Fault } from '../../base/refusal.ts';
+import { Fault, Refusal } from '../../base/refusal.ts';
 import { type AwsClient, awsClient } from '../../logical/aws-client.ts';
 import { pooledCache } from '../../logical/instance.ts';
 import type { Asking } from '../jose/answer.ts';
@@ -57,12 +59,14 @@ export async function accountIn(view: ReadTx, id: string): Promise<Account> {
   return { id, config: await getClientConfig(view), root: await getRootKey(view), stsRole };
 }
 
-/** `work`, with a failure of AWS as Refusal 400 behind `what`. */
+/** `work`, with a failure of AWS as a refusal behind `what`. */
 export function explained<T>(what: string, work: Promise<T>): Promise<T> {
   return work.catch((failure: unknown) => {
-    throw failure instanceof AwsFailure || failure instanceof Fault
-      ? badRequest(`${what}: ${failure.message}`)
-      : failure;
+    if (!(failure instanceof AwsFailure || failure instanceof Fault)) throw failure;
+    throw new Refusal(
+      failure instanceof AwsFailure ? awsStatus(failure) : statusAfter(failure),
+      `${what}: ${failure.message}`,
+    );
   });
 }
 
@@ -90,24 +94,28 @@ export async function rolesOfProfile(
   return itemsAt(profile, 'Roles', 'member').map((role) => textAt(role, 'Arn'));
 }
 
-/** Throws unless the instance is running. */
+/** Throws unless the instance is running. `startTime` is ms since 1970, where it is known. */
 export async function runningInstance(
   world: Asking,
   account: Account,
   region: string,
   id: string,
+  startTime?: number,
 ): Promise<Instance> {
   const ec2 = await clientIn(world, account, 'ec2', region);
   const answer = await ec2('DescribeInstances', { InstanceId: [id] }).catch((failure: unknown) => {
     if (!(failure instanceof AwsFailure)) throw failure;
-    throw new Fault(`error fetching description for instance ID "${id}": ${failure.message}`);
+    const reason = `error fetching description for instance ID "${id}": ${failure.message}`;
+    const isLag = failure.code === 'InvalidInstanceID.NotFound' && mayLag(world.env, startTime);
+    throw isLag || isAwsOutage(failure) ? new Outage(reason) : new Fault(reason);
   });
   const [reservation] = itemsAt(answer, 'reservationSet', 'item');
   const found = itemsAt(reservation, 'instancesSet', 'item').find((one) => textAt(one, 'instanceId') === id);
   if (found === undefined || textAt(reservation, 'ownerId') !== account.id)
     throw new Fault(`account ${account.id} has no instance ${id}`);
-  if (textAt(found, 'instanceState', 'name') !== 'running')
-    throw new Fault("instance is not in 'running' state");
+  const state = textAt(found, 'instanceState', 'name');
+  if (state !== 'running')
+    throw new (state === 'pending' ? Outage : Fault)("instance is not in 'running' state");
   return {
     id,
     accountId: account.id,

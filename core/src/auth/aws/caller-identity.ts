@@ -2,10 +2,15 @@
  * Asks STS who has signed a request. The whole answer must be one GetCallerIdentityResponse: a lenient XML parser would also
  * find one inside text that the caller had STS repeat (CVE-2020-16250).
  */
+
+import { isPassingStatus } from '@holdfast/api/retry';
+import { AwsFailure } from '../../base/aws.ts';
+import { Unreached } from '../../base/outage.ts';
 import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
 import { Fault } from '../../base/refusal.ts';
+import { withAwsRetries } from '../../logical/aws-client.ts';
 import { latin } from '../../x509/values.ts';
-import { type Asking, answerOf } from '../jose/answer.ts';
+import { type Asking, answerOnce } from '../jose/answer.ts';
 import { type Arn, parseArn } from './arn.ts';
 
 export type Principal = Arn & {
@@ -24,10 +29,13 @@ const RESPONSE = new RegExp(
     '</GetCallerIdentityResponse>\\s*$',
 );
 
-/** Throws Fault with a reason that the client may see. */
-export async function callerIdentity(world: Asking, question: HttpQuestion): Promise<Principal> {
-  const reply = await answerOf(world, { ...question, replyBytesMax: REPLY_BYTES_MAX });
-  if (reply.status !== 200) throw new Fault(`received error code ${reply.status} from STS${errorIn(reply)}`);
+/** Throws Fault or AwsFailure with a reason that the client may see. */
+export async function callerIdentity(
+  world: Asking,
+  question: HttpQuestion,
+  retriesMax: number,
+): Promise<Principal> {
+  const reply = await withAwsRetries(world, retriesMax, () => askSts(world, question));
   const isXml = /^(?:text|application)\/xml\s*(?:;|$)/i.test(reply.headers['content-type'] ?? '');
   const result = (isXml && RESPONSE.exec(latin(reply.body))?.[1]) || '';
   const [arn, userId, accountId] = ['Arn', 'UserId', 'Account'].map((name) => onlyElement(result, name));
@@ -38,6 +46,21 @@ export async function callerIdentity(world: Asking, question: HttpQuestion): Pro
   if (parsed.accountId !== accountId || uniqueId === '')
     throw new Fault('body of GetCallerIdentity is invalid');
   return { ...parsed, arn, uniqueId };
+}
+
+/** Keys that STS refuses are the caller's, so that is final. */
+async function askSts(world: Asking, question: HttpQuestion): Promise<HttpReply> {
+  const reply = await answerOnce(world, { ...question, replyBytesMax: REPLY_BYTES_MAX }).catch(
+    (failure: unknown) => {
+      throw failure instanceof Unreached ? new AwsFailure('unreached', failure.message) : failure;
+    },
+  );
+  const { status, headers } = reply;
+  if (status === 200) return reply;
+  const error = errorIn(reply);
+  const isThrottled = status === 429 || /^: (?:Throttling|RequestLimitExceeded)/.test(error);
+  const kind = isThrottled ? 'throttled' : isPassingStatus(status) ? 'lost' : 'refused';
+  throw new AwsFailure(kind, `received error code ${status} from STS${error}`, '', headers['retry-after']);
 }
 
 function onlyElement(xml: string, name: string): string | undefined {

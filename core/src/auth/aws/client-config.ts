@@ -1,7 +1,13 @@
 /** auth/<mount>/config/client. */
 
 import { awsAuthClient } from '@holdfast/api/endpoints/aws-auth';
-import { changedKeys, getRootKey, NO_ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
+import {
+  changedKeys,
+  getRootKey,
+  keptCredentials,
+  NO_ROOT_KEY,
+  setRootKey,
+} from '../../accounts/aws-root-key.ts';
 import { stillValid } from '../../accounts/aws-root-rotation.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
@@ -9,7 +15,8 @@ import { type AwsService, isAwsEndpoint, isAwsRegion } from '../../base/aws.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { AwsAccess } from '../../logical/aws-client.ts';
 import { type Context, route } from '../../logical/context.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { announceAddress, httpDestinations } from '../../logical/new-address.ts';
+import { type Response, warned } from '../../logical/request.ts';
 
 export type ClientConfig = {
   readonly ec2Endpoint: string;
@@ -97,7 +104,8 @@ async function read({ view }: Call): Promise<Response> {
   };
 }
 
-async function update({ view, env, fields }: Call): Promise<Response> {
+async function update(call: Call): Promise<Response> {
+  const { view, env, fields } = call;
   for (const name of ['endpoint', 'iam_endpoint', 'sts_endpoint'] as const) {
     if (fields[name] && !isAwsEndpoint(fields[name]))
       throw badRequest(`${name} must be a URL like https://host, without credentials or a query`);
@@ -118,9 +126,14 @@ async function update({ view, env, fields }: Call): Promise<Response> {
     allowedHeaders: headers ?? before.allowedHeaders,
     retriesMax: fields.max_retries ?? before.retriesMax,
   };
-  putJson(view, CLIENT_CONFIG, config);
   const root = await getRootKey(view);
-  return warned(setRootKey(view, root, changedKeys(fields, root.keys), env.clock.now()));
+  const keys = changedKeys(fields, root.keys);
+  const secrets = (await exists(call)) ? keptCredentials(fields.secret_key, keys) : [];
+  putJson(view, CLIENT_CONFIG, config);
+  return warned([
+    ...announceAddress(call, { secrets, before: destinationsOf(before), after: destinationsOf(config) }),
+    ...setRootKey(view, root, keys, env.clock.now()),
+  ]);
 }
 
 async function remove({ view, env }: Call): Promise<Response> {
@@ -128,6 +141,6 @@ async function remove({ view, env }: Call): Promise<Response> {
   return warned(setRootKey(view, await getRootKey(view), NO_ROOT_KEY.keys, env.clock.now()));
 }
 
-function warned(warnings: readonly string[]): Response {
-  return warnings.length === 0 ? NO_CONTENT : { warnings };
+function destinationsOf({ ec2Endpoint, iamEndpoint, stsEndpoint }: ClientConfig) {
+  return httpDestinations([ec2Endpoint, iamEndpoint, stsEndpoint]);
 }

@@ -48,7 +48,7 @@ test('a role is written while AWS is down, unless a principal has to be resolved
   aws.intercept = () => 'unreached';
   await must('role/web', { token_ttl: 60 });
   await must('role/hosts', EC2);
-  assertRefused(await write('role/web', IAM), /unable to resolve ARN/);
+  assertRefused(await write('role/web', IAM), /unable to resolve ARN/, 500);
 });
 
 test('a configuration changes in parts, hides its secret and refuses what cannot work', async () => {

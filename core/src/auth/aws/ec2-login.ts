@@ -61,12 +61,12 @@ export async function verifyEc2(question: Ec2Question, world: World): Promise<Ec
 export async function admittedInstance(
   world: Asking,
   account: Account,
-  { roleName, document: { region, instanceId } }: Pick<Ec2Login, 'roleName' | 'document'>,
+  { roleName, document: { region, instanceId, pendingTime } }: Pick<Ec2Login, 'roleName' | 'document'>,
   role: Role,
 ): Promise<Instance> {
   const instance = await explained(
     'failed to verify instance ID',
-    runningInstance(world, account, region, instanceId),
+    runningInstance(world, account, region, instanceId, Date.parse(pendingTime)),
   );
   await explained('Error validating instance', checkInstance(world, account, instance, roleName, role));
   return instance;

@@ -41,7 +41,10 @@ export async function askIam(
 }
 
 export async function verifyIam(question: IamQuestion, world: World): Promise<IamFinding> {
-  const principal = await explained('error making upstream request', callerIdentity(world, question.request));
+  const principal = await explained(
+    'error making upstream request',
+    callerIdentity(world, question.request, question.config.retriesMax),
+  );
   const roleName = question.roleName || principal.name;
   const { role, account } = await world.read(async (view) => ({
     role: await roleForLogin(view, 'iam', roleName, question.remoteAddress),

@@ -6,6 +6,7 @@ import type { OperationName } from '@holdfast/api';
 import { concat, text, toBase64, utf8 } from '../../base/bytes.ts';
 import { element } from '../../base/der.ts';
 import type { HttpQuestion, HttpReply, Outside } from '../../base/outside.ts';
+import { waitedFor } from '../../base/testing/env.ts';
 import { runJobs } from '../../kernel/testing/mounts.ts';
 import { type Asked, systemNode } from '../../system/testing/system-node.ts';
 import {
@@ -298,7 +299,7 @@ test('only the issuer, or a helper of its own, answers for its certificates', as
 test('without an answer nobody logs in, unless the role lets them', async () => {
   const { write, login, outside, node } = await certWorld({ ocsp_enabled: true, ocsp_max_retries: 0 });
   const refused = await login([web, middle]);
-  assert.equal(refused.status, 400);
+  assert.equal(refused.status, 500);
   assert.match(
     refused.errors?.[0] ?? '',
     /additionally got errors during verification: 1 error occurred:\n\t\* nobody is there/,
@@ -342,7 +343,7 @@ test('a role that cannot work is refused with the reason', async () => {
   assert.equal((await ask('read', `${PATH}/certs/many`)).data.token_ttl, 60);
 });
 
-test('a responder that lacks one certificate is still asked about the next, and a silent one rests', async () => {
+test('a responder that lacks one certificate is still asked about the next, and so is one that was silent', async () => {
   const { node, login, outside } = await certWorld({
     ocsp_enabled: true,
     ocsp_fail_open: true,
@@ -361,7 +362,10 @@ test('a responder that lacks one certificate is still asked about the next, and 
   ocsp.mood.silent = true;
   ocsp.asked.length = 0;
   for (const _ of [1, 2]) assert.equal((await login([other, middle])).status, 200);
-  assert.deepEqual(ocsp.asked, ['GET']);
+  assert.deepEqual(ocsp.asked, ['GET', 'GET']);
+  ocsp.mood.silent = false;
+  ocsp.statuses.set(other.serial, 'revoked');
+  assert.equal((await login([other, middle])).status, 400);
 });
 
 test('a renewal asks the responder, so a revoked certificate keeps no token alive', async () => {
@@ -520,4 +524,29 @@ test('OCSP is not skipped for a single trusted certificate whose issuer is unkno
     ocsp_ca_certificates: chainPem(await certify('CN=Middle', { authority: {} }), middle),
   });
   assert.equal((await login([web])).status, 200);
+});
+
+test('a responder that throttles, fails or hangs is asked again, and its outage is a 500', async () => {
+  const {
+    node: { env },
+    login,
+    outside,
+  } = await certWorld({ ocsp_enabled: true });
+  const ocsp = responder(middle, () => env.clock.now());
+  ocsp.statuses.set(web.serial, 'good');
+  const reply = async (status: number, ...body: number[]) => ({
+    status,
+    headers: {},
+    body: Uint8Array.from(body),
+  });
+  const tryLater = reply(200, 0x30, 3, 0x0a, 1, 3);
+  for (const trouble of [reply(429), reply(500), tryLater, new Promise<never>(() => undefined)]) {
+    for (let [left, status] of [
+      [100, 500],
+      [1, 200],
+    ] as [number, number][]) {
+      outside.set('ocsp.example', (question) => (left-- > 0 ? trouble : ocsp.answer(question)));
+      assert.equal((await waitedFor(env, login([web, middle]))).status, status);
+    }
+  }
 });

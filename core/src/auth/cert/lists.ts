@@ -7,6 +7,7 @@ import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { type Bytes, concat, fromBase64 } from '../../base/bytes.ts';
 import { elementsIn, SEQUENCE } from '../../base/der.ts';
+import { statusFault } from '../../base/outage.ts';
 import { shownUrl } from '../../base/outside.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
@@ -197,7 +198,7 @@ export async function fetchedList(world: Asking, url: string): Promise<Revocatio
   const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
   const { status, body } = await answerOf(world, question, LIST_MS_MAX);
   if (status !== 200)
-    throw new Fault(`unexpected response code ${status} fetching CRL from ${shownUrl(url)}`);
+    throw statusFault(status, `unexpected response code ${status} fetching CRL from ${shownUrl(url)}`);
   const list = await listIn(body, paceOf(world.env));
   if (list === undefined) throw new Fault(`the CRL at ${shownUrl(url)} is missing or damaged`);
   return list;

@@ -2,7 +2,8 @@
 import { equalConstantTime, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { matchesAny } from '../../base/glob.ts';
-import { badRequest, errorList, type Refusal } from '../../base/refusal.ts';
+import { statusAfter } from '../../base/outage.ts';
+import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import { type Certificate, extensionText, readCertificate } from '../../x509/certificate.ts';
 import { type Chain, clientChains, isSame, type Pool } from '../../x509/chain.ts';
 import { isSignedAnyhowBy } from '../../x509/signature.ts';
@@ -37,7 +38,7 @@ function noMatch(): Refusal {
   return badRequest('invalid certificate or no client certificate supplied');
 }
 
-/** The first role that fits. Refusal 400 with Vault's texts when there is none. */
+/** The first role that fits. Refusal 400 with Vault's texts when there is none, or 500 when an outage leaves that open. */
 export async function matchingRole(
   env: Env,
   { certificate, others }: Presented,
@@ -63,6 +64,7 @@ export async function matchingRole(
   const isSound = chains.length > 0 || (await validated({ others: [], trusted: [certificate] })).length > 0;
 
   const reasons = new Set<string>();
+  let status = 400;
   async function lets(role: Role, chain: Chain): Promise<boolean> {
     if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
     try {
@@ -71,6 +73,7 @@ export async function matchingRole(
       const reason = judge.reasonOf(failure);
       if (reason === undefined) throw failure;
       reasons.add(reason);
+      status = statusAfter(failure, status);
       return false;
     }
   }
@@ -93,7 +96,8 @@ export async function matchingRole(
     chains.length === 0
       ? 'invalid certificate or no client certificate supplied'
       : 'no chain matching all constraints could be found for this login certificate';
-  throw badRequest(
+  throw new Refusal(
+    status,
     reasons.size === 0
       ? refused
       : `${refused}; additionally got errors during verification: ${errorList([...reasons])}`,

@@ -2,19 +2,21 @@
  * Asks the OCSP responders of a certificate whether it was revoked.
  *
  * A responder that says nothing is asked again for a bounded time. Where logins go on without an answer, one that said nothing
- * lately is left alone, so that it does not hold them up. A useless answer concerns one certificate: the next login asks again.
+ * lately gets one short attempt, so that it does not hold them up. A useless answer concerns one certificate.
  * `ocsp_fail_open` covers only the lack of an answer: no "revoked" is passed over, whether it is doubtful or was said earlier.
  */
 import { certificatesPem } from '@holdfast/api/pem';
-import { concat, toBase64, toHex } from '../../base/bytes.ts';
+import { isPassingStatus } from '@holdfast/api/retry';
+import { type Bytes, concat, toBase64, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { Outage, pauseMs } from '../../base/outage.ts';
 import { shownUrl } from '../../base/outside.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { World } from '../../logical/reach.ts';
 import type { Certificate } from '../../x509/certificate.ts';
 import type { Chain } from '../../x509/chain.ts';
 import { certificateId, type Doubt, readVerdict, type Verdict } from '../../x509/ocsp.ts';
-import { answerOf, reasonOf } from '../jose/answer.ts';
+import { answerOnce } from '../jose/answer.ts';
 import { type Memory, OTHERS_MAX, remember } from './memory.ts';
 import { type OcspRules, unwrapped } from './role.ts';
 
@@ -29,13 +31,13 @@ const VERDICT_MS_MAX = 24 * 60 * 60_000;
 const FAILURE_MS = 60_000;
 /** Revoked certificates that a mount remembers: some 1 MB. */
 const REVOKED_MAX = 10_000;
-/** A proxy answers so for a responder that is away. */
-const AWAY_STATUSES: readonly number[] = [502, 503, 504];
+/** For a responder that has failed within FAILURE_MS, ms. */
+const PROBE_MS_MAX = 1000;
 
 type Subject = { readonly certificate: Certificate; readonly issuer: Certificate };
 
-/** A text says why there is no status. */
-type Answer = Verdict | Doubt | string;
+/** A text or an Outage says why there is no status. */
+type Answer = Verdict | Doubt | Outage | string;
 
 function keyOf(env: Pick<Env, 'crypto'>, subject: Subject): string {
   return toHex(env.crypto.sha256(concat(...Object.values(certificateId(env, subject)))));
@@ -80,7 +82,10 @@ export async function isRevoked(
   const final = answers.filter(isFinal);
   const answer = final.find(({ status }) => status !== 'good') ?? final[0];
   if (answer === undefined) {
-    const reason = answers.find((one) => typeof one === 'string') ?? 'no OCSP responder is known';
+    const reason =
+      answers.find((one) => one instanceof Outage) ??
+      answers.find((one) => typeof one === 'string') ??
+      'no OCSP responder is known';
     return (rules.failOpen && memory.revoked.has(id)) || withoutStatus(world.env, certificate, rules, reason);
   }
   if (answer.status === 'doubtful') throw new Fault(answer.reason);
@@ -95,10 +100,10 @@ function withoutStatus(
   { log }: Env,
   { serial }: Certificate,
   { failOpen }: OcspRules,
-  reason: string,
+  reason: Outage | string,
 ): false {
-  if (!failOpen) throw new Fault(reason);
-  const facts = { serial: String(serial), reason };
+  if (!failOpen) throw reason instanceof Outage ? reason : new Fault(reason);
+  const facts = { serial: String(serial), reason: String(reason) };
   log
     .named('auth.cert')
     .write('warn', 'allowing a login with a certificate whose OCSP status is unknown', facts);
@@ -121,7 +126,7 @@ async function answersFrom(
 
 /** "unknown" says nothing. */
 function isFinal(answer: Answer | undefined): answer is Verdict | Doubt {
-  return typeof answer === 'object' && answer.status !== 'unknown';
+  return typeof answer === 'object' && !(answer instanceof Outage) && answer.status !== 'unknown';
 }
 
 async function answerFrom(
@@ -133,27 +138,30 @@ async function answerFrom(
 ): Promise<Answer> {
   const { clock, timers } = world.env;
   const began = clock.monotonic();
-  if (rules.failOpen && began - (failures.get(url) ?? Number.NEGATIVE_INFINITY) < FAILURE_MS) {
-    return `${shownUrl(url)} did not respond to a recent request`;
-  }
-  for (let attempt = 0, pause = PAUSE_MS; ; attempt++, pause *= 2) {
-    const { answer, isAway } = await answerOnce(world, url, subject, rules);
+  const isProbe = rules.failOpen && began - (failures.get(url) ?? Number.NEGATIVE_INFINITY) < FAILURE_MS;
+  for (let attempt = 0; ; attempt++) {
+    const answer = await askOnce(world, url, subject, rules, isProbe ? PROBE_MS_MAX : ANSWER_MS_MAX);
+    if (!(answer instanceof Outage)) failures.delete(url);
     if (isFinal(answer)) return answer;
-    if (attempt >= rules.retriesMax || clock.monotonic() + pause - began > RESPONDER_MS_MAX) {
-      if (isAway) remember(failures, url, clock.monotonic(), OTHERS_MAX);
-      return typeof answer === 'string' ? answer : `${shownUrl(url)} does not know the certificate`;
+    const pause = pauseMs(world, attempt, PAUSE_MS);
+    if (isProbe || attempt >= rules.retriesMax || clock.monotonic() + pause - began > RESPONDER_MS_MAX) {
+      if (answer instanceof Outage && !isProbe) remember(failures, url, clock.monotonic(), OTHERS_MAX);
+      return typeof answer === 'string' || answer instanceof Outage
+        ? answer
+        : `${shownUrl(url)} does not know the certificate`;
     }
     await timers.sleep(pause, world.signal);
   }
 }
 
 /** By GET, which caches know, and when that gives nothing by POST, which every responder knows. */
-async function answerOnce(
+async function askOnce(
   world: World,
   url: string,
   subject: Subject,
   { authorities, ageMsMax }: OcspRules,
-): Promise<{ readonly answer: Answer; readonly isAway: boolean }> {
+  ms: number,
+): Promise<Answer> {
   const request = await world.env.libraries.encodeOcspRequest(certificateId(world.env, subject));
   const accept = 'application/ocsp-response';
   const caPem = certificatesPem(unwrapped(authorities));
@@ -166,25 +174,29 @@ async function answerOnce(
     { method: 'POST', url, headers: { accept, 'content-type': 'application/ocsp-request' }, bytes: request },
   ] as const;
   let last: Answer = '';
-  let isAway = true;
   for (const way of ways) {
     try {
-      const { status, body } = await answerOf(world, { ...way, caPem }, ANSWER_MS_MAX);
-      isAway &&= AWAY_STATUSES.includes(status);
+      const { status, body } = await answerOnce(world, { ...way, caPem }, ms);
       const now = world.env.clock.now();
       last = await readVerdict(world.env, body, subject, now);
       const mayBeRevoked = isFinal(last) && last.status !== 'good';
       if (status !== 200 && !mayBeRevoked) last = `status ${status} from ${shownUrl(url)}`;
+      if (typeof last === 'string' && (isPassingStatus(status) || asksForRetry(body)))
+        last = new Outage(last);
       if (isFinal(last) && last.status === 'good' && ageMsMax > 0 && now - last.thisUpdate > ageMsMax) {
         last = 'the OCSP response is older than ocsp_this_update_max_age';
       }
     } catch (failure) {
-      const reason = reasonOf(failure);
-      if (reason === undefined) throw failure;
+      if (!(failure instanceof Outage)) throw failure;
       // A server that is not there has no other way in.
-      return { answer: reason, isAway };
+      return failure;
     }
     if (isFinal(last)) break;
   }
-  return { answer: last, isAway };
+  return last;
+}
+
+/** An OCSPResponse with nothing but the status internalError or tryLater (RFC 6960 section 4.2.1). */
+function asksForRetry(body: Bytes): boolean {
+  return /^30030a010[23]$/.test(toHex(body.subarray(0, 6)));
 }

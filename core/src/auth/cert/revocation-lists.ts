@@ -1,8 +1,9 @@
 /** auth/<mount>/crls and auth/<mount>/crls/{name}. */
 import { certRevocationList, certRevocationLists } from '@holdfast/api/endpoints/cert';
 import { utf8 } from '../../base/bytes.ts';
+import { statusAfterCheck } from '../../base/outage.ts';
 import { paceOf } from '../../base/pace.ts';
-import { badRequest, Fault } from '../../base/refusal.ts';
+import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { listNames } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
@@ -77,7 +78,7 @@ async function published(world: World, url: string): Promise<RevocationList> {
   try {
     return await fetchedList(world, url);
   } catch (failure) {
-    if (failure instanceof Fault) throw badRequest(failure.message);
+    if (failure instanceof Fault) throw new Refusal(statusAfterCheck(failure), failure.message);
     throw failure;
   }
 }

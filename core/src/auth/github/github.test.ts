@@ -5,6 +5,7 @@ import type { OperationName } from '@holdfast/api';
 import { utf8 } from '../../base/bytes.ts';
 import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
+import { waitedFor } from '../../base/testing/env.ts';
 import { nobodyOutside } from '../../base/testing/outside.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { testMounts } from '../../kernel/testing/mounts.ts';
@@ -28,7 +29,10 @@ async function githubWorld(config: object = {}) {
   Object.assign(node.core, { mounts });
 
   async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
+    const { status, body } = await waitedFor(
+      node.env,
+      node.ask(operation, path, { token: rootToken, ...asked }),
+    );
     return { ...(body as object), status } as Answer;
   }
   const post = (path: string, body: object, asked: Asked = {}) =>

@@ -1,4 +1,6 @@
 /** Keys that issuers publish as JSON Web Key Sets (RFC 7517). */
+
+import { Outage } from '../../base/outage.ts';
 import { shownUrl } from '../../base/outside.ts';
 import { Fault } from '../../base/refusal.ts';
 import { type Asking, membersOf, reasonOf } from './answer.ts';
@@ -26,7 +28,7 @@ export async function checkKeySet(world: Asking, page: Page): Promise<void> {
   await keySets.fetched(world, page);
 }
 
-/** Why no published key signed the token, or undefined when one did. */
+/** Why no published key signed the token, or undefined when one did. Throws Outage while that cannot be known. */
 export async function unsigned(world: Asking, token: SignedToken, page: Page): Promise<string | undefined> {
   try {
     if (await isSignedBy(world.env, token, await keySets.current(world, page))) return undefined;
@@ -37,6 +39,7 @@ export async function unsigned(world: Asking, token: SignedToken, page: Page): P
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
+    if (failure instanceof Outage) throw new Outage(`fetching keys: ${reason}`);
     return `fetching keys: ${reason}`;
   }
 }

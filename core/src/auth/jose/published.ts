@@ -9,6 +9,7 @@
 
 import type { Env } from '../../base/env.ts';
 import type { Slot } from '../../base/memory.ts';
+import { Outage } from '../../base/outage.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { Fault } from '../../base/refusal.ts';
 import { type Asking, documentAt } from './answer.ts';
@@ -115,7 +116,11 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
         if (recent.length >= RENEWALS_MAX) return undefined;
         entry.renewals = [...recent, now];
       }
-      return ask(world, page, entry);
+      return ask(world, page, entry).catch((failure: unknown) => {
+        // An outage does not count: at the limit, a token with a new key would be called invalid.
+        if (failure instanceof Outage) entry.renewals = entry.renewals.slice(0, RENEWALS_MAX - 1);
+        throw failure;
+      });
     },
     fetched: (world, page) => ask(world, page, entryOf(world, page)),
   };

@@ -1,11 +1,12 @@
 /** auth/<mount>/config. A write asks the issuer once, so that a wrong address is noticed by who gave it. */
 
 import { jwtConfig } from '@holdfast/api/endpoints/jwt';
+import { statusAfterCheck } from '../../base/outage.ts';
 import { shownUrl } from '../../base/outside.ts';
-import { badRequest } from '../../base/refusal.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { type Response, warned } from '../../logical/request.ts';
 import { membersOf, reasonOf } from '../jose/answer.ts';
 import { checkKeySet } from '../jose/key-set.ts';
 import { certificatesIn } from '../jose/pem.ts';
@@ -50,7 +51,7 @@ async function reached(what: string, work: () => Promise<unknown>): Promise<void
     await work();
   } catch (failure) {
     const reason = reasonOf(failure);
-    throw reason === undefined ? failure : badRequest(`${what}: ${reason}`);
+    throw reason === undefined ? failure : new Refusal(statusAfterCheck(failure), `${what}: ${reason}`);
   }
 }
 
@@ -58,7 +59,14 @@ async function handle({ view, fields }: Call): Promise<Response> {
   const before = await getConfig(view);
   const namespaceInState = fields.namespace_in_state ?? before?.namespaceInState ?? true;
   putConfig(view, { ...configOf(fields), namespaceInState });
-  return NO_CONTENT;
+  const losesClient = Boolean(before?.clientId) && fields.oidc_client_id === undefined;
+  return warned(
+    losesClient
+      ? [
+          'oidc_client_id and oidc_client_secret were removed, which ends OIDC logins: a write replaces the whole configuration.',
+        ]
+      : [],
+  );
 }
 
 function configOf(given: Call['fields']): Config {

@@ -74,7 +74,7 @@ test('an issuer that is gone or hangs does not end logins whose keys are known',
   await env.clock.advance(25 * 60 * 60_000);
   delete other.answer;
   const { status, errors } = await login();
-  assert.equal(status, 400);
+  assert.equal(status, 500);
   assert.match(errors[0] ?? '', /fetching keys: https:\/\/issuer.test is not responding/);
 });
 
@@ -85,8 +85,8 @@ test('nobody else waits for an issuer that hangs', async () => {
   const mine = await ask('read', 'auth/token/lookup-self');
   assert.equal(mine.status, 200);
   assert.equal(env.clock.sleeping() > 0, true, 'it still waits');
-  await env.clock.advance(10_000);
-  assert.deepEqual((await waiting).errors, ['error checking oidc discovery URL: no response within 10 s']);
+  await env.clock.advance(25_000);
+  assert.deepEqual((await waiting).errors, ['error checking oidc discovery URL: no response within 25 s']);
   delete other.answer;
   assert.equal((await login()).status, 200);
 });

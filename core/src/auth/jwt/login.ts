@@ -8,11 +8,11 @@ import { jwtLogin } from '@holdfast/api/endpoints/jwt';
 import { pastedText } from '@holdfast/api/text';
 import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
-import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
+import { Outage, statusAfter } from '../../base/outage.ts';
+import { badRequest, Fault, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
-import { reasonOf } from '../jose/answer.ts';
 import { unsigned } from '../jose/key-set.ts';
 import { audiencesOf, wrongClaim } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
@@ -82,14 +82,17 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
 
 async function reach({ config, jwt }: Question, world: World): Promise<Finding> {
   const token = readToken(jwt);
-  const wrong = typeof token === 'string' ? token : await wrongSignature(world, config, token);
-  if (typeof token === 'string' || wrong !== undefined) {
-    throw badRequest(`error validating token: error verifying token signature: ${wrong}`);
-  }
+  const refusal = (status: number, reason: string) =>
+    new Refusal(status, `error validating token: error verifying token signature: ${reason}`);
+  if (typeof token === 'string') throw refusal(400, token);
+  const wrong = await wrongSignature(world, config, token).catch((failure: unknown) => {
+    throw failure instanceof Fault ? refusal(statusAfter(failure), failure.message) : failure;
+  });
+  if (wrong !== undefined) throw refusal(400, wrong);
   return { config, token };
 }
 
-/** Why no key of the configuration signed the token; undefined when one did. */
+/** Why no key of the configuration signed the token; undefined when one did. Throws Fault when the keys are not known. */
 async function wrongSignature(world: World, config: Config, token: SignedToken): Promise<string | undefined> {
   const source = keySourceOf(world.instance, config);
   switch (source.kind) {
@@ -99,21 +102,21 @@ async function wrongSignature(world: World, config: Config, token: SignedToken):
     }
     case 'published': {
       const reasons = [];
+      let isComplete = true;
       for (const page of source.pages) {
-        const reason = await unsigned(world, token, page);
+        const reason = await unsigned(world, token, page).catch((failure: unknown) => {
+          if (!(failure instanceof Outage)) throw failure;
+          isComplete = false;
+          return failure.message;
+        });
         if (reason === undefined) return undefined;
         reasons.push(reason);
       }
-      return reasons.join('; ');
+      if (isComplete) return reasons.join('; ');
+      throw new Outage(reasons.join('; '));
     }
     case 'discovered':
-      try {
-        return await unsigned(world, token, (await discover(world, source.issuer)).keys);
-      } catch (failure) {
-        const reason = reasonOf(failure);
-        if (reason === undefined) throw failure;
-        return reason;
-      }
+      return unsigned(world, token, (await discover(world, source.issuer)).keys);
   }
 }
 

@@ -1,4 +1,6 @@
 /** What the API server of Kubernetes is asked for: whether a token is good, and what namespaces and accounts are like. */
+
+import { statusFault } from '../../base/outage.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { World } from '../../logical/reach.ts';
 import { answerOf, documentOf, membersOf } from '../jose/answer.ts';
@@ -106,7 +108,7 @@ async function ask(
     ...(body !== undefined && { body: JSON.stringify(body) }),
   });
   if (reply.status < 200 || reply.status > 299) {
-    throw new Fault(`the API server returned status ${reply.status} for ${path}`);
+    throw statusFault(reply.status, `the API server returned status ${reply.status} for ${path}`);
   }
   return membersOf(documentOf(reply));
 }

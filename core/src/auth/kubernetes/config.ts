@@ -5,8 +5,9 @@ import { getJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { announceAddress, httpDestinations } from '../../logical/new-address.ts';
 import { reaching, type World } from '../../logical/reach.ts';
-import { NO_CONTENT } from '../../logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../logical/request.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import { staticKeys } from '../jose/static-keys.ts';
 
@@ -49,13 +50,33 @@ export const configRoute = route(kubernetesConfig, {
   },
   update: reaching({
     ask: async (call) => configOf(call),
-    reach: checkAuthorities,
-    handle: async (call) => {
-      putJson(call.view, CONFIG, configOf(call));
-      return NO_CONTENT;
+    async reach(config, world) {
+      await checkAuthorities(config, world);
+      return usesPodToken(config) && Boolean((await world.outside.podFiles()).token);
     },
+    handle: store,
   }),
 });
+
+function usesPodToken({ reviewerJwt, disableLocal }: Config): boolean {
+  return reviewerJwt === '' && !disableLocal;
+}
+
+/** A write replaces everything, so the only secret that can follow a new host is the token of this server's pod. */
+async function store(call: Call, sendsPodToken: boolean): Promise<Response> {
+  const [before, config] = [await getConfig(call.view), configOf(call)];
+  putJson(call.view, CONFIG, config);
+  if (before === undefined) return NO_CONTENT;
+  const losesReviewer = before.reviewerJwt !== '' && !call.given.has('token_reviewer_jwt');
+  return warned([
+    ...announceAddress(call, {
+      secrets: [sendsPodToken && 'the service account token of its pod'],
+      before: httpDestinations(usesPodToken(before) ? [before.host] : []),
+      after: httpDestinations([config.host]),
+    }),
+    ...(losesReviewer ? ['token_reviewer_jwt was removed: a write replaces the whole configuration.'] : []),
+  ]);
+}
 
 /** Refusal 400 for what cannot work. */
 function configOf({ fields, env, instance }: Call): Config {

@@ -9,6 +9,7 @@ import { pastedText } from '@holdfast/api/text';
 import type { ReadTx } from '../../barrier/store.ts';
 import { inRanges } from '../../base/cidr.ts';
 import { matchesAny } from '../../base/glob.ts';
+import { OUTAGE_STATUS, Outage } from '../../base/outage.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../logical/context.ts';
 import { reaching, type World } from '../../logical/reach.ts';
@@ -80,7 +81,7 @@ async function reach({ jwt, ...rules }: Question, world: World): Promise<Finding
   const review = await reviewOf(world, server, jwt, account, asked).catch((failure: unknown) => {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
-    throw denied(world, reason, 'warn');
+    throw failure instanceof Outage ? unavailable(world, reason) : denied(world, reason, 'warn');
   });
   if (review.kind === 'rejected') throw denied(world, review.reason);
   const annotations = config.annotationsAsMetadata ? await metadataOf(world, server, jwt, account) : {};
@@ -91,6 +92,11 @@ async function reach({ jwt, ...rules }: Question, world: World): Promise<Finding
 function denied({ env }: World, reason: string, level: 'debug' | 'warn' = 'debug'): Refusal {
   env.log.named('auth.kubernetes').write(level, 'a login was refused', { reason });
   return permissionDenied();
+}
+
+function unavailable({ env }: World, reason: string): Refusal {
+  env.log.named('auth.kubernetes').write('warn', 'a request to the API server failed', { reason });
+  return new Refusal(OUTAGE_STATUS, 'the Kubernetes API server is unavailable; try again');
 }
 
 /** Refusal 403 for what is no token, or is signed by another key than the configuration has. */
@@ -120,6 +126,7 @@ async function checkAccount(
   try {
     if (selects(selector, await labelsOfNamespace(world, server, namespace))) return;
   } catch (failure) {
+    if (failure instanceof Outage) throw unavailable(world, failure.message);
     const reason = reasonOf(failure);
     throw reason === undefined ? failure : new Refusal(403, `${refused} err=${reason}`);
   }

@@ -17,12 +17,14 @@ import {
 } from '../../directory/connection.ts';
 import { hasRootAccount, rootAccount, rotate } from '../../directory/rotation.ts';
 import { refuseWith } from '../../directory/session.ts';
+import { connectionWarnings } from '../../directory/warnings.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../logical/request.ts';
 import { tokenAfter } from '../old-token-fields.ts';
 import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
-import { groupFilter, userFilter } from './filters.ts';
+import { checkFilters } from './filters.ts';
+import { GROUPS, USERS } from './mappings.ts';
 
 export type Config = Connection & { readonly token: TokenParameters };
 
@@ -38,8 +40,7 @@ async function changed(call: Call): Promise<Config> {
   const settings = { ...connection.settings, userattr: connection.settings.userattr.toLowerCase() };
   const rotationUrl = (fields.rotation_url ?? before?.rotationUrl ?? '').trim();
   urlsIn('rotation_url', rotationUrl);
-  userFilter(env, settings, 'name');
-  groupFilter(env, settings, 'name', 'cn=name');
+  checkFilters(env, settings, before?.settings);
   const { periodMs, cron } = connection.schedule;
   if (
     (periodMs > 0 || cron !== '') &&
@@ -58,11 +59,23 @@ async function changed(call: Call): Promise<Config> {
 
 async function store(call: Call): Promise<Response> {
   const config = await changed(call);
+  const warnings = [...(await connectionWarnings(call, config)), ...(await loginWarnings(call, config))];
   await storeConnection(call, config);
   const { userfilter, userattr } = config.settings;
   const filter = userfilter.toLowerCase();
   const considersAttribute = filter === '' || filter.includes('.userattr') || filter.includes(userattr);
-  return considersAttribute ? NO_CONTENT : { warnings: [ALIASES_MAY_COLLIDE] };
+  return warned(considersAttribute ? warnings : [ALIASES_MAY_COLLIDE, ...warnings]);
+}
+
+/** What the change does to people who log in today. */
+async function loginWarnings({ view }: Call, { settings }: Config): Promise<readonly string[]> {
+  const before = (await getConnection<Config>(view))?.settings;
+  if (before === undefined || before.case_sensitive_names === settings.case_sensitive_names) return [];
+  if ((await view.scan(USERS, 1)).length + (await view.scan(GROUPS, 1)).length === 0) return [];
+  const applies = settings.case_sensitive_names ? 'spelled as in the directory' : 'in lower case';
+  return [
+    `case_sensitive_names has changed: existing entries of users/ and groups/ apply only if they are ${applies}.`,
+  ];
 }
 
 async function read({ view }: Call): Promise<Response> {

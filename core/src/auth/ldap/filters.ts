@@ -2,6 +2,7 @@
 import { render } from '../../accounts/names/template.ts';
 import { TemplateError } from '../../accounts/names/template-syntax.ts';
 import type { Env } from '../../base/env.ts';
+import { encodeFilter, FilterError } from '../../base/ldap-filter.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
 import { inFilter } from '../../directory/names.ts';
@@ -28,6 +29,20 @@ export function groupFilter(env: Env, { groupfilter }: Settings, name: string, d
     Username: name,
     UserDN: dn,
   });
+}
+
+/** Refusal 400 for a filter that no login could use. One that is stored already does not block other changes. */
+export function checkFilters(env: Env, settings: Settings, before: Settings | undefined): void {
+  for (const [field, filter] of [
+    ['userfilter', userFilter(env, settings, 'name')],
+    ['groupfilter', groupFilter(env, settings, 'name', 'cn=name')],
+  ] as const) {
+    try {
+      if (settings[field] !== before?.[field]) encodeFilter(filter);
+    } catch (error) {
+      throw error instanceof FilterError ? badRequest(`invalid ${field}: ${error.message}`) : error;
+    }
+  }
 }
 
 /** The attributes that a filter compares with a value. */

@@ -6,7 +6,7 @@ import type { Env } from '../../base/env.ts';
 import type { Slot } from '../../base/memory.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
 import { isSameDn, isUsableName, parseDn } from '../../directory/names.ts';
-import { find, textsOf } from '../../directory/session.ts';
+import { allTextsOf, find } from '../../directory/session.ts';
 import type { World } from '../../logical/reach.ts';
 import { groupFilter } from './filters.ts';
 
@@ -27,24 +27,22 @@ export async function groupsOf(
   let entries: readonly Entry[] = [];
   if (settings.use_token_groups) entries = await tokenGroups(session, settings, dn);
   else if (searchesGroupDn(settings)) {
-    const filter = groupFilter(env, settings, name, dn);
-    const pageSize = Math.max(0, settings.max_page_size);
-    entries = await find(session, settings, {
+    // memberUid is compared by case, and uid is not.
+    const names = settings.case_sensitive_names ? [name] : [name, name.toLowerCase()];
+    const query = {
       base: settings.groupdn,
       scope: 'sub',
-      filter,
-      attributes: [attribute],
-      pageSize,
-    });
+      pageSize: Math.max(0, settings.max_page_size),
+    } as const;
+    for (const filter of new Set(names.map((one) => groupFilter(env, settings, one, dn))))
+      entries = entries.concat(await find(session, settings, { ...query, filter, attributes: [attribute] }));
   }
-  const values = bounded(entries).flatMap((entry) => {
-    // Active Directory sends the first part of a long list as `memberOf;range=0-1499`.
-    if ([...entry.attributes.keys()].some((key) => key.includes(';range=')))
-      throw new DirectoryFailure('refused', `${attribute} has too many values; use use_token_groups`);
-    const own = textsOf(entry, attribute);
+  const values: string[] = [];
+  for (const entry of bounded([...new Map(entries.map((one) => [one.dn, one])).values()])) {
+    const own = bounded(await allTextsOf(session, settings, entry, attribute));
     // With groupattr=memberOf the search finds the user's own entry, which is no group.
-    return own.length > 0 || isSameDn(entry.dn, dn) ? own : [entry.dn];
-  });
+    values.push(...(own.length > 0 || isSameDn(entry.dn, dn) ? own : [entry.dn]));
+  }
   return [...new Set(bounded(values).map((value) => groupName(value, settings)))].filter(isUsableName);
 }
 

@@ -41,7 +41,7 @@ test('every spelling of a name gets the same policies and entity, with a search 
       const { policies, entity_id, metadata } = await login(name);
       assert.deepEqual(
         [policies, entity_id, metadata],
-        [first.policies, first.entity_id, first.metadata],
+        [first.policies, first.entity_id, { username: 'Ann' }],
         name,
       );
     }
@@ -142,11 +142,15 @@ test('a policy template sees the name of the login', async () => {
   const policy = `path "home/{{identity.entity.aliases.${accessor}.metadata.name}}" { capabilities = ["read"] }`;
   await must('update', 'sys/policies/acl/dev', { policy });
   await write('config', { token_ttl: 60 });
-  const { client_token: token, lease_duration: ttl } = await login('ANN');
-  const { json } = await callAs(token, 'update', 'sys/capabilities-self', {
-    paths: ['home/ann', 'home/ANN'],
-  });
-  assert.deepEqual([json['home/ann'], json['home/ANN'], ttl], [['read'], ['deny'], 60]);
+  for (const [typed, folder] of [
+    ['Ann', 'home/Ann'],
+    ['ann', 'home/ann'],
+    ['ANN', 'home/Ann'],
+  ] as const) {
+    const { client_token: token, lease_duration: ttl } = await login(typed);
+    const { json } = await callAs(token, 'update', 'sys/capabilities-self', { paths: [folder, 'home/ANN'] });
+    assert.deepEqual([json[folder], json['home/ANN'], ttl], [['read'], ['deny'], 60]);
+  }
 });
 
 test('an outage or a wrong bind password locks nobody out, and causes no guessing', async () => {
@@ -188,6 +192,8 @@ test('a mistake in the configuration is refused, and changes nothing', async () 
     { userattr: 'cn=*)(uid' },
     { userfilter: '({{.Name}})' },
     { groupfilter: '{{' },
+    { userfilter: '(&(cn={{.Username}})' },
+    { groupfilter: `${'(!'.repeat(15_000)}(a=b)${')'.repeat(15_000)}` },
     { rotation_policy: 'any' },
     { rotation_period: 60, ...DIRECT },
   ]) {

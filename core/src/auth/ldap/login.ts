@@ -96,7 +96,8 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
   const config = await configFor(view, finding);
   checkAddress(config, request.remoteAddress);
   const alias = aliasOf(config, person);
-  const name = storedName(config, person.name);
+  // Vault shows the name as it was typed. Here a user can choose only between the entry's spelling and lower case.
+  const name = fields.username === storedName(config, person.name) ? fields.username : person.name;
   const { policies, groups } = await rightsOf(view, config, person);
   return {
     data: {},

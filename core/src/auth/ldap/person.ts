@@ -4,10 +4,19 @@
  * A directory accepts many spellings of one name. Policies and aliases therefore use the spelling that the entry has, never
  * the one that was typed.
  */
-import type { DirectorySession, Entry } from '../../base/directories.ts';
+
+import { toHex } from '../../base/bytes.ts';
+import {
+  DirectoryFailure,
+  type DirectorySession,
+  type Entry,
+  failedAs,
+  WHO_AM_I,
+} from '../../base/directories.ts';
+import { badRequest } from '../../base/refusal.ts';
 import type { Root, Settings } from '../../directory/connection.ts';
 import { DEFAULT_SETTINGS } from '../../directory/connection.ts';
-import { folded, inDn, inFilter, isUsableName, normalized } from '../../directory/names.ts';
+import { folded, inDn, inFilter, isSameDn, isUsableName, normalized } from '../../directory/names.ts';
 import { bindAsRoot } from '../../directory/root.ts';
 import { hasRootAccount } from '../../directory/rotation.ts';
 import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
@@ -33,6 +42,8 @@ export type Person = {
 
 /** `isKnown`: a search has found the user. */
 export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
+
+const PLAIN_NAME = /^[!-~]+(?: [!-~]+)*$/;
 
 /** Rejects with DirectoryFailure when the directory gives no verdict on the password. */
 export async function authenticate(world: World, root: Root, given: Credentials): Promise<Person | Denied> {
@@ -71,7 +82,7 @@ async function searchAndBind(
     filter,
     attributes: namingAttributes(settings, filter),
   } as const;
-  const entry = theOnly(await find(session, settings, query));
+  const entry = theOnly(await find(session, settings, query, missingUserDn));
   if (entry === undefined) return { kind: 'denied', isKnown: false };
   if ((await denialOf(session, entry.dn, password)) !== undefined) return { kind: 'denied', isKnown: true };
   if (hasRootAccount(root) || textsOf(entry, userAttribute(settings)).length > 0) return entry;
@@ -100,15 +111,54 @@ async function bindAndRead(
   const byAccountName = settings.enable_samaccountname_login ? `(sAMAccountName=${inFilter(name)})` : '';
   const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
   const query = upndomain === '' ? { base: dn } : ({ base: userdn, scope: 'sub', filter: byName } as const);
-  const entry = theOnly(await find(session, settings, { ...query, attributes }));
+  // A reason shows that the password was right, so it is only for names whose wrong passwords the lockout counts together.
+  const mayTell = upndomain !== '' && PLAIN_NAME.test(name);
+  const entry = theOnly(
+    await find(session, settings, { ...query, attributes }, mayTell ? missingUserDn : undefined),
+  );
+  if (entry === undefined && mayTell)
+    throw badRequest('ldap operation failed: userdn has no entry for this user, or several');
   if (entry === undefined) return { kind: 'denied', isKnown: true };
   // An entry outside of userdn may have the principal name, and so the password that was accepted.
   const isBound =
     upndomain === '' || textsOf(entry, 'userPrincipalName').some((one) => folded(one) === folded(principal));
   const isAllowed =
-    (isBound || (await denialOf(session, entry.dn, password)) === undefined) &&
+    (isBound ||
+      (await isBoundAs(session, settings, entry.dn)) ||
+      (await denialOf(session, entry.dn, password)) === undefined) &&
     (!isRestricted || (await find(session, settings, { base: entry.dn, filter: restriction })).length === 1);
   return isAllowed ? entry : { kind: 'denied', isKnown: true };
+}
+
+/** A mistake of the configuration, which must not lock users out. */
+function missingUserDn(): never {
+  throw new DirectoryFailure('refused', 'userdn does not exist, or the directory hides it');
+}
+
+/** Whether the directory confirms it. That saves a second bind, which a one-time password would fail. */
+async function isBoundAs(session: DirectorySession, settings: Settings, dn: string): Promise<boolean> {
+  try {
+    const [server] = await find(session, settings, {
+      base: '',
+      attributes: ['tokenGroups', 'supportedExtension'],
+    });
+    if (server === undefined) return false;
+    // Active Directory lists the SIDs of the session there, among them that of its account.
+    const sids = server.attributes.get('tokengroups')?.map(toHex) ?? [];
+    if (sids.length > 0) {
+      const [entry] = await find(session, settings, {
+        base: dn,
+        filter: '(objectClass=user)',
+        attributes: ['objectSid'],
+      });
+      return entry?.attributes.get('objectsid')?.some((sid) => sids.includes(toHex(sid))) === true;
+    }
+    const bound = textsOf(server, 'supportedExtension').includes(WHO_AM_I) ? await session.whoAmI() : '';
+    return bound.startsWith('dn:') && isSameDn(bound.slice('dn:'.length), dn);
+  } catch (error) {
+    if (failedAs(error, 'refused')) return false;
+    throw error;
+  }
 }
 
 /** userattr first. */
@@ -130,7 +180,7 @@ function spellingOf(entry: Entry, settings: Settings, typed: string): string | u
   const similar = values
     .flatMap((value) => [value, value.replace(/@[^@]*$/, '')])
     .filter((value) => folded(value) === folded(typed));
-  if (similar.length === 0) return /^[!-~]+(?: [!-~]+)*$/.test(typed) ? typed.toLowerCase() : undefined;
+  if (similar.length === 0) return PLAIN_NAME.test(typed) ? typed.toLowerCase() : undefined;
   // OpenLDAP tells "josé" from "jose", so of an entry with both, one may be the login name of somebody else.
   const isAmbiguous = new Set(similar.map(normalized)).size > 1;
   return similar.find((value) => !isAmbiguous || normalized(value) === normalized(typed));

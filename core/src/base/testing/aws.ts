@@ -8,6 +8,7 @@ import {
   type AwsFailureKind,
   type AwsKeys,
   type AwsParameters,
+  type AwsRetries,
 } from '../aws.ts';
 import type { Clock } from '../env.ts';
 import { fieldOf, itemsAt, textAt } from '../parsed.ts';
@@ -68,6 +69,12 @@ export class FakeAws implements Aws {
     const session = this.#sessions.get(accessKeyId);
     return user ? arnOf(user) : session && fits(session.keys) ? session.arn : undefined;
   }
+
+  /** Without pauses. */
+  readonly retries = (retriesMax: number): AwsRetries => {
+    let left = retriesMax < 0 ? 3 : retriesMax;
+    return async ({ kind }) => kind !== 'refused' && kind !== 'denied' && left-- > 0;
+  };
 
   async call(call: AwsCall): Promise<AwsAnswer> {
     this.calls.push(call);
@@ -191,7 +198,7 @@ export class FakeAws implements Aws {
   }
 
   #group(given: AwsParameters) {
-    return this.groups.get(textAt(given, 'GroupName')) ?? refuse('NoSuchEntity');
+    return this.groups.get(textAt(given, 'GroupName')) ?? refuse('NoSuchEntity', 'the group cannot be found');
   }
 
   #session(given: AwsParameters, arn: string): object {
@@ -235,6 +242,6 @@ function done(wasThere: unknown): AwsAnswer {
   return wasThere ? {} : refuse('NoSuchEntity');
 }
 
-function refuse(code: string): never {
-  throw new AwsFailure('refused', `${code}: the call was refused`, code);
+export function refuse(code: string, reason = 'the call was refused'): never {
+  throw new AwsFailure('refused', `${code}: ${reason}`, code);
 }

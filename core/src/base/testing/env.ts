@@ -200,3 +200,13 @@ function recordingMetrics(): TestEnv['metrics'] {
     },
   };
 }
+
+/** Lets time pass until `work` ends. */
+export async function waitedFor<T>({ clock }: TestEnv, work: Promise<T>): Promise<T> {
+  let isOver = false;
+  void Promise.allSettled([work]).then(() => {
+    isOver = true;
+  });
+  for (await untilIdle(); !isOver; ) await clock.advance(500);
+  return work;
+}

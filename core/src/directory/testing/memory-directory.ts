@@ -5,6 +5,7 @@ import {
   type Directories,
   DirectoryFailure,
   type DirectorySession,
+  type DirectoryTarget,
   type Entry,
   RESULT,
   type Search,
@@ -44,6 +45,8 @@ export class MemoryDirectory implements Directories {
   /** A search with more matches fails. */
   sizeLimit = Number.POSITIVE_INFINITY;
   lastUrls: readonly string[] = [];
+  /** Stands between a mount and each session. */
+  relay = (session: DirectorySession, _target: DirectoryTarget) => session;
   binds = 0;
   failedBinds = 0;
   /** Runs once, before the next change. */
@@ -83,8 +86,8 @@ export class MemoryDirectory implements Directories {
 
   readonly keyPairProblem = async () => undefined;
 
-  readonly session: Directories['session'] = async ({ urls }, _signal, work) => {
-    this.lastUrls = urls;
+  readonly session: Directories['session'] = async (target, _signal, work) => {
+    this.lastUrls = target.urls;
     if (this.isAway) throw new DirectoryFailure('unreached', 'directory.test is away');
     let bound = '';
     const session: DirectorySession = {
@@ -101,6 +104,7 @@ export class MemoryDirectory implements Directories {
       bindAnonymously: async () => {
         bound = '';
       },
+      whoAmI: async () => `dn:${bound}`,
       search: async (search) => {
         const entries = this.#search(search);
         if (entries.length <= this.sizeLimit) return entries;
@@ -113,7 +117,7 @@ export class MemoryDirectory implements Directories {
         this.#once('afterChange');
       },
     };
-    return work(session);
+    return work(this.relay(session, target));
   };
 
   #once(name: 'beforeChange' | 'afterChange'): void {
@@ -170,6 +174,7 @@ function matches(tokens: string[], values: Values): boolean {
     .map((part) =>
       prepared(part.replace(/\\(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)))),
     );
+  if (name === 'memberUid') return values['memberuid']?.includes(pattern) === true;
   const stored = (values[name.toLowerCase()] ?? []).map(prepared);
   return stored.some((value) => (more.length > 0 ? value.startsWith(start) : value === start));
 }

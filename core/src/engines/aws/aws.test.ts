@@ -42,7 +42,7 @@ test('a failure at any call leaves no user, and never costs somebody else theirs
   for (const action of ['CreateUser', 'PutUserPolicy', 'CreateAccessKey']) {
     for (const kind of ['refused', 'unreached', 'lost'] as const) {
       aws.intercept = (call) => (call.action === action ? kind : undefined);
-      await refused(a.read('aws/creds/reader'), /^Error /);
+      await refused(a.read('aws/creds/reader'), /^Error /, kind === 'refused' ? 400 : 500);
     }
   }
   aws.intercept = () => undefined;
@@ -50,7 +50,7 @@ test('a failure at any call leaves no user, and never costs somebody else theirs
   assert.match(fixed.text('warnings'), /cannot find such users/);
   await refused(a.read('aws/creds/reader'), /EntityAlreadyExists/);
   aws.intercept = ({ action }) => (action === 'CreateUser' ? 'unreached' : undefined);
-  await refused(a.read('aws/creds/reader'), /unreached/);
+  await refused(a.read('aws/creds/reader'), /unreached/, 500);
   await pass(62);
   assert.deepEqual([...aws.users.keys()], ['engine', 'app']);
 });

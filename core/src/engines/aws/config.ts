@@ -2,16 +2,17 @@
 
 import { awsRootConfig } from '@holdfast/api/endpoints/aws';
 import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
-import { changedKeys, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
+import { changedKeys, keptCredentials, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
 import { stillValid } from '../../accounts/aws-root-rotation.ts';
 import { changedSchedule, seconds } from '../../accounts/schedule.ts';
 import { putJson } from '../../barrier/json-entry.ts';
 import { isAwsEndpoint, isAwsRegion } from '../../base/aws.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
-import type { Response } from '../../logical/request.ts';
+import { announceAddress, httpDestinations } from '../../logical/new-address.ts';
+import { type Response, warned } from '../../logical/request.ts';
 import { findAccount, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
-import { checkSize, warned } from './entry.ts';
+import { checkSize } from './entry.ts';
 import { checkTemplate, templateOf } from './names.ts';
 import { isScheduled } from './root-rotation.ts';
 
@@ -21,7 +22,8 @@ const FALLBACKS_MAX = 16;
 
 async function update(call: Call): Promise<Response> {
   const { view, env, fields } = call;
-  const { root, settings: old } = (await findAccount(view)) ?? UNCONFIGURED;
+  const account = await findAccount(view);
+  const { root, settings: old } = account ?? UNCONFIGURED;
   const settings = await changedSettings(call, old);
   const keys = changedKeys(fields, root.keys);
   checkSize({ settings, keys });
@@ -36,10 +38,20 @@ async function update(call: Call): Promise<Response> {
     warnings.push('The engine cannot call AWS until both access_key and secret_key are set.');
   else if (keys.accessKeyId !== root.keys.accessKeyId && keys.secretAccessKey === root.keys.secretAccessKey)
     warnings.push('access_key has changed, but secret_key is still that of the previous key.');
+  if (account !== undefined) {
+    const secrets = keptCredentials(fields.secret_key, keys);
+    warnings.push(
+      ...announceAddress(call, { secrets, before: destinationsOf(old), after: destinationsOf(settings) }),
+    );
+  }
   putJson(view, SETTINGS, settings);
   warnings.push(...setRootKey(view, root, keys, env.clock.now()));
   if (isScheduled(settings) || isScheduled(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
   return warned(warnings);
+}
+
+function destinationsOf({ iamEndpoint, stsEndpoint, stsFallbacks }: Settings) {
+  return httpDestinations([iamEndpoint, stsEndpoint, ...stsFallbacks.map(({ endpoint }) => endpoint)]);
 }
 
 async function changedSettings(call: Call, old: Settings): Promise<Settings> {

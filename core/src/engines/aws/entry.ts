@@ -1,6 +1,5 @@
 /** What holds for every write of settings and roles. */
 import { badRequest } from '../../base/refusal.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
 
 /** IAM takes a policy of up to this length. */
 const ENTRY_LENGTH_MAX = 128 * 1024;
@@ -17,8 +16,4 @@ export function checkName(name: string): void {
       'a role name has up to 128 letters, digits and "_", and may have ".", "@" and "-" between them',
     );
   }
-}
-
-export function warned(warnings: readonly string[]): Response {
-  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
 }

@@ -1,14 +1,16 @@
 /** Dynamic IAM users: created after their lease is stored (docs/decisions/0027-secrets-made-outside.md), and deleted with it. */
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
-import { createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
+import { awsStatus, createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
 import { failure } from '../../accounts/failure.ts';
 import { refuseDeleted } from '../../accounts/found-users.ts';
+import { despiteLag, mayLag } from '../../accounts/lag.ts';
 import { serialHasher } from '../../accounts/names/mark.ts';
 import { currentEpoch, getSeed } from '../../accounts/seed.ts';
 import { getUserState, setUserState, takeSerial, type UserId } from '../../accounts/serials.ts';
-import { AwsFailure, type AwsKeys } from '../../base/aws.ts';
+import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../../base/aws.ts';
+import { OUTAGE_STATUS } from '../../base/outage.ts';
 import { textAt } from '../../base/parsed.ts';
-import { badRequest } from '../../base/refusal.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { AwsClient } from '../../logical/aws-client.ts';
 import type { Backend } from '../../logical/backend.ts';
 import type { Context } from '../../logical/context.ts';
@@ -27,6 +29,8 @@ export type User = UserId & {
   readonly role: string;
   /** The name carries a mark, so nobody else has it. */
   readonly isUnique: boolean;
+  /** ms since 1970. Absent in the leases of version 0.2.0. */
+  readonly createTime?: number;
   /** Only in the lease that is stored ahead: the end that the client is about to be told, ms since 1970. */
   readonly intendedEnd?: number;
 };
@@ -66,7 +70,12 @@ export async function orderUser(
   const id = await takeSerial(call, CONNECTION);
   const hash = serialHasher(env.crypto, await getSeed(view), CONNECTION, id.epoch)(id.serial);
   const namer = { settings: account.settings, hash, roleName: fields.name };
-  const user = { ...id, role: fields.name, ...userName(env, namer, caller?.token.displayName ?? '') };
+  const user = {
+    ...id,
+    role: fields.name,
+    createTime: now,
+    ...userName(env, namer, caller?.token.displayName ?? ''),
+  };
   if (user.isUnique) setUserState(view, user, 'intended');
   await keepAccount(view);
   return { kind: 'user', account, role, user, life, maxTtlMs: times.maxTtlMs };
@@ -74,24 +83,25 @@ export async function orderUser(
 
 /** A refusal other than NothingMade leaves the user to the lease that was stored ahead. */
 export async function createUser(order: UserOrder, world: World): Promise<Response> {
-  const { account, role, user, life, maxTtlMs } = order;
+  const { account, user, life, maxTtlMs } = order;
   const iam = iamOf(world, account);
-  const nothingMade = async ({ message }: AwsFailure) => {
+  const nothingMade = async (error: AwsFailure) => {
     await world.write(async (view) => setUserState(view, user, undefined));
-    return new NothingMade(400, message);
+    return new NothingMade(awsStatus(error), error.message);
   };
-  const PermissionsBoundary = role.permissions_boundary_arn || undefined;
-  await iam('CreateUser', { UserName: user.name, Path: role.user_path || '/', PermissionsBoundary })
+  await addUser(iam, order)
     .catch(explained('Error creating IAM user'))
     .catch(async (error: unknown) => {
       if (!(error instanceof AwsFailure)) throw error;
-      throw error.kind === 'lost' ? badRequest(error.message) : await nothingMade(error);
+      throw error.kind === 'lost' ? new Refusal(OUTAGE_STATUS, error.message) : await nothingMade(error);
     });
   // A name without a mark may be somebody else's until AWS has created it.
   if (!user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
-  const keys = await equip(iam, order).catch(async (error: unknown) => {
+  const isLag = (error: unknown) => isUnknown(user, error);
+  const patient: AwsClient = (...call) => despiteLag(world, isLag, () => iam(...call));
+  const keys = await equip(patient, order).catch(async (error: unknown) => {
     if (!(error instanceof AwsFailure)) throw error;
-    if (error.kind !== 'refused') throw badRequest(error.message);
+    if (error.kind !== 'refused' || isLag(error)) throw new Refusal(OUTAGE_STATUS, error.message);
     await deleteUser(iam, user.name).catch(refusedAs(() => badRequest(error.message)));
     throw await nothingMade(error);
   });
@@ -100,6 +110,25 @@ export async function createUser(order: UserOrder, world: World): Promise<Respon
     lease: { ttlMs: life.ttlMs, maxTtlMs, renewable: true, internal: user },
     warnings: life.warnings,
   };
+}
+
+/** Only a unique name shows that an existing user comes from a lost attempt, so no other is tried again. */
+async function addUser(iam: AwsClient, { role, user }: UserOrder): Promise<void> {
+  const PermissionsBoundary = role.permissions_boundary_arn || undefined;
+  const parameters = { UserName: user.name, Path: role.user_path || '/', PermissionsBoundary };
+  let isRepeated = false;
+  const noteRetry = async () => {
+    isRepeated = true;
+  };
+  await iam('CreateUser', parameters, user.isUnique ? noteRetry : undefined).catch((error: unknown) => {
+    if (!isRepeated || !hasAwsCode(error, 'EntityAlreadyExists')) throw error;
+  });
+}
+
+/** IAM has the same code for a missing policy or group, and tells them apart only in its text. */
+function isUnknown({ name }: User, error: unknown): boolean {
+  if (!hasAwsCode(error, 'NoSuchEntity')) return false;
+  return !/NoSuchEntity.*\b(?:policy|group)\b/i.test(String(error).replaceAll(name, ''));
 }
 
 /** The key comes last, so that it never works without a policy or tag that restricts it. */
@@ -115,18 +144,38 @@ async function equip(iam: AwsClient, { role, user }: UserOrder): Promise<AwsKeys
     await iam('AddUserToGroup', { UserName, GroupName }).catch(explained('Error adding user to group'));
   const Tags = tagsOf(role.iam_tags);
   if (Tags.length > 0) await iam('TagUser', { UserName, Tags }).catch(explained('Error adding tags to user'));
-  return createKey(iam, UserName).catch(explained('Error creating access keys'));
+  return createKey(iam, UserName, []).catch(explained('Error creating access keys'));
 }
 
-/** Succeeds for a user that is gone already. */
+/** Fails with NoSuchEntity for a user that IAM does not know. */
 async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
   for (const [list, field, name, remove] of BELONGINGS) {
-    const items = await listAll(iam, list, { UserName }, field).catch(unlessGone);
-    if (items === undefined) return;
-    for (const item of items)
+    for (const item of await listAll(iam, list, { UserName }, field))
       await iam(remove, { UserName, [name]: textAt(item) || textAt(item, name) }).catch(unlessGone);
   }
-  await iam('DeleteUser', { UserName }).catch(unlessGone);
+  await iam('DeleteUser', { UserName }).catch((error: unknown) =>
+    // IAM knew the user a moment ago, so the lost attempt has deleted it.
+    awsFailedAs(error, 'lost') ? unlessGone(error) : Promise.reject(error),
+  );
+}
+
+async function revokeUser(user: User, world: World): Promise<void> {
+  const state = await world.read((view) => getUserState(view, user));
+  if (!user.isUnique && state === undefined) return;
+  const iam = iamOf(world, await world.read(getAccount));
+  const isDeleted = state === undefined && user.epoch === currentEpoch(world);
+  if (isDeleted || !mayLag(world.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
+  else {
+    // A list that lags behind leaves something on the user, which IAM reports as a conflict.
+    const isLag = (error: unknown) =>
+      hasAwsCode(error, 'NoSuchEntity') || hasAwsCode(error, 'DeleteConflict');
+    await despiteLag(world, isLag, () => deleteUser(iam, user.name)).catch((error: unknown) =>
+      isLag(error)
+        ? explained('the user is new, and IAM may not show all of it yet')(error)
+        : Promise.reject(error),
+    );
+  }
+  await world.write(async (view) => setUserState(view, user, undefined));
 }
 
 function isUser(internal: Json): internal is User {
@@ -135,10 +184,7 @@ function isUser(internal: Json): internal is User {
 
 export const userLeases: NonNullable<Backend['secrets']> = {
   async revoke(user, world) {
-    if (!isUser(user)) return;
-    if (!user.isUnique && (await world.read((view) => getUserState(view, user))) === undefined) return;
-    await deleteUser(iamOf(world, await world.read(getAccount)), user.name).catch(refusedAs(failure));
-    await world.write(async (view) => setUserState(view, user, undefined));
+    if (isUser(user)) await revokeUser(user, world).catch(refusedAs(failure));
   },
   serialOf: (user) => (isUser(user) ? user : undefined),
   async times(user, view) {

@@ -59,7 +59,7 @@ export async function searchLostUsers(world: World, mount: MountEntry): Promise<
       return async ({ id, hash, found: { name } }) => {
         const role = await likeliestRole(env, { settings: account.settings, hash }, roles, name, pace);
         if (role === undefined) return undefined;
-        const user: User = { ...id, name, role, isUnique: true };
+        const user: User = { ...id, name, role, isUnique: true, createTime: madeBy };
         return { user, expireTime: lifeOf(times, limits, madeBy).expireTime };
       };
     },

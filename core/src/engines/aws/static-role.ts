@@ -34,7 +34,12 @@ export type StaticKey = {
 };
 
 /** The keys of a deleted role, until AWS has deleted them. */
-export type RetiredKeys = { readonly role: StaticRole; readonly keyIds: readonly string[] };
+export type RetiredKeys = {
+  readonly role: StaticRole;
+  readonly keyIds: readonly string[];
+  /** When the newest was created. Version 0.2.0 did not store it. */
+  readonly time?: number;
+};
 
 export const STATIC_ROLES = 'static-role/';
 export const STATIC_KEYS = 'static-key/';
@@ -69,7 +74,11 @@ export async function retireRole(view: Tx, name: string): Promise<string | undef
   await setPlan(view, `static/${name}`, undefined);
   if (key === undefined) return undefined;
   const { accessKeyId: id } = key.keys;
-  const retired: RetiredKeys = { role, keyIds: [id, ...(key.previousKeyId ? [key.previousKeyId] : [])] };
+  const retired: RetiredKeys = {
+    role,
+    time: key.time,
+    keyIds: [id, ...(key.previousKeyId ? [key.previousKeyId] : [])],
+  };
   putJson(view, RETIRED + id, retired);
   await setPlan(view, `retired/${id}`, AT_ONCE);
   return id;

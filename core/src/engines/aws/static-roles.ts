@@ -13,8 +13,8 @@ import { rfc3339 } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
-import type { Response } from '../../logical/request.ts';
-import { checkName, checkSize, warned } from './entry.ts';
+import { type Response, warned } from '../../logical/request.ts';
+import { checkName, checkSize } from './entry.ts';
 import {
   getStaticKey,
   getStaticRole,

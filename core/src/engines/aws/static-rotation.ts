@@ -9,8 +9,11 @@ import { setPlan } from '../../accounts/agenda.ts';
 import { createKey, deleteKey, keysIn, type ListedKey, listKeys } from '../../accounts/aws-iam.ts';
 import { getRootKey } from '../../accounts/aws-root-key.ts';
 import { failure } from '../../accounts/failure.ts';
+import { despiteLag, mayLag } from '../../accounts/lag.ts';
+import { exclusively } from '../../accounts/locks.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
 import { getJson, putJson } from '../../barrier/json-entry.ts';
+import { AwsFailure, awsFailedAs, hasAwsCode } from '../../base/aws.ts';
 import { textAt } from '../../base/parsed.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { hasElapsed } from '../../base/steady-clock.ts';
@@ -37,6 +40,8 @@ export type Inspected = {
 };
 
 const KEYS_OF_USER_MAX = 2;
+/** Between two looks for a new key that IAM does not list yet. */
+const LAG_PAUSE_MS = 10_000;
 /** The shortest that STS grants. */
 const SESSION_SECONDS = 900;
 
@@ -64,6 +69,9 @@ export async function attendStatic(world: World, name: string): Promise<number |
   if (role === undefined) return undefined;
   const user = await inspect(world, role, role.userId);
   const listed = user.keys.find(({ id }) => id === key?.keys.accessKeyId);
+  const isNewest = key !== undefined && user.keys.every(({ createTime }) => createTime <= key.time);
+  if (listed === undefined && isNewest && key.epoch === currentEpoch(world) && mayLag(world.env, key.time))
+    return world.env.clock.now() + LAG_PAUSE_MS;
   if (key === undefined || listed === undefined) return rotateStatic(world, name, role, user);
   let { expireTime } = key;
   // A newer key is a rotation of the former primary. Applications hold it, so it gets its period too.
@@ -88,8 +96,12 @@ export async function rotateStatic(
   const others = keys.filter(({ id }) => id !== storedId);
   // Before the user's own key goes one that an interrupted attempt has left.
   const spare = others.find(({ id }) => !role.priorKeyIds.includes(id)) ?? others[0];
-  if (keys.length >= KEYS_OF_USER_MAX && spare !== undefined) await deleteKey(iam, role.username, spare.id);
-  const created = await createKey(iam, role.username);
+  const needsRoom = keys.length >= KEYS_OF_USER_MAX && spare !== undefined;
+  if (needsRoom) await deleteKey(iam, role.username, spare.id);
+  const priorIds = [...role.priorKeyIds, ...keys.map(({ id }) => id)];
+  const isLag = (error: unknown) =>
+    needsRoom && hasAwsCode(error, 'LimitExceeded') && awsFailedAs(error, 'refused');
+  const created = await despiteLag(world, isLag, () => createKey(iam, role.username, priorIds));
   const time = world.env.clock.now();
   const expireTime = time + role.periodMs;
   const key = { keys: created, ...(storedId && { previousKeyId: storedId }), time, expireTime };
@@ -97,14 +109,24 @@ export async function rotateStatic(
   return expireTime;
 }
 
-/** Deletes the keys of a deleted role in AWS. */
-export async function deleteRetired(world: World, id: string): Promise<undefined> {
+/** Deletes the keys of a deleted role in AWS. The lock keeps the job from taking the request's deletion for lag. */
+export function deleteRetired(world: World, id: string): Promise<undefined> {
+  return exclusively(world, RETIRED + id, () => deleteKeys(world, id));
+}
+
+async function deleteKeys(world: World, id: string): Promise<undefined> {
   const retired = await world.read((view) => getJson<RetiredKeys>(view, RETIRED + id));
   if (retired === undefined) return;
   const iam = await iamFor(world, retired.role);
   const root = await world.read(getRootKey);
+  const unknown: string[] = [];
   for (const keyId of retired.keyIds)
-    if (keyId !== root.keys.accessKeyId) await deleteKey(iam, retired.role.username, keyId);
+    if (keyId !== root.keys.accessKeyId && !(await deleteKey(iam, retired.role.username, keyId)))
+      unknown.push(keyId);
+  if (unknown.length > 0 && mayLag(world.env, retired.time)) {
+    await world.write(async (view) => putJson(view, RETIRED + id, { ...retired, keyIds: unknown }));
+    throw new AwsFailure('refused', `the key ${unknown[0]} is new, and IAM may not show it yet`);
+  }
   await world.write(async (view) => {
     view.delete(RETIRED + id);
     await setPlan(view, `retired/${id}`, undefined);

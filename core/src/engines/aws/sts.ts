@@ -81,7 +81,7 @@ function roleArnOf({ role_arn: asked, name }: Call['fields'], { role_arns: allow
 export function createToken(order: TokenOrder, world: World): Promise<Response> {
   return requestToken(order, world)
     .catch(explained(order.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))
-    .catch(refusedAs((reason) => new NothingMade(400, reason)));
+    .catch(refusedAs((reason, status) => new NothingMade(status, reason)));
 }
 
 async function requestToken(order: TokenOrder, world: World): Promise<Response> {

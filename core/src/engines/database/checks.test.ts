@@ -1,6 +1,7 @@
 /** Writes that would break a password or a rotation are refused, or say so. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitedFor } from '../../base/testing/env.ts';
 import type { Json } from '../../logical/request.ts';
 import { CONNECTION, databaseWorld } from './testing/world.ts';
 
@@ -130,4 +131,12 @@ test('a name that no role or connection can have is not found', async () => {
   ] as const) {
     assert.equal((await call(operation, `database/${path}/a b`)).status, 404, `${operation} ${path}`);
   }
+});
+
+test('a busy database is tried again, and is no mistake of the configuration', async () => {
+  const { env, server, read, refusal } = await databaseWorld();
+  server.busyFor = 2;
+  assert.ok(server.letsIn(await waitedFor(env, read('creds/reader'))));
+  server.busyFor = 100;
+  assert.match(await waitedFor(env, refusal('update', 'config/cache', {})), /^500 .*max number of clients/);
 });

@@ -8,31 +8,36 @@ import {
 } from '@holdfast/api/endpoints/database';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
-import { getPassword, passwordPolicy, putPassword } from '../../accounts/password.ts';
+import { getPassword, putPassword } from '../../accounts/password.ts';
 import { changedSchedule, seconds } from '../../accounts/schedule.ts';
 import { currentEpoch, ensureSeed } from '../../accounts/seed.ts';
+import { missingPolicyWarnings } from '../../accounts/warnings.ts';
 import type { ReadTx } from '../../barrier/store.ts';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '../../base/database-url.ts';
 import { DatabaseFailure } from '../../base/databases.ts';
 import { matchesAny } from '../../base/glob.ts';
+import { OUTAGE_STATUS } from '../../base/outage.ts';
 import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { announceAddress, newAddressWarnings, tryAddress } from '../../logical/new-address.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../logical/request.ts';
+import { addressChange } from './address-change.ts';
 import {
   CONNECTIONS,
   type Connection,
   dialectOf,
   getConnection,
   putConnection,
+  redacted,
   retireConnection,
   usernameTemplateOf,
 } from './connection.ts';
-import { checkPlaceholders, PLACEHOLDERS, withTidyPlaceholders } from './dialects/statements.ts';
+import { checkPlaceholders, PLACEHOLDERS } from './dialects/statements.ts';
 import { checkEntry } from './entry.ts';
 import type { PluginName } from './plugins.ts';
-import { logIn } from './session.ts';
+import { isPassing, logIn } from './session.ts';
 import { sharedRootWarnings, staticRolesOf } from './shared-users.ts';
 
 type Call = Context<typeof databaseConnection>;
@@ -68,6 +73,7 @@ async function changed(call: Call) {
   checkDetails(connection, password);
   checkPlaceholders('root_rotation_statements', fields.root_rotation_statements, PLACEHOLDERS.rotation);
   const url = connection.details.connection_url ?? '';
+  const isKept = !fields.password && password !== '';
   const warnings = [
     ...(url.includes('://') && redacted(url) !== url ? [PASSWORD_IN_URL] : []),
     ...templateWarnings(env, usernameTemplateOf(connection)),
@@ -80,20 +86,19 @@ async function changed(call: Call) {
       connection.schedule.periodMs > 0 || connection.schedule.cron !== '',
     )),
     ...(await missingPolicyWarnings(call)),
+    ...(isKept && old?.details.username && old.details.username !== connection.details.username
+      ? ['username has changed, but password is still that of the previous user.']
+      : []),
   ];
-  return { connection, password, isNewPassword: password !== stored?.current, warnings };
-}
-
-/** No refusal: Terraform may write the policy after the connection. */
-async function missingPolicyWarnings({ tx, fields }: Call): Promise<readonly string[]> {
-  if (!fields.password_policy) return [];
-  try {
-    await passwordPolicy(tx, fields.password_policy);
-    return [];
-  } catch (error) {
-    if (!(error instanceof Refusal) || error.status !== 400) throw error;
-    return [`New credentials and rotations of this connection will fail: ${error.message}`];
-  }
+  const move = await addressChange(view, old, connection, isKept);
+  return {
+    connection,
+    password,
+    isNewPassword: password !== stored?.current,
+    warnings,
+    move,
+    path: call.request.path,
+  };
 }
 
 /** Applications keep the passwords of these roles, and nobody rotates them any more. */
@@ -172,39 +177,40 @@ function checkDetails(connection: Connection, password: string): void {
   }
 }
 
-function unusable(reason: string): Refusal {
-  return badRequest(`error creating database object: ${reason}`);
+function unusable(reason: string, status = 400): Refusal {
+  return new Refusal(status, `error creating database object: ${reason}`);
 }
 
-/** Hides a password before the host, and one that is a parameter. */
-function redacted(url: string): string {
-  const hide = (all: string, before: string, password: string) =>
-    /^'?\{\{password\}\}'?$/.test(withTidyPlaceholders(password)) ? all : `${before}xxxxx`;
-  // Version 0.1.0 stored ambiguous URLs, whose password may reach to the last "@".
-  const inUrl = isAmbiguousUrl(url) ? /^(\w+:\/\/[^:[]*:)(.+)(?=@)/ : /^(\w+:\/\/[^:/[]*:)([^/]+)(?=@)/;
-  const login = url.includes('://') ? inUrl : /^([^:=]*:)(.+)(?=@)/;
-  return url.replace(login, hide).replace(/(password\s*=\s*)('(?:[^'\\]|\\.)*'|[^\s&]+)/g, hide);
+function isTried({ verifies, details }: Connection): boolean {
+  return verifies && !details.self_managed;
 }
 
 async function verify(
-  { connection, password }: Awaited<ReturnType<typeof changed>>,
+  { connection, password, move, path }: Awaited<ReturnType<typeof changed>>,
   world: World,
 ): Promise<void> {
-  const { username = '', self_managed } = connection.details;
-  if (!connection.verifies || self_managed) return;
+  if (isTried(connection))
+    await tryAddress(world.env, path, newAddressWarnings(move), () => tryLogin(world, connection, password));
+}
+
+async function tryLogin(world: World, connection: Connection, password: string): Promise<void> {
+  const { username = '' } = connection.details;
   await logIn(world, connection, { name: username, password }).catch((error: unknown) => {
     if (!(error instanceof DatabaseFailure)) throw error;
     const hint =
       error.kind === 'denied' && password !== password.trim()
         ? '; the password begins or ends with a space or a line break'
         : '';
-    throw unusable(`error verifying connection: ${error.message}${hint}`);
+    throw unusable(
+      `error verifying connection: ${error.message}${hint}`,
+      isPassing(error) ? OUTAGE_STATUS : 400,
+    );
   });
 }
 
 async function store(call: Call): Promise<Response> {
   const { view, env } = call;
-  const { connection, password, isNewPassword, warnings } = await changed(call);
+  const { connection, password, isNewPassword, warnings, move } = await changed(call);
   const { name } = connection;
   await ensureSeed(view, env.entropy);
   putConnection(view, connection);
@@ -219,7 +225,10 @@ async function store(call: Call): Promise<Response> {
   }
   await setPlan(view, `root/${name}`, AT_ONCE);
   await setPlan(view, `search/${name}`, AT_ONCE);
-  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+  return warned([
+    ...warnings,
+    ...(isTried(connection) ? newAddressWarnings(move) : announceAddress(call, move)),
+  ]);
 }
 
 async function read({ view, fields }: Call): Promise<Response> {
@@ -251,8 +260,7 @@ async function remove({ view, fields }: Call): Promise<Response> {
   const connection = await getConnection(view, fields.name);
   if (connection === undefined) return NO_CONTENT;
   await retireConnection(view, connection);
-  const warnings = await excludedRoleWarnings(view, { ...connection, allowedRoles: [] });
-  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+  return warned(await excludedRoleWarnings(view, { ...connection, allowedRoles: [] }));
 }
 
 export const configRoutes = [

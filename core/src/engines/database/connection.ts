@@ -6,11 +6,13 @@ import type { Schedule } from '../../accounts/schedule.ts';
 import { hasUsers } from '../../accounts/serials.ts';
 import { type DocumentFormat, getFrozenJson, putJson } from '../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
+import { isAmbiguousUrl } from '../../base/database-url.ts';
 import { matchesAny } from '../../base/glob.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Json } from '../../logical/request.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
 import type { Dialect } from './dialects/dialect.ts';
+import { withTidyPlaceholders } from './dialects/statements.ts';
 import { PLUGINS, type PluginName } from './plugins.ts';
 
 export type Details = Partial<
@@ -98,4 +100,14 @@ export function dialectOf({ plugin }: Connection): Dialect {
 
 export function usernameTemplateOf({ plugin, details }: Connection): string {
   return details.username_template || PLUGINS[plugin].usernameTemplate;
+}
+
+/** Hides a password before the host, and one that is a parameter. */
+export function redacted(url: string): string {
+  const hide = (all: string, before: string, password: string) =>
+    /^'?\{\{password\}\}'?$/.test(withTidyPlaceholders(password)) ? all : `${before}xxxxx`;
+  // Version 0.1.0 stored ambiguous URLs, whose password may reach to the last "@".
+  const inUrl = isAmbiguousUrl(url) ? /^(\w+:\/\/[^:[]*:)(.+)(?=@)/ : /^(\w+:\/\/[^:/[]*:)([^/]+)(?=@)/;
+  const login = url.includes('://') ? inUrl : /^([^:=]*:)(.+)(?=@)/;
+  return url.replace(login, hide).replace(/(password\s*=\s*)('(?:[^'\\]|\\.)*'|[^\s&]+)/g, hide);
 }

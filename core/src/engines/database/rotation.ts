@@ -20,7 +20,7 @@ import {
   successor,
 } from './account.ts';
 import { dialectOf } from './connection.ts';
-import { inSession, type Work } from './session.ts';
+import { inSession, isPassing, type Work } from './session.ts';
 
 export function rotate(world: World, account: Account): Promise<Password> {
   return exclusively(world, account.owner, async () =>
@@ -123,7 +123,7 @@ async function tryLogins(
     // MySQL refuses a foreign host in the same words as a wrong password.
     return dialectOf(account.connection).kind === 'mysql' ? 'unknown' : 'denied';
   } catch (error) {
-    if (failedAs(error, 'unreached')) return 'unknown';
+    if (failedAs(error, 'unreached') && !isPassing(error)) return 'unknown';
     throw error;
   }
 }

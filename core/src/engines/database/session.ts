@@ -2,6 +2,7 @@
 
 import { failure } from '../../accounts/failure.ts';
 import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../base/databases.ts';
+import { retried } from '../../base/outage.ts';
 import type { World } from '../../logical/reach.ts';
 import { type Connection, type Details, dialectOf } from './connection.ts';
 import type { Login, Session } from './dialects/dialect.ts';
@@ -20,6 +21,21 @@ export type SessionOptions = {
 
 const LIFETIME_MS = 3_600_000;
 const ERROR_LENGTH_MAX = 1000;
+/** Of a login. They take 2 to 3 s. */
+const RETRIES_MAX = 3;
+
+/** Too many sessions, a server that starts or stops, and timeouts of statements and locks; then a connection that was cut. */
+const PASSING = [
+  /SQLSTATE (?:53|55P03|57014|57P0[1-3])|no more connections allowed/,
+  /\bError (?:1040|1053|1203|1205|1213|1226|1317|1927|1969|3024):/,
+  /\b(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN) |max number of clients/,
+  /ECONNRESET|EPIPE|Connection (?:terminated unexpectedly|lost|is closed)|socket disconnected/,
+];
+
+/** Whether the database was too busy, so that its error says nothing about a login or a statement. */
+export function isPassing(error: unknown): boolean {
+  return failedAs(error, 'unreached', 'refused') && PASSING.some((pattern) => pattern.test(error.message));
+}
 
 export async function inSession<T>(
   world: World,
@@ -28,15 +44,20 @@ export async function inSession<T>(
   options: SessionOptions,
   work: Work<T>,
 ): Promise<T> {
-  const { env, outside, signal, turn } = world;
-  if (outside.databases === undefined)
+  const { env, signal, turn } = world;
+  const { databases } = world.outside;
+  if (databases === undefined)
     throw new DatabaseFailure('unreached', 'this isolated copy of the cluster cannot connect to databases');
   const lane = `${turn}${connection.name}${options.isAside ? '/aside' : ''}`;
   const hashesPasswords = connection.details.password_authentication === 'scram-sha-256';
+  let hasBegun = false;
+  const attempt = () =>
+    databases.session(lane, targetOf(connection, login, options), signal, (query) => {
+      hasBegun = true;
+      return work({ query, env, hashesPasswords });
+    });
   try {
-    return await outside.databases.session(lane, targetOf(connection, login, options), signal, (query) =>
-      work({ query, env, hashesPasswords }),
-    );
+    return await retried(world, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
   } catch (error) {
     if (!(error instanceof DatabaseFailure)) throw error;
     const message = [login.password, options.secret ?? ''].reduce(without, error.message);
@@ -58,8 +79,8 @@ export function refuseWith(what: string): (error: unknown) => never {
 
 /** For `catch`, after a statement that the root user may lack the right for. */
 export function unlessRefused(error: unknown): undefined {
-  if (failedAs(error, 'refused')) return undefined;
-  throw error;
+  if (!failedAs(error, 'refused')) throw error;
+  if (isPassing(error)) throw new DatabaseFailure('lost', error.message);
 }
 
 function without(message: string, secret: string): string {

@@ -132,7 +132,7 @@ async function connectionsTo(view: ReadTx, servers: readonly string[]): Promise<
 }
 
 /** Each as `host:port`. Two names for one server are not recognised. */
-function serversOf(connection: Connection): readonly string[] {
+export function serversOf(connection: Connection): readonly string[] {
   const { connection_url: url = '', host, port } = connection.details;
   if (url === '') return [`${host}:${port}`.toLowerCase()];
   const setting = (name: string) => new RegExp(`(?:^|[\\s?&])${name}\\s*=\\s*'?([^\\s&']+)`).exec(url)?.[1];

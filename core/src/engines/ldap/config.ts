@@ -24,11 +24,13 @@ import {
 } from '../../directory/connection.ts';
 import { hasRootAccount, rootAccount, rotate } from '../../directory/rotation.ts';
 import { refuseWith } from '../../directory/session.ts';
+import { connectionWarnings } from '../../directory/warnings.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { reaching } from '../../logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../logical/request.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
 import { keepRoot } from './dynamic/kept.ts';
+import { MANAGED } from './managed.ts';
 
 export type Config = Connection & {
   readonly skipsImportRotation: boolean;
@@ -74,9 +76,11 @@ async function changed(call: Call): Promise<Config> {
 }
 
 async function store(call: Call): Promise<Response> {
-  await storeConnection(call, await changed(call));
+  const config = await changed(call);
+  const warnings = await connectionWarnings(call, config, (await call.view.scan(MANAGED, 1)).length > 0);
+  await storeConnection(call, config);
   await setPlan(call.view, `search/${DIRECTORY}`, AT_ONCE);
-  return NO_CONTENT;
+  return warned(warnings);
 }
 
 async function read({ view }: Call): Promise<Response> {
@@ -102,7 +106,12 @@ async function remove({ view }: Call): Promise<Response> {
   view.delete(CONNECTIONS + DIRECTORY);
   deletePassword(view, ROOT);
   await setPlan(view, ROOT, undefined);
-  return NO_CONTENT;
+  const hasAccounts = (await view.scan(MANAGED, 1)).length > 0;
+  return warned(
+    hasAccounts
+      ? ['Without a configuration, the passwords of static roles and library sets are not rotated.']
+      : [],
+  );
 }
 
 export const configRoutes = [

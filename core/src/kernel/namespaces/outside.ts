@@ -20,7 +20,7 @@ export function outsideOf(
   return {
     ...outside,
     podFiles: async () => ({ caPem: (await outside.podFiles()).caPem, token: undefined }),
-    ...(aws && { aws: { call: (call, signal) => aws.call(call, signal) } }),
+    ...(aws && { aws: { call: (call, signal) => aws.call(call, signal), retries: aws.retries } }),
     ...(databases && {
       databases: {
         session: (lane, target, signal, work) =>

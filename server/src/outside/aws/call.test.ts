@@ -49,6 +49,10 @@ test('a failure says whether the call may have had its effect', async (t) => {
     [403, 'AccessDenied', 'refused'],
     [403, 'InvalidClientTokenId', 'denied'],
     [400, 'Throttling', 'throttled'],
+    [503, 'RequestLimitExceeded', 'throttled'],
+    [409, 'ConcurrentModification', 'throttled'],
+    [409, 'LimitExceeded', 'refused'],
+    [400, 'RequestTimeout', 'lost'],
     [500, 'ServiceFailure', 'lost'],
   ] as const) {
     const message = '<Message>why The Canonical String has a token</Message>';

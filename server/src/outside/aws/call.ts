@@ -1,24 +1,20 @@
 /** One call of a mount to AWS. The endpoint is a client's choice, so its address is checked and no redirect is followed. */
 import { messageOf } from '@holdfast/api/values';
-import { type AwsAnswer, type AwsCall, AwsFailure, type AwsFailureKind } from '@holdfast/core/base/aws';
+import { type AwsAnswer, type AwsCall, AwsFailure } from '@holdfast/core/base/aws';
 import type { Signal } from '@holdfast/core/base/env';
 import { HTTP_REPLY_BYTES_MAX, type HttpReply } from '@holdfast/core/base/outside';
 import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
-import { createScope } from '@holdfast/core/base/scope';
 import { quoted } from '../configured.ts';
 import { DialError } from '../dial.ts';
 import { exchange } from '../exchange.ts';
 import { destinationOf } from './endpoints.ts';
 import { formOf, signedHeaders, xmlOf } from './query.ts';
+import { kindOf } from './retries.ts';
 
 /** Leaves a request time for a second attempt. */
-const ATTEMPT_MS_MAX = 10_000;
-
-const KINDS: readonly (readonly [RegExp, AwsFailureKind])[] = [
-  [/^(?:InvalidClientTokenId|InvalidAccessKeyId|SignatureDoesNotMatch|AuthFailure|ExpiredToken)/, 'denied'],
-  [/^(?:Throttling|RequestThrottled|RequestLimitExceeded|TooManyRequests)/, 'throttled'],
-];
+const FIRST_ATTEMPT_MS_MAX = 10_000;
+const RETRY_MS_MAX = 20_000;
 
 export async function callAws(call: AwsCall, signal: Signal): Promise<AwsAnswer> {
   const { service, action, parameters, keys } = call;
@@ -26,23 +22,14 @@ export async function callAws(call: AwsCall, signal: Signal): Promise<AwsAnswer>
   const body = formOf(service, action, parameters);
   const headers = await signedHeaders({ service, region, keys }, url, body);
   const question = { method: 'POST', url, headers, body, replyBytesMax: HTTP_REPLY_BYTES_MAX };
-  const attempt = createScope(signal);
-  const timer = setTimeout(() => attempt.end(), ATTEMPT_MS_MAX);
-  let reply: HttpReply;
-  try {
-    reply = await exchange(question, attempt.signal);
-  } catch (error) {
-    if (attempt.signal.aborted && !signal.aborted)
-      throw new AwsFailure('lost', `${url.host} did not respond within ${ATTEMPT_MS_MAX / 1000} s`);
+  const msMax = call.isRetry ? RETRY_MS_MAX : FIRST_ATTEMPT_MS_MAX;
+  const reply = await exchange({ ...question, msMax }, signal).catch((error: unknown) => {
     throw new AwsFailure(wasNotSent(error) ? 'unreached' : 'lost', messageOf(error));
-  } finally {
-    clearTimeout(timer);
-    await attempt.end();
-  }
+  });
   return answerOf(call, url, reply);
 }
 
-function answerOf({ service, action }: AwsCall, url: URL, { status, body }: HttpReply): AwsAnswer {
+function answerOf({ service, action }: AwsCall, url: URL, { status, headers, body }: HttpReply): AwsAnswer {
   const document = xmlOf(body);
   const response = fieldOf(document, `${action}Response`);
   if (status === 200 && response !== undefined)
@@ -53,16 +40,17 @@ function answerOf({ service, action }: AwsCall, url: URL, { status, body }: Http
     ...itemsAt(document, 'Response', 'Errors', 'Error'),
   ];
   const code = textAt(error, 'Code');
-  const ofStatus = status === 429 ? 'throttled' : status >= 300 && status < 500 ? 'refused' : 'lost';
+  const retryAfter = headers['retry-after'];
   if (!/^[\w.]{1,100}$/.test(code))
     throw new AwsFailure(
-      ofStatus,
+      kindOf(status, ''),
       `${url.host} returned status ${status} with a response that is not from AWS`,
+      '',
+      retryAfter,
     );
-  const kind = KINDS.find(([pattern]) => pattern.test(code))?.[1] ?? ofStatus;
   // After a wrong signature AWS quotes the request, with its session token.
   const [reason] = textAt(error, 'Message').split('The Canonical String');
-  throw new AwsFailure(kind, `${code}: ${quoted(reason)}`, code);
+  throw new AwsFailure(kindOf(status, code), `${code}: ${quoted(reason)}`, code, retryAfter);
 }
 
 /** A Fault without a cause is a refusal of the address check. */

@@ -12,10 +12,10 @@ export function destinationOf({
   readonly url: URL;
   readonly region: string;
 } {
-  if (!isAwsRegion(region)) throw new AwsFailure('unreached', 'the region is not the name of an AWS region');
+  if (!isAwsRegion(region)) throw new AwsFailure('refused', 'the region is not the name of an AWS region');
   if (endpoint !== '') {
     const url = endpointUrl(endpoint);
-    if (url === undefined) throw new AwsFailure('unreached', 'the endpoint is not a URL like https://host');
+    if (url === undefined) throw new AwsFailure('refused', 'the endpoint is not a URL like https://host');
     return { url, region };
   }
   const { domain, iam, iamRegion } = partitionOfRegion(region);

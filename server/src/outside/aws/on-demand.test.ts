@@ -12,6 +12,6 @@ test("the server's own credentials come from its environment, and cross no netwo
   const keys = { accessKeyId: 'AKIAOWN', secretAccessKey: 'secret', sessionToken: 'token' };
   for (const endpoint of ['', 'iam.test', 'http://127.0.0.1:1'])
     assert.deepEqual(await ambient.keys(endpoint), keys);
-  await assert.rejects(ambient.keys('http://iam.test'), { kind: 'unreached', message: /plain http/ });
+  await assert.rejects(ambient.keys('http://iam.test'), { kind: 'refused', message: /plain http/ });
   assert.equal(ambient.region(), 'eu-west-1');
 });

@@ -1,24 +1,32 @@
 /** The port to AWS. The SDK is loaded by the first call. */
 import { messageOf } from '@holdfast/api/values';
-import { type Aws, AwsFailure } from '@holdfast/core/base/aws';
+import { type Aws, AwsFailure, type AwsRetries } from '@holdfast/core/base/aws';
 import { endpointUrl } from './endpoints.ts';
 
 const credentials = () => import('../../backup/s3/credentials.ts');
 
 export const awsOnDemand: Aws = {
   call: async (call, signal) => (await import('./call.ts')).callAws(call, signal),
+  retries(retriesMax) {
+    let retries: AwsRetries | undefined;
+    return async (failure, signal) => {
+      retries ??= (await import('./retries.ts')).awsRetries(retriesMax);
+      return retries(failure, signal);
+    };
+  },
   ambient: {
     region: () => process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || undefined,
     async keys(endpoint) {
       if (isInTheClear(endpointUrl(endpoint))) {
         throw new AwsFailure(
-          'unreached',
+          'refused',
           "the server's own AWS credentials are not used over plain http: set access_key, or use https",
         );
       }
       const { serverCredentials } = await credentials();
       const { accessKeyId, secretAccessKey, sessionToken } = await serverCredentials('access_key').catch(
-        (error: unknown) => Promise.reject(new AwsFailure('unreached', messageOf(error))),
+        // The SDK's providers have retried already.
+        (error: unknown) => Promise.reject(new AwsFailure('denied', messageOf(error))),
       );
       return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
     },

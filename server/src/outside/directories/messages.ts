@@ -3,14 +3,14 @@
  * A directory may be set up by anyone who administers a mount, so no reply is trusted to be well-formed.
  */
 import type { Entry, Search, Change as Update, Attribute as Values } from '@holdfast/core/base/directories';
+import { encodeFilter } from '@holdfast/core/base/ldap-filter';
 import {
   AddRequest,
   Attribute,
   BerReader,
-  BerWriter,
+  type BerWriter,
   Change,
   DeleteRequest,
-  FilterParser,
   ModifyRequest,
   PagedResultsControl,
   PresenceFilter,
@@ -28,6 +28,8 @@ export type Result = {
   readonly diagnostic: string;
   /** Of a paged search; empty after the last page. */
   readonly cookie: Buffer;
+  /** Of an extended operation. */
+  readonly value: string;
 };
 
 export type Reply = { readonly id: number } & (
@@ -41,6 +43,7 @@ const MESSAGE_BYTES_MAX = 1024 * 1024;
 const SEQUENCE = 0x30;
 const OCTET_STRING = 0x04;
 const BOOLEAN = 0x01;
+const RESPONSE_VALUE = 0x8b;
 const NOTHING = Buffer.alloc(0);
 
 /** The library's reader returns null for a length beyond the end, and its loops then never advance. */
@@ -53,23 +56,13 @@ class StrictReader extends BerReader {
   }
 }
 
-/** The parser makes one character of each escaped byte. So it gets one for every byte, and this writes them back. */
-class ByteWriter extends BerWriter {
-  override writeString(value: string, tag = OCTET_STRING): void {
-    this.writeBuffer(Buffer.from(value, 'latin1'), tag);
-  }
-}
-
 /** Throws Error for a malformed filter. */
 export function searchRequest(search: Search, cookie: Buffer = NOTHING): Request {
   const { base, scope, attributes, aliases, pageSize: size } = search;
-  // Vault accepts a second pair of parentheses around a comparison.
-  const source = search.filter.trim().replace(/\((\([^()]*\))\)/g, '$1');
-  const encoded = new ByteWriter();
-  FilterParser.parseString(Buffer.from(source).toString('latin1')).write(encoded);
+  const encoded = encodeFilter(search.filter, true);
   const filter = Object.assign(new PresenceFilter(), {
     write(writer: BerWriter) {
-      for (const byte of encoded.buffer) writer.writeByte(byte);
+      for (const byte of encoded) writer.writeByte(byte);
     },
   });
   return new SearchRequest({
@@ -119,8 +112,9 @@ export function readReply(message: Buffer): Reply {
   if (reader.length === 0) throw new Error('a result has no code');
   reader.readString();
   const diagnostic = reader.readString() ?? '';
+  const value = (reader.peek() === RESPONSE_VALUE && reader.readString(RESPONSE_VALUE)) || '';
   reader.offset = end;
-  return { id, kind: 'result', operation, code, diagnostic, cookie: readCookie(reader) };
+  return { id, kind: 'result', operation, code, diagnostic, value, cookie: readCookie(reader) };
 }
 
 function readEntry(reader: BerReader): Entry {

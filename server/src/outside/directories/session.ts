@@ -7,6 +7,7 @@ import {
   type Entry,
   RESULT,
   type Search,
+  WHO_AM_I,
 } from '@holdfast/core/base/directories';
 import type { Signal } from '@holdfast/core/base/env';
 import { BindRequest, ExtendedRequest, ProtocolOperation } from 'ldapts';
@@ -124,6 +125,8 @@ function sessionOn(link: Link, timeoutMs: number): DirectorySession {
         ? Promise.reject(new DirectoryFailure('denied', 'a bind needs a name and a password'))
         : bind(name, password),
     bindAnonymously: () => bind('', ''),
+    whoAmI: async () =>
+      succeeded(await link.ask(new ExtendedRequest({ messageId: 0, oid: WHO_AM_I }), timeoutMs)).value,
     search,
     change: async (change) =>
       void succeeded(await link.ask(changeRequest(change), timeoutMs), passwordsIn(change)),

@@ -115,7 +115,7 @@ export async function awsWorld() {
   };
 }
 
-export function assertRefused({ status, errors }: Answer, reason: RegExp): void {
-  assert.equal(status, 400, String(reason));
+export function assertRefused({ status, errors }: Answer, reason: RegExp, expected = 400): void {
+  assert.equal(status, expected, String(reason));
   assert.match(String(errors), reason);
 }

@@ -1,12 +1,13 @@
 /**
  * auth/<mount>/oidc/auth_url.
  *
- * Anybody may ask, so an unfit redirect URI and a silent issuer give an empty address, as in Vault; the log says why.
+ * Anybody may ask, so an unfit redirect URI gives an empty address, as in Vault, and an outage a bare 500; the log says why.
  */
 import { jwtOidcAuthUrl } from '@holdfast/api/endpoints/jwt';
 import { toBase64Url, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { badRequest, Fault } from '../../../base/refusal.ts';
+import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
+import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { type Context, route, withRole } from '../../../logical/context.ts';
 import { reaching, type World } from '../../../logical/reach.ts';
 import type { Response } from '../../../logical/request.ts';
@@ -57,6 +58,8 @@ async function reach(question: Question, world: World): Promise<string> {
     if (reason === undefined) throw failure;
     const fields = { role: question.name, reason };
     world.env.log.named('auth.oidc').write('warn', 'could not start an OIDC login', fields);
+    if (failure instanceof Outage)
+      throw new Refusal(OUTAGE_STATUS, 'the OIDC provider is unavailable; try again');
     return '';
   }
 }

@@ -5,12 +5,14 @@
  * brings that here first, and then tells the page that began the login to ask.
  */
 import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
+import { Outage, statusAfter } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../logical/context.ts';
 import { reaching, type World } from '../../../logical/reach.ts';
 import type { Response } from '../../../logical/request.ts';
 import { reasonOf } from '../../jose/answer.ts';
 import type { Claims } from '../../jose/signed-token.ts';
+import { claimAt } from '../claims.ts';
 import { type Config, getConfig, hasBrowserLogins, issuerOf } from '../config.ts';
 import { type Discovery, discover } from '../discovery.ts';
 import { grantFor } from '../identity.ts';
@@ -19,7 +21,7 @@ import { getRole, type Role } from '../role.ts';
 import { exchange, userInfo } from './exchange.ts';
 import { provenClaims } from './id-token.ts';
 import { errorPage, postedPage } from './pages.ts';
-import { end, post, type StartedLogin } from './started.ts';
+import { end, post, resume, type StartedLogin } from './started.ts';
 
 type Call = Context<typeof jwtOidcCallback>;
 
@@ -44,12 +46,12 @@ type Question = {
 /** Claims that the issuer of this configuration proved. */
 type Finding = { readonly config: Config; readonly name: string; readonly claims: Claims };
 
-function failed(reason: string): Refusal {
-  return badRequest(`Vault login failed. ${reason}`);
+function failed(reason: string, status = 400): Refusal {
+  return new Refusal(status, `Vault login failed. ${reason}`);
 }
 
-function exchangeFailed(reason: string): Refusal {
-  return failed(`Error exchanging oidc code: "${reason}".`);
+function exchangeFailed(reason: string, status = 400): Refusal {
+  return failed(`Error exchanging oidc code: "${reason}".`, status);
 }
 
 async function ask({ view, fields, request }: Call): Promise<Question> {
@@ -74,7 +76,9 @@ async function reach(question: Question, world: World): Promise<Finding> {
     return { config, name: login.role, claims };
   } catch (failure) {
     const reason = reasonOf(failure);
-    throw reason === undefined ? failure : exchangeFailed(reason);
+    // Clients repeat the request after a 500.
+    if (failure instanceof Outage) resume(world, state, login);
+    throw reason === undefined ? failure : exchangeFailed(reason, statusAfter(failure));
   }
 }
 
@@ -97,29 +101,36 @@ async function claimsOf(
     throw code === '' ? badRequest(`Token verification failed. ${claims}`) : exchangeFailed(claims);
   }
   const { nonce: _, ...proven } = claims;
-  const all = { ...proven, ...(await moreClaims(world, discovery, accessToken, claims)) };
+  const all = { ...proven, ...(await moreClaims(world, discovery, accessToken, claims, role)) };
   if (role.verboseLogging) {
     world.env.log.named('auth.oidc').write('debug', 'claims of a login', { claims: JSON.stringify(all) });
   }
   return all;
 }
 
-/** A login does without what the issuer says besides. */
+/** A login does without what the issuer says besides, unless an outage withholds a claim that the role needs. */
 async function moreClaims(
   world: World,
   discovery: Discovery,
   accessToken: string,
-  { sub }: Claims,
+  claims: Claims,
+  role: Role,
 ): Promise<Claims> {
   if (discovery.userinfoEndpoint === '' || accessToken === '') return {};
   try {
-    return await userInfo(world, discovery, accessToken, sub);
+    return await userInfo(world, discovery, accessToken, claims['sub']);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
     world.env.log.named('auth.oidc').write('warn', 'the issuer returned no user info', { reason });
+    if (failure instanceof Outage && lacksClaim(role, claims)) throw failure;
     return {};
   }
+}
+
+function lacksClaim({ userClaim, groupsClaim, boundClaims }: Role, claims: Claims): boolean {
+  const needed = [userClaim, groupsClaim, ...Object.keys(boundClaims ?? {})];
+  return needed.some((name) => name !== '' && claimAt(claims, name) === undefined);
 }
 
 async function handle({ view, request }: Call, { config: found, name, claims }: Finding): Promise<Response> {

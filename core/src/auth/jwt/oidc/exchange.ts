@@ -1,8 +1,11 @@
 /** Asks the issuer for what a browser brought a code for (RFC 6749, section 4.1.3), and what else it knows of the person. */
+
+import { isPassingStatus } from '@holdfast/api/retry';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
+import { Outage, statusFault } from '../../../base/outage.ts';
 import { type HttpQuestion, type HttpReply, shownUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type Asking, answerOf, documentOf, membersOf } from '../../jose/answer.ts';
+import { type Asking, answerOf, answerOfSingleUse, documentOf, membersOf } from '../../jose/answer.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import type { Config } from '../config.ts';
 import type { Discovery } from '../discovery.ts';
@@ -12,6 +15,9 @@ import type { StartedLogin } from './started.ts';
 export type Exchanged = { readonly idToken: string; readonly accessToken: string };
 
 type Refused = { readonly reason: string; readonly mayBeTheProof: boolean };
+
+/** Most logins can do without it. */
+const USER_INFO_MS_MAX = 10_000;
 
 /**
  * Throws Fault with why the issuer gives nothing for the code.
@@ -37,8 +43,10 @@ export async function exchange(
   };
   const reasons = new Set<string>();
   for (const inForm of onlyInForm ? [true, false] : [false, true]) {
-    const answer = tokensIn(await answerOf(world, questionFor(config, discovery, grant, inForm)));
+    const reply = await answerOfSingleUse(world, questionFor(config, discovery, grant, inForm));
+    const answer = tokensIn(reply);
     if ('idToken' in answer) return answer;
+    if (isPassingStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
     reasons.add(answer.reason);
     if (!answer.mayBeTheProof) break;
   }
@@ -54,6 +62,7 @@ function questionFor(
   return {
     method: 'POST',
     url: discovery.tokenEndpoint,
+    hasSecretBody: inForm,
     caPem: discovery.keys.caPem,
     headers: {
       'content-type': 'application/x-www-form-urlencoded',
@@ -106,13 +115,18 @@ export async function userInfo(
   accessToken: string,
   subject: unknown,
 ): Promise<Claims> {
-  const reply = await answerOf(world, {
-    method: 'GET',
-    url: userinfoEndpoint,
-    caPem: keys.caPem,
-    headers: { authorization: `Bearer ${accessToken}` },
-  });
-  if (reply.status !== 200) throw new Fault(`status ${reply.status} from ${shownUrl(userinfoEndpoint)}`);
+  const reply = await answerOf(
+    world,
+    {
+      method: 'GET',
+      url: userinfoEndpoint,
+      caPem: keys.caPem,
+      headers: { authorization: `Bearer ${accessToken}` },
+    },
+    USER_INFO_MS_MAX,
+  );
+  if (reply.status !== 200)
+    throw statusFault(reply.status, `status ${reply.status} from ${shownUrl(userinfoEndpoint)}`);
   const claims = membersOf(documentOf(reply));
   if (claims['sub'] !== subject) throw new Fault('the response is for another subject');
   return claims;

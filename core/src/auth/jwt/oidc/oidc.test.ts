@@ -144,7 +144,7 @@ test('browsers are sent only where the role says, and the log tells what was wro
   assert.equal(fields?.['reason'], 'allowed_redirect_uris of the role lacks https://evil.test/');
   issuer.stop();
   await env.clock.advance(25 * 60 * 60_000);
-  assert.equal(await begin(), '');
+  assert.equal((await write('oidc/oidc/auth_url', { redirect_uri: HERE })).status, 500);
   assert.match(String(env.log.lines.at(-1)?.fields['reason']), /is not responding/);
   const of = async (mount: string, body: object) =>
     (await ask('update', `auth/${mount}/oidc/auth_url`, { token: '', body: { ...body } })).errors;
@@ -247,4 +247,12 @@ test('a namespace of the redirect URI travels in the state', async () => {
   const { code, state, uri } = issuer.logIn(address, { sub: 'ann' });
   assert.deepEqual([uri, state.split(',')[1]], [HERE, 'ns=team']);
   assert.equal((await end({ code, state })).status, 200);
+});
+
+test('an outage of the user info ends only a login that needs a claim from it', async () => {
+  const { logIn, other, issuer } = await withBrowser({}, { bound_claims: { team: 'blue' } });
+  other.answer = (question) =>
+    question.url.endsWith('/userinfo') ? Promise.reject(new Error('away')) : issuer.answer(question);
+  assert.equal((await logIn({ sub: 'ann', team: 'blue' })).status, 200);
+  assert.equal((await logIn({ sub: 'ann' })).status, 500);
 });

@@ -74,12 +74,17 @@ export function post(at: Mount, state: string, posted: StartedLogin['posted']): 
 }
 
 /** The login of `state`, which is then over. */
-export function end(at: Mount, state: string): StartedLogin | undefined {
+export function end(at: Mount, state: string): Kept | undefined {
   const key = stateOf(state);
   const login = find(at, key);
   if (login === undefined) return undefined;
   at.instance.pool(LOGINS_BY_STATE).delete(key);
   return login;
+}
+
+/** Takes back `end`, for the rest of the login's time. */
+export function resume(at: Mount, state: string, login: Kept): void {
+  keep(at, stateOf(state), login);
 }
 
 /** A state may come with the namespace that travelled in it. */

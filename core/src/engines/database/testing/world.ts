@@ -22,6 +22,8 @@ export class AclServer implements Databases {
     ['app', hashed('own')],
   ]);
   isAway = false;
+  /** So many logins are still turned away. */
+  busyFor = 0;
   failedLogins = 0;
   /** Runs once, between the next change and its answer. */
   afterChange: (() => void) | undefined;
@@ -38,6 +40,7 @@ export class AclServer implements Databases {
 
   readonly session: Databases['session'] = async (_lane, target, _signal, work) => {
     if (this.isAway) throw new DatabaseFailure('unreached', 'cache.test is away');
+    if (this.busyFor-- > 0) throw new DatabaseFailure('unreached', 'ERR max number of clients reached');
     if (this.letsIn(target)) return work(this.#query);
     this.failedLogins += 1;
     throw new DatabaseFailure('denied', `WRONGPASS ${target.password}`);

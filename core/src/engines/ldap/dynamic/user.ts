@@ -1,5 +1,6 @@
 /** A dynamic user as its lease knows it, and its deletion. */
 import { refuseDeleted } from '../../../accounts/found-users.ts';
+import { mayLag } from '../../../accounts/lag.ts';
 import { getUserState, noteLeftBehind, setUserState, type UserId } from '../../../accounts/serials.ts';
 import type { ReadTx } from '../../../barrier/store.ts';
 import { toHex } from '../../../base/bytes.ts';
@@ -11,7 +12,7 @@ import {
   RESULT,
 } from '../../../base/directories.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Root } from '../../../directory/connection.ts';
+import { type Root, urlsIn } from '../../../directory/connection.ts';
 import { asRoot } from '../../../directory/root.ts';
 import { find } from '../../../directory/session.ts';
 import type { World } from '../../../logical/reach.ts';
@@ -74,12 +75,34 @@ export async function deleteUser(world: World, user: User): Promise<void> {
   if (state === undefined && (root === undefined || !user.isUnique)) return;
   if (root === undefined) throw badRequest('missing LDAP configuration');
   const changes = changesOf(world.env, 'deletion_ldif', user.deletion, user);
-  await asRoot(world, root, (session) => undo(session, root, changes));
+  await asRoot(world, root, async (session) => {
+    const isNew = state === 'leased' && mayLag(world.env, user.issueTime);
+    const missing = isNew ? await unreplicated(session, root, changes) : undefined;
+    await undo(session, root, changes);
+    if (missing !== undefined)
+      throw new DirectoryFailure(
+        'refused',
+        `the entry ${missing} is new, and may not have reached this server yet`,
+      );
+  });
   await world.write(async (view) => {
     // A deletion may only disable the entry.
     if (user.isUnique && !changes.some(({ kind }) => kind === 'delete')) noteLeftBehind(view, user);
     setUserState(view, user, undefined);
   });
+}
+
+/** The entry of a new user may be on another server of the directory, and not yet on this one. */
+async function unreplicated(
+  session: DirectorySession,
+  { connection: { settings } }: Root,
+  changes: readonly Change[],
+): Promise<string | undefined> {
+  const dn = changes.findLast(({ kind }) => kind === 'delete')?.dn;
+  const hasReplicas = settings.schema === 'ad' || urlsIn('url', settings.url).length > 1;
+  return dn !== undefined && hasReplicas && (await find(session, settings, { base: dn })).length === 0
+    ? dn
+    : undefined;
 }
 
 export async function roleToRenew(view: ReadTx, user: User): Promise<Role> {

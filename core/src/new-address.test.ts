@@ -1,0 +1,95 @@
+/** No stored secret follows a changed address without a warning that names it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { worldWith } from './accounts/testing/cluster.ts';
+import { DEFAULTS, endpointWarnings } from './backup/settings.ts';
+import { CONFIG, MemoryDirectory } from './directory/testing/memory-directory.ts';
+import { databaseWorld } from './engines/database/testing/world.ts';
+import type { Json } from './logical/request.ts';
+
+const KEYS = { access_key: 'AKIA', secret_key: 'first' };
+const NEW = 'https://new.test';
+const sql = (kind: string, connection_url: string) => ({
+  plugin_name: `${kind}-database-plugin`,
+  connection_url,
+  verify_connection: false,
+});
+const moved = (kind: string, from: string, to: string) =>
+  [
+    'database',
+    'config/c',
+    { ...sql(kind, from), username: 'u', password: 'first' },
+    sql(kind, to),
+    { password: 'second' },
+  ] as const;
+
+const CASES: readonly (readonly [mount: string, path: string, first: Json, change: Json, secret: Json])[] = [
+  ['auth/ldap', 'config', CONFIG, { url: `${CONFIG.url},ldap://new.test` }, { bindpass: 'second' }],
+  [
+    'auth/ldap',
+    'config',
+    { ...CONFIG, rotation_url: '' },
+    { rotation_url: 'ldap://new.test' },
+    { bindpass: 'second' },
+  ],
+  [
+    'ldap',
+    'config',
+    { ...CONFIG, url: 'ldap://new.test', starttls: true },
+    { starttls: false },
+    { bindpass: 'second' },
+  ],
+  ['aws', 'config/root', { ...KEYS, iam_endpoint: '' }, { iam_endpoint: NEW }, KEYS],
+  ['auth/aws', 'config/client', { ...KEYS, endpoint: '' }, { endpoint: NEW }, KEYS],
+  [
+    'auth/kubernetes',
+    'config',
+    { kubernetes_host: 'old.test' },
+    { kubernetes_host: NEW },
+    { token_reviewer_jwt: 't' },
+  ],
+  moved('postgresql', 'postgres://old.test/db', 'postgres://{{username}}:{{password}}@new.test/db'),
+  moved('postgresql', 'postgres://old.test/db', 'postgres://old.test/db?%68ost=new.test'),
+  moved('postgresql', 'host=old.test', 'host=old.test password=first host=new.test'),
+  moved('mysql', 'u:first@tcp(old.test)/', 'u:first@tcp(new.test)/'),
+];
+
+test('the response and the log name a new address, unless the write brings the secret', async () => {
+  const podFiles = async () => ({ caPem: 'ca', token: 'first' });
+  const { must, env } = await worldWith('', { directories: new MemoryDirectory(), podFiles });
+  for (const [at, [mount, path, first, change, secret]] of CASES.entries()) {
+    await must('update', `sys/${mount.includes('/') ? '' : 'mounts/'}${mount}${at}`, {
+      type: mount.replace('auth/', ''),
+    });
+    const write = async (body: Json) =>
+      String((await must('update', `${mount}${at}/${path}`, body))['warnings']);
+    assert.doesNotMatch(await write(first), /new address/);
+    assert.match(await write(change), /new address: (?!.*first).*new\.test/, mount);
+    assert.match(JSON.stringify(env.log.lines.at(-1)), new RegExp(`${mount}${at}/.*new\\.test`));
+    assert.doesNotMatch(await write(change), /new address/);
+    await write(first);
+    assert.doesNotMatch(await write({ ...change, ...secret }), /new address/, mount);
+  }
+});
+
+test('a failed check of a database warns too, and so do the passwords of static roles', async () => {
+  const { server, refusal, write } = await databaseWorld();
+  server.isAway = true;
+  assert.match(
+    await refusal('update', 'config/cache', { host: 'new.test' }),
+    /^400 .*stored password.*new\.test:6379/,
+  );
+  server.isAway = false;
+  await write('static-roles/app', { db_name: 'cache', username: 'app', rotation_period: 3600 });
+  assert.match(
+    String((await write('config/cache', { port: 1, password: 'first' }))['warnings']),
+    /static roles.*cache\.test:1\./,
+  );
+});
+
+test('a backup names the endpoint that its stored key follows', () => {
+  const before = { ...DEFAULTS, storage_type: 'aws-s3', aws_secret_access_key: 'first' };
+  const after = { ...before, aws_s3_endpoint: NEW };
+  assert.match(String(endpointWarnings(before, {}, after)), /aws_secret_access_key.*new\.test/);
+  assert.deepEqual(endpointWarnings(before, { aws_secret_access_key: 'first' }, after), []);
+});

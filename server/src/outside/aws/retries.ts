@@ -1,0 +1,67 @@
+/** The SDK's standard retry strategy and its classes of errors, for the calls to AWS that no client of the SDK sends. */
+import { isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
+import type { AwsFailureKind, AwsRetries } from '@holdfast/core/base/aws';
+import { orAborted } from '@holdfast/core/base/scope';
+import {
+  isThrottlingError,
+  isTransientError,
+  MAXIMUM_RETRY_DELAY,
+  StandardRetryStrategy,
+  THROTTLING_RETRY_DELAY_BASE,
+} from '@smithy/core/retry';
+
+/** As in Vault. */
+const RETRIES_DEFAULT = 3;
+
+const UNKNOWN_KEYS =
+  /^(?:InvalidClientTokenId|InvalidAccessKeyId|SignatureDoesNotMatch|AuthFailure|ExpiredToken)/;
+/** IAM asks for another attempt with these, which the SDK's general lists lack. */
+const IAM_IS_BUSY = /^(?:ConcurrentModification|EntityTemporarilyUnmodifiable)/;
+
+const ERROR_TYPES = {
+  throttled: 'THROTTLING',
+  unreached: 'TRANSIENT',
+  lost: 'TRANSIENT',
+  denied: 'CLIENT_ERROR',
+  refused: 'CLIENT_ERROR',
+} as const satisfies Record<AwsFailureKind, string>;
+
+/** Of a response that is no success. `code` is empty when AWS gave none. */
+export function kindOf(status: number, code: string): AwsFailureKind {
+  const error = { name: code, message: '', $metadata: { httpStatusCode: status } };
+  if (UNKNOWN_KEYS.test(code)) return 'denied';
+  if (isThrottlingError(error) || IAM_IS_BUSY.test(code)) return 'throttled';
+  return isTransientError(error) || isPassingStatus(status) || status < 300 ? 'lost' : 'refused';
+}
+
+/** Each call has its own strategy: with a shared one, the outage of one mount would spend the retries of all. */
+export function awsRetries(retriesMax: number): AwsRetries {
+  const strategy = new StandardRetryStrategy({
+    maxAttempts: 1 + (retriesMax < 0 ? RETRIES_DEFAULT : retriesMax),
+    baseDelay: THROTTLING_RETRY_DELAY_BASE,
+    backoff: backoffWithFloor(),
+  });
+  let token = strategy.acquireInitialRetryToken('');
+  return async ({ kind, retryAfter }, signal) => {
+    if (signal.aborted) return false;
+    const retryAfterHint = new Date(Date.now() + (retryAfterMs(retryAfter, Date.now()) ?? 0));
+    // The strategy pauses before it gives a token, and rejects when it allows no retry.
+    token = strategy.refreshRetryTokenForRetry(await token, { errorType: ERROR_TYPES[kind], retryAfterHint });
+    return orAborted(token, signal).then(
+      () => true,
+      () => false,
+    );
+  };
+}
+
+/** The SDK's own pauses may be as short as zero, so one call in seven would not outlast two seconds of throttling. */
+function backoffWithFloor() {
+  let baseMs = 0;
+  return {
+    setDelayBase(ms: number) {
+      baseMs = ms;
+    },
+    computeNextBackoffDelay: (retry: number) =>
+      Math.min(jittered(baseMs * 2 ** retry, Math.random()), MAXIMUM_RETRY_DELAY),
+  };
+}
