@@ -1,5 +1,6 @@
 /** The end of every run: after a full restart, each node of the primary and of the promoted secondary serves all that clients hold. */
 import assert from 'node:assert/strict';
+import { withCloudUser } from './cloud-check.ts';
 import type { Cluster } from './cluster.ts';
 import { type Deployment, DR } from './deployment.ts';
 import type { Server } from './server.ts';
@@ -25,9 +26,11 @@ export async function finalCheck(deployment: Deployment): Promise<void> {
   if (performance) await onEachAsActive(performance, () => deployment.verifyPerformance(clients.model.all()));
   await merkleCheck(deployment.other);
 
-  await deployment.primary.stop();
-  await deployment.workflow('failover');
-  deployment.swap();
+  await withCloudUser(deployment, async () => {
+    await deployment.primary.stop();
+    await deployment.workflow('failover');
+    deployment.swap();
+  });
   await clients.work(await deployment.primary.active(), deployment.world.random);
   await onEachAsActive(deployment.primary, readAll);
   await deployment.inSync();

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { toBase64 } from '@holdfast/core/base/bytes';
 import { pem } from '@holdfast/core/x509/pem';
+import { Faults } from '../../../server/src/outside/testing/faults.ts';
+import { listening } from '../../../server/src/outside/testing/proxies.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { type Site, startSite } from '../site.ts';
 import { DATABASES, type Database } from './servers.ts';
@@ -55,6 +57,19 @@ for (const [kind, start] of Object.entries(DATABASES)) {
     });
     const has = async (name: string) => (await database.users()).includes(name);
     const gone = (name: string) => until(`${name} is dropped`, async () => !(await has(name)));
+
+    test('a login that is cut off or slow is no failure', async (t) => {
+      const faults = new Faults();
+      const { connection_url: url = '', port: given } = database.config;
+      const real = String(given ?? /127\.0\.0\.1:(\d+)/.exec(String(url))?.[1]);
+      const port = await listening(t, faults.tcp(Number(real)));
+      const relayed = given ? { port } : { connection_url: String(url).replace(real, String(port)) };
+      const { issue } = await connect(database, relayed);
+      faults.plan(['reset', 'reset', 'lag']);
+      const made = await issue();
+      assert.deepEqual([await database.letsIn(made.data), faults.seen > 2], [true, true]);
+      assert.equal((await revoke(made)).status, 204);
+    });
 
     test('users log in until they are revoked or expire, also when role and connection are deleted', async () => {
       const { name, issue } = await connect(database);

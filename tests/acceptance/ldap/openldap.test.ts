@@ -3,6 +3,10 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { DEFAULT_SETTINGS, targetOf } from '@holdfast/core/directory/connection';
+import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
+import { Faults } from '../../../server/src/outside/testing/faults.ts';
+import { listening } from '../../../server/src/outside/testing/proxies.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
@@ -92,6 +96,32 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
       ['ann', 'ＡＮＮ', ' Ann '].map(async (name) => (await logIn(a, name)).json.auth),
     );
     assert.equal(new Set(answers.map(({ entity_id, policies }) => `${entity_id} ${policies}`)).size, 1);
+  });
+
+  await t.test('every form of a filter means to OpenLDAP what it says', async () => {
+    const matching =
+      '(2.5.4.4=s) ((|(sn=s)(sn=t))) (!sn;lang-de=s) (cn=*n*) (ou:dn:=people) (cn:caseExactMatch:=Ann)';
+    assert.equal(await tried({ userfilter: `(&(uid={{.Username}}) ${matching})` }), 'default,ops');
+    assert.equal(await tried({ userfilter: '(&(uid={{.Username}})(2.5.4.4=t))' }), 'invalid credentials');
+    const target = targetOf(DEFAULT_SETTINGS, directory.url);
+    await createDirectories().session(target, t.signal, async ({ bind, whoAmI }) => {
+      await bind(directory.logins.binddn, PASSWORD);
+      assert.equal(await whoAmI(), `dn:${directory.logins.binddn}`);
+    });
+  });
+
+  await t.test('a login outlasts a connection that is cut, slow or silent', async (t) => {
+    const faults = new Faults();
+    const url = `ldap://127.0.0.1:${await listening(t, faults.tcp(Number(new URL(directory.url).port)))}`;
+    for (const starttls of [true, false]) {
+      faults.plan(['reset', 'lag']);
+      assert.equal(await tried({ url, starttls }), 'default,ops');
+    }
+    faults.plan([], 'hang');
+    assert.equal(
+      await tried({ url: `${url},${directory.url}`, starttls: false, request_timeout: 2 }),
+      'default,ops',
+    );
   });
 
   await t.test('a dynamic user joins a group, and both end with its lease', async () => {

@@ -1,6 +1,8 @@
 /** The forms of Active Directory, against Samba's domain controller. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { worldWith } from '@holdfast/core/accounts/testing/cluster';
+import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
 import { startSite } from '../site.ts';
 import { PASSWORD, startSamba } from './servers.ts';
 
@@ -42,6 +44,23 @@ test('Active Directory', async (t) => {
       assert.equal((await site.call('POST', `${mount}/login/ann`, { password: 'wrong' })).status, 400);
     }
     assert.equal((await site.call('POST', 'auth/form4/login/app', { password: PASSWORD })).status, 400);
+  });
+
+  await t.test('an account without a userPrincipalName logs in with one bind', async () => {
+    const real = createDirectories();
+    const bound: string[] = [];
+    const session: typeof real.session = (target, signal, work) =>
+      real.session(target, signal, (open) =>
+        work({
+          ...open,
+          bind: (name, password) => open.bind(name, password).finally(() => bound.push(name)),
+        }),
+      );
+    const { must, write } = await worldWith('auth/ldap', { directories: { ...real, session } });
+    await must('update', 'sys/auth/ldap', { type: 'ldap' });
+    await write('config', { ...connection, upndomain: 'corp.test', enable_samaccountname_login: true });
+    await write('login/Administrator', { password: PASSWORD });
+    assert.deepEqual(bound, [service.binddn]);
   });
 
   await t.test('the engine sets unicodePwd for static roles, libraries, new users and itself', async () => {
