@@ -184,6 +184,19 @@ test('a restore on a secondary that is cut off brings no filtered mount back', a
   assert.equal(isOnDisk(b, SECRET), false);
 });
 
+test('a restore cancels no purge', async () => {
+  const { regions, a, b, clock } = await withFilter();
+  const snapshot = await snapshotOf(b.vault.core);
+  await mount(a, 'gdpr');
+  await regions.inStep(a, b);
+  await a.write(`${FILTER}/b`, deny('gdpr/'));
+  await clock.advance(2000);
+  assert.equal(await statusOf(b, 'filter_purge'), 'pending');
+  await restore(regions, b, snapshot);
+  await clock.advance(10_000);
+  assert.match(String(await statusOf(b, 'filter_purge')), /erased|deleted/);
+});
+
 test('a revocation that a DR failover has lost is repeated when the secondary knows of it, and else is listed', async () => {
   const { regions, a, b, clock, wasSent } = await withFilter();
   const c = await regions.add('c');

@@ -25,6 +25,7 @@ import type { RestoreHooks } from '../dr/commands/restore.ts';
 import { keepPresentShares } from '../dr/keys/restored-shares.ts';
 import { takeCopyNote } from '../dr/restores.ts';
 import { deleteAll } from '../dr/rows.ts';
+import { PURGE_KEY } from '../sync/purge.ts';
 import { departuresBy } from './departures/detect.ts';
 import { addDeparture } from './departures/rows.ts';
 import type { PerformanceDeps } from './deps.ts';
@@ -88,11 +89,12 @@ async function carryMembership(
   { barrier: present, env }: PerformanceDeps,
   restored: BarrierControl,
 ): Promise<void> {
-  const { setKeyring, role, progress, epochs, rows } = await present.read(async (tx) => ({
+  const { setKeyring, role, progress, epochs, purge, rows } = await present.read(async (tx) => ({
     setKeyring: await tx.get(SET_KEYRING_KEY),
     role: await loadRole(tx),
     progress: await loadProgress(tx),
     epochs: await tx.get(EPOCHS_KEY),
+    purge: await tx.get(PURGE_KEY),
     rows: await rowsBelow(tx, [ROWS_PREFIX, FILTERS_PREFIX, REVISIONS_PREFIX, FEATURES_PREFIX]),
   }));
   await restored.transact(async (tx) => {
@@ -108,6 +110,7 @@ async function carryMembership(
     for (const prefix of [ROWS_PREFIX, FILTERS_PREFIX, REVISIONS_PREFIX]) await deleteAll(tx, prefix);
     for (const [key, value] of rows) tx.put(key, value);
     await resolveRestoredFilters(tx, present, paceOf(env));
+    if (purge !== undefined) tx.put(PURGE_KEY, purge);
     if (epochs !== undefined) tx.put(EPOCHS_KEY, epochs);
     // Without a position a secondary compares its data. A replay would pass through key shares that were replaced.
     if (role.mode === 'secondary')

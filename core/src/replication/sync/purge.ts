@@ -12,7 +12,7 @@ type Purge = { readonly through: number };
 /** Version 0.2.0 stored no result, and may have left data in the files. Its last purge is repeated. */
 type Purged = Purge & { readonly result?: Exclude<FilterPurge, 'pending'> };
 
-const PURGE_KEY = 'local/core/wal-purge';
+export const PURGE_KEY = 'local/core/wal-purge';
 /** The last request that this cluster has carried out. */
 const PURGED_KEY = 'own/core/wal-purged';
 /** A follower that is silent for longer does not delay a purge, and catches up by a Merkle sync, ms. */
