@@ -9,7 +9,7 @@ import { call } from '../api/call.ts';
 import { encodePath } from '../api/endpoint-request.ts';
 import { ServerError } from '../api/server-error.ts';
 import { type LoginOutcome, outcomeOf } from './login.ts';
-import { addressOf, namespaceStore } from './namespace.ts';
+import { addressOf, namespaceHeader, namespaceStore } from './namespace.ts';
 
 /** The server's page for posted answers speaks on it, too. */
 const CHANNEL = 'oidc-callback';
@@ -36,7 +36,10 @@ export async function beginOidc(mount: string, role: string, signal: AbortSignal
     .map((byte) => byte.toString(16).padStart(2, '0'))
     .join('');
   // The server moves the namespace into the state, unless namespace_in_state is false.
-  const redirectUri = addressOf(oidcRedirectUri(mount.replace(/^auth\//, '')), namespaceStore.get());
+  const redirectUri = addressOf(
+    oidcRedirectUri(mount.replace(/^auth\//, '')),
+    namespaceHeader(namespaceStore.get()),
+  );
   const { data, status } = await call(
     jwtOidcAuthUrl,
     'update',
