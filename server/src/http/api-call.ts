@@ -79,7 +79,7 @@ export function createApiCalls(deps: {
     const ofAnySize = SNAPSHOTS.test(target.path);
     let held: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
-      held ??= await readBody(request, rules.requestBytesMax, budget, pace);
+      held ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
       return held;
     };
     const here = async (): Promise<Answer> => {
@@ -101,7 +101,7 @@ export function createApiCalls(deps: {
       const origin = writeOrigin({ method, way, rules });
       // The other node may answer before it has all of the body, and this one releases a large body then.
       const sent = isHeld ? await body() : held && (await inTurns(joined([held]), pace));
-      return { request, response, origin, body: sent, isCurrent };
+      return { request, response, origin, chroot: rules.chroot, body: sent, isCurrent };
     };
     // Another node's `api_addr` may be a listener without this chroot, where the same path is another secret.
     const url = rules.chroot === undefined ? (request.url ?? '') : undefined;

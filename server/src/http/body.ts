@@ -121,6 +121,7 @@ export function readBody(
   bytesMax: number,
   budget: Budget,
   pace: Pace,
+  chroot?: string,
 ): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const declared = Number(request.headers['content-length'] ?? '0');
@@ -146,7 +147,7 @@ export function readBody(
     };
     const keep = (chunk: Uint8Array): Refusal | undefined => {
       if (bytesMax > 0 && length + chunk.length > bytesMax) return bodyTooLarge();
-      if (!budget.take(chunk.length) && !budget.take(chunk.length, reserveFor(request).bodyBytes))
+      if (!budget.take(chunk.length) && !budget.take(chunk.length, reserveFor(request, chroot).bodyBytes))
         return tooManyBodies();
       length += chunk.length;
       return received.add(chunk) ? undefined : tooManyBodies();

@@ -42,6 +42,8 @@ export type Outgoing = {
   readonly response: HttpResponse;
   /** Of `writeOrigin`. */
   readonly origin: string;
+  /** Of the client's listener. */
+  readonly chroot?: string | undefined;
   /** Undefined for a body that is passed on as it comes. */
   readonly body: Uint8Array | undefined;
   /** Whether `place` is still that of the active node. Asked only when an answer takes long. */
@@ -92,7 +94,7 @@ export function createForwarder(log: Log): Forwarder {
   return {
     send(place, outgoing) {
       const agent = agentFor(place);
-      return queue.run(namedOwner(outgoing.request), (stepAside) =>
+      return queue.run(namedOwner(outgoing), (stepAside) =>
         outgoing.response.destroyed
           ? Promise.reject(new Refusal(503, 'the request was cancelled'))
           : exchange(agent, place, outgoing, reachability.attempt(place.to.clusterAddress), stepAside),
@@ -102,10 +104,10 @@ export function createForwarder(log: Log): Forwarder {
   };
 }
 
-/** A standby node reads no mount table. Header and path begin with the tenant all the same. */
-function namedOwner({ headers, url = '' }: HttpRequest): Owner {
+/** A standby node reads no mount table. Chroot, header and path begin with the tenant all the same. */
+function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): Owner {
   const namespace = String(headers['x-vault-namespace'] ?? '').replace(/\/?$/, '/');
-  return ownerOfPath((namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
+  return ownerOfPath(chroot + (namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
 }
 
 function agentOf({ material, pin, to }: Place): Agent {

@@ -146,7 +146,10 @@ export function createFront(deps: FrontDeps): Front {
     };
     // A request that a worker has begun may stand in the audit log already, and has to end there.
     if (way.handedOver !== undefined) requestsInFlight.add(1);
-    else if (!requestsInFlight.take(1) && !requestsInFlight.take(1, reserveFor(request).requests)) {
+    else if (
+      !requestsInFlight.take(1) &&
+      !requestsInFlight.take(1, reserveFor(request, rules.chroot).requests)
+    ) {
       extra['retry-after'] = '1';
       deps.metrics.increment('vault.core.requests_shed');
       send(refusalAnswer(new Refusal(503, 'too many requests in flight, try again')));

@@ -10,9 +10,13 @@ const OPERATORS: Reserve = { requests: 256, bodyBytes: 1024 * 1024 };
 /** Nobody is authenticated yet, so anybody can fill the operators' reserve with slow bodies. A probe has no body. */
 const PROBES: Reserve = { requests: 512, bodyBytes: 0 };
 
-export function reserveFor({ method, url = '', headers }: HttpRequest): Reserve {
+export function reserveFor(
+  { method, url = '', headers }: Pick<HttpRequest, 'method' | 'url' | 'headers'>,
+  chroot: string | undefined,
+): Reserve {
   const path = /^\/v1\/([^?]*)/.exec(url)?.[1] ?? '';
   if (STATUS_PATHS.has(path) && (method === 'GET' || method === 'HEAD')) return PROBES;
-  const isInRoot = /^\/?(?:root\/?)?$/.test(String(headers['x-vault-namespace'] ?? ''));
+  const isInRoot =
+    chroot === undefined && /^\/?(?:root\/?)?$/.test(String(headers['x-vault-namespace'] ?? ''));
   return isInRoot && isOperatorPath(path) ? OPERATORS : NONE;
 }
