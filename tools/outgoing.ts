@@ -17,7 +17,7 @@ const LIBRARIES: readonly (readonly [RegExp, RegExp])[] = [
   [/new pg\.(?:Client|Pool)\(/, /\bstream:/],
   [/\bcreate(?:Connection|Pool)\(/, /\bstream:/],
   [/new Redis\(/, /\bConnector:/],
-  [/new [A-Z0-9]+Client\(|\bdefaultProvider\(/, /\brequestHandler: sdkTransport\(/],
+  [/new [A-Z0-9]+Client\(|\bdefaultProvider\(/, /\brequestHandler: sdkTransport\(|\bshortCalls\(/],
   [/new \w+Credential\(/, /\bhttpClient\b/],
   [/new GoogleAuth\(/, /\bfetchImplementation\b/],
 ];
@@ -35,6 +35,7 @@ export const CONNECTS_ITSELF: Readonly<Record<string, string>> = {
   'server/src/cluster/credentials.ts': "the cluster port trusts only the cluster's CA",
   'server/src/cluster/port.ts': 'the contexts of a server',
   'server/src/http/forward.ts': "a bounded pool, with the dialler's racingLookup",
+  'server/src/raft/discovery/aws-region.ts': "the SDK's metadata client: one address, no TLS and no proxy",
   'server/src/storage/etcd/grpc.ts': 'HTTP/2 over a connection that it is given',
 };
 

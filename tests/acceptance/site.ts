@@ -149,9 +149,13 @@ export async function inSync(a: Site, b: Site): Promise<void> {
 }
 
 /** Makes `b` a DR secondary of `a` and waits until it follows. From then on `b` has the keys and token of `a`. */
-export async function follow(a: Site, b: Site, id = 'secondary'): Promise<void> {
+export async function follow(a: Site, b: Site, id = 'secondary', fields = {}): Promise<void> {
   const token = await activationToken(a, id);
-  await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
+  await b.must('POST', 'sys/replication/dr/secondary/enable', {
+    token,
+    ca_file: a.node.tls.caFile,
+    ...fields,
+  });
   b.keys = a.keys;
   b.threshold = a.threshold;
   b.rootToken = a.rootToken;

@@ -13,6 +13,7 @@ import type { World } from '../chaos/world.ts';
 import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
 import { Deployment } from './deployment.ts';
+import { followOverFlakyLink } from './flaky-link.ts';
 import { setUpRegionalLogin } from './regional-login.ts';
 import { eventually, Server } from './server.ts';
 import type { Shape } from './shapes.ts';
@@ -120,7 +121,8 @@ async function replicate(deployment: Deployment): Promise<void> {
   const batch = { type: 'batch', policies: ['admin'], no_parent: true, ttl: '100h' };
   deployment.batchToken = (await server.must('POST', 'auth/token/create', batch)).auth.client_token;
   const door = await other.active();
-  await follow(server, door, other.name);
+  // Released versions do not retry.
+  await (deployment.shape.release ? follow : followOverFlakyLink)(server, door, other.name);
   other.use(primary.keys, primary.token);
   other.drToken = deployment.batchToken;
   await unsealStandbys(other, door);

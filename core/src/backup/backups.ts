@@ -7,6 +7,7 @@ import { utf8 } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { Mutex } from '../base/mutex.ts';
+import { statusAfterCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Ledger } from '../ledger/ledger.ts';
@@ -122,7 +123,8 @@ export class Backups {
         this.#deps.env,
         `sys/replication/dr/backup/config/${name}`,
         ofEndpoint,
-        () => atDestination(this.#deps, settings, (destination) => tryOut(destination, probe)),
+        () =>
+          atDestination(this.#deps, settings, (destination) => tryOut(destination, probe), statusAfterCheck),
       );
       const proofs = before !== undefined && shareFiles(before.settings, settings) ? before.proofs : {};
       await this.#deps.barrier.transact(async (tx) => {

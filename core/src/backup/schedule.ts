@@ -8,7 +8,8 @@ import { messageOf } from '@holdfast/api/values';
 import { putJson } from '../barrier/json-entry.ts';
 import type { Log } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { badRequest, Refusal } from '../base/refusal.ts';
+import { statusAfter } from '../base/outage.ts';
+import { Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { hasElapsed, isAhead } from '../base/steady-clock.ts';
 import { rfc3339 } from '../base/time.ts';
@@ -130,7 +131,7 @@ export class Schedule {
   async verifyNow(moment: number | undefined): Promise<void> {
     if (moment !== undefined) {
       await planOfProof(this.archiver, moment).catch((error: unknown) => {
-        throw badRequest(messageOf(error));
+        throw new Refusal(statusAfter(error), messageOf(error));
       });
     }
     this.#mustHaveRoom();

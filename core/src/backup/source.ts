@@ -3,8 +3,9 @@ import type { Fields } from '@holdfast/api';
 import type { BackupFiles } from '@holdfast/api/backup';
 import type { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
 import { messageOf } from '@holdfast/api/values';
+import { statusAfter } from '../base/outage.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
-import { badRequest } from '../base/refusal.ts';
+import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
 import { Catalog, type RestorePlan } from './catalog.ts';
@@ -24,17 +25,18 @@ export type Source = {
   readonly files: readonly BackupFile[];
 };
 
-/** Runs `work` for a request. Refusal 400 tells the operator what the destination said. */
+/** Runs `work` for a request. A Refusal tells the operator what the destination said. */
 export async function atDestination<T>(
   deps: BackupDeps,
   settings: Settings,
   work: (destination: Destination) => Promise<T>,
+  statusOf: (failure: unknown) => number = statusAfter,
 ): Promise<T> {
   const edge = edgeOf(deps);
   try {
     return await work(await edge.destination(settings, createScope().signal));
   } catch (error) {
-    throw badRequest(`cannot use ${urlOf(settings)}: ${messageOf(error)}`);
+    throw new Refusal(statusOf(error), `cannot use ${urlOf(settings)}: ${messageOf(error)}`);
   }
 }
 

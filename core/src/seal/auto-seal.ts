@@ -130,9 +130,10 @@ export class AutoSeal {
       now || env.clock.monotonic() >= (memory.checks.of(slot)?.dueAt ?? Number.NEGATIVE_INFINITY);
     const verify = (key: Bytes) => barrier.verifyRootKey(key);
     await Promise.all(
-      slots
-        .filter(isDue)
-        .map(async (slot) => memory.checks.note(env, slot, await checkSeal(env, slot, verify, signal))),
+      slots.filter(isDue).map(async (slot) => {
+        const recentWrap = now ? undefined : memory.checks.recentWrap(env, slot);
+        memory.checks.note(env, slot, await checkSeal(env, slot, verify, signal, recentWrap));
+      }),
     );
   }
 

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { SEALED_ROOT_KEY, WRAPPED_ROOT_KEY } from '../barrier/barrier.ts';
 import { toBase64, toHex, utf8 } from '../base/bytes.ts';
 import { SEAL_CALL_MS_MAX } from './seal-calls.ts';
-import { SEAL_CHECK_MS, SEAL_RETRY_MS } from './seal-checks.ts';
+import { METERED_WRAP_MS, SEAL_CHECK_MS, SEAL_RETRY_MS } from './seal-checks.ts';
 import { sealsOf, TestKeyService } from './testing/key-service.ts';
 import { SealedSite } from './testing/sealed-site.ts';
 
@@ -259,6 +259,24 @@ describe('strict recovery keys', () => {
 });
 
 describe('the regular check', () => {
+  test('makes one call to a metered service, and still follows a rotation and finds a failure', async () => {
+    const site = new SealedSite();
+    const kms = new TestKeyService(site.env);
+    await site.begin(kms.wrapper({ isMetered: true }));
+    await site.pass(SEAL_CHECK_MS);
+    kms.calls = 0;
+    await site.pass(4 * SEAL_CHECK_MS);
+    assert.equal(kms.calls, 4);
+    kms.rotate();
+    await site.pass(METERED_WRAP_MS);
+    kms.trim();
+    await site.pass(SEAL_CHECK_MS);
+    assert.deepEqual(await site.read(BACKEND_STATUS, 'healthy', 'fully_wrapped'), [true, true]);
+    kms.state = 'denied';
+    await site.pass(SEAL_CHECK_MS);
+    assert.deepEqual(await site.read(BACKEND_STATUS, 'healthy'), [false]);
+  });
+
   test('reports an expired token before a restart needs it, and a reloaded one ends that', async () => {
     const { site, kms } = await setUp();
     const backend = { name: 'transit', type: 'transit', configured: true, disabled: false, healthy: true };

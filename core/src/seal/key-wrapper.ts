@@ -23,6 +23,8 @@ export interface KeyWrapper {
   readonly priority: number;
   /** It is configured only to migrate away from it. */
   readonly disabled: boolean;
+  /** Its service bills each call. */
+  readonly isMetered?: boolean;
   /** Encrypts at most 128 bytes with the current version of the configured key. Rejects with SealError. */
   wrap(plaintext: Bytes, signal: Signal): Promise<WrappedKey>;
   /** Rejects with SealError. Wipe the result after use. */

@@ -5,7 +5,7 @@ import { type Bytes, equalConstantTime, wipe } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { createScope, orAborted } from '../base/scope.ts';
 import { type KeyScope, type KeyWrapper, SealError, type WrappedKey } from './key-wrapper.ts';
-import type { SealOutcome } from './seal-checks.ts';
+import type { SealCheck, SealOutcome } from './seal-checks.ts';
 import type { SealSlot } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
 import type { WrappedCopy } from './wrapped-root-key.ts';
@@ -36,10 +36,16 @@ export async function checkSeal(
   slot: SealSlot,
   verify: VerifyRootKey,
   signal: Signal,
+  recentWrap?: SealCheck,
 ): Promise<SealOutcome> {
   const { wrapper, copy } = slot;
   const unusable = wrapper.reread?.();
   if (unusable !== undefined) return { error: unusable, opens: false, keyId: undefined };
+  if (copy !== undefined && recentWrap !== undefined) {
+    const error = await unwrapRootKey(env, slot, copy, verify, signal).then(wipe, asSealError);
+    if (error) return { error, opens: false, keyId: undefined };
+    return { error: undefined, opens: true, keyId: recentWrap.keyId, wrappedAt: recentWrap.wrappedAt };
+  }
   const probe = env.entropy.bytes(KEY_BYTES);
   // The unwrap begins first: it tells an HSM seal that its key is in use, so that the wrap does not generate a new one.
   const [failure, wrapped] = await Promise.all([

@@ -14,6 +14,8 @@ export type SealOutcome = {
   readonly opens: boolean;
   /** The key that it wraps with now. Undefined if it cannot wrap, or was not asked to. */
   readonly keyId: string | undefined;
+  /** When `keyId` was learned, if by an earlier check. On the monotonic clock. */
+  readonly wrappedAt?: number;
 };
 
 export type SealCheck = SealOutcome & {
@@ -23,10 +25,13 @@ export type SealCheck = SealOutcome & {
   readonly unhealthySince: number | undefined;
   /** On the monotonic clock. */
   readonly dueAt: number;
+  readonly wrappedAt: number;
 };
 
 /** How often a working seal is checked, ms. */
 export const SEAL_CHECK_MS = 15_000;
+/** How often the check of a metered seal also wraps, which takes up to two more calls, ms. */
+export const METERED_WRAP_MS = 300_000;
 /** How often a failing seal is checked and a sealed node tries to unseal, ms. The same as in Vault. */
 export const SEAL_RETRY_MS = 5000;
 
@@ -56,14 +61,21 @@ export class SealChecks {
     return check?.opens === true || check?.error?.kind === 'unreachable' || check?.error?.kind === 'denied';
   }
 
+  /** The last check of a metered seal, while its wrap need not be repeated. */
+  recentWrap({ clock }: Env, slot: SealSlot): SealCheck | undefined {
+    const check = slot.wrapper.isMetered ? this.of(slot) : undefined;
+    if (check?.keyId === undefined || check.error !== undefined) return undefined;
+    return clock.monotonic() - check.wrappedAt < METERED_WRAP_MS ? check : undefined;
+  }
+
   note(env: Env, slot: SealSlot, outcome: SealOutcome): void {
     const before = this.#last.get(slot.wrapper);
-    const { error, keyId } = outcome;
+    const { error, keyId, wrappedAt = env.clock.monotonic() } = outcome;
     const time = env.clock.now();
     const unhealthySince = error && (before?.unhealthySince ?? time);
     const works = error === undefined && keyId !== undefined;
     const dueAt = env.clock.monotonic() + (works ? SEAL_CHECK_MS : 0);
-    this.#last.set(slot.wrapper, { ...outcome, slot, time, unhealthySince, dueAt });
+    this.#last.set(slot.wrapper, { ...outcome, slot, time, unhealthySince, dueAt, wrappedAt });
     if (error?.message !== before?.error?.message) logChange(env.log.named('core'), slot.wrapper, error);
   }
 }

@@ -34,7 +34,7 @@ test('the token goes as the client token of one PUT, and the data of the answer 
 });
 
 test('every other status is a refusal by number, a redirect too, and the body is not repeated', async () => {
-  for (const status of [400, 403, 404, 307, 503]) {
+  for (const status of [400, 403, 404, 307, 501]) {
     const { address, server } = await serving((_request, response) => {
       response.writeHead(status, { location: 'http://127.0.0.1:1/' }).end('{"errors":["secret words"]}');
     });

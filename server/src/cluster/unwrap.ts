@@ -15,6 +15,7 @@ import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/
 import type { ApiAccess } from '@holdfast/core/replication/operations/doctor/prober';
 import { exchange } from '../outside/exchange.ts';
 import { keyPair } from '../outside/key-pair.ts';
+import { connectionFault, withRetries } from '../outside/retries.ts';
 import type { Trust } from '../outside/trust.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -32,11 +33,10 @@ export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
     if (url.protocol === 'http:') {
       log.write('warn', "the primary's API address is plain http: the activation token is sent unencrypted");
     }
-    const answer = await callApi(url, call, {
-      method: 'PUT',
-      path: 'sys/wrapping/unwrap',
-      token: call.token,
-    });
+    // If an attempt without a response has used the token up, the next one says so.
+    const answer = await withRetries(() =>
+      callApi(url, call, { method: 'PUT', path: 'sys/wrapping/unwrap', token: call.token }),
+    );
     const status = answer.status;
     if (status !== 200) throw new UnwrapRefused(status, STATUS_CODES[status] ?? '');
     return dataOf(answer.body);
@@ -124,7 +124,7 @@ export async function callApi(
   } catch (fault) {
     if (!(fault instanceof Fault && fault.cause instanceof Error)) throw fault;
     const error = fault.cause;
-    throw new Fault(
+    throw connectionFault(
       `${method === 'PUT' ? 'Put' : 'Get'} "${url.origin}/v1/${path}": ${reasonOf(error)}`,
       error,
     );

@@ -17,6 +17,7 @@ export type ConsulAgent = {
   /** Of Consul Enterprise. */
   readonly namespace: string;
   readonly partition: string;
+  /** A file, or the folder of CONSUL_CAPATH. */
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
@@ -81,10 +82,6 @@ export function consulOf(
   if ((agent.certFile === '') !== (agent.keyFile === '')) {
     return { mistake: 'needs both "tls_cert_file" and "tls_key_file", or neither' };
   }
-  // Passing over it would trust every public CA in place of those named.
-  if (environment['CONSUL_CAPATH'] && agent.caFile === '' && agent.url.startsWith('https:')) {
-    return { mistake: 'cannot use CONSUL_CAPATH: set "tls_ca_file" or CONSUL_CACERT' };
-  }
   if (api === null) return { mistake: 'needs "api_addr", the address that it registers' };
   if (!DNS_NAME.test(name)) return { mistake: 'needs a "service" of letters, digits and dashes' };
   if (meta === undefined) return { mistake: 'needs a "service_meta" that maps names to strings' };
@@ -134,7 +131,7 @@ function agentOf(stanza: ConsulStanza, environment: Environment): ConsulAgent | 
     basicAuth: variable('HTTP_AUTH'),
     namespace: variable('NAMESPACE'),
     partition: variable('PARTITION'),
-    caFile: stanza.caFile ?? variable('CACERT'),
+    caFile: (stanza.caFile ?? variable('CACERT')) || variable('CAPATH'),
     certFile: stanza.certFile ?? variable('CLIENT_CERT'),
     keyFile: stanza.keyFile ?? variable('CLIENT_KEY'),
     serverName: variable('TLS_SERVER_NAME'),

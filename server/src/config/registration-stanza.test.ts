@@ -88,7 +88,6 @@ test('a registration that cannot work stops a new node', () => {
     ['"consul" { check_timeout = "soon" }', /must be a duration/],
     ['{ address = "consul" }', /service_registration/],
     ['"consul" { address = "https://me:hunter2@consul" }', /needs an "address"/],
-    ['"consul" { scheme = "https" }', /cannot use CONSUL_CAPATH/, { CONSUL_CAPATH: '/etc/consul/ca' }],
     ['"consul" { tls_cert_file = "c" }', /both "tls_cert_file" and "tls_key_file"/],
   ] as readonly (readonly [string, RegExp, Environment?, string?])[]) {
     const { registration, unobeyed } = read(stanza, environment, base);

@@ -4,28 +4,27 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { HTTP_REPLY_BYTES_MAX, type HttpReply } from '@holdfast/core/base/outside';
 import { type Exchange, exchange } from './exchange.ts';
+import { withRetries } from './retries.ts';
 
 export type Question = Pick<Exchange, 'method' | 'url' | 'headers' | 'body' | 'socketPath' | 'tls'> &
-  Partial<Pick<Exchange, 'replyBytesMax'>>;
+  Partial<Pick<Exchange, 'replyBytesMax'>> & {
+    /** The caller has its own schedule, and a retry here would delay it or repeat an old state. */
+    readonly isRetriedByCaller?: boolean;
+  };
 
-/** Less than the deadline of a call to a seal, so that the error names the host that is silent. */
-const REQUEST_MS_MAX = 8000;
+/** Two attempts fit in the deadline of a call to a seal, so that the error names the host that is silent. */
+export const ATTEMPT_MS_MAX = 8000;
 const REASON_CHARACTERS_MAX = 400;
 
 /** A proxy cannot reach the metadata service of this machine, and must not see its tokens. */
 const METADATA_HOST = /^(?:169\.254\.\d+\.\d+|\[fd00:ec2::254\]|metadata\.google\.internal\.?)$/;
 
-/** Throws Fault when there is no response within `msMax`. */
-export function askConfigured(
-  question: Question,
-  signal?: Signal,
-  msMax = REQUEST_MS_MAX,
-): Promise<HttpReply> {
+/** Repeats the request after a passing failure. Throws Fault when the last attempt gets no response. */
+export function askConfigured(question: Question, signal?: Signal): Promise<HttpReply> {
   const isDirect = question.socketPath !== undefined || METADATA_HOST.test(question.url.hostname);
-  return exchange(
-    { replyBytesMax: HTTP_REPLY_BYTES_MAX, ...question, msMax, isConfigured: true, isDirect },
-    signal,
-  );
+  const limits = { replyBytesMax: HTTP_REPLY_BYTES_MAX, msMax: ATTEMPT_MS_MAX };
+  const attempt = () => exchange({ ...limits, ...question, isConfigured: true, isDirect }, signal);
+  return question.isRetriedByCaller ? attempt() : withRetries(attempt, signal);
 }
 
 /** Empty for anything else. A parser's error would quote the text, which may hold a key. */

@@ -4,7 +4,7 @@ import { createPrivateKey } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
 import { pem } from '@holdfast/api/pem';
@@ -130,7 +130,7 @@ const CLIENTS: Readonly<Record<string, Client>> = {
     connect({ at, caFile, certFile, keyFile, name }) {
       const { registration } = configWith(`api_addr = "http://${at}"\nservice_registration "consul" {}`, {
         ...{ CONSUL_HTTP_ADDR: `https://${at}`, CONSUL_TLS_SERVER_NAME: name },
-        ...{ CONSUL_CACERT: caFile, CONSUL_CLIENT_CERT: certFile, CONSUL_CLIENT_KEY: keyFile },
+        ...{ CONSUL_CAPATH: dirname(caFile), CONSUL_CLIENT_CERT: certFile, CONSUL_CLIENT_KEY: keyFile },
       });
       assert.equal(registration?.type, 'consul');
       return consulService(registration).withdraw(NEVER);

@@ -1,9 +1,10 @@
 /** `service_registration "consul"`: a service with Vault's tags, and a TTL check that passes while this node is unsealed. */
 import { readFile } from 'node:fs/promises';
-import { pemText } from '@holdfast/api/pem';
+import { certificatesPem, pemText } from '@holdfast/api/pem';
 import type { Signal } from '@holdfast/core/base/env';
-import { Fault } from '@holdfast/core/base/refusal';
+import { statusFault } from '@holdfast/core/base/outage';
 import type { ConsulAgent, ConsulConfig } from '../config/consul-stanza.ts';
+import { filesBelow } from '../outside/authorities.ts';
 import { askConfigured, quoted } from '../outside/configured.ts';
 import type { Trust } from '../outside/trust.ts';
 import type { Registry, ServiceState } from './registry.ts';
@@ -69,9 +70,12 @@ async function put(
   const tls = url.protocol === 'https:' ? await tlsOf(agent) : undefined;
   const { socketPath } = agent;
   const question = { method: 'PUT', url, headers, body: JSON.stringify(body ?? {}), tls, socketPath };
-  const reply = await askConfigured(question, signal);
+  const reply = await askConfigured({ ...question, isRetriedByCaller: true }, signal);
   if (reply.status === 200) return;
-  throw new Fault(`Consul returned status ${reply.status}: ${quoted(new TextDecoder().decode(reply.body))}`);
+  throw statusFault(
+    reply.status,
+    `Consul returned status ${reply.status}: ${quoted(new TextDecoder().decode(reply.body))}`,
+  );
 }
 
 async function tlsOf({
@@ -84,7 +88,9 @@ async function tlsOf({
 }: ConsulAgent): Promise<Trust> {
   return {
     ...{ serverName, minVersion, skipVerify },
-    ...(caFile && { ca: await fileText(caFile) }),
+    ...(caFile && {
+      ca: (await Promise.all(filesBelow(caFile).map(fileText))).map(certificatesPem).join(''),
+    }),
     ...(certFile && { cert: await fileText(certFile), key: await fileText(keyFile) }),
   };
 }

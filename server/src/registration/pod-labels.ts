@@ -8,7 +8,11 @@ import { NOT_SERVING, type Registry, type ServiceState } from './registry.ts';
 const REFRESH_MS = 60_000;
 
 /** `version` is the Vault API level, as in sys/health. */
-export function podLabels({ server, namespace, podName }: PodConfig, version: string): Registry {
+export function podLabels(
+  { server, namespace, podName }: PodConfig,
+  version: string,
+  podFolder?: string,
+): Registry {
   const path = `${podsPath(namespace)}/${encodeURIComponent(podName)}`;
   const publish = async (state: ServiceState, signal: Signal): Promise<void> => {
     const labels = {
@@ -19,7 +23,11 @@ export function podLabels({ server, namespace, podName }: PodConfig, version: st
       // A label cannot hold the "+" of a version.
       'vault-version': version.replace(/[^\w.-]/g, '-'),
     };
-    await askKubernetes(await inClusterAccess(server), { path, patch: { metadata: { labels } } }, signal);
+    await askKubernetes(
+      await inClusterAccess(server, podFolder),
+      { path, patch: { metadata: { labels } } },
+      signal,
+    );
   };
   return {
     entry: `pod ${namespace}/${podName}`,

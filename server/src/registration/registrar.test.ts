@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Signal } from '@holdfast/core/base/env';
+import { Outage } from '@holdfast/core/base/outage';
 import { orAborted } from '@holdfast/core/base/scope';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { Registrar } from './registrar.ts';
@@ -25,7 +26,7 @@ class Directory implements Registry {
   withdraw = (signal: Signal) => this.#take('withdraw', signal);
 
   async #take(call: string, signal: Signal): Promise<void> {
-    if (this.condition === 'down') throw new Error('connection refused');
+    if (this.condition === 'down') throw new Outage('connection refused');
     if (this.condition === 'silent') await orAborted(new Promise(() => undefined), signal);
     this.calls.push(call);
   }
@@ -98,6 +99,17 @@ test('a silent directory does not hold up the shutdown', async () => {
   await env.clock.advance(2000);
   await stopped;
   assert.equal(env.log.lines.at(-1)?.message, 'could not deregister');
+});
+
+test('a withdrawal that fails once is repeated', async () => {
+  const { env, directory, registrar } = await registered();
+  directory.condition = 'down';
+  const stopped = registrar.stop();
+  await env.clock.advance(100);
+  directory.condition = 'up';
+  await env.clock.advance(1000);
+  await stopped;
+  assert.deepEqual(directory.calls, ['publish sealed', 'withdraw']);
 });
 
 test('new settings withdraw the old entry only when they name another', async () => {

@@ -5,21 +5,25 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '@holdfast/core/base/env';
+import { Outage, pauseMs, retried } from '@holdfast/core/base/outage';
 import { createScope } from '@holdfast/core/base/scope';
+import { isPassingError } from '../outside/dial.ts';
 import type { Registry, ServiceState } from './registry.ts';
 
 /** The state is read from memory, which costs microseconds, and so no transition can be missed. */
 const POLL_MS = 50;
-const RETRY_MS = 1000;
+/** With jitter, at most a second. */
+const RETRY_MS = 660;
+const WITHDRAW_RETRIES_MAX = 2;
 /** Of the last calls. Vault's Helm chart leaves 5 s between SIGTERM and SIGKILL. */
 const WITHDRAW_MS_MAX = 2000;
 
-type World = Pick<Env, 'clock' | 'timers' | 'log' | 'metrics'>;
+type World = Pick<Env, 'clock' | 'entropy' | 'timers' | 'log' | 'metrics'>;
 
 type Outcome =
   | { readonly kind: 'none' }
   | { readonly kind: 'published'; readonly state: ServiceState; readonly at: number }
-  | { readonly kind: 'failed'; readonly reason: string; readonly at: number };
+  | { readonly kind: 'failed'; readonly reason: string; readonly retryAt: number };
 
 export class Registrar {
   readonly #world: World;
@@ -79,17 +83,21 @@ export class Registrar {
       await this.#registry[call](state, signal);
       this.#record({ kind: 'published', state, at });
     } catch (error) {
-      this.#record({ kind: 'failed', reason: messageOf(error), at });
+      this.#record({
+        kind: 'failed',
+        reason: messageOf(error),
+        retryAt: at + pauseMs({ env: this.#world, signal }, 0, RETRY_MS),
+      });
     }
   }
 
   #dueCall(state: ServiceState): 'publish' | 'refresh' | undefined {
     const last = this.#last;
     if (last.kind === 'none') return 'publish';
-    const elapsedMs = this.#world.clock.monotonic() - last.at;
-    if (last.kind === 'failed') return elapsedMs >= RETRY_MS ? 'publish' : undefined;
+    const now = this.#world.clock.monotonic();
+    if (last.kind === 'failed') return now >= last.retryAt ? 'publish' : undefined;
     if (!isDeepStrictEqual(state, last.state)) return 'publish';
-    return elapsedMs >= this.#registry.refreshMs ? 'refresh' : undefined;
+    return now - last.at >= this.#registry.refreshMs ? 'refresh' : undefined;
   }
 
   /** Logs changes, not each retry. */
@@ -111,11 +119,15 @@ export class Registrar {
 
   async #withdraw(signal: Signal): Promise<void> {
     const registry = this.#registry;
-    await registry.withdraw(signal).catch((error: unknown) => {
-      this.#world.log.write('warn', 'could not deregister', {
-        entry: registry.entry,
-        error: messageOf(error),
-      });
-    });
+    const mayPass = (error: unknown) => error instanceof Outage || isPassingError(error);
+    const withdraw = () => registry.withdraw(signal);
+    await retried({ env: this.#world, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
+      (error: unknown) => {
+        this.#world.log.write('warn', 'could not deregister', {
+          entry: registry.entry,
+          error: messageOf(error),
+        });
+      },
+    );
   }
 }

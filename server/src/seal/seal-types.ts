@@ -22,6 +22,8 @@ export type SealType<Name extends string = string> = {
   readonly settings: Readonly<Record<Name, SealSetting>>;
   /** Settings without effect, and why. */
   readonly ignored?: Readonly<Record<string, string>>;
+  /** The service bills each call. */
+  readonly isMetered?: true;
   /** The result is not used once `values` has a problem. */
   read(values: SealValues<Name>): ServiceConfig;
 };

@@ -11,6 +11,7 @@ import {
 } from '@holdfast/core/seal/key-wrapper';
 import type { SealConfig, SealsConfig } from '../config/seal-stanza.ts';
 import type { KeyService } from './key-service.ts';
+import { SEAL_TYPES } from './seal-types.ts';
 
 export class Seals {
   readonly #log: Log;
@@ -65,6 +66,7 @@ export class Seals {
     const { type, name, priority, disabled } = seal;
     return {
       ...{ type, name, priority, disabled },
+      isMetered: SEAL_TYPES.get(type)?.isMetered === true,
       wrap: (plaintext: Bytes, signal: Signal) =>
         abortable(signal, async (ended) => (await this.#serviceOf(seal)).wrap(plaintext, ended)),
       unwrap: (wrapped: WrappedKey, signal: Signal, scope: KeyScope = 'any-key') =>

@@ -44,7 +44,9 @@ export class TestKeyService {
   }
 
   /** As one `seal` stanza yields it. */
-  wrapper(stanza: Partial<Pick<KeyWrapper, 'name' | 'priority' | 'disabled'>> = {}): KeyWrapper {
+  wrapper(
+    stanza: Partial<Pick<KeyWrapper, 'name' | 'priority' | 'disabled' | 'isMetered'>> = {},
+  ): KeyWrapper {
     const { crypto, entropy } = this.#env;
     return {
       type: this.type,

@@ -84,6 +84,21 @@ test('a refusal has the words of S3, and the page of another server is no empty 
     });
 });
 
+test('an outage of the bucket is a server error, and a refusal is the mistake of the client', async (t) => {
+  const { faults, given } = await smallS3(t);
+  withVariables(t, { AWS_MAX_ATTEMPTS: '1' });
+  const a = await sites(t).start('a');
+  for (const [fault, expected] of [
+    [[503, 'SlowDown'], /500 cannot use .*SlowDown/],
+    [[502, ''], /500 cannot use .*status 502/],
+    ['cut', /500 cannot use .*truncated/],
+    [[403, 'AccessDenied'], /400 cannot use .*AccessDenied/],
+  ] as const) {
+    faults.push(fault);
+    await assert.rejects(a.configure(given), expected);
+  }
+});
+
 test('keys that cannot delete make backups, with a warning', async (t) => {
   const { objects, state, given } = await smallS3(t);
   state.mayDelete = false;

@@ -17,8 +17,11 @@ import { type Content, DeleteDenied, type Destination, type StoredFile } from '@
 import { folderOf, type Settings } from '@holdfast/core/backup/settings';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
+import { Outage } from '@holdfast/core/base/outage';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
+import { isSdkOutage } from '../../outside/aws/retries.ts';
+import { connectionFault } from '../../outside/retries.ts';
 import { reasonOf, s3Client, statusOf } from './client.ts';
 import { forgetServerCredentials } from './credentials.ts';
 import { PART_BYTES, SMALL_BYTES_MAX } from './transport.ts';
@@ -180,11 +183,13 @@ export class Bucket implements Destination {
       if (this.#signal.aborted) throw this.#signal.reason;
       if (ending.signal.aborted) {
         const isAnswer = statusOf(this.#failure) !== undefined;
-        throw new Fault(isAnswer ? reasonOf(this.#failure) : `no response within ${msMax / 1000} s`);
+        throw new Outage(isAnswer ? reasonOf(this.#failure) : `no response within ${msMax / 1000} s`);
       }
       if (this.#settings.aws_access_key_id === '' && [400, 403].includes(statusOf(error) ?? 0))
         forgetServerCredentials();
-      throw new Fault(reasonOf(error));
+      if (error instanceof Outage) throw error;
+      if (error instanceof Fault) throw connectionFault(error.message, error.cause);
+      throw isSdkOutage(error) ? new Outage(reasonOf(error)) : new Fault(reasonOf(error));
     } finally {
       clearTimeout(deadline);
       this.#signal.removeEventListener('abort', end);

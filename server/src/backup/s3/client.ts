@@ -1,5 +1,6 @@
 /** AWS's client for the settings of a backup, and its errors in words for the operator. */
 import { S3Client } from '@aws-sdk/client-s3';
+import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { messageOf } from '@holdfast/api/values';
 import { type Settings, usesPathStyle } from '@holdfast/core/backup/settings';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -69,7 +70,7 @@ export function reasonOf(error: unknown): string {
 /** Undefined leaves it to the SDK. */
 function endpointOf({ aws_s3_endpoint, aws_s3_region, aws_s3_disable_tls }: Settings): URL | undefined {
   if (aws_s3_endpoint === '' && !aws_s3_disable_tls) return undefined;
-  const endpoint = aws_s3_endpoint || `s3.${aws_s3_region}.amazonaws.com`;
+  const endpoint = aws_s3_endpoint || `s3.${aws_s3_region}.${partitionOfRegion(aws_s3_region).domain}`;
   return new URL(
     endpoint.includes('://') ? endpoint : `${aws_s3_disable_tls ? 'http' : 'https'}://${endpoint}`,
   );

@@ -7,8 +7,10 @@
  */
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { messageOf } from '@holdfast/api/values';
+import { Outage } from '@holdfast/core/base/outage';
 import { Fault } from '@holdfast/core/base/refusal';
-import { sdkTransport } from './transport.ts';
+import { isSdkOutage } from '../../outside/aws/retries.ts';
+import { METADATA_RETRIES_MAX, shortCalls } from './transport.ts';
 
 type Chain = ReturnType<typeof defaultProvider>;
 
@@ -17,7 +19,11 @@ let chain: Chain | undefined;
 
 /** Those of this process. `login -method=aws` uses them too. */
 export function defaultCredentials(): ReturnType<Chain> {
-  chain ??= defaultProvider({ ignoreCache: true, clientConfig: { requestHandler: sdkTransport('') } });
+  chain ??= defaultProvider({
+    ignoreCache: true,
+    maxRetries: METADATA_RETRIES_MAX,
+    clientConfig: shortCalls(),
+  });
   return chain();
 }
 
@@ -27,6 +33,8 @@ export async function serverCredentials(keySetting = 'aws_access_key_id'): Retur
     return await defaultCredentials();
   } catch (error) {
     forgetServerCredentials();
+    if (isSdkOutage(error))
+      throw new Outage(`could not get the server's own AWS credentials: ${messageOf(error)}`);
     throw new Fault(
       `no ${keySetting} is set, and the server has no AWS credentials of its own (${messageOf(error)})`,
     );

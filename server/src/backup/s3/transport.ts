@@ -3,12 +3,18 @@ import { Readable } from 'node:stream';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
+import { retryStrategy } from '../../outside/aws/retries.ts';
+import { ATTEMPT_MS_MAX } from '../../outside/configured.ts';
 import { exchange, userAgent } from '../../outside/exchange.ts';
+import { FIRST_PAUSE_MS } from '../../outside/retries.ts';
 
 /** Of one upload or download. S3 takes parts from 5 MiB on. */
 export const PART_BYTES: number = 8 * 1024 * 1024;
 /** A request with more takes the limits of a large one. */
 export const SMALL_BYTES_MAX: number = 64 * 1024;
+
+/** The SDK would ask the instance metadata service for credentials only once. */
+export const METADATA_RETRIES_MAX = 3;
 
 /** Of one attempt. */
 const SMALL_MS_MAX = 15_000;
@@ -26,8 +32,16 @@ type SdkRequest = {
   readonly body?: string | Bytes;
 };
 
+/** For the clients of KMS and STS, whose attempts must fit in the deadline of a call to a seal. */
+export function shortCalls() {
+  return {
+    requestHandler: sdkTransport('', ATTEMPT_MS_MAX),
+    ...(!process.env['AWS_MAX_ATTEMPTS'] && { retryStrategy: retryStrategy(-1, FIRST_PAUSE_MS) }),
+  };
+}
+
 /** A request handler for the SDK. It reads each answer to its end, so that the SDK also retries one that is cut. */
-export function sdkTransport(caPem: string) {
+export function sdkTransport(caPem: string, smallMsMax = SMALL_MS_MAX) {
   return {
     async handle(request: SdkRequest, { abortSignal }: { readonly abortSignal?: AbortSignal } = {}) {
       const { method, body } = request;
@@ -38,7 +52,7 @@ export function sdkTransport(caPem: string) {
       headers['user-agent'] = `${userAgent()} ${headers['user-agent'] ?? ''}`.trim();
       const isLarge =
         url.searchParams.has('uploadId') || (body?.length ?? 0) > SMALL_BYTES_MAX || 'range' in headers;
-      const msMax = isLarge ? LARGE_MS_MAX : SMALL_MS_MAX;
+      const msMax = isLarge ? LARGE_MS_MAX : smallMsMax;
       const tls = { ca: caPem || undefined };
       const reply = await exchange(
         { method, url, headers, body, tls, replyBytesMax: PART_BYTES, msMax },

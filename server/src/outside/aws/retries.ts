@@ -1,4 +1,4 @@
-/** The SDK's standard retry strategy and its classes of errors, for the calls to AWS that no client of the SDK sends. */
+/** The SDK's standard retry strategy and its classes of errors, for its clients and for the calls that we sign ourselves. */
 import { isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { AwsFailureKind, AwsRetries } from '@holdfast/core/base/aws';
 import { orAborted } from '@holdfast/core/base/scope';
@@ -34,13 +34,22 @@ export function kindOf(status: number, code: string): AwsFailureKind {
   return isTransientError(error) || isPassingStatus(status) || status < 300 ? 'lost' : 'refused';
 }
 
+/** Whether a client of the SDK has failed for a reason that may pass. */
+export function isSdkOutage(error: unknown): boolean {
+  // The SDK's type only narrows `cause`.
+  const thrown = error as Parameters<typeof isTransientError>[0];
+  return error instanceof Error && (isThrottlingError(thrown) || isTransientError(thrown));
+}
+
+/** A negative `retriesMax` is the default. `baseDelay` is the first pause after a failure other than throttling, ms. */
+export function retryStrategy(retriesMax: number, baseDelay: number): StandardRetryStrategy {
+  const maxAttempts = 1 + (retriesMax < 0 ? RETRIES_DEFAULT : retriesMax);
+  return new StandardRetryStrategy({ maxAttempts, baseDelay, backoff: backoffWithFloor() });
+}
+
 /** Each call has its own strategy: with a shared one, the outage of one mount would spend the retries of all. */
 export function awsRetries(retriesMax: number): AwsRetries {
-  const strategy = new StandardRetryStrategy({
-    maxAttempts: 1 + (retriesMax < 0 ? RETRIES_DEFAULT : retriesMax),
-    baseDelay: THROTTLING_RETRY_DELAY_BASE,
-    backoff: backoffWithFloor(),
-  });
+  const strategy = retryStrategy(retriesMax, THROTTLING_RETRY_DELAY_BASE);
   let token = strategy.acquireInitialRetryToken('');
   return async ({ kind, retryAfter }, signal) => {
     if (signal.aborted) return false;

@@ -1,5 +1,6 @@
 /** The API server of a Kubernetes cluster, as a pod or a kubeconfig file reaches it. */
 import type { Signal } from '@holdfast/core/base/env';
+import { statusFault } from '@holdfast/core/base/outage';
 import { Fault } from '@holdfast/core/base/refusal';
 import { hostPortText } from '../../config/address.ts';
 import { askConfigured, jsonObjectOf, quoted } from '../configured.ts';
@@ -17,7 +18,7 @@ export type ApiAccess = {
 export type ApiRequest = {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
-  /** A JSON merge patch. Without one the request is a GET. */
+  /** A JSON merge patch, which is sent once. Without one the request is a GET. */
   readonly patch?: object;
 };
 
@@ -57,12 +58,23 @@ export async function askKubernetes(
   const body = patch && JSON.stringify(patch);
   const method = patch === undefined ? 'GET' : 'PATCH';
   const reply = await askConfigured(
-    { method, url, headers, body, tls, replyBytesMax: REPLY_BYTES_MAX },
+    {
+      method,
+      url,
+      headers,
+      body,
+      tls,
+      replyBytesMax: REPLY_BYTES_MAX,
+      isRetriedByCaller: patch !== undefined,
+    },
     signal,
   );
   const json = jsonObjectOf(reply.body);
   if (reply.status === 200) return json;
-  throw new Fault(`the Kubernetes API server returned status ${reply.status}: ${quoted(json['message'])}`);
+  throw statusFault(
+    reply.status,
+    `the Kubernetes API server returned status ${reply.status}: ${quoted(json['message'])}`,
+  );
 }
 
 export function podsPath(namespace: string): string {

@@ -1,13 +1,23 @@
 /** The AWS region of this machine, for an `auto_join` that names none. */
+
+import { MetadataService } from '@aws-sdk/ec2-metadata-service';
+import { jittered } from '@holdfast/api/retry';
 import { messageOf, parseBool } from '@holdfast/api/values';
+import { utf8 } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
-import { askConfigured, jsonObjectOf } from '../../outside/configured.ts';
+import { orAborted } from '@holdfast/core/base/scope';
+import { jsonObjectOf } from '../../outside/configured.ts';
 import type { Variables } from '../../outside/proxy.ts';
 
-const METADATA_ENDPOINT = 'http://169.254.169.254';
-const METADATA_MS_MAX = 2000;
+/** The SDK appends it to the path of the endpoint. */
+const DOCUMENT = 'latest/dynamic/instance-identity/document';
+/** After it the SDK asks without a token, by IMDSv1. */
+const REQUEST_MS_MAX = 2000;
+const RETRY_MS = 200;
+/** Of two attempts. The SDK has no deadline for a body. */
+const METADATA_MS_MAX = 10_000;
 
 /** The instance metadata comes first, as in Vault: AWS_REGION may name the region of the seal's key. */
 export async function regionOfMachine(environment: Variables, signal: Signal): Promise<string> {
@@ -23,14 +33,15 @@ export async function regionOfMachine(environment: Variables, signal: Signal): P
 async function regionOfInstance(environment: Variables, signal: Signal): Promise<string> {
   if (parseBool(environment['AWS_EC2_METADATA_DISABLED'] ?? ''))
     throw new Fault('AWS_EC2_METADATA_DISABLED is set');
-  const base = environment['AWS_EC2_METADATA_SERVICE_ENDPOINT'] || METADATA_ENDPOINT;
-  const ask = (method: string, path: string, headers: Readonly<Record<string, string>>) =>
-    askConfigured({ method, url: new URL(path, base), headers }, signal, METADATA_MS_MAX);
-  const session = await ask('PUT', '/latest/api/token', { 'x-aws-ec2-metadata-token-ttl-seconds': '60' });
-  const token =
-    session.status === 200 ? { 'x-aws-ec2-metadata-token': new TextDecoder().decode(session.body) } : {};
-  const reply = await ask('GET', '/latest/dynamic/instance-identity/document', token);
-  const region = textAt(jsonObjectOf(reply.body), 'region');
-  if (region === '') throw new Fault(`the metadata service returned status ${reply.status} without a region`);
+  const endpoint = environment['AWS_EC2_METADATA_SERVICE_ENDPOINT'];
+  const service = new MetadataService({
+    ...(endpoint && { endpoint: new URL(endpoint).origin }),
+    httpOptions: { timeout: REQUEST_MS_MAX },
+    retries: 1,
+    backoff: jittered(RETRY_MS, Math.random()) / 1000,
+  });
+  const document = orAborted(service.request(DOCUMENT, {}), AbortSignal.timeout(METADATA_MS_MAX));
+  const region = textAt(jsonObjectOf(utf8(await orAborted(document, signal))), 'region');
+  if (region === '') throw new Fault('the response of the metadata service has no region');
   return region;
 }

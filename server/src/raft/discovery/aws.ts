@@ -1,15 +1,20 @@
 /**
- * `provider=aws`: the running EC2 instances with a tag. Credentials, signature and XML are the SDK's. Its client for
+ * `provider=aws`: the running EC2 instances with a tag. Credentials, signature, retries and XML are the SDK's. Its client for
  * EC2 is not used: it is larger than this whole server, and one call is needed.
  */
-import { parseBool } from '@holdfast/api/values';
+
+import { partitionOfRegion } from '@holdfast/api/aws-partitions';
+import { messageOf, parseBool } from '@holdfast/api/values';
+import { AwsFailure } from '@holdfast/core/base/aws';
 import type { Signal } from '@holdfast/core/base/env';
 import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
 import { forgetServerCredentials, serverCredentials } from '../../backup/s3/credentials.ts';
 import { formOf, type Signing, signedHeaders, xmlOf } from '../../outside/aws/query.ts';
+import { awsRetries, kindOf } from '../../outside/aws/retries.ts';
 import { askConfigured, quoted } from '../../outside/configured.ts';
+import { isPassingError } from '../../outside/dial.ts';
 import type { Variables } from '../../outside/proxy.ts';
 import type { Query } from './auto-join.ts';
 import { regionOfMachine } from './aws-region.ts';
@@ -46,14 +51,19 @@ export async function discoverEc2(
   });
 }
 
+/** By the endpoint rules of the SDKs, in which the ordinary hosts of GovCloud are its FIPS hosts. */
+export function ec2Host(region: string, environment: Variables): string {
+  const { name, domain, dualStack } = partitionOfRegion(region);
+  const isDualStack = parseBool(environment['AWS_USE_DUALSTACK_ENDPOINT'] ?? '');
+  const isFips =
+    parseBool(environment['AWS_USE_FIPS_ENDPOINT'] ?? '') && (isDualStack || name !== 'aws-us-gov');
+  return `${isFips ? 'ec2-fips' : 'ec2'}.${region}.${isDualStack ? dualStack : domain}`;
+}
+
 function endpointOf(query: Query<'aws'>, region: string, environment: Variables): URL {
   const given = query.endpoint || environment['AWS_ENDPOINT_URL_EC2'] || environment['AWS_ENDPOINT_URL'];
-  const isDualStack = parseBool(environment['AWS_USE_DUALSTACK_ENDPOINT'] ?? '') === true;
-  const [classic, dualStack] = region.startsWith('cn-')
-    ? ['amazonaws.com.cn', 'api.amazonwebservices.com.cn']
-    : ['amazonaws.com', 'api.aws'];
   if (!/^[a-z\d-]+$/i.test(region)) throw new Fault(`"${region}" is not an AWS region`);
-  const url = URL.parse(given || `https://ec2.${region}.${isDualStack ? dualStack : classic}`);
+  const url = URL.parse(given || `https://${ec2Host(region, environment)}`);
   if (url === null) throw new Fault('the EC2 endpoint in the environment is not a URL');
   return url;
 }
@@ -70,9 +80,22 @@ function pageForm(query: Query<'aws'>, position: string): string {
 }
 
 async function describeInstances(signing: Signing, url: URL, body: string, signal: Signal): Promise<unknown> {
+  const retries = awsRetries(-1);
+  for (;;) {
+    try {
+      return await describeOnce(signing, url, body, signal);
+    } catch (error) {
+      const failure = isPassingError(error) ? new AwsFailure('lost', messageOf(error)) : error;
+      if (!(failure instanceof AwsFailure)) throw error;
+      if (!(await retries(failure, signal))) throw new Fault(failure.message);
+    }
+  }
+}
+
+async function describeOnce(signing: Signing, url: URL, body: string, signal: Signal): Promise<unknown> {
   const headers = await signedHeaders(signing, url, body);
   const reply = await askConfigured(
-    { method: 'POST', url, headers, body, replyBytesMax: PAGE_BYTES_MAX },
+    { method: 'POST', url, headers, body, replyBytesMax: PAGE_BYTES_MAX, isRetriedByCaller: true },
     signal,
   );
   const document = xmlOf(reply.body);
@@ -80,8 +103,10 @@ async function describeInstances(signing: Signing, url: URL, body: string, signa
   if (reply.status === 200 && response !== undefined) return response;
   if (reply.status === 401 || reply.status === 403) forgetServerCredentials();
   const [error] = itemsAt(document, 'Response', 'Errors', 'Error');
-  const reason = error === undefined ? '' : `${textAt(error, 'Code')}: ${textAt(error, 'Message')}`;
-  throw new Fault(`DescribeInstances at ${url.host} returned status ${reply.status}: ${quoted(reason)}`);
+  const code = textAt(error, 'Code');
+  const reason = quoted(code && `${code}: ${textAt(error, 'Message')}`);
+  const message = `DescribeInstances at ${url.host} returned status ${reply.status}: ${reason}`;
+  throw new AwsFailure(kindOf(reply.status, code), message, code, reply.headers['retry-after']);
 }
 
 /** Like go-discover, this takes any other `type` for private_v4. */

@@ -5,6 +5,7 @@ import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { ec2Host } from './aws.ts';
 import { discover } from './discover.ts';
 
 type Asked = { readonly url: URL; readonly headers: IncomingHttpHeaders; readonly form: URLSearchParams };
@@ -133,4 +134,17 @@ test('aws reads every page, and prefers the region of the instance to that of th
     find(query, { AWS_EC2_METADATA_DISABLED: 'true' }),
     /DescribeInstances at .* status 403/,
   );
+});
+
+test('the host of EC2 follows the partition, FIPS and dual stack', () => {
+  const [fips, dual] = [{ AWS_USE_FIPS_ENDPOINT: 'true' }, { AWS_USE_DUALSTACK_ENDPOINT: 'true' }];
+  for (const [host, variables] of Object.entries({
+    'ec2.eusc-de-east-1.amazonaws.eu': {},
+    'ec2.us-iso-east-1.c2s.ic.gov': {},
+    'ec2.cn-north-1.api.amazonwebservices.com.cn': dual,
+    'ec2-fips.us-east-1.amazonaws.com': fips,
+    'ec2.us-gov-west-1.amazonaws.com': fips,
+    'ec2-fips.us-gov-west-1.api.aws': { ...fips, ...dual },
+  }))
+    assert.equal(ec2Host(host.split('.')[1] ?? '', variables), host);
 });

@@ -10,7 +10,8 @@ import {
   type SealErrorKind,
   type WrappedKey,
 } from '@holdfast/core/seal/key-wrapper';
-import { sdkTransport } from '../../backup/s3/transport.ts';
+import { shortCalls } from '../../backup/s3/transport.ts';
+import { isSdkOutage } from '../../outside/aws/retries.ts';
 import { quoted } from '../../outside/configured.ts';
 import { regionOfMachine } from '../../raft/discovery/aws-region.ts';
 import { kindOfStatus } from '../http.ts';
@@ -20,8 +21,6 @@ import { type AwsConfig, regionOfArn } from './settings.ts';
 
 /** Vault's default. */
 const DEFAULT_REGION = 'us-east-1';
-/** Core retries a failed call; this covers only a lost packet or a moment of throttling. */
-const ATTEMPTS_MAX = 2;
 
 /** KMS returns most errors with status 400. */
 const KINDS: readonly (readonly [RegExp, SealErrorKind])[] = [
@@ -95,8 +94,11 @@ export class AwsKmsClient implements KeyService {
       const status = fieldOf(error, '$metadata', 'httpStatusCode');
       if (typeof status !== 'number')
         throw new SealError('unreachable', `${what}: ${quoted(messageOf(error))}`);
-      if (fieldOf(error, '$fault') === undefined) throw notKms();
-      const kind = KINDS.find(([pattern]) => pattern.test(nameOf(error)))?.[1] ?? kindOfStatus(status);
+      if (fieldOf(error, '$fault') === undefined)
+        throw isSdkOutage(error) ? new SealError('unreachable', `${what} with status ${status}`) : notKms();
+      const kind =
+        KINDS.find(([pattern]) => pattern.test(nameOf(error)))?.[1] ??
+        (isSdkOutage(error) ? 'unreachable' : kindOfStatus(status));
       throw new SealError(kind, `${what}: ${nameOf(error)}: ${quoted(messageOf(error))}`);
     }
   }
@@ -104,10 +106,9 @@ export class AwsKmsClient implements KeyService {
   async #clientFor(given: string | undefined): Promise<KMSClient> {
     const { endpoint, profile } = this.#config;
     const common = {
-      requestHandler: sdkTransport(''),
+      ...shortCalls(),
       // The mode "auto" would ask the instance metadata service.
       defaultsMode: 'standard',
-      maxAttempts: ATTEMPTS_MAX,
       ...(profile !== undefined && { profile }),
     } as const;
     const region =
@@ -122,7 +123,7 @@ export class AwsKmsClient implements KeyService {
       region,
       credentials: () =>
         credentials().catch((error: unknown) => {
-          const kind = error instanceof Fault ? 'unreachable' : 'denied';
+          const kind = error instanceof Fault || isSdkOutage(error) ? 'unreachable' : 'denied';
           throw new SealError(kind, `could not get AWS credentials: ${quoted(messageOf(error))}`);
         }),
       ...(endpoint !== undefined && { endpoint, useFipsEndpoint: false, useDualstackEndpoint: false }),

@@ -2,7 +2,7 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
 import { getDefaultRoleAssumer } from '@aws-sdk/nested-clients/sts';
-import { sdkTransport } from '../../backup/s3/transport.ts';
+import { METADATA_RETRIES_MAX, shortCalls } from '../../backup/s3/transport.ts';
 import type { AwsConfig, AwsKeys } from './settings.ts';
 
 /** The client that gets the provider caches its credentials until shortly before they expire. */
@@ -10,7 +10,7 @@ export function awsCredentials(
   { keys, sharedFile, profile, role }: AwsConfig,
   region: string,
 ): () => Promise<AwsKeys> {
-  const clientConfig = { region, requestHandler: sdkTransport('') };
+  const clientConfig = { region, ...shortCalls() };
   if (role?.webIdentityTokenFile !== undefined) {
     const { arn: roleArn, sessionName: roleSessionName, webIdentityTokenFile } = role;
     const provider = fromTokenFile({ roleArn, roleSessionName, webIdentityTokenFile, clientConfig });
@@ -18,6 +18,7 @@ export function awsCredentials(
   }
   const chain = defaultProvider({
     ignoreCache: true,
+    maxRetries: METADATA_RETRIES_MAX,
     clientConfig,
     ...(sharedFile !== undefined && { filepath: sharedFile }),
     ...(profile !== undefined && { profile }),

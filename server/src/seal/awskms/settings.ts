@@ -44,6 +44,7 @@ type Name = keyof typeof SETTINGS;
 
 export const AWSKMS: SealType<Name> = {
   settings: SETTINGS,
+  isMetered: true,
   read(values) {
     const key = values.required('kms_key_id');
     const config: AwsConfig = {

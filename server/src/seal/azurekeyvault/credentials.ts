@@ -1,4 +1,6 @@
 /** Access tokens from Azure's library. Its requests go through our HTTP client, for the server's proxy rules and CAs. */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHttpHeaders } from '@azure/core-rest-pipeline';
 import {
   ClientCertificateCredential,
@@ -17,21 +19,25 @@ import type { AzureConfig } from './settings.ts';
 type Access = Pick<AzureConfig, 'identity' | 'authorityHost' | 'scope'>;
 type HttpClient = NonNullable<TokenCredentialOptions['httpClient']>;
 
-/** Why the last request got no usable response. The library's own errors leave that out. */
-let outage: string | undefined;
+/** `outage` is why the last request got no usable response. The library's own errors leave that out. */
+type Login = { readonly signal?: AbortSignal; outage?: string | undefined };
+
+/** Seals and discovery log in at the same time. */
+const logins = new AsyncLocalStorage<Login>();
 
 /** One for all seals, because the library keeps the first client of a managed identity for the whole process. */
 const httpClient: HttpClient = {
   async sendRequest(request) {
+    const login = logins.getStore() ?? {};
     const url = new URL(request.url);
     const body = typeof request.body === 'string' ? request.body : undefined;
     const question = { method: request.method, url, headers: request.headers.toJSON(), body };
-    const reply = await askConfigured(question).catch((error: unknown) => {
-      outage = messageOf(error);
+    const reply = await askConfigured(question, login.signal).catch((error: unknown) => {
+      login.outage = messageOf(error);
       throw error;
     });
     const isOutage = reply.status !== 200 && kindOfStatus(reply.status) === 'unreachable';
-    outage = isOutage ? `${url.host} returned status ${reply.status}` : undefined;
+    login.outage = isOutage ? `${url.host} returned status ${reply.status}` : undefined;
     const headers = createHttpHeaders(reply.headers);
     return { request, status: reply.status, headers, bodyAsText: new TextDecoder().decode(reply.body) };
   },
@@ -41,17 +47,21 @@ const httpClient: HttpClient = {
 export function azureTokens(config: Access): (signal: AbortSignal) => Promise<string> {
   let credential: TokenCredential | undefined;
   return async (abortSignal) => {
+    const login: Login = { signal: abortSignal };
     try {
-      outage = undefined;
       credential ??= credentialOf(config);
-      const token = await credential.getToken(config.scope, { abortSignal });
+      const token = await logins.run(
+        login,
+        (from) => from.getToken(config.scope, { abortSignal }),
+        credential,
+      );
       if (token === null) throw new Error('no token was issued');
       return token.token;
     } catch (error) {
       const what = `could not get an Azure access token with the ${IDENTITIES[config.identity.kind]}`;
       throw new SealError(
-        outage === undefined ? 'denied' : 'unreachable',
-        `${what}: ${quoted(outage ?? messageOf(error))}`,
+        login.outage === undefined ? 'denied' : 'unreachable',
+        `${what}: ${quoted(login.outage ?? messageOf(error))}`,
       );
     }
   };
@@ -65,7 +75,7 @@ const IDENTITIES = {
 } as const;
 
 function credentialOf({ identity, authorityHost }: Access): TokenCredential {
-  // Instance discovery would ask the public cloud, which a private network may not reach. Core does the retrying.
+  // Instance discovery would ask the public cloud, which a private network may not reach. Our client retries.
   const options = {
     httpClient,
     authorityHost,

@@ -66,6 +66,7 @@ type Name = keyof typeof SETTINGS;
 
 export const AZUREKEYVAULT: SealType<Name> = {
   settings: SETTINGS,
+  isMetered: true,
   read(values) {
     const cloud = readCloud(values);
     const endpoint = values.url('endpoint');

@@ -35,6 +35,7 @@ function fetchWith(tokenUrl: string): typeof fetch {
       url: new URL(request.url === LIBRARY_TOKEN_URL ? tokenUrl : request.url),
       headers: Object.fromEntries(request.headers),
       body: request.body === null ? undefined : await request.bytes(),
+      isRetriedByCaller: true,
     });
     return new Response(reply.body.length === 0 ? null : Buffer.from(reply.body), reply);
   };

@@ -26,6 +26,7 @@ type Name = keyof typeof SETTINGS;
 
 export const GCPCKMS: SealType<Name> = {
   settings: SETTINGS,
+  isMetered: true,
   ignored: { user_agent: 'the user agent is fixed' },
   read(values) {
     const [project, region, ring, key] = (['project', 'region', 'key_ring', 'crypto_key'] as const).map(

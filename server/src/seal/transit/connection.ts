@@ -23,7 +23,12 @@ export class TransitConnection {
     return pastedText(withoutMark(await readFile(tokenFile, 'utf8').catch(() => ''))) || token;
   }
 
-  async post(path: string, body: object, signal: AbortSignal): Promise<JsonReply> {
+  async post(
+    path: string,
+    body: object,
+    signal: AbortSignal,
+    { isRetriedByCaller = false } = {},
+  ): Promise<JsonReply> {
     const { address, namespace, tls } = this.#config;
     const token = await this.token();
     const headers = {
@@ -36,7 +41,7 @@ export class TransitConnection {
     const escaped = path.split('/').map(encodeURIComponent).join('/');
     let url = new URL(`${socketPath === undefined ? address : 'http://localhost'}/v1/${escaped}`);
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-      const reply = await postJson({ url, headers, tls, socketPath }, body, signal);
+      const reply = await postJson({ url, headers, tls, socketPath, isRetriedByCaller }, body, signal);
       const { location } = reply.headers;
       if (location === undefined || reply.status < 301 || reply.status > 308) return reply;
       const next = URL.parse(location, url.href);

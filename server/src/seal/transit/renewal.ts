@@ -1,5 +1,6 @@
 /** Keeps the token of a transit seal alive. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { jittered } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { fieldOf } from '@holdfast/core/base/parsed';
@@ -7,7 +8,7 @@ import { reasonOf, type TransitConnection } from './connection.ts';
 
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 3_600_000;
-const RETRY_MS_MAX = 30_000;
+const RETRY_MS_MAX = 20_000;
 /** Of a root token, a batch token, or one with renewable=false. A DR secondary or a proxy answers 400 too, with other words. */
 const NEVER_RENEWABLE = /not renewable|cannot be renewed|invalid lease ID/;
 
@@ -36,7 +37,10 @@ export async function renewToken(
     if (outcome.kind === 'failed') {
       if (failures === 0)
         log.write('warn', 'could not renew the transit token; retrying', { error: outcome.reason });
-      pauseMs = Math.min(PAUSE_MS_MIN * 2 ** failures++, RETRY_MS_MAX, lastTtlMs / 6);
+      pauseMs = Math.min(
+        jittered(Math.min(PAUSE_MS_MIN * 2 ** failures++, RETRY_MS_MAX), Math.random()),
+        lastTtlMs / 6,
+      );
     } else {
       // TTLs are rounded to seconds.
       if (!isCapped && Number.isFinite(lastTtlMs) && outcome.ttlMs < lastTtlMs - 1000) {
@@ -55,7 +59,7 @@ export async function renewToken(
 
 async function renewOnce(connection: TransitConnection, signal: AbortSignal): Promise<Outcome> {
   try {
-    const reply = await connection.post('auth/token/renew-self', {}, signal);
+    const reply = await connection.post('auth/token/renew-self', {}, signal, { isRetriedByCaller: true });
     if (reply.status === 400 && NEVER_RENEWABLE.test(reasonOf(reply)))
       return { kind: 'not-renewable', reason: reasonOf(reply) };
     const seconds = fieldOf(reply.json, 'auth', 'lease_duration');

@@ -1,4 +1,6 @@
 /** One of the two servers of an import. */
+
+import { jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Client, Query } from '../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../client/errors.ts';
 import { parseSecret } from '../../../client/secret.ts';
@@ -12,7 +14,7 @@ export class ItemFailure extends RequestError {}
 /** The item is here, and differs from that of the old server. */
 export class Conflict extends ItemFailure {}
 
-/** A change of the active node passes: the waits double, and come to a minute in all. The throttle waits for quotas. */
+/** A change of the active node passes: the waits double, and come to at least a minute. The throttle waits for quotas. */
 const PASSING: readonly number[] = [412, 429, 503];
 const RETRY_AFTER_MS_MAX = 300_000;
 const WAIT_MS_MIN = 250;
@@ -125,8 +127,8 @@ export class Server {
         if (error instanceof ApiError && (!PASSING.includes(error.status) || CLOSED.test(error.body)))
           return this.#refused(error, absent);
         if (waitMs > patienceWith(error)) throw error;
-        const askedMs = Math.min(retryAfterMs(error) ?? 0, RETRY_AFTER_MS_MAX);
-        await this.#client.settings.transport.pause(Math.max(waitMs, askedMs));
+        const askedMs = Math.min(askedPauseMs(error) ?? 0, RETRY_AFTER_MS_MAX);
+        await this.#client.settings.transport.pause(Math.max(jittered(waitMs, Math.random()), askedMs));
       }
     }
   }
@@ -143,7 +145,7 @@ export class Server {
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (error.status !== 429) throttle.served();
-        if (error.status !== 429 || !throttle.refused(round, retryAfterMs(error))) throw error;
+        if (error.status !== 429 || !throttle.refused(round, askedPauseMs(error))) throw error;
       }
     }
   }
@@ -174,8 +176,6 @@ function patienceWith(error: unknown): number {
   return error instanceof TransportError && error.retryable ? BROKEN_WAIT_MS_MAX : 0;
 }
 
-function retryAfterMs(error: unknown): number | undefined {
-  const text = error instanceof ApiError ? (error.retryAfter ?? '') : '';
-  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now();
-  return Number.isNaN(ms) ? undefined : Math.max(0, ms);
+function askedPauseMs(error: unknown): number | undefined {
+  return error instanceof ApiError ? retryAfterMs(error.retryAfter, Date.now()) : undefined;
 }

@@ -1,6 +1,9 @@
 /** From an activation token to a link: unwrapped at the primary's API, or opened with this cluster's own key. */
+
+import { isPassingStatus } from '@holdfast/api/retry';
 import type { Store } from '../../../barrier/store.ts';
 import type { Env } from '../../../base/env.ts';
+import { OUTAGE_STATUS, statusAfterCheck } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../logical/request.ts';
 import { HandshakeRefused } from '../dial.ts';
@@ -48,8 +51,12 @@ async function unwrap(deps: Deps, options: Options): Promise<Json> {
   } catch (error) {
     if (error instanceof Refusal) throw error;
     if (error instanceof UnwrapRefused)
-      throw badRequest(ENROLL_TEXT.unwrapRefused(error.status, error.reason));
-    throw badRequest(
+      throw new Refusal(
+        isPassingStatus(error.status) ? OUTAGE_STATUS : 400,
+        ENROLL_TEXT.unwrapRefused(error.status, error.reason),
+      );
+    throw new Refusal(
+      statusAfterCheck(error),
       ENROLL_TEXT.unwrapFailed(error instanceof Error ? error.message : 'the primary was not reached'),
     );
   }

@@ -1,0 +1,46 @@
+/** Retries of the HTTP requests that the server makes for itself. Core repeats those of mounts, and the SDK those to AWS. */
+import { isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
+import type { Signal } from '@holdfast/core/base/env';
+import { Outage, Unreached } from '@holdfast/core/base/outage';
+import type { HttpReply } from '@holdfast/core/base/outside';
+import { Fault } from '@holdfast/core/base/refusal';
+import { orAborted } from '@holdfast/core/base/scope';
+import { DialError, isPassingError } from './dial.ts';
+
+const RETRIES_MAX = 3;
+/** Each pause doubles. A service that asks for patience gets about 3 s in all, as from Vault's client. */
+export const FIRST_PAUSE_MS = 400;
+/** A new connection often reaches another server at once, and a service that is down should be reported soon. */
+const FIRST_REDIAL_MS = 50;
+/** After this, only a first retry begins, so that the last failure is known before the deadline of a call to a seal. */
+const LAST_BEGIN_MS = 11_000;
+
+/** The first outcome that is no passing failure, or else the last. `attempt` must be safe to repeat. */
+export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'headers'>>(
+  attempt: () => Promise<Reply>,
+  signal: Signal = new AbortController().signal,
+): Promise<Reply> {
+  const lastBegin = performance.now() + LAST_BEGIN_MS;
+  for (let retry = 0; ; retry++) {
+    const outcome = attempt();
+    const leastMs = await outcome.then(
+      ({ status, headers }) =>
+        isPassingStatus(status)
+          ? Math.max(FIRST_PAUSE_MS * 2 ** retry, retryAfterMs(headers['retry-after'], Date.now()) ?? 0)
+          : undefined,
+      (error: unknown) => (isPassingError(error) ? FIRST_REDIAL_MS * 2 ** retry : undefined),
+    );
+    const leftMs = retry === 0 ? LAST_BEGIN_MS : lastBegin - performance.now();
+    if (leastMs === undefined || leastMs > leftMs || retry === RETRIES_MAX) return outcome;
+    const pause = Promise.withResolvers<void>();
+    const timer = setTimeout(pause.resolve, Math.min(jittered(leastMs, Math.random()), leftMs));
+    await orAborted(pause.promise, signal).catch(() => clearTimeout(timer));
+    if (signal.aborted) return outcome;
+  }
+}
+
+/** The kind of Fault that core needs to choose a status, for the error of a connection. */
+export function connectionFault(message: string, cause: unknown): Fault {
+  if (!isPassingError(cause)) return new Fault(message, cause);
+  return cause instanceof DialError ? new Unreached(message, cause) : new Outage(message, cause);
+}
