@@ -128,6 +128,15 @@ test('a ban of a legacy name leaves the current name usable, and a ban of the cu
     assert.equal(await may(user, body), false, JSON.stringify(body));
 });
 
+test('a ban of a legacy name also holds for the same value in the path', async (t) => {
+  const site = await cluster(t);
+  await site.write('sys/mounts/transit', { type: 'transit' });
+  await site.write('transit/keys/k', { type: 'ecdsa-p256' });
+  const may = await holder(site, allow('transit/*', 'denied_parameters = { algorithm = [] }'));
+  assert.equal(await may('transit/sign/k/sha1', { input: 'YQ==' }), false);
+  assert.equal(await may('transit/sign/k', { input: 'YQ==', hash_algorithm: 'sha2-384' }), true);
+});
+
 test('a denied value is found inside of an object, also when that comes as JSON text', async (t) => {
   const site = await cluster(t);
   await site.write('sys/mounts/transit', { type: 'transit' });

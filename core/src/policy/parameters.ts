@@ -68,8 +68,8 @@ export function valuesPermitted(
     const names = parameter.reading?.names ?? [own];
     const lists = (of: ParameterValues | undefined, by: readonly string[]) =>
       by.map((name) => of?.get(name)).filter((listed) => listed !== undefined);
-    // A ban of a legacy name makes clients use the current one. A ban of the current name bans the field.
-    const banning = names.filter((name) => name === own || name === parameter.reading?.current);
+    // A ban of a legacy name makes clients use the current one.
+    const banning = own === parameter.reading?.current ? [own] : names;
     return (
       !lists(denied, banning).some((listed) => listed.length === 0) &&
       !lists(denied, names).some((listed) => listed.length > 0 && isDenied(parameter, listed)) &&

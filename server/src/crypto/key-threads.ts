@@ -4,7 +4,7 @@
  * do not keep the process alive.
  *
  * A thread gets its program as text and needs no file: it runs the same from sources and from the built program, also
- * after an upgrade replaced the files below a running server.
+ * after an upgrade replaced the files below a running server. Only signatures over a digest load a package, koffi.
  */
 
 import { KeyObject } from 'node:crypto';
