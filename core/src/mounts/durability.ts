@@ -61,6 +61,12 @@ export async function indexDurability(
   if (after?.config.durability) tx.put(index + keyOf(after, after.config.durability), EMPTY);
 }
 
+/** Local mounts in two namespaces of one name share their index entry, which the disable of either deletes. */
+export async function keepIndexed(tx: Tx, local: MountEntry): Promise<void> {
+  const key = local.config.durability && LOCAL_INDEX + keyOf(local, local.config.durability);
+  if (key && (await tx.get(key)) === undefined) tx.put(key, EMPTY);
+}
+
 /** For a performance primary, whose data may be older than its set: no shared entry may name a local mount. */
 export async function localizeDurabilityIndex(tx: Tx): Promise<void> {
   let after: string | undefined;

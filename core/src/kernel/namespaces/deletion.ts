@@ -13,6 +13,7 @@ import { unindexNextGroup } from '../../identity/foreign-members.ts';
 import { featureKey } from '../../ledger/features.ts';
 import { isServed } from '../../mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../mounts/catalog.ts';
+import { keepIndexed } from '../../mounts/durability.ts';
 import { type MountDeps, unmount } from '../../mounts/lifecycle.ts';
 import { FIRST_NAMESPACE_SLOT, type MountEntry, slotIn, slotOf } from '../../mounts/mount.ts';
 import { EVERY_MOUNT } from '../../mounts/orders.ts';
@@ -96,7 +97,10 @@ async function reviewLocalMount(
 ): Promise<void> {
   const item = retainableOf('local-mount', mount);
   const entry = await namespaceById(tx, id);
-  if (entry !== undefined && (await isServed(tx, entry))) return unlistRetained(tx, item);
+  if (entry !== undefined && (await isServed(tx, entry))) {
+    await keepIndexed(tx, mount);
+    return unlistRetained(tx, item);
+  }
   const isDeleted =
     (await isNamespaceDeleted(tx, id)) ||
     (entry === undefined && (await findDeparture(tx, builtinUuid('system', id)))?.isDisabled);
