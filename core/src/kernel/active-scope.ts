@@ -11,7 +11,7 @@ import { AssertionError } from '../base/assert.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { createScope } from '../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
-import type { SecretLease } from '../leases/lease.ts';
+import { mountOfLease, type SecretLease } from '../leases/lease.ts';
 import { gaugeMounts } from '../leases/mount-usage.ts';
 import { needsStorage } from '../leases/owned.ts';
 import { createPostdatedExpiry } from '../leases/postdated.ts';
@@ -98,14 +98,19 @@ async function runJob(
 
 /** Has the engine of a lease revoke its secret in the external system. */
 export async function revokeSecret(
-  backends: readonly Backend[],
-  mounts: Mounts,
+  { backends, mounts, store }: Pick<ActiveDeps, 'backends' | 'store'> & { readonly mounts: Mounts },
   lease: SecretLease,
 ): Promise<void> {
   const secrets = engineNamed(backends, lease.mountType)?.secrets;
   if (secrets === undefined)
     throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
-  await mounts.at(lease).reach((world) => secrets.revoke(lease.internal, world));
+  // A performance secondary revokes after the move. The configuration is a tenant's by then, and gets only the tenant's rights.
+  const movedTo = lease.left?.movedTo;
+  const mount = movedTo && (await store.read((tx) => mountOfLease(tx, lease)));
+  const instance = mount ? mounts.of(mount) : mounts.at({ ...lease, namespace: movedTo ?? lease.namespace });
+  const asServer = movedTo && !lease.namespace && secrets.revokeAsServer?.(lease.internal);
+  if (asServer) return instance.reach(asServer, { asServer: true });
+  await instance.reach((world) => secrets.revoke(lease.internal, world));
 }
 
 async function promisedUntil(backends: readonly Backend[], mounts: Mounts, lease: SecretLease) {
@@ -127,7 +132,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   const revoker = createSecretRevoker({
     env,
     store,
-    revokeSecret: (lease) => revokeSecret(backends, mounts, lease),
+    revokeSecret: (lease) => revokeSecret(deps, lease),
     promisedUntil: (lease) => promisedUntil(backends, mounts, lease),
     run: (task) =>
       scope.run(

@@ -50,9 +50,9 @@ export function reachFrom(
   owner: Signal,
 ): Reach {
   const { env, epochs, mayWrite } = deps;
-  return async (work, { onlyLooks, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
+  return async (work, { onlyLooks, asServer, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
     if (owner.aborted) throw roleLeft();
-    const whole = outsideOf(deps, instance.namespace);
+    const whole = outsideOf(deps, asServer ? undefined : instance.namespace);
     const outside = onlyLooks
       ? whole
       : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);

@@ -93,6 +93,11 @@ export type Backend = Plugin & {
      * was never finished: what is gone already, or never was, counts as revoked. Throws when it could not.
      */
     readonly revoke: (internal: Json, world: World) => Promise<void>;
+    /**
+     * For a secret that the server's own credentials created before its mount moved into a namespace: a revocation that takes
+     * its address from the lease, never from the mount. Undefined for other secrets.
+     */
+    readonly revokeAsServer?: (internal: Json) => ((world: World) => Promise<void>) | undefined;
     /** Tells the external system that a secret will live until `expireTime`, ms since 1970. Throws when it may not. */
     readonly renew?: (internal: Json, expireTime: number, world: World) => Promise<void>;
     /** The serial number of the dynamic user of a lease, which the search after a failover may have given another one. */

@@ -49,6 +49,8 @@ export type World = {
 export type Reach = <T>(work: (world: World) => Promise<T>, options?: ReachOptions) => Promise<T>;
 
 export type ReachOptions = {
+  /** With the server's own credentials in any namespace. The work must use nothing that a tenant has configured. */
+  readonly asServer?: boolean;
   /** The work changes nothing outside, so it needs no write lease. */
   readonly onlyLooks?: boolean | undefined;
   /** `max_request_duration` of the request's listener. Absent takes the server's default. */

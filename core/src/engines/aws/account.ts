@@ -1,6 +1,6 @@
 /** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
 
-import { getRootKey, NO_ROOT_KEY, type RootKey } from '../../accounts/aws-root-key.ts';
+import { getRootKey, hasOwnKey, NO_ROOT_KEY, type RootKey } from '../../accounts/aws-root-key.ts';
 import type { Schedule } from '../../accounts/schedule.ts';
 import { hasUsers } from '../../accounts/serials.ts';
 import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
@@ -38,6 +38,21 @@ export const UNCONFIGURED: Account = {
   },
   root: NO_ROOT_KEY,
 };
+
+/** Where the server's own credentials reach IAM. */
+export type ServerAccess = Pick<Settings, 'region' | 'iamEndpoint'>;
+
+/** Undefined for a mount with a key of its own. */
+export function serverAccessOf({
+  settings: { region, iamEndpoint },
+  root,
+}: Account): ServerAccess | undefined {
+  return hasOwnKey(root) ? undefined : { region, iamEndpoint };
+}
+
+export function accountOfServer(access: ServerAccess): Account {
+  return { ...UNCONFIGURED, settings: { ...UNCONFIGURED.settings, ...access } };
+}
 
 /** Undefined before the first write of `config/root`. */
 export async function findAccount(view: ReadTx): Promise<Account | undefined> {

@@ -164,3 +164,26 @@ test('in a namespace too, the previous root key waits for the secondary and a lo
   await pass(50);
   assert.equal(works(lost), false);
 });
+
+test("after a move into a namespace a secondary deletes its users as the server, and not at the tenant's endpoint", async () => {
+  const regions = new Regions();
+  const { aws, a, root, pass } = await awsWorld(regions);
+  aws.ambient = { region: () => undefined, keys: async () => root, forget: () => undefined };
+  await a.write('aws/config/root', { access_key: '' });
+  await a.write('sys/namespaces/team');
+  const b = await regions.add('b');
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await regions.join(a, b);
+  assert.equal((await regions.settle(b.read('aws/creds/reader'))).status, 200);
+  regions.network.cut(a.address, b.address);
+  await a.write('sys/remount', { from: 'aws', to: 'team/aws' });
+  await a.write('team/aws/config/root', { iam_endpoint: 'https://tenant.test' });
+  regions.network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  await pass(3);
+  assert.deepEqual([...aws.users.keys()], ['engine', 'app']);
+  assert.deepEqual(
+    aws.calls.filter(({ endpoint }) => endpoint !== ''),
+    [],
+  );
+});

@@ -17,7 +17,15 @@ import type { Context } from '../../logical/context.ts';
 import { NothingMade, type World } from '../../logical/reach.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import type { GrantedTtl } from '../../tokens/ttl.ts';
-import { type Account, CONNECTION, getAccount, keepAccount } from './account.ts';
+import {
+  type Account,
+  accountOfServer,
+  CONNECTION,
+  getAccount,
+  keepAccount,
+  type ServerAccess,
+  serverAccessOf,
+} from './account.ts';
 import { iamOf, tagsOf } from './clients.ts';
 import { getLeaseTimes, lifeOf } from './lease-config.ts';
 import { userName } from './names.ts';
@@ -33,6 +41,8 @@ export type User = UserId & {
   readonly createTime?: number;
   /** Only in the lease that is stored ahead: the end that the client is about to be told, ms since 1970. */
   readonly intendedEnd?: number;
+  /** Present when the server's own credentials created it. */
+  readonly serverAccess?: ServerAccess;
 };
 
 export type UserOrder = {
@@ -70,8 +80,10 @@ export async function orderUser(
   const id = await takeSerial(call, CONNECTION);
   const hash = serialHasher(env.crypto, await getSeed(view), CONNECTION, id.epoch)(id.serial);
   const namer = { settings: account.settings, hash, roleName: fields.name };
+  const serverAccess = serverAccessOf(account);
   const user = {
     ...id,
+    ...(serverAccess && { serverAccess }),
     role: fields.name,
     createTime: now,
     ...userName(env, namer, caller?.token.displayName ?? ''),
@@ -159,10 +171,10 @@ async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
   );
 }
 
-async function revokeUser(user: User, world: World): Promise<void> {
+async function revokeUser(user: User, world: World, account?: Account): Promise<void> {
   const state = await world.read((view) => getUserState(view, user));
   if (!user.isUnique && state === undefined) return;
-  const iam = iamOf(world, await world.read(getAccount));
+  const iam = iamOf(world, account ?? (await world.read(getAccount)));
   const isDeleted = state === undefined && user.epoch === currentEpoch(world);
   if (isDeleted || !mayLag(world.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
   else {
@@ -185,6 +197,11 @@ function isUser(internal: Json): internal is User {
 export const userLeases: NonNullable<Backend['secrets']> = {
   async revoke(user, world) {
     if (isUser(user)) await revokeUser(user, world).catch(refusedAs(failure));
+  },
+  revokeAsServer(user) {
+    if (!isUser(user) || user.serverAccess === undefined) return undefined;
+    const account = accountOfServer(user.serverAccess);
+    return (world) => revokeUser(user, world, account).catch(refusedAs(failure));
   },
   serialOf: (user) => (isUser(user) ? user : undefined),
   async times(user, view) {

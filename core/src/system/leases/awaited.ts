@@ -44,7 +44,7 @@ export async function revokeAwaited(
   void world.env.timers.sleep(AWAITED_MS_MAX, world.signal).then(patience.end, patience.end);
   for (const secret of secrets) {
     try {
-      await orAborted(revokeSecret(core.backends, core.mounts, secret), patience.signal);
+      await orAborted(revokeSecret(core, secret), patience.signal);
     } catch (failure) {
       if (patience.signal.aborted || (await failed(secret, failure)) === 'stop') break;
     }

@@ -57,7 +57,7 @@ async function reach(
   await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, REACH_MS_MAX));
   try {
     const revoked = stopwatch(core.env, 'vault.expire.revoke');
-    await revokeSecret(core.backends, core.mounts, secret);
+    await revokeSecret(core, secret);
     revoked();
   } catch (failure) {
     // The expiry job goes on trying.
