@@ -48,6 +48,15 @@ test('every other status is a refusal by number, a redirect too, and the body is
   }
 });
 
+test('a token that is refused after a lost response is reported with that cause', async (t) => {
+  let asked = 0;
+  const { address, server } = await serving((_request, response) =>
+    asked++ === 0 ? response.destroy() : response.writeHead(400).end(),
+  );
+  t.after(() => server.close());
+  await assert.rejects(unwrap({ ...CALL, apiAddress: address }), /that attempt may have used the token/);
+});
+
 test('answers that are no wrapped token, or too large, are refused', async () => {
   const bodies = ['', 'null', '[]', '{"data":7}', '{"data":null}', 'x'.repeat(2 * 1024 * 1024)];
   for (const body of bodies) {

@@ -9,6 +9,7 @@ import { STATUS_CODES } from 'node:http';
 import { join } from 'node:path';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import type { Log } from '@holdfast/core/base/env';
+import { Outage, Unreached } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
@@ -33,11 +34,21 @@ export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
     if (url.protocol === 'http:') {
       log.write('warn', "the primary's API address is plain http: the activation token is sent unencrypted");
     }
-    // If an attempt without a response has used the token up, the next one says so.
+    let lost: Outage | undefined;
     const answer = await withRetries(() =>
-      callApi(url, call, { method: 'PUT', path: 'sys/wrapping/unwrap', token: call.token }),
+      callApi(url, call, { method: 'PUT', path: 'sys/wrapping/unwrap', token: call.token }).catch(
+        (error: unknown) => {
+          if (error instanceof Outage && !(error instanceof Unreached)) lost = error;
+          throw error;
+        },
+      ),
     );
     const status = answer.status;
+    // Otherwise it would look as if somebody had intercepted the token.
+    if (status === 400 && lost !== undefined)
+      throw new Fault(
+        `${lost.message}; that attempt may have used the token, which is now refused: create a new one`,
+      );
     if (status !== 200) throw new UnwrapRefused(status, STATUS_CODES[status] ?? '');
     return dataOf(answer.body);
   };

@@ -10,6 +10,7 @@ import type { LookupFunction, OnReadOpts, Socket } from 'node:net';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
+import { RecentlyUsed } from '@holdfast/core/base/recently-used';
 
 /** The addresses to dial for a name or an IP address. It may refuse the host. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
@@ -39,6 +40,11 @@ const DIAL_MS_MAX = 30_000;
 const NEXT_ADDRESS_MS = 300;
 const SOCKET = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 } as const;
 
+/** Half of the shortest deadline of a connection between nodes. */
+const SLOW_LOOKUP_MS = 1000;
+const ANSWER_AGE_MS_MAX = 86_400_000;
+const ANSWERS_MAX = 4096;
+
 /** An address family that this machine lacks says least about a host. */
 const NO_ROUTE = /^(?:ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL|EAFNOSUPPORT)$/;
 const PASSING =
@@ -61,6 +67,8 @@ const tls = () => process.getBuiltinModule('node:tls');
 
 /** A lookup holds a thread of Node's pool until it ends, so concurrent callers share it. */
 const lookups = new Map<string, Promise<readonly string[]>>();
+/** Names that hang can fill those threads. Other names then keep their last answer, as in RFC 8767. */
+const answers = new RecentlyUsed<{ readonly addresses: readonly string[]; readonly at: number }>(ANSWERS_MAX);
 
 /** Throws DialError. A later error of the socket needs no listener. */
 export function dial(target: Target, limits: Limits = {}): Promise<Socket> {
@@ -124,18 +132,30 @@ export function racingLookup(port: number, limits: Limits): LookupFunction {
 export function systemAddresses(host: string, family: 0 | 4 | 6 = 0): Promise<readonly string[]> {
   if (net().isIP(host) > 0) return Promise.resolve([host]);
   const key = `${family} ${host}`;
-  const lookup =
-    lookups.get(key) ??
-    new Promise<readonly string[]>((resolve, reject) =>
-      process
-        .getBuiltinModule('node:dns')
-        .lookup(host || 'localhost', { all: true, family }, (error, found) => {
-          if (error === null) resolve(found.map(({ address }) => address));
-          else reject(new DialError(`${host} cannot be resolved (${error.code})`, error.code, error));
-        }),
-    ).finally(() => lookups.delete(key));
-  lookups.set(key, lookup);
-  return lookup;
+  const shared = lookups.get(key);
+  if (shared !== undefined) return shared;
+  const { promise, resolve, reject } = Promise.withResolvers<readonly string[]>();
+  const slow = setTimeout(() => {
+    const last = answers.get(key);
+    if (last !== undefined && performance.now() - last.at < ANSWER_AGE_MS_MAX) resolve(last.addresses);
+  }, SLOW_LOOKUP_MS).unref();
+  lookups.set(key, promise);
+  void lookUp(host || 'localhost', family)
+    .finally(() => {
+      clearTimeout(slow);
+      lookups.delete(key);
+    })
+    .then(
+      (addresses) => {
+        answers.set(key, { addresses, at: performance.now() });
+        resolve(addresses);
+      },
+      (error: unknown) => {
+        if (!isPassingError(error)) answers.delete(key);
+        reject(new DialError(`${host} cannot be resolved (${codeOf(error)})`, codeOf(error), error));
+      },
+    );
+  return promise;
 }
 
 /** Where only one address can be used. Go prefers IPv4 too, and a collector at "localhost" often listens only there. */
@@ -180,6 +200,16 @@ export async function establish<S extends Socket>(
     clearTimeout(deadline);
     signal?.removeEventListener('abort', cancel);
   }
+}
+
+function lookUp(host: string, family: number): Promise<readonly string[]> {
+  return new Promise((resolve, reject) =>
+    process
+      .getBuiltinModule('node:dns')
+      .lookup(host, { all: true, family }, (error, found) =>
+        error === null ? resolve(found.map(({ address }) => address)) : reject(error),
+      ),
+  );
 }
 
 async function race<S extends Socket>(
