@@ -21,7 +21,7 @@ const RUNS: readonly Run[] = [
     300,
     'failover:21,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,migrate-seal:65,switchover:48,rekey:40',
   ),
-  run('postgresql', 6, 100, 'remove:82,kill:83,rotate:39,join:70'),
+  run('postgresql', 6, 100, 'remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'restart-one:67,remove:6,restart-all:4'),
 ];
 

@@ -4,6 +4,7 @@ import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
 import { failover } from './steps/failover.ts';
 import { follow } from './steps/follow.ts';
+import { hungTenant } from './steps/hung-tenant.ts';
 import { join } from './steps/join.ts';
 import { kill } from './steps/kill.ts';
 import { migrateSeal } from './steps/migrate-seal.ts';
@@ -41,6 +42,7 @@ export const STEPS: readonly Step[] = [
   reindex,
   changeFilter,
   moveMount,
+  hungTenant,
   switchover,
   failover,
   follow,
