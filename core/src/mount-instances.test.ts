@@ -251,3 +251,14 @@ test('a step that hangs for one mount runs once, and the job goes on for the nex
   assert.deepEqual(visits.slice(0, 4), ['a/', 'b/', 'b/', 'b/']);
   await vault.close();
 });
+
+test('tasks that hang use up the share of their mount only', async () => {
+  const rooms: number[] = [];
+  const { vault, env } = await counterVault(async ({ mount, spawn, spawnRoom }) => {
+    rooms.push(spawnRoom());
+    while (mount.path === 'a/' && spawnRoom() > 0) spawn(({ signal }) => forever(signal));
+  });
+  await env.clock.advance(3 * INTERVAL_MS);
+  assert.deepEqual(rooms.slice(0, 4), [512, 256, 0, 256]);
+  await vault.close();
+});

@@ -8,10 +8,9 @@ import { getJson, putJson } from '../barrier/json-entry.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
 import type { StepBack } from '../base/env.ts';
 import type { Slot } from '../base/memory.ts';
-import { Shares } from '../base/shares.ts';
 import { isAhead } from '../base/steady-clock.ts';
 import type { BackendJob } from '../logical/backend.ts';
-import { type JobContext, ownerOfMount, type PoolSlot } from '../logical/instance.ts';
+import type { JobContext } from '../logical/instance.ts';
 import { type World, writesMount } from '../logical/reach.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import { AT_ONCE, agendaOf, dueTasks, getPlan, LAST_CLAIM, type Plan, setPlan, type Task } from './agenda.ts';
@@ -42,8 +41,6 @@ type Duties = readonly (readonly [kind: string, duty: Duty])[];
 const INTERVAL_MS = 1000;
 /** Without a mount of this type. No rotation period is shorter. */
 const IDLE_INTERVAL_MS = 5000;
-/** Tasks under way: of all tenants, and of one mount. */
-const RUNNING_MAX = 1024;
 const RUNNING_OF_MOUNT_MAX = 64;
 /** A task that began is due again after this time. If it still runs then, its claim is renewed. */
 const CLAIM_MS = 35_000;
@@ -55,8 +52,6 @@ const EPOCH_KEY = 'planned-epoch';
 type Run = { readonly task: Task; claim: Plan };
 
 const RUNNING: Slot<Set<Run>> = { create: () => new Set() };
-/** A task gives its share back when its mount ends. */
-const SHARES: PoolSlot<Shares> = { create: () => new Shares(RUNNING_MAX), evict: () => undefined };
 /** The step of the clock after which the agenda was last planned anew. */
 const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
 
@@ -65,26 +60,21 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
     what: `${upkeep.engine} maintenance`,
     intervalMs: IDLE_INTERVAL_MS,
     runs: 'everywhere',
-    async step({ instance, reach, spawn, isWritable }) {
+    async step({ instance, reach, spawn, spawnRoom, isWritable }) {
       const running = instance.memory(RUNNING);
-      const [shares, owner] = [instance.pool(SHARES), ownerOfMount(instance)];
       const due = await reach(async (world) => {
         await upkeep.before?.(world);
         return claimDue(
           upkeep,
           world,
           isWritable,
-          Math.min(RUNNING_OF_MOUNT_MAX - running.size, shares.room(owner)),
+          Math.min(RUNNING_OF_MOUNT_MAX - running.size, spawnRoom()),
         );
       });
       for (const run of due) {
         running.add(run);
         // The job waits for no other system. A task whose outcome cannot be stored is due again when its claim ends.
-        spawn((job) =>
-          carryOut(upkeep, job, run)
-            .finally(shares.add(owner))
-            .finally(() => running.delete(run)),
-        );
+        spawn((job) => carryOut(upkeep, job, run).finally(() => running.delete(run)));
       }
       return upkeep.intervalMs ?? INTERVAL_MS;
     },

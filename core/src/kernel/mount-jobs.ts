@@ -39,8 +39,10 @@ export const DORMANT_MS: number = 24 * 3_600_000;
 /** A round waits so long for the step of one mount. Then the step goes on beside it, within its tenant's share. */
 const STEP_WAIT_MS = 2000;
 const LONG_STEPS_MAX = 32;
+const SPAWNED_MAX = 1024;
 
-/** A step gives its share back when its mount ends. */
+/** Tasks and steps give their shares back when their mount ends. */
+const SPAWNED: PoolSlot<Shares> = { create: () => new Shares(SPAWNED_MAX), evict: () => undefined };
 const LONG_STEPS: PoolSlot<Shares> = { create: () => new Shares(LONG_STEPS_MAX), evict: () => undefined };
 
 /**
@@ -132,7 +134,7 @@ function runTask<T>(
   const spawnUnless = (ended: Signal) => (spawned: (context: JobContext) => Promise<void>) => {
     if (ended.aborted) return;
     scope.run(
-      () => runTask(deps, job, facts, spawned),
+      () => runTask(deps, job, facts, spawned).finally(instance.pool(SPAWNED).add(ownerOfMount(mount))),
       (failure) => warn(env, job, failure),
     );
   };
@@ -147,6 +149,7 @@ function runTask<T>(
         activeSince,
         reach,
         spawn: spawnUnless(signal),
+        spawnRoom: () => instance.pool(SPAWNED).room(ownerOfMount(mount)),
         clusterId: cluster.id(),
         tellWriter: (message) => orAborted(cluster.tellWriter(mount, message), signal),
       }),

@@ -85,6 +85,7 @@ export function createExpiry(
   const oldest: Cursor = { after: undefined };
   /** The last key that a look at the recent leases has passed. */
   let recent = '';
+  let turn = 0;
 
   /** What ends within the next interval, behind the last look: at most as many tokens as a step takes, and the secrets between them. */
   async function look(tx: ReadTx, cursor: Cursor): Promise<readonly DueLease[]> {
@@ -108,7 +109,8 @@ export function createExpiry(
       );
     });
     if (idle) return { done: 0, pauseMs: EXPIRY_INTERVAL_MS };
-    const cleaned = await store.transact((tx) => cleanStep(tx, deps));
+    turn += 1;
+    const cleaned = await store.transact((tx) => cleanStep(tx, deps, turn));
     const first = await endDue(oldest);
     const done = cleaned + first.done;
     const pauseMs = cleaned > 0 ? 0 : first.pauseMs;
@@ -167,7 +169,7 @@ function createGraces(store: Store, { env }: TokenDeps) {
   };
 }
 
-async function cleanStep(tx: Tx, deps: TokenDeps): Promise<number> {
+async function cleanStep(tx: Tx, deps: TokenDeps, turn: number): Promise<number> {
   let rows = 0;
   for (const id of await revokedTokens(tx, REVOKED_TOKENS_PER_STEP_MAX)) {
     if (rows >= REVOCATION_ROWS_MAX) return rows;
@@ -180,7 +182,7 @@ async function cleanStep(tx: Tx, deps: TokenDeps): Promise<number> {
     await closeRevoked(tx, id);
   }
   if (rows > 0) return rows;
-  const revoked = await stepPrefixJobs(tx, deps);
+  const revoked = await stepPrefixJobs(tx, deps, turn);
   return revoked > 0 ? revoked : stepTidy(tx, deps);
 }
 

@@ -2,7 +2,7 @@
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
-import { REVOCATION_LEASES_INLINE_MAX } from '../base/limits.ts';
+import { REVOCATION_LEASES_INLINE_MAX, REVOKED_PREFIXES_MAX } from '../base/limits.ts';
 import { stopwatch } from '../base/stopwatch.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
@@ -73,8 +73,10 @@ export async function revokePrefix(
 }
 
 /** One bounded step of the revocations of prefixes that are under way; returns the leases it looked at. */
-export async function stepPrefixJobs(tx: Tx, deps: TokenDeps): Promise<number> {
-  const [key] = await tx.scan(JOBS, 1);
+export async function stepPrefixJobs(tx: Tx, deps: TokenDeps, turn: number): Promise<number> {
+  // They take turns, so that a small one does not wait for the million leases of another.
+  const jobs = await tx.scan(JOBS, REVOKED_PREFIXES_MAX);
+  const key = jobs[turn % Math.max(1, jobs.length)];
   const job = key === undefined ? undefined : await getJson<PrefixJob>(tx, key);
   if (key === undefined || job === undefined) return 0;
   const after = job.after === undefined ? undefined : LEASE_PREFIX + job.after;

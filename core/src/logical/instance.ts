@@ -78,6 +78,8 @@ export type JobContext = {
   readonly reach: Reach;
   /** Starts a task of this mount that the other mounts do not wait for. */
   readonly spawn: (task: (job: JobContext) => Promise<void>) => void;
+  /** How many more of them the mount's share allows. */
+  readonly spawnRoom: () => number;
 };
 
 export function ownerOfMount(

@@ -25,7 +25,13 @@ export function bytesOf(mount: MountEntry | undefined): number {
 }
 
 export function checkMountSize({ before, after }: Change): void {
-  if (after?.namespace === undefined || bytesOf(after) <= Math.max(MOUNT_BYTES_MAX, bytesOf(before))) return;
+  // A larger mount of an earlier version can still be tuned.
+  if (
+    after?.namespace === undefined ||
+    bytesOf(after) <= MOUNT_BYTES_MAX ||
+    bytesOf(before) > MOUNT_BYTES_MAX
+  )
+    return;
   throw new OverShare(
     'mount_table',
     413,

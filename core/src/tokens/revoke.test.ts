@@ -167,6 +167,14 @@ test('so many prefixes may be under revocation at a time; one that is already th
   await add(REVOKED_PREFIXES_MAX);
 });
 
+test('one tenant gets half of the prefixes under revocation', async () => {
+  const { store } = tokenWorld();
+  const add = (prefix: string) => store.transact((tx) => addRevokedPrefix(tx, { prefix, before: 0 }));
+  for (let n = 0; n < REVOKED_PREFIXES_MAX / 2; n++) await add(`a/m${n}/`);
+  await assert.rejects(add('a/child/m/'), { status: 503 });
+  await add('b/m/');
+});
+
 test('a step that ends children and empties a cubbyhole stays within its rows', async () => {
   const world = tokenWorld();
   const { entry } = await world.create();

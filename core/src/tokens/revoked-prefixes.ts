@@ -5,7 +5,7 @@
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { REVOKED_PREFIXES_MAX } from '../base/limits.ts';
-import { Refusal } from '../base/refusal.ts';
+import { OverShare, ownerOfPath, Shares } from '../base/shares.ts';
 import { authLeaseId, REVOKED_PREFIXES_KEY } from './keys.ts';
 import { type Owner, ownsToken } from './owner.ts';
 import type { TokenEntry } from './token.ts';
@@ -28,11 +28,17 @@ export async function revokedPrefixes(tx: ReadTx): Promise<readonly RevokedPrefi
   return (await getFrozenJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
 }
 
-/** Refusal 503 when too many are under way. */
+/** Refusal 503 when too many of its tenant are under way. */
 export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<void> {
   const others = (await revokedPrefixes(tx)).filter((one) => revocationName(one) !== revocationName(added));
-  if (others.length >= REVOKED_PREFIXES_MAX) {
-    throw new Refusal(503, 'too many revocations of prefixes are in progress, try again later');
+  const shares = new Shares(REVOKED_PREFIXES_MAX);
+  for (const { prefix } of others) shares.add(ownerOfPath(prefix));
+  if (shares.room(ownerOfPath(added.prefix)) === 0) {
+    throw new OverShare(
+      'prefix_revocations',
+      503,
+      'too many revocations of prefixes are in progress, try again later',
+    );
   }
   putJson(tx, REVOKED_PREFIXES_KEY, [...others, added]);
 }
