@@ -61,13 +61,15 @@ const CASES: readonly Case[] = [
 
 const SECRETS = 200;
 const WRITES_EVERY = 10;
+/** At 60 requests a second, the tenant's share is full by then. */
+const ONSET_S = 22;
 const WARM_TURNS_MAX = 6;
 const WARM_REQUESTS = 40_000;
 
 export const bulkheads = measurement({
   about:
     "a tenant's reads and writes while another's database, directory or cloud hangs, beside the same without it",
-  sizes: { rate: 60, connections: 32, seconds: 2, rounds: 6 },
+  sizes: { rate: 60, connections: 32, seconds: 2, rounds: 4 },
   async measure(run, { rate, connections, seconds, rounds }) {
     for (const one of chosen(run, CASES)) {
       await using server = await Server.withSecrets(run, 1);
@@ -81,38 +83,36 @@ export const bulkheads = measurement({
       }));
       const turn = () => load(run, server, { calls, connections, seconds });
       await warm(turn, run.tiny ? 1 : WARM_TURNS_MAX, WARM_REQUESTS);
-      const [quiet, beside]: [Served[], Served[]] = [[], []];
+      const [quiet, onset, lasting]: [Served[], Served[], Served[]] = [[], [], []];
       // All of them come first: retries and revocations outlast an outage.
       while (quiet.length < rounds) quiet.push(await turn());
       run.say(`the ${one.name} hangs`);
       {
         using outage = new DisposableStack();
         const { refusalsMs, held } = await hang(outage, server, one, rate);
-        // The turns are spread over the time in which the share fills, and the time after that.
-        while (beside.length < rounds) {
-          const [served] = await Promise.all([
-            turn(),
-            sleep(2500 * seconds),
-            client.call('GET', 'sys/health'),
-          ]);
-          beside.push(served);
-        }
+        const probed = async (pauseMs: number) =>
+          (await Promise.all([turn(), sleep(pauseMs), client.call('GET', 'sys/health')]))[0];
+        const onsetTurns = Math.min(rounds, 4);
+        while (onset.length < onsetTurns)
+          onset.push(await probed(run.tiny ? 0 : (ONSET_S * 1000) / onsetTurns));
+        while (lasting.length < rounds) lasting.push(await probed(0));
         if (held.size === 0) throw new Error(`no request has reached the ${one.name}`);
         run.report({ name: `${one.name}: RSS`, unit: 'MB', samples: [memoryOf(server.pid).rssMb] });
         if (refusalsMs.length > 0)
           run.report({ name: `${one.name}: time of a refusal`, unit: 'ms', samples: [median(refusalsMs)] });
       }
-      const both = (quantity: keyof Served) => ({
-        samples: beside.map((served) => served[quantity]),
-        beside: { name: 'no outage', samples: quiet.map((served) => served[quantity]) },
-      });
-      run.report({
-        name: `${one.name}: other tenant`,
-        unit: '/s',
-        ...both('perSecond'),
-        target: atLeast(0.8, 'ratio'),
-      });
-      run.report({ name: `${one.name}: other tenant: p99`, unit: 'ms', ...both('p99Ms') });
+      for (const [when, turns] of [
+        [`first ${ONSET_S} s`, onset],
+        ['afterwards', lasting],
+      ] as const) {
+        const name = `${one.name}: other tenant, ${when}`;
+        const both = (quantity: keyof Served) => ({
+          samples: turns.map((served) => served[quantity]),
+          beside: { name: 'no outage', samples: quiet.map((served) => served[quantity]) },
+        });
+        run.report({ name, unit: '/s', ...both('perSecond'), target: atLeast(0.8, 'ratio') });
+        run.report({ name: `${name}: p99`, unit: 'ms', ...both('p99Ms') });
+      }
     }
   },
 });

@@ -90,6 +90,22 @@ test('a role that hangs leaves room for the other roles of its mount', async () 
   assert.equal(await world.status('a/db/creds/app'), 200);
 });
 
+test('a path whose requests time out keeps few of them, until a probe is answered', async () => {
+  await using world = await tenants({});
+  const { env, server, hung, status, saturate } = world;
+  const send = () => status('a/db/creds/hung');
+  const first = send();
+  while (hung.calls < 1) await untilIdle();
+  await env.clock.advance(REACH_MS_MAX - 1000);
+  for (let n = 0; n < 40; n++) void send();
+  while (hung.calls < 41) await untilIdle();
+  await env.clock.advance(1000);
+  assert.deepEqual([await first, await saturate(send), await status('a/db/creds/app')], [504, 1, 200]);
+  server.behave = () => 'obeys';
+  await env.clock.advance(1000);
+  assert.deepEqual([await send(), await send()], [200, 200]);
+});
+
 test('renewals that hang count for the mount of their lease', async () => {
   await using world = await tenants({ calls: 40 }, 'extend');
   for (const namespace of ['a/', '']) {

@@ -22,6 +22,7 @@ import type { RequestMessage } from './forwarding/messages.ts';
 import type { Kind } from './matrix.ts';
 import { envOf } from './mount-env.ts';
 import type { NewLease } from './quotas/lease-quotas.ts';
+import type { Attempt } from './stalls.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
 export type Target = {
@@ -103,6 +104,7 @@ export type Pass = {
   slot: Release | undefined;
   bodyShare: Release | undefined;
   callShare: Release | undefined;
+  attempt: Attempt | undefined;
   /** The envelope that goes out, or undefined for bare and raw answers. */
   envelope: Json | undefined;
   /** Warnings that steps add to the handler's. */
@@ -148,6 +150,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     slot: undefined,
     bodyShare: undefined,
     callShare: undefined,
+    attempt: undefined,
     envelope: undefined,
     warnings: [...(request.warnings ?? [])],
     auditedRequest: request.handedOver?.isAudited === true,

@@ -1,4 +1,6 @@
 /** What a request holds of its tenant's shares: a slot, the memory of its body, and a call if its handler has to wait. */
+
+import type { Clock } from '../base/env.ts';
 import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../base/limits.ts';
 import type { Slot } from '../base/memory.ts';
 import { namespaceLabel, namespacePath, sameNamespace } from '../base/namespace.ts';
@@ -8,6 +10,7 @@ import { findMountInCluster } from '../mounts/table.ts';
 import type { Capacity, Core } from './core.ts';
 import { isOperatorPath } from './operator-paths.ts';
 import type { Pass } from './pass.ts';
+import { Stalls } from './stalls.ts';
 
 const WHAT = {
   requests: 'requests in flight',
@@ -15,10 +18,13 @@ const WHAT = {
   calls: 'requests that wait for an external system or for long work',
 } as const;
 
+const STALLED = 'requests to this path are timing out, and too many are still waiting; try again';
+
 type Pools = Readonly<Record<keyof typeof WHAT, Shares>> & {
   /** Slots that go to whoever comes. A node with little to do never works out an owner. */
   unowned: number;
   readonly releaseUnowned: Release;
+  readonly stalls: Stalls;
 };
 
 const DEFAULT: Capacity = { requests: MAIN_REQUESTS_MAX, calls: CALLS_MAX, bodyBytes: HTTP_BODIES_BYTES_MAX };
@@ -50,12 +56,19 @@ export async function takeCall(pass: Pass): Promise<void> {
   const { target, request } = pass;
   const mount = (await issuerOf(pass)) ?? target.mount;
   pass.callShare ??= take(pass, 'calls', [mount.uuid, target.route.endpoint.path, request.path]);
+  // The path of a login may name the user, and all users wait for one server.
+  const path = target.declaration.access === 'login' ? target.route.endpoint.path : request.path;
+  pass.attempt ??= poolsOf(pass.core).stalls.enter(
+    `${namespacePath(request.namespace)}${mount.uuid}/${path}`,
+  );
+  if (pass.attempt === undefined) throw new OverShare('calls', 429, STALLED);
 }
 
-export function releaseShares({ slot, bodyShare, callShare }: Pass): void {
+export function releaseShares({ slot, bodyShare, callShare, attempt }: Pass): void {
   slot?.();
   bodyShare?.();
   callShare?.();
+  attempt?.leave();
 }
 
 export function countOverShare(
@@ -94,18 +107,19 @@ async function issuerOf({ tx, request: { namespace }, validated }: Pass): Promis
   return sameNamespace(found?.mount.namespace, namespace) ? found?.mount : undefined;
 }
 
-function poolsOf({ memory, config }: Core): Pools {
+function poolsOf({ memory, config, env }: Core): Pools {
   const kept = memory.of(POOLS);
-  kept.pools ??= createPools(config.capacity ?? DEFAULT);
+  kept.pools ??= createPools(config.capacity ?? DEFAULT, env.clock);
   return kept.pools;
 }
 
-function createPools({ requests, calls, bodyBytes }: Capacity): Pools {
+function createPools({ requests, calls, bodyBytes }: Capacity, clock: Clock): Pools {
   const unowned = Math.floor(requests * UNOWNED_FRACTION);
   const pools: Pools = {
     requests: new Shares(requests - unowned),
     request_bodies: new Shares(bodyBytes, MOST),
     calls: new Shares(calls),
+    stalls: new Stalls(clock),
     unowned,
     releaseUnowned: () => {
       pools.unowned += 1;

@@ -151,7 +151,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
   pass.phase = 'reaching';
   // The secondaries have the lease before the secret exists, so a failover cannot lose track of it.
   if (pass.admitted) await awaitSecondaries(pass);
-  pass.finding = await stepAside(() =>
+  const call = stepAside(() =>
     core.mounts.of(target.mount).reach(
       (world) => {
         keepIntent(pass, world);
@@ -160,6 +160,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
       { onlyLooks: ahead.onlyLooks, requestMsMax: request.listener.requestMsMax },
     ),
   );
+  pass.finding = await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
   admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));
 }

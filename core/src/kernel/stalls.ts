@@ -1,0 +1,66 @@
+/**
+ * Finds the paths whose external system has stopped answering. Each further request there would cost a connection, a stored
+ * intent and later a revocation, and all tenants would pay for that in CPU time.
+ *
+ * A path is stalled once a call has failed after a long wait in which no other got an answer. A slow server stalls nothing.
+ */
+import type { Clock } from '../base/env.ts';
+import { Refusal } from '../base/refusal.ts';
+
+export type Attempt = {
+  /** Learns from the outcome of the call. */
+  watch<T>(call: Promise<T>): Promise<T>;
+  leave(): void;
+};
+
+/** It exists while requests wait there. Times are monotonic. */
+type Path = { waiting: number; admittedAt: number; answeredAt: number; isStalled: boolean };
+
+const LONG_WAIT_MS = 5000;
+/** A stalled path keeps so many requests, and admits one more at each interval: the others may hang on dead connections. */
+const WAITING_MAX = 32;
+const PROBE_INTERVAL_MS = 1000;
+
+export class Stalls {
+  readonly #clock: Pick<Clock, 'monotonic'>;
+  readonly #paths = new Map<string, Path>();
+
+  constructor(clock: Pick<Clock, 'monotonic'>) {
+    this.#clock = clock;
+  }
+
+  /** Undefined refuses the request. */
+  enter(name: string): Attempt | undefined {
+    const now = this.#clock.monotonic();
+    const path = this.#paths.get(name) ?? { waiting: 0, admittedAt: now, answeredAt: now, isStalled: false };
+    if (path.isStalled && path.waiting >= WAITING_MAX && now - path.admittedAt < PROBE_INTERVAL_MS)
+      return undefined;
+    this.#paths.set(name, path);
+    path.waiting += 1;
+    path.admittedAt = now;
+    return {
+      watch: (call) => this.#watch(path, call),
+      leave: () => {
+        if (--path.waiting === 0) this.#paths.delete(name);
+      },
+    };
+  }
+
+  async #watch<T>(path: Path, call: Promise<T>): Promise<T> {
+    const begun = this.#clock.monotonic();
+    const answered = () => {
+      path.answeredAt = this.#clock.monotonic();
+      path.isStalled = false;
+    };
+    try {
+      const found = await call;
+      answered();
+      return found;
+    } catch (failure) {
+      if (failure instanceof Refusal && failure.status < 500) answered();
+      else if (this.#clock.monotonic() - Math.max(begun, path.answeredAt) >= LONG_WAIT_MS)
+        path.isStalled = true;
+      throw failure;
+    }
+  }
+}
