@@ -208,6 +208,7 @@ async function adoptUnknown<Found extends Listed>(
     env.log.named(engine).write('warn', 'found a user whose lease was lost, and created a new lease', {
       username: user.name,
       role: user.role,
+      mount: mountRequestPath(mount),
     });
   }
 }

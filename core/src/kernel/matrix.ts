@@ -193,14 +193,23 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
   },
   'forward-token': {
     before: [],
-    ahead: ['authenticate', 'authorize', 'spendUse', 'validate', 'auditRequest', 'reserveAhead', 'describe'],
+    ahead: [
+      'authenticate',
+      'authorize',
+      'spendUse',
+      'validate',
+      'auditRequest',
+      'takeCall',
+      'reserveAhead',
+      'describe',
+    ],
     inside: ['takeResponse', 'compose', 'wrap', 'reserveLeases'],
     after: ['awaitSecondaries', 'auditResponse'],
     failed: ['spendUse', 'auditRefusal'],
   },
   'forward-open': {
     before: [],
-    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'reserveAhead', 'describe'],
+    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'takeCall', 'reserveAhead', 'describe'],
     inside: [
       'takeResponse',
       'forgetFailures',

@@ -38,7 +38,7 @@ export const DORMANT_MS: number = 24 * 3_600_000;
 
 /** A round waits so long for the step of one mount. Then the step goes on beside it, within its tenant's share. */
 const STEP_WAIT_MS = 2000;
-const LONG_STEPS_MAX = 32;
+const LONG_STEPS_MAX = 1024;
 const SPAWNED_MAX = 1024;
 
 /** Tasks and steps give their shares back when their mount ends. */

@@ -1,6 +1,6 @@
 /** What a request holds of its tenant's shares: a slot, the memory of its body, and a call if its handler has to wait. */
 
-import type { Clock } from '../base/env.ts';
+import type { Env } from '../base/env.ts';
 import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../base/limits.ts';
 import type { Slot } from '../base/memory.ts';
 import { namespaceLabel, namespacePath, sameNamespace } from '../base/namespace.ts';
@@ -60,6 +60,7 @@ export async function takeCall(pass: Pass): Promise<void> {
   const path = target.declaration.access === 'login' ? target.route.endpoint.path : request.path;
   pass.attempt ??= poolsOf(pass.core).stalls.enter(
     `${namespacePath(request.namespace)}${mount.uuid}/${path}`,
+    mountRequestPath({ ...mount, namespace: request.namespace }),
   );
   if (pass.attempt === undefined) throw new OverShare('calls', 429, STALLED);
 }
@@ -98,9 +99,17 @@ function take(
   );
 }
 
-/** The renewal or revocation of a lease waits for the mount that issued it. */
-async function issuerOf({ tx, request: { namespace }, validated }: Pass): Promise<MountEntry | undefined> {
-  const id = validated?.fields['lease_id'] || validated?.fields['url_lease_id'];
+/** A request about a lease, and the renewal of the caller's token, wait for the mount that issued it. */
+async function issuerOf({
+  tx,
+  request: { namespace, path },
+  validated,
+  caller,
+}: Pass): Promise<MountEntry | undefined> {
+  const id =
+    path === 'auth/token/renew-self'
+      ? caller?.token.path
+      : validated?.fields['lease_id'] || validated?.fields['url_lease_id'];
   if (typeof id !== 'string' || tx === undefined) return undefined;
   const found =
     (await findMountInCluster(tx, namespacePath(namespace) + id)) ?? (await findMountInCluster(tx, id));
@@ -109,17 +118,17 @@ async function issuerOf({ tx, request: { namespace }, validated }: Pass): Promis
 
 function poolsOf({ memory, config, env }: Core): Pools {
   const kept = memory.of(POOLS);
-  kept.pools ??= createPools(config.capacity ?? DEFAULT, env.clock);
+  kept.pools ??= createPools(config.capacity ?? DEFAULT, env);
   return kept.pools;
 }
 
-function createPools({ requests, calls, bodyBytes }: Capacity, clock: Clock): Pools {
+function createPools({ requests, calls, bodyBytes }: Capacity, env: Env): Pools {
   const unowned = Math.floor(requests * UNOWNED_FRACTION);
   const pools: Pools = {
     requests: new Shares(requests - unowned),
     request_bodies: new Shares(bodyBytes, MOST),
     calls: new Shares(calls),
-    stalls: new Stalls(clock),
+    stalls: new Stalls(env),
     unowned,
     releaseUnowned: () => {
       pools.unowned += 1;

@@ -4,7 +4,8 @@
  *
  * A path is stalled once a call has failed after a long wait in which no other got an answer. A slow server stalls nothing.
  */
-import type { Clock } from '../base/env.ts';
+import { WrongCredentials } from '../auth/lockout/wrong-credentials.ts';
+import type { Clock, Env, Log } from '../base/env.ts';
 import { Refusal } from '../base/refusal.ts';
 
 export type Attempt = {
@@ -22,15 +23,17 @@ const WAITING_MAX = 32;
 const PROBE_INTERVAL_MS = 1000;
 
 export class Stalls {
-  readonly #clock: Pick<Clock, 'monotonic'>;
+  readonly #clock: Clock;
+  readonly #log: Log;
   readonly #paths = new Map<string, Path>();
 
-  constructor(clock: Pick<Clock, 'monotonic'>) {
+  constructor({ clock, log }: Env) {
+    this.#log = log;
     this.#clock = clock;
   }
 
   /** Undefined refuses the request. */
-  enter(name: string): Attempt | undefined {
+  enter(name: string, mount: string): Attempt | undefined {
     const now = this.#clock.monotonic();
     const path = this.#paths.get(name) ?? { waiting: 0, admittedAt: now, answeredAt: now, isStalled: false };
     if (path.isStalled && path.waiting >= WAITING_MAX && now - path.admittedAt < PROBE_INTERVAL_MS)
@@ -39,14 +42,14 @@ export class Stalls {
     path.waiting += 1;
     path.admittedAt = now;
     return {
-      watch: (call) => this.#watch(path, call),
+      watch: (call) => this.#watch(path, mount, call),
       leave: () => {
         if (--path.waiting === 0) this.#paths.delete(name);
       },
     };
   }
 
-  async #watch<T>(path: Path, call: Promise<T>): Promise<T> {
+  async #watch<T>(path: Path, mount: string, call: Promise<T>): Promise<T> {
     const begun = this.#clock.monotonic();
     const answered = () => {
       path.answeredAt = this.#clock.monotonic();
@@ -57,9 +60,12 @@ export class Stalls {
       answered();
       return found;
     } catch (failure) {
-      if (failure instanceof Refusal && failure.status < 500) answered();
-      else if (this.#clock.monotonic() - Math.max(begun, path.answeredAt) >= LONG_WAIT_MS)
+      const now = this.#clock.monotonic();
+      if (now - Math.max(begun, path.answeredAt) >= LONG_WAIT_MS && !(failure instanceof WrongCredentials)) {
+        if (!path.isStalled)
+          this.#log.write('warn', 'requests of a mount are timing out', { mount, waiting: path.waiting });
         path.isStalled = true;
+      } else if (failure instanceof Refusal && failure.status < 500) answered();
       throw failure;
     }
   }

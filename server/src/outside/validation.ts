@@ -17,7 +17,6 @@ import { tlsOptions } from './trust.ts';
 
 const LOOK_MS_MAX = 10_000;
 const DNS_MS_MAX = 2000;
-const LOOKS_MAX = 256;
 const REDIRECTS_MAX = 10;
 /** A key authorization has 87. */
 const PAGE_BYTES_MAX = 512;
@@ -36,22 +35,19 @@ export const validation: Validation = {
   certificate: (claimed, signal) => bounded(signal, (ended) => certificate(claimed, ended)),
 };
 
-let looks = 0;
-
+/** The share of its mount bounds how many run at once. */
 async function bounded<T>(signal: Signal, look: (ended: AbortSignal) => Promise<T>): Promise<T> {
-  if (looks >= LOOKS_MAX || signal.aborted) throw new Fault('the server is busy with other challenges');
+  if (signal.aborted) throw new Fault('the request was cancelled');
   const ending = new AbortController();
   const end = () => ending.abort();
   const timer = setTimeout(end, LOOK_MS_MAX);
   signal.addEventListener('abort', end, { once: true });
-  looks += 1;
   try {
     return await look(ending.signal);
   } catch (failure) {
     if (ending.signal.aborted) throw new Fault(`no response within ${LOOK_MS_MAX / 1000} s`);
     throw failure;
   } finally {
-    looks -= 1;
     clearTimeout(timer);
     signal.removeEventListener('abort', end);
   }

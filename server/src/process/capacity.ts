@@ -5,17 +5,18 @@ import type { ServerConfig } from '../config/server-config.ts';
 import { bodiesBytesMaxFor } from '../http/body.ts';
 import { planWorkers, thisMachine } from '../workers/plan.ts';
 import { shareDescriptors } from './descriptors.ts';
+import { memoryLimit } from './memory-limit.ts';
 
 export function capacitiesFor(config: ServerConfig): Pick<CoreConfig, 'capacity' | 'workerCapacity'> {
   const machine = thisMachine();
   const { workersMax } = planWorkers(config.requestWorkers, machine);
-  const { connections } = shareDescriptors(machine.descriptors, config.listeners.length, workersMax);
-  // A call keeps its client's connection, and often one of its own. Other clients need descriptors too.
-  const calls = Math.min(CALLS_MAX, Math.ceil((connections * 3) / 4));
+  // All that clients may use, whatever the number of listeners. A call keeps its client's connection, and often one of its own.
+  const { connections } = shareDescriptors(machine.descriptors, Number.POSITIVE_INFINITY, workersMax);
+  const calls = Math.min(CALLS_MAX, Math.ceil(connections / 2));
   const capacity = {
     requests: MAIN_REQUESTS_MAX,
     calls,
-    bodyBytes: bodiesBytesMaxFor(process.constrainedMemory()),
+    bodyBytes: bodiesBytesMaxFor(memoryLimit()),
   };
   const requests = Math.floor(WORKER_REQUESTS_MAX / Math.max(1, workersMax));
   return { capacity, workerCapacity: { ...capacity, requests } };

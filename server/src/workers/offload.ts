@@ -8,11 +8,16 @@ import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { OverShare, type Owner, type Resource } from '@holdfast/core/base/shares';
 import { copied, onThread } from '../crypto/key-threads.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
-import { librariesOn, threadLibraries } from '../libraries/threaded.ts';
+import { librariesOf, librariesOn, type threadLibraries } from '../libraries/threaded.ts';
 
 export type Offloaded =
   | { readonly kind: 'keys'; readonly call: Parameters<typeof onThread> }
-  | { readonly kind: 'libraries'; readonly name: keyof typeof threadLibraries; readonly input: unknown[] };
+  | {
+      readonly kind: 'libraries';
+      readonly name: keyof typeof threadLibraries;
+      readonly input: unknown[];
+      readonly owner: Owner;
+    };
 
 /** An error loses its class on the way between threads. */
 export type Outcome =
@@ -32,7 +37,7 @@ export async function runOffloaded(work: Offloaded): Promise<Outcome> {
     const running: Promise<unknown> =
       work.kind === 'keys'
         ? onThread(...work.call)
-        : Reflect.apply(threadLibraries[work.name], undefined, work.input);
+        : Reflect.apply(librariesOf(work.owner)[work.name], undefined, work.input);
     return { kind: 'done', value: await running };
   } catch (error) {
     if (error instanceof OverShare)
@@ -54,7 +59,7 @@ export class Offloader {
 
   env(owner: Owner = []): Pick<Env, 'crypto' | 'libraries' | 'threadsOf'> {
     const libraries = librariesOn({
-      call: (name, ...input) => this.#run({ kind: 'libraries', name, input }),
+      call: (name, ...input) => this.#run({ kind: 'libraries', name, input, owner }),
     });
     const crypto = nodeCrypto(libraries, (name, input, asker) =>
       // A signal cannot be sent, so a cancelled request leaves its job in the queue.

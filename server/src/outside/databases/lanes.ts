@@ -13,10 +13,13 @@ import { connect } from './threaded.ts';
 
 /** Short, so that a sealed or demoted node soon holds no session, and no firewall forgets an idle one. */
 const IDLE_MS_MAX = 3000;
+/** An attempt to connect that fails after so long also fails the requests that were waiting when it began. */
+const SLOW_FAILURE_MS = 900;
 
 type Lane = {
   readonly mutex: Mutex;
   waiting: number;
+  unreached?: { readonly target: string; readonly begun: number; readonly failure: DatabaseFailure };
   idle?: NodeJS.Timeout;
   kept?: { readonly link: Link; readonly target: string; readonly until: number };
 };
@@ -29,9 +32,10 @@ export function createDatabases(): Databases {
       lanes.set(name, lane);
       clearTimeout(lane.idle);
       lane.waiting += 1;
+      const queued = performance.now();
       try {
         return await orAborted(
-          lane.mutex.run(() => run(lane, target, signal, work)),
+          lane.mutex.run(() => run(lane, target, signal, work, queued)),
           signal,
         );
       } finally {
@@ -52,8 +56,12 @@ async function run<T>(
   target: DatabaseTarget,
   signal: Signal,
   work: (query: Query) => Promise<T>,
+  queued: number,
 ): Promise<T> {
   if (signal.aborted) throw signal.reason;
+  const { unreached } = lane;
+  if (unreached && queued < unreached.begun && unreached.target === JSON.stringify(target))
+    throw unreached.failure;
   try {
     const link = await linkOf(lane, target, signal);
     const result = await orAborted(work(link.query), signal);
@@ -70,6 +78,7 @@ async function linkOf(lane: Lane, target: DatabaseTarget, signal: Signal): Promi
   const text = JSON.stringify(target);
   if (kept?.target === text && performance.now() < kept.until) return kept.link;
   close(lane);
+  const begun = performance.now();
   const opening = connect(target);
   try {
     const link = await orAborted(opening, signal);
@@ -81,7 +90,11 @@ async function linkOf(lane: Lane, target: DatabaseTarget, signal: Signal): Promi
       (late) => late.close(),
       () => undefined,
     );
-    throw error instanceof DatabaseFailure ? error : new DatabaseFailure('unreached', textOf(error));
+    const failure =
+      error instanceof DatabaseFailure ? error : new DatabaseFailure('unreached', textOf(error));
+    if (failure.kind === 'unreached' && !signal.aborted && performance.now() - begun >= SLOW_FAILURE_MS)
+      lane.unreached = { target: text, begun, failure };
+    throw failure;
   }
 }
 
