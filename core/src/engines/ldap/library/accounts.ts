@@ -27,6 +27,8 @@ export type Loan = {
   /** Either may be empty. */
   readonly entityId: string;
   readonly tokenHash: string;
+  /** Of the entity, whose ID is unique only there. Absent in the loans of 0.2.0. */
+  readonly namespaceId?: string;
   /** No renewal goes beyond it, ms since 1970. The job ends a loan whose lease was lost then. */
   readonly maxTime: number;
   readonly maxTtlMs: number;

@@ -114,3 +114,31 @@ test('a set with an unknown account changes no password, and an imported one non
   assert.ok(directory.letsIn(await checkOut()));
   assert.deepEqual(['svc1', 'svc2', 'svc3'].map(isUntouched), [false, true, true]);
 });
+
+test("an entity of another namespace with the borrower's ID is not the borrower", async () => {
+  const { must, callAs } = await world();
+  const post = async (path: string, body: Json, part = 'data') =>
+    (await must('update', path, body))[part] as Json;
+  await post('sys/config/group-policy-application', { group_policy_application_mode: 'any' });
+  await post('sys/policies/acl/lend', { policy: 'path "ldap/*" { capabilities = ["update"] }' });
+  const id = '11111111-2222-3333-4444-555555555555';
+  const guestFrom = async (ns: string) => {
+    await post(`sys/namespaces/${ns}`, {});
+    await post(`${ns}/sys/import/entity`, { id, name: 'ann' });
+    const { accessor } = (await must('read', `${ns}/sys/auth/token`))['data'] as Json;
+    await post(`${ns}/identity/entity-alias`, { name: 'ann', canonical_id: id, mount_accessor: accessor });
+    const group = await post(`${ns}/identity/group`, { member_entity_ids: id });
+    await post('identity/group', { member_group_ids: group['id'], policies: 'lend' });
+    await post(`${ns}/auth/token/roles/ann`, { allowed_entity_aliases: 'ann' });
+    return async (action: string) => {
+      const { client_token } = await post(`${ns}/auth/token/create/ann`, { entity_alias: 'ann' }, 'auth');
+      return (await callAs(String(client_token), 'update', `ldap/${SET}/${action}`, {})).json['data'];
+    };
+  };
+  const [red, blue] = [await guestFrom('red'), await guestFrom('blue')];
+  await red('check-out');
+  assert.deepEqual(
+    [await blue('check-in'), await red('check-in')],
+    [{ check_ins: [] }, { check_ins: ['svc1'] }],
+  );
+});

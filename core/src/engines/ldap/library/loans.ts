@@ -13,6 +13,7 @@ import { assert } from '../../../base/assert.ts';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { failedAs } from '../../../base/directories.ts';
 import { base62 } from '../../../base/ids.ts';
+import { namespaceId } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { type Context, route } from '../../../logical/context.ts';
@@ -72,13 +73,13 @@ async function shelfOf(
 }
 
 /** A request that a performance secondary has forwarded has no token text. */
-function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash'> {
+function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' | 'namespaceId'> {
   assert(caller !== undefined, 'a library needs a token');
   const { tokenText, token } = caller;
   // The stored ID of a service token is keyed, so a chosen token text cannot be guessed from this hash.
   const tokenHash =
     tokenText === '' ? '' : toHex(env.crypto.sha256(utf8(token.id || tokenText)).subarray(0, 20));
-  return { entityId: token.entityId, tokenHash };
+  return { entityId: token.entityId, tokenHash, namespaceId: namespaceId(token.namespace) };
 }
 
 /** Undefined when an account has to be rotated first. */
@@ -121,11 +122,11 @@ async function prepareAny(places: readonly string[], world: World): Promise<true
 
 async function loansToEnd(call: CheckIn, isForced: boolean): Promise<readonly Borrowed[]> {
   const { set, shelf } = await shelfOf(call);
-  const { entityId, tokenHash } = borrowerOf(call);
+  const { entityId, tokenHash, namespaceId: home } = borrowerOf(call);
   const mayReturn = (loan: Loan) =>
     isForced ||
     set.isCheckInOpen ||
-    (entityId !== '' && loan.entityId === entityId) ||
+    (entityId !== '' && loan.entityId === entityId && (loan.namespaceId ?? home) === home) ||
     (tokenHash !== '' && loan.tokenHash === tokenHash);
   const names = call.fields.service_account_names ?? [];
   const asked = new Map(names.map((name) => [placeOf(call.env, set.name, name), name]));
