@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Regions } from '../testing/regions.ts';
-import { DR, type Site, Sites } from '../testing/sites.ts';
+import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
 import { entriesOf, Team } from '../testing/teams.ts';
 
 const READER = 'path "kv/data/*" { capabilities = ["read"] }';
@@ -159,6 +159,9 @@ test('in the mode "any" a group grants and denies in its namespace to members fr
   assert.deepEqual(await readable(bob), ['red/app', 'blue']);
   assert.equal((await bob.in('red/app').send('delete', 'kv/data/a')).status, 403);
   assert.equal((await bob.in('red').read('sys/internal/ui/mounts/kv')).status, 403);
+  const asked = { token: bob.token, path: 'kv/data/a' };
+  assert.equal((await app.write('sys/capabilities', asked)).text('data.capabilities'), 'read');
+  assert.equal((await red.send('update', 'sys/capabilities', asked)).status, 400);
 
   // Upward, through a third namespace, and in a circle.
   const top = await group(root, 'top', { member_group_ids: guests, policies: 'reader,ban' });
@@ -190,7 +193,7 @@ test('in the mode "any" a group grants and denies in its namespace to members fr
   assert.deepEqual(await readable(bob), ['blue']);
 });
 
-test('the mode "any" holds for a write that a performance secondary forwards', async () => {
+test('the mode "any" holds for a forwarded write, and a paths filter lifts no deny', async () => {
   const { regions, a, b } = await Regions.joined();
   const { red, blue } = await company(a);
   await blue.write('sys/auth/approle', { type: 'approle' });
@@ -199,6 +202,17 @@ test('the mode "any" holds for a write that a performance secondary forwards', a
   await regions.settle(group(new Team(b, 'red'), 'guests', { member_entity_ids: id, policies: 'admin' }));
   await regions.settle(user.in('red').put('b', 'of bob'));
   assert.equal(await red.got('b'), 'of bob');
+
+  const hr = await Team.create(a, 'hr');
+  const contractors = await group(hr, 'contractors', {});
+  await red.write('sys/policies/acl/ban', { policy: 'path "kv/*" { capabilities = ["deny"] }' });
+  await group(red, 'banned', { member_group_ids: contractors, policies: 'ban' });
+  await a.write(`${PERFORMANCE}/primary/paths-filter/b`, { mode: 'deny', paths: 'hr/' });
+  await regions.inStep(a, b);
+  assert.equal(await user.in('red').got('b'), 'of bob');
+  await group(hr, 'contractors', { member_entity_ids: id });
+  await regions.inStep(a, b);
+  assert.match((await user.in('red').read('kv/data/b')).text('errors'), /paths filter withholds/);
 });
 
 test("tokens created in a descendant work only while their creator's entity does, unless they are orphans", async () => {

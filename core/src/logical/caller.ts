@@ -15,7 +15,8 @@ import { type Pace, UNPACED } from '../base/pace.ts';
 import { permissionDenied } from '../base/refusal.ts';
 import type { StringMap } from '../identity/alias.ts';
 import { entityOfToken, type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
-import { type Membership, membershipsOnTheWay, onTheWayTo, type Person } from '../identity/foreign-groups.ts';
+import { type Membership, onTheWayTo, type Person } from '../identity/foreign-groups.ts';
+import { membershipsOnTheWay } from '../identity/request-groups.ts';
 import { findMountInCluster } from '../mounts/table.ts';
 import type { Acl } from '../policy/acl.ts';
 import { aclBelow } from '../policy/acl-below.ts';
@@ -30,7 +31,7 @@ import type { Caller } from './context.ts';
 /**
  * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
  * namespace, and the Acl answers for paths in that of `tx`. They grant nothing outside the token's namespace and its descendants.
- * The policies of the entity's groups in other namespaces join them (identity/foreign-groups.ts).
+ * The policies of the entity's groups in other namespaces join them (identity/request-groups.ts).
  */
 export async function callerOf(
   tx: ReadTx,

@@ -2,13 +2,30 @@
 
 import { inNamespace } from '../barrier/namespace-view.ts';
 import type { ReadTx } from '../barrier/store.ts';
-import { namespacePath, relativeTo } from '../base/namespace.ts';
+import { isWithin, namespacePath, relativeTo } from '../base/namespace.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import type { Core } from '../kernel/core.ts';
 import { callerOf } from '../logical/caller.ts';
 import type { Acl } from '../policy/acl.ts';
 import type { TokenEntry } from '../tokens/token.ts';
+
+/** What `find` gives in the namespace of `tx`, or else a token from outside whose entity is in a group that counts there. */
+export async function tokenOrGuest(
+  tx: ReadTx,
+  core: Core,
+  find: (from: ReadTx) => Promise<TokenEntry | undefined>,
+): Promise<TokenEntry | undefined> {
+  const entry = await find(inNamespace(tx, undefined));
+  if (entry === undefined || isWithin(entry.namespace, tx.namespace)) return entry;
+  try {
+    const { memberships } = await callerOf(tx, core.memory, entry, '', paceOf(core.env));
+    return memberships && entry;
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 403) return undefined;
+    throw error;
+  }
+}
 
 /** Policies of the token and of its entity, for paths in the namespace of `tx`. Refusal 400 when the entity is disabled or gone. */
 export async function aclOfToken(
@@ -17,14 +34,9 @@ export async function aclOfToken(
   entry: TokenEntry,
 ): Promise<Pick<Acl, 'capabilities'>> {
   try {
-    const { acl } = await callerOf(
-      inNamespace(tx, entry.namespace),
-      core.memory,
-      entry,
-      '',
-      paceOf(core.env),
-    );
-    const prefix = relativeTo(tx.namespace, namespacePath(entry.namespace));
+    const home = isWithin(entry.namespace, tx.namespace) ? inNamespace(tx, entry.namespace) : tx;
+    const { acl } = await callerOf(home, core.memory, entry, '', paceOf(core.env));
+    const prefix = relativeTo(tx.namespace, namespacePath(home.namespace));
     if (prefix === '') return acl;
     return {
       capabilities(asked) {

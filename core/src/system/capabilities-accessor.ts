@@ -4,13 +4,14 @@ import { badRequest } from '../base/refusal.ts';
 import { systemRoute } from '../kernel/core.ts';
 import { tokenDeps } from '../kernel/steps.ts';
 import { lookupByAccessor } from '../tokens/lookup.ts';
-import { aclOfToken } from './acl-of-token.ts';
+import { aclOfToken, tokenOrGuest } from './acl-of-token.ts';
 import { capabilitiesOn } from './capabilities-on.ts';
 
 export const capabilitiesAccessorRoute = systemRoute(sysCapabilitiesAccessor, {
   update: async ({ tx, fields, core }) => {
-    if (fields.accessor === undefined || fields.accessor === '') throw badRequest('missing accessor');
-    const entry = await lookupByAccessor(tx, tokenDeps(core), fields.accessor);
+    const { accessor } = fields;
+    if (!accessor) throw badRequest('missing accessor');
+    const entry = await tokenOrGuest(tx, core, (from) => lookupByAccessor(from, tokenDeps(core), accessor));
     if (entry === undefined) throw badRequest('invalid accessor');
     return capabilitiesOn({ tx, fields, core }, entry, await aclOfToken(tx, core, entry));
   },
