@@ -180,11 +180,12 @@ function bannerFacts(server: RunningServer, facts: Release): ReadonlyMap<string,
     banner.set('cluster address', config.clusterAddr);
   banner.set('node version', process.version);
   for (const [index, listener] of server.listeners.entries()) {
-    const { endpoint, clusterAddress, tls, requestBytesMax, requestMsMax } = listener.config;
+    const { endpoint, clusterAddress, tls, requestBytesMax, requestMsMax, chroot } = listener.config;
+    const confined = chroot === undefined ? '' : `chroot_namespace: "${chroot}", `;
     const seconds = (requestMsMax ?? config.defaultMaxRequestMs) / 1000;
     banner.set(
       `listener ${index + 1}`,
-      `${endpoint.type} (addr: "${listener.address}", cluster address: "${clusterAddress}", max_request_duration: "${seconds}s", max_request_size: "${requestBytesMax}", tls: "${tls === undefined ? 'disabled' : 'enabled'}")`,
+      `${endpoint.type} (addr: "${listener.address}", ${confined}cluster address: "${clusterAddress}", max_request_duration: "${seconds}s", max_request_size: "${requestBytesMax}", tls: "${tls === undefined ? 'disabled' : 'enabled'}")`,
     );
   }
   banner.set('log level', config.log.level);

@@ -54,6 +54,7 @@ export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts
       // Clients recognize the first.
       noHandler(unknown + path),
       `namespace not found: ${JSON.stringify(unknown)}`,
+      ...chrootHint(given),
     ]);
     return { request, target: { ...target, kind: 'open' } };
   }
@@ -65,7 +66,7 @@ function confineToStatus({ core, router }: HelpDeps, request: Request, facts: Ro
   if (isStatus(router, request)) return;
   const { path, operation } = request;
   if (systemDeclaration(router, path, operation)?.states?.includes(facts.node))
-    throw new Refusal(404, ROOT_ONLY);
+    throw new Refusal(404, [ROOT_ONLY, ...chrootHint(request)]);
   admit(core, { path, declaration: undefined }, facts);
 }
 
@@ -103,7 +104,8 @@ async function targetOf(
   if (match === undefined || (mount.type === 'identity' && absentAt(ABSENT_PATHS, bare, '/'))) {
     return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
   }
-  if (!answersIn(request, match.route)) return missing(operation, mount, 404, ROOT_ONLY);
+  if (!answersIn(request, match.route))
+    return missing(operation, mount, 404, [ROOT_ONLY, ...chrootHint(request)]);
   const declaration = match.route.endpoint.operations[operation];
   if (declaration === undefined) {
     if (isOpen(match.route, facts.node)) throw new Refusal(405, []);
@@ -134,6 +136,12 @@ function isOpen(route: Route, state: NodeState): boolean {
     const admitted = (declaration.states ?? ['active']).includes(state);
     return admitted && (access === 'unauthenticated' || access === 'dr-operation');
   });
+}
+
+function chrootHint({ listener: { chroot } }: Request): readonly string[] {
+  return chroot === undefined
+    ? []
+    : [`this listener has chroot_namespace "${chroot}": namespaces and paths are relative to that`];
 }
 
 function noHandler(path: string): string {

@@ -9,7 +9,7 @@ import type { Core } from '../../kernel/core.ts';
 import type { Feature } from '../../ledger/features.ts';
 import type { Context } from '../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../logical/request.ts';
-import { LOCAL_SUBJECT, type Subject, subjectOfMounts } from '../../logical/subject.ts';
+import { LOCAL_SUBJECT, type Subject, subjectOfMounts, unknownMount } from '../../logical/subject.ts';
 import { builtinMount } from '../../mounts/builtin.ts';
 import { backendAt } from '../../mounts/catalog.ts';
 import { descendShown } from '../../mounts/hidden.ts';
@@ -53,7 +53,8 @@ export async function scopeOf(
   if (Math.max(fields.path.length, role.length) > TEXT_CHARACTERS_MAX)
     throw badRequest(`'path' and 'role' have at most ${TEXT_CHARACTERS_MAX} characters`);
   const { namespace, inside, found } = await placeOf(tx, fields.path);
-  if (inside !== '' && found === undefined) throw badRequest(`invalid mount path ${quoted(inside)}`);
+  if (inside !== '' && found === undefined)
+    throw await unknownMount(tx, `invalid mount path ${quoted(inside)}`);
   const suffix = found?.rest.replace(/\/$/, '') ?? '';
   if (role !== '') checkRole(core, found?.mount, suffix);
   const path = found === undefined ? namespacePath(namespace) : mountRequestPath(found.mount) + suffix;
@@ -77,7 +78,14 @@ export async function scopeOf(
 /** The fields of a read that both types have. */
 export function shownScope(tx: ReadTx, type: QuotaType, quota: Quota): Json {
   const { name, path, role = '' } = quota;
-  return { inheritable: isInheritable(quota), name, path: relativeTo(tx.namespace, path), role, type };
+  return {
+    inheritable: isInheritable(quota),
+    name,
+    path: relativeTo(tx.namespace, path),
+    role,
+    type,
+    ...(quota.isLocal && { local: true }),
+  };
 }
 
 /** The fields that narrow the stored quota, and that a write leaves out. It would then cover more than its author expects. */

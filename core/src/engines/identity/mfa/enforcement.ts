@@ -16,7 +16,7 @@ import {
 import { usableMethod } from '../../../identity/mfa/methods.ts';
 import { type Context, route, withSubject } from '../../../logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../logical/request.ts';
-import { SHARED_SUBJECT } from '../../../logical/subject.ts';
+import { SHARED_SUBJECT, unknownMount } from '../../../logical/subject.ts';
 import { mountByAccessor, mountsBehind } from '../../../mounts/table.ts';
 import { namespaceFields } from './method.ts';
 
@@ -104,13 +104,15 @@ function isOfMounts([property]: List): boolean {
 /** What is `stored` may stay although it was deleted since: a client sends back what it has read. */
 async function checkItems(
   { tx, env, fields }: Call,
-  [, field, find, missing]: List,
+  list: List,
   stored: readonly string[] = [],
 ): Promise<void> {
   const pace = paceOf(env);
+  const [, field, find, missing] = list;
   const known = new Set(stored);
   for (const item of new Set(fields[field])) {
-    if (!known.has(item) && (await find(tx, item)) === undefined) throw badRequest(missing);
+    if (!known.has(item) && (await find(tx, item)) === undefined)
+      throw isOfMounts(list) ? await unknownMount(tx, missing) : badRequest(missing);
     await pace();
   }
 }
