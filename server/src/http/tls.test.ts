@@ -372,3 +372,28 @@ test('a DER certificate is refused with the way to PEM', async () => {
     );
   }
 });
+
+test('an intermediate in tls_client_ca_file admits its own clients, and no others of its root', async () => {
+  using files = await testCertificates();
+  const until = Date.now() + 86_400_000;
+  const root = await certify('CN=root', { authority: {}, until });
+  const intermediate = await certify('CN=intermediate', { issuer: root, authority: {}, until });
+  const tls_client_ca_file = join(files.folder, 'clients.pem');
+  writeFileSync(tls_client_ca_file, intermediate.pem);
+  await using edge = await openEdge({
+    settings: { ...settings(files), tls_require_and_verify_client_cert: true, tls_client_ca_file },
+  });
+  for (const [issuer, status] of [
+    [intermediate, 200],
+    [root, undefined],
+  ] as const) {
+    const user = await certify('CN=user', { issuer, until });
+    using client = new RawClient(edge.port, {
+      ca: files.ca,
+      cert: `${user.pem}\n${issuer.pem}`,
+      key: user.keyPem,
+    });
+    client.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
+    assert.equal((await client.answer())?.status, status);
+  }
+});

@@ -119,9 +119,30 @@ function readFiles(config: TlsConfig) {
   return {
     cert: certificatesPem(cert),
     key: keyPem(parseKey(config.keyFile, pemText(read(config.keyFile)))),
-    ca: config.clientCaFile === undefined ? undefined : certificatesPem(read(config.clientCaFile)),
+    ca:
+      config.clientCaFile === undefined
+        ? undefined
+        : clientAnchors(certificatesPem(read(config.clientCaFile))),
     leaf: parseCertificate(config.certFile, cert),
   };
+}
+
+/** What `openssl x509 -addtrust clientAuth` appends to a certificate. */
+const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
+
+/** As in Go, an intermediate CA needs no root. A server of Node.js ignores `allowPartialTrustChain`, so it is trusted explicitly. */
+function clientAnchors(bundle: string): string {
+  const all = pemBlocks(bundle).map(({ label, base64 }) => {
+    const text = pem(label, base64);
+    return { label, text, certificate: new X509Certificate(text) };
+  });
+  const subjects = new Set(all.map(({ certificate }) => certificate.subject));
+  const anchors = all.map(({ label, text, certificate: { ca, issuer, raw } }) =>
+    label === 'CERTIFICATE' && ca && !subjects.has(issuer)
+      ? pem('TRUSTED CERTIFICATE', Buffer.concat([raw, TRUSTED_FOR_CLIENTS]).toString('base64'))
+      : text,
+  );
+  return anchors.join('');
 }
 
 function read(file: string): Buffer {
