@@ -20,8 +20,10 @@ export async function loseFilter(deployment: Deployment): Promise<(() => Promise
   return async () => {
     const undecided = async () =>
       (await deployment.primary.operate('GET', `${PERFORMANCE}/status`)).data.undecided_filters;
-    await eventually(async () => assert.deepEqual(await undecided(), ['us']));
-    assert.deepEqual((await deployment.primary.operate('GET', FILTER)).data.paths, rule.paths);
+    await eventually(async () =>
+      assert.deepEqual((await deployment.primary.operate('GET', FILTER)).data.paths, rule.paths),
+    );
+    assert.deepEqual(await undecided(), ['us']);
     await deployment.primary.operate('POST', FILTER, rule);
     assert.equal(await undecided(), undefined);
   };

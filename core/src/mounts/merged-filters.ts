@@ -3,9 +3,25 @@ import type { ReadTx } from '../barrier/store.ts';
 import type { Pace } from '../base/pace.ts';
 import { SINGLETON_TYPES } from './catalog.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
-import { ALL_MOUNTS, difference, intersection, type MountSet, mountSet, union } from './mount-set.ts';
+import {
+  ALL_MOUNTS,
+  difference,
+  includesMount,
+  intersection,
+  type MountSet,
+  mountSet,
+  union,
+} from './mount-set.ts';
 import { sharedMountsIn } from './part-search.ts';
-import { DISABLED_MAX, type FilterRule, mountsByPath, type PathsFilter, pathsOver } from './paths-filter.ts';
+import {
+  absentMounts,
+  DISABLED_MAX,
+  type FilterRule,
+  mountsByPath,
+  PATHS_MAX,
+  type PathsFilter,
+  pathsOver,
+} from './paths-filter.ts';
 
 /** What a secondary without a filter gets. */
 export function openFilter(id: string): PathsFilter {
@@ -23,6 +39,14 @@ export function withNewMounts(lost: PathsFilter): PathsFilter {
     : { ...lost, mounts: union(mounts, mountSet('except', [...disabled, ...movedOut])) };
 }
 
+/** The mark of a filter that is narrowed at `since` without an operator. */
+export function undecidedFrom(
+  { mode, paths, undecided }: PathsFilter,
+  since: number,
+): PathsFilter['undecided'] {
+  return undecided ?? { since, previous: { mode, paths } };
+}
+
 export function sameRule(a: FilterRule, b: FilterRule): boolean {
   return a.mode === b.mode && JSON.stringify(a.paths.toSorted()) === JSON.stringify(b.paths.toSorted());
 }
@@ -34,7 +58,14 @@ export async function mergeFilters(
   other: PathsFilter,
   pace: Pace,
 ): Promise<PathsFilter> {
-  const disabled = [...new Set([...here.disabled, ...other.disabled])].slice(-DISABLED_MAX);
+  // A restore may bring back a mount that this table lacks, at another path.
+  const named = other.mounts.kind === 'except' ? other.mounts.uuids : (other.movedOut ?? []);
+  const absent = await absentMounts(
+    tx,
+    named.filter((uuid) => !includesMount(other.mounts, uuid)),
+    pace,
+  );
+  const disabled = [...new Set([...here.disabled, ...other.disabled, ...absent])].slice(-DISABLED_MAX);
   const both = [here, other];
   let mayPass = ALL_MOUNTS;
   for (const filter of both)
@@ -60,7 +91,7 @@ async function denyList(
   return { mode: 'deny', paths: [...new Set([...paths, ...unlisted.map(withheldPath)])] };
 }
 
-/** An allow list has no exceptions, so a namespace with one is replaced by its other mounts. */
+/** An allow list has no exceptions, so a namespace with one is replaced by its other mounts and children, as far as they fit. */
 async function allowList(
   tx: ReadTx,
   paths: readonly string[],
@@ -76,9 +107,12 @@ async function allowList(
   const split = paths.filter((path) => above.has(path));
   const others = (split.length === 0 ? [] : await sharedMountsIn(tx, byPath, pace))
     .filter((mount) => pathsOver(split, mount).length > 0)
-    .map(mountRequestPath);
+    .map(
+      (mount) =>
+        prefixesOf(mount.namespace?.path ?? '').find((path) => !above.has(path)) ?? mountRequestPath(mount),
+    );
   const listed = new Set([...paths.filter((path) => !above.has(path)), ...others]);
-  return { mode: 'allow', paths: [...listed].filter((path) => !isExcepted(path)) };
+  return { mode: 'allow', paths: [...listed].filter((path) => !isExcepted(path)).slice(0, PATHS_MAX) };
 }
 
 function commonPaths(first: readonly string[], second: readonly string[]): readonly string[] {

@@ -49,7 +49,7 @@ export type PathsFilter = FilterRule & {
   readonly movedOut?: readonly string[] | undefined;
   /** Absent in a filter that version 0.2.0 wrote. */
   readonly revision?: string | undefined;
-  /** It was narrowed by a lost filter at `since`, Unix time in ms, and no operator has written it since. */
+  /** It was narrowed by a lost filter or a restore at `since`, Unix time in ms, and no operator has written it since. */
   readonly undecided?: { readonly since: number; readonly previous: FilterRule } | undefined;
 };
 
@@ -57,7 +57,7 @@ export const FILTERS_PREFIX = 'shared/core/performance/filters/';
 
 export const FILTERS_MAX: number = 2 * SECONDARIES_MAX;
 /** With their UUIDs so many paths fit one entry. */
-const PATHS_MAX = 5000;
+export const PATHS_MAX = 5000;
 export const DISABLED_MAX = 1000;
 /** The shared mounts that always pass. */
 const SYSTEM_PATHS: readonly string[] = ['auth/token/', 'identity/', 'sys/'];

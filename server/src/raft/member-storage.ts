@@ -25,8 +25,13 @@ export function withStorage(
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
   const hasDiskRoom = (nodeId: string, bytes: number) => member.hasDiskRoom(nodeId, bytes);
-  const erase = (): Promise<boolean> =>
-    eraseDeleted(client, { log, hasDiskRoom, isWanted: () => engine.isWriter });
+  let isErasing = false;
+  const erase = (): Promise<boolean> => {
+    isErasing = true;
+    return eraseDeleted(client, { log, hasDiskRoom, isWanted: () => engine.isWriter }).finally(() => {
+      isErasing = false;
+    });
+  };
   const engine = openEtcdEngine(client, {
     type: 'raft',
     log,
@@ -39,6 +44,7 @@ export function withStorage(
     env,
     quotaBytes: OWN_QUOTA_BYTES,
     hasDiskRoom,
+    isErasing: () => isErasing,
     onLocalStatus: memberReporter(env.metrics, cluster.nodeId),
   });
   // The lease in a copy's data names the original's active node, which would take the requests that it forwards.

@@ -8,7 +8,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import { FRAME_KEY_BYTES_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import type { Position } from '../../ledger/ledger.ts';
 import { type MountSet, mountSet } from '../../mounts/mount-set.ts';
-import { FILTERS_MAX, type PathsFilter } from '../../mounts/paths-filter.ts';
+import { FILTERS_MAX, type FilterRule, type PathsFilter } from '../../mounts/paths-filter.ts';
 import {
   readStrandedAnswer,
   readStrandedRequest,
@@ -522,24 +522,32 @@ function readMountSet(from: FrameReader): MountSet {
   );
 }
 
-function writeFilter(
-  to: FrameWriter,
-  { id, revision = '', mode, paths, mounts, disabled }: PathsFilter,
-): void {
-  to.text(id)
-    .text(revision)
-    .flag(mode === 'allow');
-  to.list(paths, (path) => to.text(path));
-  writeMountSet(to, mounts).list(disabled, (uuid) => to.text(uuid));
+function writeFilter(to: FrameWriter, filter: PathsFilter): void {
+  const { id, revision = '', mounts, disabled, movedOut = [], undecided } = filter;
+  writeMountSet(writeRule(to.text(id).text(revision), filter), mounts);
+  for (const uuids of [disabled, movedOut]) to.list(uuids, (uuid) => to.text(uuid));
+  writeOptional(to, undecided, ({ since, previous }) => writeRule(to.number(Math.floor(since)), previous));
 }
 
 function readFilter(from: FrameReader): PathsFilter {
   return {
     id: readShown(from),
     revision: from.text() || undefined,
-    mode: from.flag() ? 'allow' : 'deny',
-    paths: from.list(LISTED_MOUNTS_MAX, () => from.text(FRAME_KEY_BYTES_MAX)),
+    ...readRule(from),
     mounts: readMountSet(from),
     disabled: from.list(LISTED_MOUNTS_MAX, () => from.text()),
+    movedOut: from.list(LISTED_MOUNTS_MAX, () => from.text()),
+    undecided: from.flag() ? { since: from.number(), previous: readRule(from) } : undefined,
+  };
+}
+
+function writeRule(to: FrameWriter, { mode, paths }: FilterRule): FrameWriter {
+  return to.flag(mode === 'allow').list(paths, (path) => to.text(path));
+}
+
+function readRule(from: FrameReader): FilterRule {
+  return {
+    mode: from.flag() ? 'allow' : 'deny',
+    paths: from.list(LISTED_MOUNTS_MAX, () => from.text(FRAME_KEY_BYTES_MAX)),
   };
 }

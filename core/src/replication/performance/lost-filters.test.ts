@@ -66,12 +66,13 @@ for (const [rule, to, kept] of [
   [
     allow('open/'),
     'app',
-    ['open/auth/token/', 'open/cubbyhole/', 'open/identity/', 'open/other/', 'open/sys/'],
+    ['open/auth/token/', 'open/child/', 'open/cubbyhole/', 'open/identity/', 'open/other/', 'open/sys/'],
   ],
 ] as const)
   test(`a mount stays withheld when its move is lost (${rule.mode})`, async () => {
     const { regions, a, b, wasSent } = await withFilter();
     for (const name of ['open', 'closed']) await a.write(`sys/namespaces/${name}`);
+    await a.write('open/sys/namespaces/child');
     for (const path of ['app', 'other']) await a.write(`open/sys/mounts/${path}`, { type: 'kv' });
     await a.write(`${FILTER}/b`, rule);
     const spare = await cutOffSpare(regions, a);
@@ -167,7 +168,7 @@ for (const rule of [deny('gdpr/'), allow('draft/')])
     await a.write(`${FILTER}/b`, rule);
     for (const snapshot of [without, beforeMove]) await restore(regions, a, snapshot);
     await regions.inStep(a, b);
-    assert.deepEqual([(await mounted(b)).includes('draft/'), await undecided(a)], [false, undefined]);
+    assert.deepEqual([(await mounted(b)).includes('draft/'), await undecided(a)], [false, ['b']]);
     await a.write(`${FILTER}/b`, rule);
     await regions.until('the mount arrives', async () => (await mounted(b)).includes('draft/'));
   });
@@ -182,6 +183,20 @@ test('a restore on a secondary that is cut off brings no filtered mount back', a
   assert.deepEqual([await mounted(b), (await b.read(`eu/${SECRET}`)).status], [['kv/'], 404]);
   await clock.advance(15_000);
   assert.equal(isOnDisk(b, SECRET), false);
+});
+
+test('a mount that was lost with its move stays withheld when a restore brings it back', async () => {
+  const { regions, a, b } = await withFilter();
+  await a.write('sys/namespaces/closed');
+  await a.write(`${FILTER}/b`, deny('closed/'));
+  const spare = await cutOffSpare(regions, a);
+  await mount(a, 'app');
+  const snapshot = await snapshotOf(a.vault.core);
+  await regions.settle(a.write('sys/remount', { from: 'app', to: 'closed/app' }));
+  await regions.inStep(a, b);
+  await failOver(regions, a, spare, b);
+  await restore(regions, spare, snapshot);
+  assert.deepEqual(await pathsOn(spare), ['closed/', 'app/']);
 });
 
 test('a restore cancels no purge', async () => {

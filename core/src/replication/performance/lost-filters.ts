@@ -7,13 +7,20 @@
 import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { paceOf } from '../../base/pace.ts';
 import { addRevision, hasRevision, revisionFrom } from '../../mounts/filter-revisions.ts';
-import { mergeFilters, openFilter, sameRule, withNewMounts } from '../../mounts/merged-filters.ts';
+import {
+  mergeFilters,
+  openFilter,
+  sameRule,
+  undecidedFrom,
+  withNewMounts,
+} from '../../mounts/merged-filters.ts';
 import {
   allFilters,
   findFilter,
   type PathsFilter,
   reviseFilter,
   revisionOf,
+  storeFilter,
 } from '../../mounts/paths-filter.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Follow, Hello } from './frames.ts';
@@ -93,11 +100,13 @@ function markOf(lost: PathsFilter): string {
 async function withhold({ env, recordEvent }: Deps, tx: Tx, lost: PathsFilter): Promise<void> {
   const here = (await findFilter(tx, lost.id)) ?? openFilter(lost.id);
   const merged = await mergeFilters(tx, here, lost, paceOf(env));
-  if (sameRule(merged, here)) return;
-  const { id, mode, paths, undecided = { since: env.clock.now(), previous: { mode, paths } } } = here;
-  await reviseFilter(tx, { ...merged, undecided });
+  if (sameRule(merged, here)) {
+    if (merged.disabled.join() !== here.disabled.join()) await storeFilter(tx, { ...here, ...merged });
+    return;
+  }
+  await reviseFilter(tx, { ...merged, undecided: undecidedFrom(here, env.clock.now()) });
   tx.afterCommit(() => {
-    const text = `${PERFORMANCE_TEXT.filterUndecided(id)} ${PERFORMANCE_TEXT.decideFilter}`;
+    const text = `${PERFORMANCE_TEXT.filterUndecided(lost.id)} ${PERFORMANCE_TEXT.decideFilter}`;
     env.log.named('replication').write('warn', text);
     recordEvent('filter-undecided', 'warn', text);
   });

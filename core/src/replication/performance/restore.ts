@@ -109,7 +109,7 @@ async function carryMembership(
     await beginMigration(tx);
     for (const prefix of [ROWS_PREFIX, FILTERS_PREFIX, REVISIONS_PREFIX]) await deleteAll(tx, prefix);
     for (const [key, value] of rows) tx.put(key, value);
-    await resolveRestoredFilters(tx, present, paceOf(env));
+    await resolveRestoredFilters(tx, present, paceOf(env), env.clock.now());
     if (purge !== undefined) tx.put(PURGE_KEY, purge);
     if (epochs !== undefined) tx.put(EPOCHS_KEY, epochs);
     // Without a position a secondary compares its data. A replay would pass through key shares that were replaced.

@@ -32,30 +32,37 @@ const ENTRIES_AT_ONCE = 16;
 const FILLER_KEY = Buffer.from('filler');
 /** etcd deletes old WAL files every 30 s (`purgeFileInterval`). */
 const FILE_PURGE_MS = 35_000;
-const RETRY_MS = 30_000;
+const RETRY_MS_MIN = 10_000;
+const RETRY_MS_MAX: number = 15 * 60_000;
 const POLL_MS = 500;
 const CATCH_UP_MS = 20;
 const CALL = { timeoutMs: 10_000, repeatable: true } as const;
 
 /** Waits until every member takes part. False when one of them cannot be defragmented. */
 export async function eraseDeleted(client: EtcdClient, options: EraseOptions): Promise<boolean> {
+  const ids = async () => idsOf(await retried(client, options, () => membersOf(client)));
   for (;;) {
-    try {
-      const before = idsOf(await membersOf(client));
-      const isComplete = await rewriteFiles(client, options);
-      await pause(client, options, FILE_PURGE_MS);
-      // A new member has a copy of another's file, with its free pages.
-      if (idsOf(await membersOf(client)) === before) return isComplete;
-    } catch (error) {
-      if (!(error instanceof EtcdProblem) || !options.isWanted()) throw error;
-      options.log.write('warn', 'a purge waits for every Raft node; retrying', { reason: error.message });
-      await pause(client, options, RETRY_MS);
-    }
+    const before = await ids();
+    const isComplete = await rewriteFiles(client, options);
+    await pause(client, options, FILE_PURGE_MS);
+    // A new member has a copy of another's file, with its free pages.
+    if ((await ids()) === before) return isComplete;
   }
 }
 
 /** Afterwards only WAL files that etcd is about to delete have deleted rows. */
 export async function rewriteFiles(client: EtcdClient, options: EraseOptions): Promise<boolean> {
+  const revision = await retried(client, options, () => replaceWal(client, options));
+  let isComplete = true;
+  for (const { name } of client.endpoints) {
+    if (!(await retried(client, options, () => defragment(client, options, name, revision))))
+      isComplete = false;
+  }
+  return isComplete;
+}
+
+/** Gives a revision that follows all deletions. */
+async function replaceWal(client: EtcdClient, options: EraseOptions): Promise<number> {
   const { log, hasDiskRoom } = options;
   const members = await membersOf(client);
   const full = members.find(({ name, dbSizeInUse }) => !hasDiskRoom(name, dbSizeInUse + FILLER_BYTES));
@@ -66,17 +73,40 @@ export async function rewriteFiles(client: EtcdClient, options: EraseOptions): P
   log.write('info', 'replacing the WAL files of etcd for a purge');
   await fill(client, options, { entries: FILLER_BYTES / PIECE_BYTES, bytes: PIECE_BYTES, atOnce: 1 });
   await fill(client, options, { entries: SNAPSHOT_ENTRIES + 1, bytes: 0, atOnce: ENTRIES_AT_ONCE });
-  const rewritten = members.filter((member) => !member.isLearner && mayPause(member, members));
-  for (const { name } of rewritten) {
-    await pause(client, options, POLL_MS);
-    log.write('info', 'defragmenting an etcd member for a purge', { member: name });
-    // A member that has this revision compacted already answers when it has freed the space.
-    await client.compactAt(name, revision).catch((error: unknown) => {
-      if (!hasReason(error, 'compacted')) throw error;
-    });
-    await client.defragment(name);
+  return revision;
+}
+
+/** It pauses the member, so all others must be up and have applied their backlog. */
+async function defragment(
+  client: EtcdClient,
+  options: EraseOptions,
+  name: string,
+  revision: number,
+): Promise<boolean> {
+  const members = await membersOf(client);
+  const member = members.find((one) => one.name === name);
+  if (member === undefined || member.isLearner || !mayPause(member, members)) return false;
+  // A member that has this revision compacted already answers when it has freed the space.
+  await client.compactAt(name, revision).catch((error: unknown) => {
+    if (!hasReason(error, 'compacted')) throw error;
+  });
+  await pause(client, options, POLL_MS);
+  await awaitMembers(client, options);
+  options.log.write('info', 'defragmenting an etcd member for a purge', { member: name });
+  await client.defragment(name);
+  return true;
+}
+
+async function retried<T>(client: EtcdClient, options: EraseOptions, step: () => Promise<T>): Promise<T> {
+  for (let waitMs = RETRY_MS_MIN; ; waitMs = Math.min(2 * waitMs, RETRY_MS_MAX)) {
+    try {
+      return await step();
+    } catch (error) {
+      if (!(error instanceof EtcdProblem) || !options.isWanted()) throw error;
+      options.log.write('warn', 'a purge waits for every Raft node; retrying', { reason: error.message });
+      await pause(client, options, waitMs);
+    }
   }
-  return rewritten.length === members.length;
 }
 
 /** No member may fall behind meanwhile: it would get a snapshot in place of these entries. */

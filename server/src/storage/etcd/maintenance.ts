@@ -44,6 +44,8 @@ export type MaintenanceOptions = {
   readonly isActive?: () => boolean;
   /** Whether the disk of a member has room for a second copy of its data. */
   readonly hasDiskRoom?: (endpoint: string, bytes: number) => boolean;
+  /** Whether a purge is defragmenting the members in its own order. */
+  readonly isErasing?: () => boolean;
   /** Told the status of the local member in each round; undefined if there is none, and at the end. */
   readonly onLocalStatus?: (status: EtcdStatus | undefined) => void;
 };
@@ -231,6 +233,7 @@ class Maintainer {
     // What a compaction freed counts as in use until later writes, and under the alarm there are none.
     if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;
     if (alarmed || dbSize > quota * CROWDED_PART) return free > dbSize / 10;
+    if (this.#options.isErasing?.()) return false;
     const isWorthwhile = free > Math.max(dbSizeInUse, Math.min(WORTHWHILE_BYTES, quota / 4));
     return isWorthwhile && allAnswered && mayPause(member, members);
   }

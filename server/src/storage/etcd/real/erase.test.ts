@@ -24,7 +24,10 @@ test('a deleted row is left only in WAL files that etcd no longer keeps', async 
   );
   await engine.commit([{ key: GONE, value: undefined }], fence);
   const options = { log: testEnv().log, isWanted: () => true, hasDiskRoom: () => true };
-  await assert.rejects(rewriteFiles(etcd.client, { ...options, hasDiskRoom: () => false }), /too full/);
+  await assert.rejects(
+    rewriteFiles(etcd.client, { ...options, isWanted: () => false, hasDiskRoom: () => false }),
+    /too full/,
+  );
   assert.equal(await rewriteFiles(etcd.client, options), true);
 
   const member = join(etcd.folder, 'data-0/member');
