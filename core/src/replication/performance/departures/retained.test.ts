@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putJson } from '../../../barrier/json-entry.ts';
 import { createScope } from '../../../base/scope.ts';
+import { mountAt } from '../../../mounts/table.ts';
 import { expireTombstones, TOMBSTONES } from '../../../mounts/tombstones.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
@@ -208,4 +209,36 @@ test('an unfinished disable that a promotion loses does not delete the local dat
   await regions.settle(a.write('sys/leases/revoke-prefix/db'));
   await clock.advance(3000);
   assert.deepEqual(await localData(a), [key]);
+});
+
+test('the local aliases of a lost entity return with it, unless they were discarded', async () => {
+  const { regions, a, b, clock } = await Regions.joined();
+  const early = await snapshotOf(a.vault.core);
+  const canonical_id = (await a.write('identity/entity', { name: 'ann' })).text('data.id');
+  await regions.inStep(a, b);
+  await b.write('sys/auth/here', { type: 'userpass', local: true });
+  const mount_accessor = (await b.read('sys/auth/here')).text('data.accessor');
+  await regions.settle(b.write('identity/entity-alias', { name: 'ann', canonical_id, mount_accessor }));
+  const late = await snapshotOf(a.vault.core);
+  const { store, mounts } = b.vault.core;
+  const cleanUp = async () => {
+    await clock.advance(2000);
+    await regions.inStep(a, b);
+    mounts.wakeJobs((await store.read((tx) => mountAt(tx, 'mounts', 'identity/'))) ?? assert.fail());
+    await clock.advance(100);
+  };
+  for (const names of [['ann'], []]) {
+    await restore(regions, a, early);
+    await cleanUp();
+    assert.deepEqual(await retained(b), ['aliases identity/']);
+    if (names.length === 0)
+      await b.send('delete', `${RETAINED}/${(await b.read(RETAINED)).text('data.retained.0.id')}`);
+    await cleanUp();
+    await restore(regions, a, late);
+    await cleanUp();
+    assert.deepEqual(
+      [(await b.read('identity/entity/name/ann')).rows('data.aliases', 'name'), await retained(b)],
+      [names, []],
+    );
+  }
 });
