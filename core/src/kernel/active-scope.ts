@@ -11,9 +11,9 @@ import { AssertionError } from '../base/assert.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { createScope } from '../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
-import { mountOfLease, type SecretLease } from '../leases/lease.ts';
+import { mountOfLease, mountUuidOf, type SecretLease } from '../leases/lease.ts';
 import { gaugeMounts } from '../leases/mount-usage.ts';
-import { needsStorage } from '../leases/owned.ts';
+import { lastTenant, needsStorage } from '../leases/owned.ts';
 import { createPostdatedExpiry } from '../leases/postdated.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../leases/usage.ts';
@@ -105,8 +105,10 @@ export async function revokeSecret(
   if (secrets === undefined)
     throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
   // A performance secondary revokes after the move. The configuration is a tenant's by then, and gets only the tenant's rights.
-  const movedTo = lease.left?.movedTo;
-  const mount = movedTo && (await store.read((tx) => mountOfLease(tx, lease)));
+  const mount = lease.left && (await store.read((tx) => mountOfLease(tx, lease)));
+  const movedTo = mount
+    ? mount.namespace
+    : lease.left && (await store.read((tx) => lastTenant(tx, mountUuidOf(lease))));
   const instance = mount ? mounts.of(mount) : mounts.at({ ...lease, namespace: movedTo ?? lease.namespace });
   const asServer = movedTo && !lease.namespace && secrets.revokeAsServer?.(lease.internal);
   if (asServer) return instance.reach(asServer, { asServer: true });

@@ -7,7 +7,7 @@
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { EMPTY } from '../base/bytes.ts';
-import type { Namespace } from '../base/namespace.ts';
+import { type Namespace, sameNamespace } from '../base/namespace.ts';
 import type { Json } from '../logical/request.ts';
 import { type MountEntry, parseMountPrefix } from '../mounts/mount.ts';
 import { mountByUuid } from '../mounts/table.ts';
@@ -62,8 +62,8 @@ export type SecretLease = {
   readonly unconfirmed?: true;
   /** Revoked while it was unconfirmed: it will never be confirmed. */
   readonly cancelled?: true;
-  /** Its mount was moved or disabled, so an index by UUID leads to it. `movedTo` is the namespace that got the mount. */
-  readonly left?: { readonly movedTo?: Namespace | undefined };
+  /** Its mount was moved or disabled, so an index by UUID leads to it. */
+  readonly left?: true;
 };
 
 export type AuthLease = {
@@ -114,6 +114,12 @@ export function mountUuidOf({ storage }: SecretLease): string {
 export function mountOfLease(tx: ReadTx, { storage }: SecretLease): Promise<MountEntry | undefined> {
   const id = parseMountPrefix(storage);
   return mountByUuid(tx, id, id.uuid);
+}
+
+/** Whether a live secret's mount or namespace is absent. A request about it reaches its namespace whenever that is served. */
+export async function isRetained(tx: ReadTx, lease: Lease | undefined): Promise<boolean> {
+  if (lease?.kind !== 'secret' || lease.revoked) return false;
+  return !sameNamespace(lease.namespace, tx.namespace) || (await mountOfLease(tx, lease)) === undefined;
 }
 
 /** Whether a lease can be renewed now; Vault's reason when not. */

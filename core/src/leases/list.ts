@@ -3,13 +3,12 @@
 import { getJson } from '../barrier/json-entry.ts';
 import { isInSet } from '../barrier/set-keys.ts';
 import type { ReadTx } from '../barrier/store.ts';
-import { isWithin, type Namespace, namespacePath, sameNamespace } from '../base/namespace.ts';
+import { type Namespace, namespacePath, sameNamespace } from '../base/namespace.ts';
 import { type Pace, UNPACED } from '../base/pace.ts';
 import { featureKey } from '../ledger/features.ts';
 import { descendShown } from '../mounts/hidden.ts';
-import { liveChain } from '../namespaces/registry.ts';
 import { LEASE_PREFIX, leaseKey } from '../tokens/keys.ts';
-import { namespaceOwner } from '../tokens/owner.ts';
+import { isInReach, namespaceOwner } from '../tokens/owner.ts';
 import { servedChildAt, storedLeasePrefix } from './given.ts';
 import type { SecretLease } from './lease.ts';
 import { namesBelow, owns, ownsAnyBelow } from './owned.ts';
@@ -50,7 +49,9 @@ export async function irrevocableLeases(
   for await (const id of secretLeaseIds(tx, tx.namespace, withDescendants, pace)) {
     const lease = await getJson<SecretLease>(tx, leaseKey(id));
     if (lease?.kind === 'secret' && lease.irrevocable) {
-      if (withDescendants ? await isInReach(tx, lease) : sameNamespace(lease.namespace, tx.namespace))
+      if (
+        withDescendants ? await isInReach(tx, lease.namespace) : sameNamespace(lease.namespace, tx.namespace)
+      )
         found.push(lease);
     }
     if (found.length === limit || ++seen === COUNT_ROWS_MAX) break;
@@ -75,9 +76,4 @@ async function* secretLeaseIds(
     await pace();
   }
   for (const child of withDescendants ? children : []) yield* secretLeaseIds(tx, child, true, pace);
-}
-
-async function isInReach(tx: ReadTx, { id, namespace }: SecretLease): Promise<boolean> {
-  const isOfDescendant = isWithin(namespace, tx.namespace) && (await liveChain(tx, namespace)) !== undefined;
-  return isOfDescendant || owns(tx, namespaceOwner(tx), id);
 }

@@ -1,9 +1,9 @@
 /** The leases of one mount or namespace, among those that are stored below a path (tokens/owner.ts). */
 import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx } from '../barrier/store.ts';
-import { namespaceSuffixOf } from '../base/namespace.ts';
+import { type Namespace, namespaceSuffixOf } from '../base/namespace.ts';
 import { parseMountPrefix } from '../mounts/mount.ts';
-import { LEASE_PREFIX, leaseKey, leftLeaseKey, OF_TOKEN, tokenKey } from '../tokens/keys.ts';
+import { LEASE_PREFIX, leaseKey, leftLeaseKey, OF_TOKEN, tenantKey, tokenKey } from '../tokens/keys.ts';
 import { manages, type Owner, ownsToken } from '../tokens/owner.ts';
 import { revokedPrefixes } from '../tokens/revoked-prefixes.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -83,6 +83,11 @@ export async function needsStorage(tx: ReadTx, storage: string, path: string): P
   if ((await revokedPrefixes(tx)).some(({ owner }) => owner?.kind === 'mount' && owner.uuid === uuid))
     return true;
   return (await leaseOfStorage(tx, storage, path)) !== undefined;
+}
+
+/** The last namespace below the root that got the mount while it had such secrets. Its configuration may be that tenant's. */
+export function lastTenant(tx: ReadTx, uuid: string): Promise<Namespace | undefined> {
+  return getJson<Namespace>(tx, tenantKey(uuid));
 }
 
 /** One such secret. `storage` is the mount's shared or its local prefix. */

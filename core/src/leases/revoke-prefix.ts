@@ -109,8 +109,7 @@ async function revokeOwned(
   const revoked = await revokeLease(tx, deps, id, force);
   if (revoked !== 'due' || owner?.kind !== 'mount') return revoked;
   const lease = await getJson<SecretLease>(tx, leaseKey(id));
-  if (lease !== undefined)
-    putSecretLease(tx, { ...lease, left: { movedTo: owner.movedTo ?? lease.left?.movedTo } }, lease);
+  if (lease !== undefined) putSecretLease(tx, { ...lease, left: true }, lease);
   return revoked;
 }
 

@@ -1,9 +1,10 @@
 /** sys/locked-users: those of the namespace and its descendants. */
 import { sysLockedUsers } from '@holdfast/api/endpoints/sys-locked-users';
 import { lockedUsers } from '../auth/lockout/locks.ts';
-import { isWithin, type Namespace, namespaceId, namespacePath } from '../base/namespace.ts';
+import { type Namespace, namespaceId, namespacePath } from '../base/namespace.ts';
 import { systemRoute } from '../kernel/core.ts';
 import { mountByAccessorInCluster } from '../mounts/table.ts';
+import { isInReach } from '../tokens/owner.ts';
 
 type OfMount = { mount_accessor: string; counts: number; alias_identifiers: readonly string[] | null };
 
@@ -20,7 +21,7 @@ export const lockedUsersRoute = systemRoute(sysLockedUsers, {
     ]);
     for (const [accessor, users] of await lockedUsers(tx, env.clock.now(), asked)) {
       const namespace = (await mountByAccessorInCluster(tx, accessor))?.namespace;
-      if (!isWithin(namespace, tx.namespace)) continue;
+      if (!(await isInReach(tx, namespace))) continue;
       const group = found.get(namespaceId(namespace)) ?? { namespace, mounts: [] };
       found.set(namespaceId(namespace), group);
       group.mounts.push({

@@ -12,6 +12,7 @@
  *   local/lease/id/<lease id>               the lease; of a token only {kind: "auth", tokenId}
  *   local/lease/token/<token id>/<lease id> leases that die with a token
  *   local/lease/left/<uuid>/<lease id>      secrets that a moved or disabled mount has still to revoke
+ *   local/lease/tenant/<uuid>               the namespace that such a mount was moved into
  *   local/lease/expires/<ms>/<lease id>     the order in which leases end; read from its start, never scanned
  *   local/cubbyhole/<token id>/...          the token's own secrets (engines/cubbyhole)
  */
@@ -68,6 +69,10 @@ export function leaseOfTokenKey(tokenId: string, leaseId = ''): string {
 /** Index row of a lease whose mount has left its path; prefix of all of them when `leaseId` is absent. */
 export function leftLeaseKey(mountUuid: string, leaseId = ''): string {
   return `${LEASE_LEFT_PREFIX}${mountUuid}/${leaseId}`;
+}
+
+export function tenantKey(mountUuid: string): string {
+  return `local/lease/tenant/${mountUuid}`;
 }
 
 export function suspensionKey(mountPath: string): string {

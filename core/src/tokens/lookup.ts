@@ -1,6 +1,7 @@
 /** Finding a token that is alive: known, not expired, in a namespace that exists, and with all its ancestors alive. */
 
 import { getFrozenJson } from '../barrier/json-entry.ts';
+import { isInSet } from '../barrier/set-keys.ts';
 import type { ReadTx } from '../barrier/store.ts';
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../base/limits.ts';
 import { isWithin } from '../base/namespace.ts';
@@ -55,6 +56,18 @@ export async function lookupTokenById(
   if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return undefined;
   if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;
+}
+
+/** A live token, or one that may be valid again when an absent mount or namespace returns. Only a replication set has those. */
+export async function revocableToken(
+  tx: ReadTx,
+  deps: TokenDeps,
+  id: string,
+): Promise<TokenEntry | undefined> {
+  const live = await lookupTokenById(tx, deps, id);
+  if (live !== undefined || !(await isInSet(tx))) return live;
+  const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
+  return entry && !isExpired(entry, tokenNow(deps, entry)) ? entry : undefined;
 }
 
 /** The live token with this accessor. Batch tokens have none. */

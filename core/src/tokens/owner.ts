@@ -4,11 +4,11 @@
  */
 import { isInSet } from '../barrier/set-keys.ts';
 import type { ReadTx } from '../barrier/store.ts';
-import { type Namespace, namespaceId } from '../base/namespace.ts';
+import { isWithin, type Namespace, namespaceId } from '../base/namespace.ts';
 import { isServed } from '../mounts/builtin.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import { findTombstone } from '../mounts/tombstones.ts';
-import { namespaceById } from '../namespaces/registry.ts';
+import { liveChain, namespaceById } from '../namespaces/registry.ts';
 import type { TokenEntry } from './token.ts';
 
 export type MountOwner = {
@@ -16,8 +16,6 @@ export type MountOwner = {
   readonly uuid: string;
   /** Where it has been. They decide for tokens that name no mount; undefined takes all of those. */
   readonly namespaceIds: readonly string[] | undefined;
-  /** The namespace below the root that has the mount from now on. */
-  readonly movedTo?: Namespace | undefined;
 };
 
 export type Owner = MountOwner | { readonly kind: 'namespace'; readonly id: string };
@@ -49,6 +47,15 @@ export async function manages(tx: ReadTx, id: string, issuerId: string): Promise
   let above: string | undefined = issuerId;
   while (above !== undefined && above !== id) above = await parentOf(tx, above);
   return above === id;
+}
+
+/** Whether `namespace` is that of `tx` or a descendant, and no former namespace at such a path. */
+export async function isInReach(tx: ReadTx, namespace: Namespace | undefined): Promise<boolean> {
+  if (!isWithin(namespace, tx.namespace)) return false;
+  return (
+    (await liveChain(tx, namespace)) !== undefined ||
+    manages(tx, namespaceId(tx.namespace), namespaceId(namespace))
+  );
 }
 
 async function parentOf(tx: ReadTx, id: string): Promise<string | undefined> {

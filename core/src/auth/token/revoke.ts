@@ -5,15 +5,11 @@ import {
   tokenRevokeOrphan,
   tokenRevokeSelf,
 } from '@holdfast/api/endpoints/auth-token';
-import { getJson } from '../../barrier/json-entry.ts';
-import { isInSet } from '../../barrier/set-keys.ts';
-import { isWithin, namespaceId } from '../../base/namespace.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import { type Context, route } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import { tokenKey } from '../../tokens/keys.ts';
-import { lookupByAccessor, lookupToken, lookupTokenById, tokenIdOfAccessor } from '../../tokens/lookup.ts';
-import { manages } from '../../tokens/owner.ts';
+import { lookupByAccessor, lookupToken, revocableToken, tokenIdOfAccessor } from '../../tokens/lookup.ts';
+import { isInReach } from '../../tokens/owner.ts';
 import { revokeOrphan, revokeTree } from '../../tokens/revoke.ts';
 import type { TokenEntry } from '../../tokens/token.ts';
 import { tokenIdOf } from '../../tokens/token-text.ts';
@@ -59,11 +55,9 @@ async function byText(call: Context, text: string): Promise<TokenEntry | undefin
 /** A token that no lookup finds may be valid again when its mount or namespace returns. Refusal 403 for one of another namespace. */
 async function outOfSight(call: Context, id: string | undefined): Promise<TokenEntry | undefined> {
   const { tx } = call;
-  const entry = id === undefined ? undefined : await getJson<TokenEntry>(tx, tokenKey(id));
+  const entry = id === undefined ? undefined : await revocableToken(tx, depsOf(call), id);
   if (entry === undefined) return undefined;
-  if (!(await isInSet(tx)) && !(await lookupTokenById(tx, depsOf(call), entry.id))) return undefined;
-  const isBelow = isWithin(entry.namespace, tx.namespace);
-  if (isBelow && (await manages(tx, namespaceId(tx.namespace), namespaceId(entry.namespace)))) return entry;
+  if (await isInReach(tx, entry.namespace)) return entry;
   throw permissionDenied();
 }
 

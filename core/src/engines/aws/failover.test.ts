@@ -175,12 +175,18 @@ test("after a move into a namespace a secondary deletes its users as the server,
   await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
   await regions.join(a, b);
   assert.equal((await regions.settle(b.read('aws/creds/reader'))).status, 200);
+  const { ambient } = aws;
+  delete aws.ambient;
+  await a.write('sys/remount', { from: 'aws', to: 'between' });
+  await pass(2);
+  assert.equal(aws.users.size, 3);
+  aws.ambient = ambient;
   regions.network.cut(a.address, b.address);
-  await a.write('sys/remount', { from: 'aws', to: 'team/aws' });
+  await a.write('sys/remount', { from: 'between', to: 'team/aws' });
   await a.write('team/aws/config/root', { iam_endpoint: 'https://tenant.test' });
   regions.network.heal(a.address, b.address);
   await regions.inStep(a, b);
-  await pass(3);
+  await pass(12);
   assert.deepEqual([...aws.users.keys()], ['engine', 'app']);
   assert.deepEqual(
     aws.calls.filter(({ endpoint }) => endpoint !== ''),

@@ -9,7 +9,7 @@ import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { storedLeaseId } from '../../leases/given.ts';
 import { graceEnd } from '../../leases/grace.ts';
-import { getLease, renewalRefusal } from '../../leases/lease.ts';
+import { getLease, isRetained, renewalRefusal } from '../../leases/lease.ts';
 import { listLeases } from '../../leases/list.ts';
 import type { Response } from '../../logical/request.ts';
 
@@ -27,7 +27,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
       issue_time: rfc3339(lease.issueTime),
       expire_time: rfc3339(lease.expireTime),
       last_renewal: lease.lastRenewal === undefined ? null : rfc3339(lease.lastRenewal),
-      renewable: renewalRefusal(lease, now, grace) === undefined,
+      renewable: renewalRefusal(lease, now, grace) === undefined && !(await isRetained(context.tx, lease)),
       ttl: Math.round((lease.expireTime - now) / 1000),
       path: relativeTo(context.tx.namespace, lease.path),
       ...(grace !== undefined && { grace_until: rfc3339(grace) }),

@@ -126,10 +126,10 @@ test('the revocation of a mount goes on behind many leases of another at its pat
   await site.send('delete', 'sys/mounts/db');
   await clock.advance(3000);
   assert.equal((await keysBelow(site, 'shared/core/mount-deletions/')).length, 1);
-  const renewable = async (id: string) =>
-    (await post('sys/leases/lookup', { lease_id: id })).at('data.renewable');
+  const isLive = async (id: string) =>
+    Number((await post('sys/leases/lookup', { lease_id: id })).at('data.ttl')) > 0;
   assert.deepEqual(
-    [await renewable('db/a/0'), await renewable('db/a/999'), await renewable(lease_id)],
+    [await isLive('db/a/0'), await isLive('db/a/999'), await isLive(lease_id)],
     [true, true, false],
   );
 });

@@ -2,13 +2,13 @@
 
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
-import { relativeTo, sameNamespace } from '../../base/namespace.ts';
+import { relativeTo } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/pass.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { storedLeaseId } from '../../leases/given.ts';
-import { getLease, mountOfLease } from '../../leases/lease.ts';
+import { getLease, isRetained, mountOfLease } from '../../leases/lease.ts';
 import { intendRenewal, renewedLease, renewLease, type SecretRenewal } from '../../leases/renew.ts';
 import { reaching, type World } from '../../logical/reach.ts';
 import type { Response } from '../../logical/request.ts';
@@ -31,9 +31,8 @@ function idOf({ tx, fields }: Call): Promise<string> {
 async function renewalOf(call: Call): Promise<SecretRenewal> {
   const { tx, core, fields } = call;
   const lease = await getLease(tx, tokenDeps(core), await idOf(call));
-  const isLive = lease?.kind === 'secret' && !lease.revoked;
-  const mount = isLive ? await mountOfLease(tx, lease) : call.mount;
-  if (mount === undefined || (isLive && !sameNamespace(lease.namespace, tx.namespace)))
+  const mount = (lease?.kind === 'secret' && (await mountOfLease(tx, lease))) || call.mount;
+  if (await isRetained(tx, lease))
     throw badRequest('lease is not renewable: its mount or namespace is absent from this cluster');
   const ttls = effectiveTtls(core, mount);
   const times = engineNamed(core.backends, mount.type)?.secrets?.times;

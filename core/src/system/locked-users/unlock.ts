@@ -1,15 +1,15 @@
 /** sys/locked-users/<accessor>/unlock/<user>. */
 
 import { sysLockedUserUnlock } from '@holdfast/api/endpoints/sys-locked-users';
-import { isWithin } from '../../base/namespace.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { NO_CONTENT } from '../../logical/request.ts';
 import { mountByAccessorInCluster } from '../../mounts/table.ts';
+import { isInReach } from '../../tokens/owner.ts';
 
 export const unlockRoute = systemRoute(sysLockedUserUnlock, {
   update: async ({ tx, core, fields }) => {
     const { mount_accessor: accessor, alias_identifier: user } = fields;
-    if (!isWithin((await mountByAccessorInCluster(tx, accessor))?.namespace, tx.namespace)) return NO_CONTENT;
+    if (!(await isInReach(tx, (await mountByAccessorInCluster(tx, accessor))?.namespace))) return NO_CONTENT;
     // User names are in lower case, ids of roles may be in any.
     for (const name of new Set([user, user.toLowerCase()])) core.lockout.unlock(tx, accessor, name);
     return NO_CONTENT;

@@ -56,6 +56,7 @@ function summary(status: PerformanceStatus): Rows {
     ...(status.retained ?? []).map(
       ({ kind, path }) => ['Retained', `${path}: ${RETAINED_TEXT[kind]}`] as const,
     ),
+    ...given('Retained Details', status.retained ? 'read sys/replication/performance/retained' : null),
     ...given('Last Error', status.problem),
   ];
 }

@@ -22,8 +22,15 @@ import {
 } from '../../../mounts/mount-set.ts';
 import type { PerformanceDeps, PerformanceHooks } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
-import { departuresBy, type ReplicatedCommit } from './detect.ts';
-import { addDeparture, awaitsRevocation, DEPARTURES_PREFIX, type Departure, findDeparture } from './rows.ts';
+import { departuresBy, droppedUnordered, type ReplicatedCommit } from './detect.ts';
+import {
+  addDeparture,
+  awaitsRevocation,
+  DEPARTURES_PREFIX,
+  type Departure,
+  findDeparture,
+  storeDeparture,
+} from './rows.ts';
 import { clearStep, deleteLocalStep, revokeStep, type StepResult } from './steps.ts';
 
 type Step = (tx: Tx, departure: Departure) => Promise<StepResult>;
@@ -90,13 +97,16 @@ export class Departures {
     }
     if (sameMounts(held, change.held)) return;
     this.#isVerified &&= sameMounts(held, intersection(held, change.held));
-    // A mount must not come back to half of its local data.
     const returning = difference(change.held, held);
-    const finish: Step = async (tx, departure) =>
-      departure.stage === 'deleting' && includesMount(returning, departure.uuid)
+    const unordered = await barrier.read((tx) => droppedUnordered(tx, change));
+    const step: Step = async (tx, departure) => {
+      if (includesMount(unordered, departure.uuid)) storeDeparture(tx, { ...departure, isUnordered: true });
+      // A mount must not come back to half of its local data.
+      return departure.stage === 'deleting' && includesMount(returning, departure.uuid)
         ? deleteLocalStep(tx, departure)
         : 'next';
-    await this.#pass(finish, (work) => barrier.transact(work));
+    };
+    await this.#pass(step, (work) => barrier.transact(work));
   }
 
   /** The caller holds the mutex, or nothing else runs yet. */

@@ -7,10 +7,20 @@ import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { SHARED_ORDERS } from '../../../mounts/deletions.ts';
+import { hasRevision } from '../../../mounts/filter-revisions.ts';
 import { isHidden } from '../../../mounts/hidden.ts';
 import { type MountEntry, mountRequestPath, slotOf } from '../../../mounts/mount.ts';
-import { difference, heldMounts, includesMount, type MountSet } from '../../../mounts/mount-set.ts';
+import {
+  ALL_MOUNTS,
+  difference,
+  heldMounts,
+  includesMount,
+  intersection,
+  type MountSet,
+  mountSet,
+} from '../../../mounts/mount-set.ts';
 import { sharedMountsIn } from '../../../mounts/part-search.ts';
+import { findFilter, type PathsFilter } from '../../../mounts/paths-filter.ts';
 import { mountsIn, partOfKey } from '../../../mounts/stored-table.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
@@ -21,6 +31,7 @@ export type ReplicatedCommit = {
   readonly writes: readonly StoredWrite[];
   /** After it. */
   readonly held: MountSet;
+  readonly filter?: PathsFilter | undefined;
   readonly partial: boolean;
 };
 
@@ -61,6 +72,20 @@ export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCom
     await pace();
   }
   return found;
+}
+
+/**
+ * The mounts that the filter drops although no operator has narrowed it: a failover or a restore has lost their creation, their
+ * move, or a wider filter. An operator's write has a revision that this cluster's data lacks so far.
+ */
+export async function droppedUnordered(tx: ReadTx, { filter, held }: ReplicatedCommit): Promise<MountSet> {
+  if (
+    filter?.revision === undefined ||
+    !(filter.undecided || (await hasRevision(tx, filter.id, filter.revision)))
+  )
+    return mountSet('only', []);
+  const passed = (await findFilter(tx, filter.id))?.mounts ?? ALL_MOUNTS;
+  return intersection(passed, difference(await heldMounts(tx), held));
 }
 
 /** Data of a mount that is still arriving must be cleared too, if the filter or the role changes before it is complete. */

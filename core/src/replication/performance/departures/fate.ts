@@ -25,6 +25,7 @@ export async function fateOf(tx: ReadTx, departure: Departure, isVerified: boole
   if (await isDiscarded(tx, { kind: 'mount-data', uuid })) return { kind: 'ended' };
   if (mount === undefined) return { kind: (await isDeleted(tx, departure)) ? 'ended' : 'absent' };
   if (wasAbsent) return { kind: 'absent' };
+  if (departure.isUnordered) return { kind: isVerified ? 'absent' : 'undecided' };
   // An allow list also lacks the mounts that the primary has lost, and arrives before the table that shows this.
   return { kind: held.kind === 'except' || isVerified ? 'ended' : 'undecided' };
 }

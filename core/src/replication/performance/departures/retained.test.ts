@@ -9,7 +9,7 @@ import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { entriesOf, Team } from '../../../testing/teams.ts';
 import { snapshotOf } from '../../dr/commands/testing/snapshot.ts';
-import { restore, statusOf } from '../testing/steps.ts';
+import { addDrSecondary, restore, statusOf } from '../testing/steps.ts';
 
 const RETAINED = `${PERFORMANCE}/retained`;
 const FILTER = `${PERFORMANCE}/primary/paths-filter/b`;
@@ -107,6 +107,10 @@ test('a name that is used again reaches nothing retained, and an operator discar
   const { regions, a, b, clock, early, follow } = await populated();
   await b.write('team/sys/mounts/db', { type: 'accounts', local: true });
   const lease_id = (await b.read('team/db/creds/app')).text('lease_id');
+  await b.write('team/sys/auth/own', { type: 'approle', local: true });
+  await b.write('team/auth/own/role/app', { role_id: 'app' });
+  for (let n = 0; n < 6; n++)
+    await b.send('update', 'team/auth/own/login', { role_id: 'app', secret_id: 'wrong' });
   await restore(regions, a, early);
   await follow();
   await Team.create(a, 'team');
@@ -122,6 +126,13 @@ test('a name that is used again reaches nothing retained, and an operator discar
       (await team.send('update', `sys/leases/${verb}`, { lease_id })).text('errors'),
       /another namespace/,
     );
+  assert.deepEqual(
+    [
+      (await b.read('sys/locked-users')).at('data.total'),
+      (await team.read('sys/locked-users')).at('data.total'),
+    ],
+    [1, 0],
+  );
   await team.write('sys/leases/revoke-force/db');
   for (const path of ['sys/mounts/accounts', 'sys/namespaces/team']) await a.send('delete', path);
   await follow();
@@ -241,4 +252,53 @@ test('the local aliases of a lost entity return with it, unless they were discar
       [names, []],
     );
   }
+});
+
+/** Runs `lost` while the DR secondary of `a` is away, and fails over to that. */
+async function failOver(
+  { regions, a, b, clock }: Awaited<ReturnType<typeof Regions.joined>>,
+  lost: () => Promise<unknown>,
+) {
+  const spare = await addDrSecondary(regions, a, 'spare');
+  await clock.advance(2000);
+  await regions.part(a, spare);
+  await lost();
+  await regions.inStep(a, b);
+  regions.network.cut(a.address, b.address);
+  regions.network.reset(a.address, b.address);
+  await regions.settle(spare.operate('promote', { force: true }));
+  await regions.inStep(spare, b);
+  await clock.advance(3000);
+  return spare;
+}
+
+test('a filter that narrows only because its deletion was lost deletes no local data', async () => {
+  const set = await Regions.joined(async (primary) => {
+    await primary.write('sys/mounts/db', { type: 'accounts' });
+    await primary.write(FILTER, { mode: 'deny', paths: 'db/' });
+  });
+  const { regions, a, b } = set;
+  await failOver(set, async () => {
+    await a.send('delete', FILTER);
+    await regions.until('db/ arrives', async () => (await b.read('db/creds/app')).status === 200);
+  });
+  assert.deepEqual([await retained(b), regions.accounts.accounts.size], [['mount-data db/'], 1]);
+});
+
+test('the data of a lost mount is stranded under an allow list too, and outlasts a purge and a reconnection', async () => {
+  const set = await Regions.joined(async (primary) => {
+    await primary.write('sys/namespaces/team');
+    await primary.write(FILTER, { mode: 'allow', paths: 'team/' });
+  });
+  const { regions, a, b, clock } = set;
+  const spare = await failOver(set, async () => {
+    await a.write('team/sys/mounts/new', { type: 'kv' });
+    await a.write('team/new/x', { v: 1 });
+    await regions.until('it arrives', async () => (await b.read('team/new/x')).status === 200);
+  });
+  regions.network.reset(spare.address, b.address);
+  await clock.advance(15_000);
+  const id = (await b.read(`${PERFORMANCE}/stranded`)).text('data.sets.0.id');
+  await regions.settle(spare.write(`${PERFORMANCE}/put-back/${id}`, { all: true }));
+  assert.equal((await spare.read('team/new/x')).at('data.v'), 1);
 });

@@ -1,7 +1,9 @@
 /** The stored list of shared mounts that have left their path on this cluster, or may be about to, and what is left to do. */
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import type { Pace } from '../../../base/pace.ts';
 import type { MountId } from '../../../mounts/mount.ts';
+import { type MountSet, mountSet } from '../../../mounts/mount-set.ts';
 import type { MountOwner } from '../../../tokens/owner.ts';
 
 export const DEPARTURES_PREFIX = 'local/core/mount-departures/';
@@ -24,6 +26,8 @@ export type Departure = Pick<MountId, 'table' | 'uuid'> & {
   readonly isDisabled?: true;
   /** It was missing from the table. It may return there before the filter lets it pass, which then deletes nothing. */
   readonly wasAbsent?: true;
+  /** The filter has dropped it without a new write of an operator. */
+  readonly isUnordered?: true;
   /** A purge of its shared data was requested while leases still needed the local data. */
   readonly isPurged?: true;
 };
@@ -42,6 +46,15 @@ export function sharedId({ table, uuid }: Departure): MountId {
 
 export function findDeparture(tx: ReadTx, uuid: string): Promise<Departure | undefined> {
   return getJson<Departure>(tx, DEPARTURES_PREFIX + uuid);
+}
+
+export async function unorderedDepartures(tx: ReadTx, pace: Pace): Promise<MountSet> {
+  const uuids: string[] = [];
+  for (const uuid of await tx.list(DEPARTURES_PREFIX)) {
+    if ((await findDeparture(tx, uuid))?.isUnordered) uuids.push(uuid);
+    await pace();
+  }
+  return mountSet('only', uuids);
 }
 
 export function storeDeparture(tx: Tx, departure: Departure): void {

@@ -1,4 +1,6 @@
 /** The work on one departure, in steps that each fit a transaction. */
+
+import { putJson } from '../../../barrier/json-entry.ts';
 import { isSetReadOnly } from '../../../barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../barrier/store.ts';
 import type { Env } from '../../../base/env.ts';
@@ -10,6 +12,7 @@ import { type MountEntry, mountPrefix, mountRequestPath, slotIn } from '../../..
 import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
 import { MOUNT_TABLES, ofPartInTheWay, ofPartWith } from '../../../mounts/part-search.ts';
 import { retain, unlistRetained, unlistRetainedIn } from '../../../mounts/retained.ts';
+import { tenantKey } from '../../../tokens/keys.ts';
 import { revokedPrefixes } from '../../../tokens/revoked-prefixes.ts';
 import { endSuspension, suspendTokens } from '../../../tokens/suspension.ts';
 import { requestPurge } from '../../sync/purge.ts';
@@ -48,13 +51,15 @@ export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): 
     stage === 'suspected' &&
     paths.every((path) => path === mountRequestPath(mount)) &&
     namespaceIds.every((id) => id === namespaceId(mount.namespace));
-  const owner = { ...ownerOf(departure), movedTo: mount?.namespace };
+  const owner = ownerOf(departure);
   const leasesMax = Math.ceil(REVOCATION_LEASES_INLINE_MAX / paths.length);
   let result: StepResult = 'next';
   for (const path of paths) {
     await endSuspension(tx, path, owner);
     if (!stays && (await hooks.revokePrefix(tx, path, owner, leasesMax))) result = 'full';
   }
+  if (mount?.namespace && !stays && (await isRevoking(tx, departure)))
+    putJson(tx, tenantKey(uuid), mount.namespace);
   await unlistRetained(tx, { kind: 'mount-data', uuid });
   if (mount === undefined) {
     await unlistRetainedIn(tx, uuid);
@@ -105,6 +110,7 @@ export async function clearStep(tx: Tx, ledger: Ledger, departure: Departure): P
   if ((await deleteLocalStep(tx, departure)) === 'again') return 'again';
   const shared = await tx.scan(mountPrefix(sharedId(departure)), DELETED_KEYS_MAX);
   if (shared.length === 0) {
+    tx.delete(tenantKey(departure.uuid));
     deleteDeparture(tx, departure);
     if (await isFiltered(tx, departure)) requestPurge(tx, ledger.head().index);
     return 'next';

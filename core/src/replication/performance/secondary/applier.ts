@@ -179,7 +179,7 @@ export class Applier {
         if (heldChanges) storeHeldMounts(tx, held);
         if (filter !== this.#storedFilter) storeAppliedFilter(tx, filter);
       });
-    await (this.#departures?.around({ writes, held, partial: progress.partial }, commit) ?? commit());
+    await (this.#departures?.around({ writes, held, filter, partial: progress.partial }, commit) ?? commit());
     this.#stored = progress;
     this.#storedHeld = held;
     this.#storedFilter = filter;

@@ -14,7 +14,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { type IndexSnapshot, PartialIndex, type Selection } from '../../../ledger/partial-index.ts';
 import type { Json } from '../../../logical/request.ts';
-import { complement, intersection, type MountSet, union } from '../../../mounts/mount-set.ts';
+import { complement, intersection, type MountSet, mountSet, union } from '../../../mounts/mount-set.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { SyncRequests } from '../../sync/client.ts';
@@ -22,6 +22,7 @@ import type { TrieRequest } from '../../sync/frames.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { CallBodies } from '../call-bodies.ts';
+import { unorderedDepartures } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Check, Frame, Mark, Mounts, Pong } from '../frames.ts';
 import { reportedFilters } from '../lost-filters.ts';
@@ -91,6 +92,8 @@ export class FollowerSession {
   #successors: readonly string[] = [];
   /** Monotonic time since which the reader waits for a frame; undefined while it handles one. */
   #waitingSince: number | undefined;
+  /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
+  #unordered = mountSet('only', []);
   #hasMark = false;
   #failure: unknown;
 
@@ -200,7 +203,7 @@ export class FollowerSession {
         return this.#add(writes);
       }
       case 'restart':
-        await this.#stranded.keepLost(frame.history, this.#replacedMounts(), this.signal);
+        await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
         return applier.restart(frame.keyring);
       case 'epoch-report':
         await this.#flush();
@@ -228,7 +231,7 @@ export class FollowerSession {
   }
 
   async #add(writes: readonly StoredWrite[]): Promise<void> {
-    await this.#stranded.beforeWrites(writes, () => this.#replacedMounts());
+    await this.#stranded.beforeWrites(writes, () => this.#strandedMounts());
     await this.#parts.applier.add(writes);
   }
 
@@ -238,13 +241,17 @@ export class FollowerSession {
     return intersection(this.#parts.applier.held, this.#offer.mounts);
   }
 
+  #strandedMounts(): MountSet {
+    return union(this.#replacedMounts(), this.#unordered);
+  }
+
   #advance(mark: Mark): void {
     const { counter, id } = this.connected.welcome.epoch;
     this.#parts.applier.advance(mark, { counter, id });
     this.#hasMark = true;
   }
 
-  #takeMounts({ filter, held, stored }: Mounts): void {
+  async #takeMounts({ filter, held, stored }: Mounts): Promise<void> {
     const { applier, barrier, deps } = this.#parts;
     applier.hold(intersection(applier.held, filter));
     applier.applyFilter(stored);
@@ -255,6 +262,9 @@ export class FollowerSession {
     this.#offer = { mounts, selection: selectionOf(mounts), index };
     this.#rounds = 0;
     this.#matched = undefined;
+    if (filter.kind !== 'only') return;
+    await applier.flush();
+    this.#unordered = await barrier.read((tx) => unorderedDepartures(tx, paceOf(deps.env)));
   }
 
   async #takeCheck(check: Check): Promise<void> {

@@ -25,7 +25,8 @@ import { performanceSets } from './keeper.ts';
 
 /** For the sets that the primary reads, as soon as it has named the filter. */
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {
-  if (sameMounts(filter, ALL_MOUNTS)) return;
+  // An allow list cannot name the mounts that the primary has lost. The purge takes out those that it withholds.
+  if (filter.kind === 'only' || sameMounts(filter, ALL_MOUNTS)) return;
   const quarantined = (await store.read(listQuarantined)).filter(({ cause }) => cause === 'performance');
   for (const set of [...(await store.read(performanceSets)), ...quarantined])
     if (!sameMounts(set.filter ?? ALL_MOUNTS, filter))

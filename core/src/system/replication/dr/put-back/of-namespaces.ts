@@ -26,7 +26,8 @@ import { createNamespace, isIdFree } from '../../../namespaces/create.ts';
 
 const DELETES =
   'it deletes the namespace with all its data and revokes its tokens and leases, also what clients have made here since';
-const OTHER = 'this cluster has created another namespace of that name: delete that one first';
+const OTHER =
+  'this cluster has created another namespace of that name: move its mounts away, also the local ones of other clusters, and delete it first';
 
 /** The API path that creates it, from the root namespace. */
 export function pathOfNamespace(namespace: Namespace): string {

@@ -21,7 +21,7 @@ import {
   TOKEN_PREFIX,
   tokenKey,
 } from '../../../../tokens/keys.ts';
-import { lookupTokenById } from '../../../../tokens/lookup.ts';
+import { revocableToken } from '../../../../tokens/lookup.ts';
 import { revokeOrphan, revokeTree } from '../../../../tokens/revoke.ts';
 import type { TokenEntry } from '../../../../tokens/token.ts';
 import { isWrappingToken } from '../../../../wrapping/wrap.ts';
@@ -86,7 +86,7 @@ export class Endings {
     lost: TokenEntry,
     mark: string,
   ): Promise<RevivedCredential | undefined> {
-    const token = lost.numUses === 0 ? undefined : await lookupTokenById(tx, this.#deps, lost.id);
+    const token = lost.numUses === 0 ? undefined : await revocableToken(tx, this.#deps, lost.id);
     if (token === undefined || (await hasMark(tx, mark))) return undefined;
     const numUses = this.#spending.get(lost.id)
       ? usesLeft(token.numUses, (first ? parseJsonEntry<TokenEntry>(first) : lost).numUses, lost.numUses)
@@ -105,7 +105,7 @@ export class Endings {
   }
 
   async #token(tx: Tx, id: string, time: number): Promise<RevivedCredential | undefined> {
-    const token = await lookupTokenById(tx, this.#deps, id);
+    const token = await revocableToken(tx, this.#deps, id);
     if (token === undefined || (await this.#hadExpired(tx, id, time))) return undefined;
     const revoke = this.#orphaning.has(id) ? revokeOrphan : revokeTree;
     const kind = isWrappingToken(token) ? 'wrapping-token' : 'token';
