@@ -76,6 +76,7 @@ test('a login becomes an orphan token of its mount, with default and the mountâ€
     boundCidrs: ['10.0.0.0/8'],
     noIdentityPolicies: false,
     mountPath: 'auth/userpass/',
+    mountUuid: 'u',
     maxTtlMs: 0,
   });
 });

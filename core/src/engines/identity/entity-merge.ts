@@ -23,7 +23,12 @@ const mergeRoute = route(identityEntityMerge, {
     const to = await getEntity(tx, toId);
     if (to === undefined) throw badRequest('entity id to merge to is invalid');
     const warnings = await merge(tx, env, to, [...new Set(fromIds)], kept ?? [], fields.force === true);
-    return { ...NO_CONTENT, warnings };
+    // Released clients expect 204, which has no body.
+    for (const warning of warnings)
+      tx.afterCommit(() =>
+        env.log.write('warn', 'identity: entities were merged', { entity: toId, warning }),
+      );
+    return NO_CONTENT;
   },
 });
 

@@ -127,8 +127,16 @@ async function remove(env: Env, tx: Tx, group: Group | undefined): Promise<Respo
   const ids = new Set([group.id, ...(await groupsAbove(tx, [group.id]))]);
   const lifted = (await allEnforcements(tx)).filter(({ groupIds }) => groupIds.some((id) => ids.has(id)));
   await deleteGroup(tx, group, paceOf(env));
-  const warnings = lifted.map(
-    ({ name }) => `The login enforcement "${name}" no longer requires MFA through this group.`,
-  );
-  return { ...NO_CONTENT, warnings };
+  // Released clients expect 204, which has no body.
+  for (const { name } of lifted) {
+    const fields = { group: group.id, enforcement: name };
+    tx.afterCommit(() =>
+      env.log.write(
+        'warn',
+        'identity: a login enforcement no longer requires MFA through a deleted group',
+        fields,
+      ),
+    );
+  }
+  return NO_CONTENT;
 }

@@ -29,17 +29,16 @@ test('an alias that is created again names the entity and the metadata that it l
   );
 });
 
-test('a merge names lost policies, and a disabled user who gets in again', async () => {
+test('a merge logs lost policies, and a disabled user who gets in again', async () => {
   const from_entity_ids = await create('entity', { policies: 'both,own', disabled: true });
   const to_entity_id = await create('entity', { policies: 'both' });
-  assert.match(
-    await warnings('entity/merge', { from_entity_ids, to_entity_id }),
-    /carry over: own\..*work again/,
-  );
+  assert.equal((await site.write('identity/entity/merge', { from_entity_ids, to_entity_id })).status, 204);
+  assert.match(JSON.stringify(sites.env.log.lines), /carry over: own\..*work again/);
 });
 
-test('the deletion of a group names the MFA that its members no longer need', async () => {
+test('the deletion of a group logs the MFA that its members no longer need', async () => {
   const inner = await create('group');
   await enforce('admins', { identity_group_ids: await create('group', { member_group_ids: inner }) });
-  assert.match((await site.send('delete', `identity/group/id/${inner}`)).text('warnings'), /"admins"/);
+  assert.equal((await site.send('delete', `identity/group/id/${inner}`)).status, 204);
+  assert.match(JSON.stringify(sites.env.log.lines), /"admins"/);
 });
