@@ -56,10 +56,17 @@ export function createInFlight(clock: Pick<Clock, 'now'>, workers?: WorkerReques
             request_path: `/v1/${request.path}`,
             request_method: request.method ?? '',
             client_id: clientId(),
+            ...namespaceOf(request),
           },
         ]),
       ),
   };
+}
+
+/** The namespace that `request_path` counts from, as listener and header name it. */
+function namespaceOf({ listener, headers }: Request): Json {
+  const namespace = (listener.chroot ?? '') + (headers['x-vault-namespace'] ?? '');
+  return namespace === '' ? {} : { namespace };
 }
 
 function remoteOf({ remoteAddress, remotePort }: Request): string {
