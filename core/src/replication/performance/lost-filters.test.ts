@@ -199,6 +199,26 @@ test('a mount that was lost with its move stays withheld when a restore brings i
   assert.deepEqual(await pathsOn(spare), ['closed/', 'app/']);
 });
 
+test('an earlier allow list that a failover brings back deletes neither local data nor a lost mount', async () => {
+  const { regions, a, b, clock } = await withFilter(allow('kv/'));
+  await a.write('sys/auth/apps', { type: 'approle' });
+  await a.write('auth/apps/role/r', { role_id: 'r', local_secret_ids: true });
+  const spare = await cutOffSpare(regions, a);
+  await a.send('delete', `${FILTER}/b`);
+  await mount(a, 'new');
+  await a.write('new/x', { value: 'only copy' });
+  await regions.until('the mounts arrive', async () => (await mounted(b)).length === 3);
+  await b.write('auth/apps/role/r/custom-secret-id', { secret_id: 's' });
+  await failOver(regions, a, spare, b);
+  await clock.advance(15_000);
+  assert.deepEqual([await statusOf(b, 'retained.0.path'), isOnDisk(b, SECRET)], ['auth/apps/', false]);
+  await putBack(regions, spare, { all: true });
+  assert.deepEqual(await data(spare, 'new/x'), { value: 'only copy' });
+  await spare.send('delete', `${FILTER}/b`);
+  await regions.until('the mounts are back', async () => (await mounted(b)).length === 3);
+  await regions.settle(b.write('auth/apps/login', { role_id: 'r', secret_id: 's' }));
+});
+
 test('a restore cancels no purge', async () => {
   const { regions, a, b, clock } = await withFilter();
   const snapshot = await snapshotOf(b.vault.core);

@@ -1,6 +1,6 @@
 /** A mount that a filter takes from this cluster also leaves its stranded and quarantined sets. */
 
-import type { Store } from '../../../barrier/store.ts';
+import type { ReadTx, Store } from '../../../barrier/store.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { encodeRecord } from '../../../ledger/record.ts';
 import { mountPrefix } from '../../../mounts/mount.ts';
@@ -18,6 +18,7 @@ import {
   type StrandedSet,
 } from '../../dr/stranded/stranded.ts';
 import { ownStrandedRows, recordsIn, replacedIn } from '../../dr/stranded/stranded-rows.ts';
+import { awaitsRevocation, findDeparture } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { selectionOf } from '../selection.ts';
 import { ownFilter, withheldMounts } from '../withheld.ts';
@@ -40,7 +41,7 @@ export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Prom
   const pace = paceOf(env);
   // An allow list also leaves out mounts that this cluster no longer knows. Their entries stay.
   const uuids = await barrier.read(async (tx) => [
-    ...(await sharedMountsIn(tx, await withheldMounts(tx), pace)).map(({ uuid }) => uuid),
+    ...(await filteredMounts(tx, pace)),
     ...((await ownFilter(tx))?.disabled ?? []),
   ]);
   const parts = MOUNT_TABLES.flatMap((table) => [false, true].map((local) => ({ table, local })));
@@ -53,6 +54,17 @@ export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Prom
   };
   for (const set of sets) await filterSet(barrier, set, includes, pace);
   return hadAny;
+}
+
+/** Until its fate is known, a mount may be one that the primary has lost. It gets a purge of its own. */
+async function filteredMounts(tx: ReadTx, pace: Pace): Promise<readonly string[]> {
+  const uuids: string[] = [];
+  for (const { uuid } of await sharedMountsIn(tx, await withheldMounts(tx), pace)) {
+    const departure = await findDeparture(tx, uuid);
+    if (departure === undefined || departure.wasAbsent || !awaitsRevocation(departure)) uuids.push(uuid);
+    await pace();
+  }
+  return uuids;
 }
 
 /** The description changes last, so an interrupted pass is repeated. */
