@@ -79,6 +79,9 @@ export class LeaseQuotas {
   /** Reserves all of `leases` in place of `before`. Refusal 429 when a quota has no room, 503 while its leases are being counted. */
   async reserve(leases: readonly NewLease[], before: readonly NewLease[], path: string): Promise<void> {
     const owners = await this.#ownersOf(leases);
+    // A lost namespace has returned.
+    for (const owner of owners)
+      if (owner && leases.some(({ id }) => this.#of(owner).isForeign(id))) this.#forget(owner.id);
     const claims = () => owners.flatMap((owner) => claimsOn(this.#of(owner), leases));
     const isReserved = await this.#whenCounted(owners, claims, (exact) => {
       this.release(before);

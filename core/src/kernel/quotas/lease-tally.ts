@@ -63,6 +63,13 @@ export class LeaseTally {
     readonly covering: readonly LeaseQuota[];
   }[] = [];
 
+  readonly #isForeign: (id: string) => boolean;
+
+  /** A lease that `isForeign` counts against no quota. That must not change once a page or a creation has shown the lease. */
+  constructor(isForeign: (id: string) => boolean = () => false) {
+    this.#isForeign = isForeign;
+  }
+
   /** The rules that were stored last. */
   get rules(): Rules {
     return this.#wanted;
@@ -176,6 +183,7 @@ export class LeaseTally {
   }
 
   #covering(id: string, rules: Rules): readonly LeaseQuota[] {
+    if (this.#isForeign(id)) return [];
     const subject = subjectOfLease(id);
     const known = this.#last.find(
       (one) =>

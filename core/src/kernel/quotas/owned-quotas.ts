@@ -1,14 +1,16 @@
 /** The lease count quotas of one namespace on the active node: their rules and their tally, kept current in the background. */
+
 import { messageOf } from '@holdfast/api/values';
 import { inNamespace } from '../../barrier/namespace-view.ts';
-import type { Namespace } from '../../base/namespace.ts';
+import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { Reloader } from '../../base/reloader.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import { type LeaseQuota, listQuotas } from '../../mounts/quotas.ts';
+import { namespaceById } from '../../namespaces/registry.ts';
 import type { Core } from '../core.ts';
 import { leaseSource, type SourceDeps } from './lease-source.ts';
-import { LeaseTally } from './lease-tally.ts';
+import { type LeaseSource, LeaseTally } from './lease-tally.ts';
 
 export type OwnerDeps = SourceDeps & Pick<Core, 'env'>;
 
@@ -17,11 +19,13 @@ const RETRY_MS = 1000;
 
 export class OwnedQuotas {
   readonly owner: Namespace | undefined;
-  readonly tally: LeaseTally = new LeaseTally();
+  readonly tally: LeaseTally = new LeaseTally((id) => this.isForeign(id));
   readonly rules: Reloader;
   readonly #deps: OwnerDeps;
   readonly #scope: Scope = createScope();
   readonly #waiting: (() => void)[] = [];
+  /** By the ID of each namespace with leases here: whether it existed when the first was seen. */
+  readonly #issuers = new Map<string | undefined, boolean>();
   #isCounting = false;
 
   /** Starts to load them. */
@@ -40,8 +44,14 @@ export class OwnedQuotas {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
+  /** Whether a lease only shares the owner's path: one of a lost namespace of that name, or of the root namespace. */
+  isForeign(id: string): boolean {
+    return this.owner !== undefined && this.#issuers.get(namespaceSuffixOf(id)) === false;
+  }
+
   /** As `LeaseTally.changed`. */
   changed(id: string, exists: boolean, role: string | undefined): void {
+    if (exists && this.owner !== undefined) this.#saw(namespaceSuffixOf(id), true);
     this.tally.changed(id, exists, role);
     this.#count();
   }
@@ -78,7 +88,7 @@ export class OwnedQuotas {
       async (signal) => {
         while (this.tally.isBehind && !signal.aborted) {
           await this.tally
-            .catchUp(leaseSource(this.#deps), paceOf(env), signal, () => this.#wake())
+            .catchUp(this.#source(), paceOf(env), signal, () => this.#wake())
             .catch((failure: unknown) => {
               this.#warn(failure);
               return env.timers.sleep(RETRY_MS, signal);
@@ -89,6 +99,24 @@ export class OwnedQuotas {
       },
       (failure) => this.#warn(failure),
     );
+  }
+
+  #source(): LeaseSource {
+    const source = leaseSource(this.#deps);
+    if (this.owner === undefined) return source;
+    const page: LeaseSource['page'] = async (...range) => {
+      const ids = await source.page(...range);
+      for (const issuer of new Set(ids.map(namespaceSuffixOf))) {
+        const entry = issuer && (await this.#deps.store.read((tx) => namespaceById(tx, issuer)));
+        this.#saw(issuer, entry !== undefined);
+      }
+      return ids;
+    };
+    return { ...source, page };
+  }
+
+  #saw(issuer: string | undefined, exists: boolean): void {
+    if (!this.#issuers.has(issuer)) this.#issuers.set(issuer, exists);
   }
 
   #wake(): void {

@@ -302,3 +302,15 @@ test('the data of a lost mount is stranded under an allow list too, and outlasts
   await regions.settle(spare.write(`${PERFORMANCE}/put-back/${id}`, { all: true }));
   assert.equal((await spare.read('team/new/x')).at('data.v'), 1);
 });
+
+test('retained leases do not use up the quota of a namespace with the same name', async () => {
+  const { regions, a, b, early, follow } = await populated();
+  await restore(regions, a, early);
+  await follow();
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/quotas/lease-count/all', { max_leases: 1 });
+  await regions.inStep(a, b);
+  const create = async () =>
+    (await b.send('update', 'team/auth/token/create', { policies: ['default'] })).status;
+  assert.deepEqual([await create(), await create()], [200, 429]);
+});
