@@ -172,6 +172,7 @@ for (const missed of ['a rotation', 'a promotion'] as const) {
     await regions.inStep(b, a);
     await demote(b);
     await promote(a);
+    await a.send('delete', `${PERFORMANCE}/primary/paths-filter/b`);
     await regions.follow(a, b, 'unfiltered');
     assert.deepEqual([await secret(a), await secret(b)], ['kept', 'kept']);
   });
