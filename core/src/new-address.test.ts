@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { worldWith } from './accounts/testing/cluster.ts';
 import { DEFAULTS, endpointWarnings } from './backup/settings.ts';
 import { CONFIG, MemoryDirectory } from './directory/testing/memory-directory.ts';
-import { databaseWorld } from './engines/database/testing/world.ts';
+import { CONNECTION, databaseWorld } from './engines/database/testing/world.ts';
 import type { Json } from './logical/request.ts';
 
 const KEYS = { access_key: 'AKIA', secret_key: 'first' };
@@ -18,7 +18,7 @@ const moved = (kind: string, from: string, to: string) =>
   [
     'database',
     'config/c',
-    { ...sql(kind, from), username: 'u', password: 'first' },
+    { ...sql(kind, from), tls: true, username: 'u', password: 'first' },
     sql(kind, to),
     { password: 'second' },
   ] as const;
@@ -51,6 +51,8 @@ const CASES: readonly (readonly [mount: string, path: string, first: Json, chang
   moved('postgresql', 'postgres://old.test/db', 'postgres://{{username}}:{{password}}@new.test/db'),
   moved('postgresql', 'postgres://old.test/db', 'postgres://old.test/db?%68ost=new.test'),
   moved('postgresql', 'host=old.test', 'host=old.test password=first host=new.test'),
+  moved('postgresql', 'postgres://old.test/db', 'host=new.test application_name=x@tcp(old.test)/'),
+  moved('postgresql', 'postgres://new.test/db?sslmode=verify-full', 'postgres://new.test/db?sslmode=require'),
   moved('mysql', 'u:first@tcp(old.test)/', 'u:first@tcp(new.test)/'),
 ];
 
@@ -84,6 +86,11 @@ test('a failed check of a database warns too, and so do the passwords of static 
   assert.match(
     String((await write('config/cache', { port: 1, password: 'first' }))['warnings']),
     /static roles.*cache\.test:1\./,
+  );
+  await write('config/other', { ...CONNECTION, host: 'new.test' });
+  assert.match(
+    String((await write('static-roles/app', { db_name: 'other' }))['warnings']),
+    /this role.*new\.test/,
   );
 });
 

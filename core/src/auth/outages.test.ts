@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import { worldWith } from '../accounts/testing/cluster.ts';
 import type { HttpQuestion, HttpReply } from '../base/outside.ts';
 import { textAt } from '../base/parsed.ts';
+import { Fault } from '../base/refusal.ts';
 import { FakeAws } from '../base/testing/aws.ts';
-import { waitedFor } from '../base/testing/env.ts';
+import { inNoTime, waitedFor } from '../base/testing/env.ts';
 import type { Json } from '../logical/request.ts';
 import { arnOf, sessionReply, signedFields, xmlReply } from './aws/testing/world.ts';
 import { ANNS_TOKEN, testGitHub } from './github/testing/github.ts';
@@ -81,7 +82,7 @@ for (const [type, make] of Object.entries(SERVICES)) {
   test(`${type}: a login outlasts a passing failure, gets 500 in an outage, and works right after it`, async () => {
     let troubles: Trouble[] = [];
     const http = async (question: HttpQuestion): Promise<HttpReply> =>
-      (await troubles.shift()?.()) ?? service.answer(question);
+      (await troubles.shift()?.()) ?? inNoTime(service).answer(question);
     const world = await worldWith(`auth/${type}`, { http, aws: new FakeAws({ now: () => 0 }) });
     const { env } = world;
     const service = await make(world);
@@ -112,5 +113,10 @@ for (const [type, make] of Object.entries(SERVICES)) {
     for (const trouble of [hang, fail, throttle, reset, reset, reset])
       assert.equal(await statusOf(login, Array(10).fill(trouble)), 500, trouble.name);
     assert.equal(await statusOf(login, []), 200);
+    const untrusted = () => Promise.reject(new Fault('self-signed certificate'));
+    assert.equal(
+      await statusOf(await service.next(), [untrusted]),
+      { github: 500, kubernetes: 403 }[type] ?? 400,
+    );
   });
 }

@@ -73,7 +73,7 @@ export interface Outside {
   podFiles(): Promise<PodFiles>;
   /**
    * Asks a server. Redirects are followed. Throws Error with a reason that may be shown, without headers and
-   * bodies, when there is no answer, when it is too long, or when the signal is aborted.
+   * bodies, when there is no answer, when it is too long, or when the signal is aborted. A Fault other than an Outage is final.
    */
   http(question: HttpQuestion, signal: Signal): Promise<HttpReply>;
 }

@@ -14,6 +14,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { exchange } from './exchange.ts';
 import { readPodFiles } from './pod-files.ts';
 import { basicAuthOf } from './proxy.ts';
+import { connectionFault } from './retries.ts';
 import { validation } from './validation.ts';
 
 const REDIRECTS_MAX = 10;
@@ -80,7 +81,11 @@ async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<Ht
   };
   const tls = { ca: question.caPem || undefined, skipVerify: question.unverified };
   const body = question.bytes ?? question.body;
-  const reply = await exchange({ method, url, headers, body, tls, replyBytesMax }, signal);
+  const reply = await exchange({ method, url, headers, body, tls, replyBytesMax }, signal).catch(
+    (error: unknown) => {
+      throw error instanceof Fault ? connectionFault(error.message, error.cause) : error;
+    },
+  );
   if (reply.headers['content-encoding']?.toLowerCase() !== 'gzip' || reply.body.length === 0) return reply;
   const { gunzip } = process.getBuiltinModule('node:zlib');
   const plain = await promisify(gunzip)(reply.body, { maxOutputLength: replyBytesMax }).catch((error) => {

@@ -6,7 +6,7 @@ import type { OperationName } from '@holdfast/api';
 import { concat, text, toBase64, utf8 } from '../../base/bytes.ts';
 import { element } from '../../base/der.ts';
 import type { HttpQuestion, HttpReply, Outside } from '../../base/outside.ts';
-import { waitedFor } from '../../base/testing/env.ts';
+import { inNoTime, waitedFor } from '../../base/testing/env.ts';
 import { runJobs } from '../../kernel/testing/mounts.ts';
 import { type Asked, systemNode } from '../../system/testing/system-node.ts';
 import {
@@ -539,13 +539,14 @@ test('a responder that throttles, fails or hangs is asked again, and its outage 
     headers: {},
     body: Uint8Array.from(body),
   });
+  const { answer } = inNoTime({ answer: ocsp.answer });
   const tryLater = reply(200, 0x30, 3, 0x0a, 1, 3);
   for (const trouble of [reply(429), reply(500), tryLater, new Promise<never>(() => undefined)]) {
     for (let [left, status] of [
       [100, 500],
       [1, 200],
     ] as [number, number][]) {
-      outside.set('ocsp.example', (question) => (left-- > 0 ? trouble : ocsp.answer(question)));
+      outside.set('ocsp.example', (question) => (left-- > 0 ? trouble : answer(question)));
       assert.equal((await waitedFor(env, login([web, middle]))).status, status);
     }
   }

@@ -187,9 +187,9 @@ async function askOnce(
         last = 'the OCSP response is older than ocsp_this_update_max_age';
       }
     } catch (failure) {
-      if (!(failure instanceof Outage)) throw failure;
+      if (!(failure instanceof Fault)) throw failure;
       // A server that is not there has no other way in.
-      return failure;
+      return failure instanceof Outage ? failure : failure.message;
     }
     if (isFinal(last)) break;
   }

@@ -20,7 +20,7 @@ export type Asking = Pick<World, 'instance' | 'env' | 'outside' | 'signal'>;
 type Attempt = (signal: Signal) => Promise<HttpReply>;
 
 /**
- * The answer to a question that may be repeated; after the last retry it may still have a passing status. Throws Outage with a
+ * The answer to a question that may be repeated; after the last retry it may still have a passing status. Throws Fault with a
  * reason that may be shown, also when it takes longer than `ms`.
  */
 export function answerOf(world: Asking, question: HttpQuestion, ms = ANSWER_MS_MAX): Promise<HttpReply> {
@@ -87,9 +87,8 @@ async function within(world: Asking, ms: number, work: Attempt): Promise<HttpRep
 async function asked({ outside }: Asking, question: HttpQuestion, signal: Signal): Promise<HttpReply> {
   const { caPem, ...others } = question;
   const reply = outside.http({ ...others, ...(caPem && { caPem }) }, signal).catch((failure: unknown) => {
-    throw failure instanceof Refusal
-      ? failure
-      : new Unreached(failure instanceof Error ? failure.message : 'no response');
+    const isFinal = failure instanceof Refusal || (failure instanceof Fault && !(failure instanceof Outage));
+    throw isFinal ? failure : new Unreached(failure instanceof Error ? failure.message : 'no response');
   });
   return orAborted(reply, signal);
 }

@@ -76,7 +76,7 @@ export function seededEntropy(seed: string): Entropy {
 const realWork = new Set<Promise<unknown>>();
 
 /** No test clock moves while one of these functions runs, so a test does the same on a fast machine and on a busy one. */
-function inNoTime<Functions extends object>(functions: Functions): Functions {
+export function inNoTime<Functions extends object>(functions: Functions): Functions {
   const tracked =
     (call: (...input: unknown[]) => unknown) =>
     (...input: unknown[]) => {
@@ -201,7 +201,7 @@ function recordingMetrics(): TestEnv['metrics'] {
   };
 }
 
-/** Lets time pass until `work` ends. */
+/** Lets time pass until `work` ends. A stand-in that waits for a thread must be wrapped with `inNoTime`. */
 export async function waitedFor<T>({ clock }: TestEnv, work: Promise<T>): Promise<T> {
   let isOver = false;
   void Promise.allSettled([work]).then(() => {

@@ -1,12 +1,12 @@
 /** Where a write to a connection makes its stored passwords go. */
 import type { ReadTx } from '../../barrier/store.ts';
 import { type AddressChange, type Destination, newAddressWarnings } from '../../logical/new-address.ts';
-import { type Connection, redacted } from './connection.ts';
+import { type Connection, dialectOf, redacted } from './connection.ts';
 import { serversOf, staticRolesOf } from './shared-users.ts';
 
 /** A URL and a DSN of MySQL, with nothing in them that could override their hosts. */
-const PLAIN_URL =
-  /^(?:\w+:\/\/(?:[^\s@/?]*@)?([\w.:,[\]-]+)|[^/]*@tcp\(([\w.:,[\]-]+)\))(?:\/[\w.-]*)?(?:[?&](?!host|port)\w+=[\w.-]*)*$/i;
+const PLAIN_URL = /^\w+:\/\/(?:[^\s@/?]*@)?([\w.:,[\]-]+)(?:\/[\w.-]*)?(?:[?&](?!host|port)\w+=[\w.-]*)*$/i;
+const PLAIN_DSN = /^[^/]*@tcp\(([\w.:,[\]-]+)\)\/[^/]*$/;
 
 export async function addressChange(
   view: ReadTx,
@@ -28,11 +28,12 @@ export async function addressChange(
 }
 
 /** Only a driver knows where a URL that is not plain leads, so every change of one counts. */
-function destinationsOf(connection: Connection): readonly Destination[] {
+export function destinationsOf(connection: Connection): readonly Destination[] {
   const { details } = connection;
   const { connection_url: url = '', host, port } = details;
   const isVerified = verifiesTls(connection, url);
-  const hosts = url === '' ? `${host}:${port}` : PLAIN_URL.exec(url)?.slice(1).find(Boolean);
+  const plain = dialectOf(connection).kind === 'mysql' ? PLAIN_DSN : PLAIN_URL;
+  const hosts = url === '' ? `${host}:${port}` : plain.exec(url)?.[1];
   if (hosts !== undefined)
     return hosts
       .toLowerCase()
@@ -43,11 +44,17 @@ function destinationsOf(connection: Connection): readonly Destination[] {
   return [{ address: url, shown: `${servers.join()} (${shown})`, isVerified }];
 }
 
-function verifiesTls({ details }: Connection, url: string): boolean {
-  if (details.insecure_tls || details.tls_skip_verify || /sslmode\s*=\s*'?disable|tls=skip-verify/.test(url))
-    return false;
+function verifiesTls(connection: Connection, url: string): boolean {
+  const { tls, tls_ca, ca_cert, tls_server_name, insecure_tls, tls_skip_verify } = connection.details;
+  const { kind } = dialectOf(connection);
+  const namesTrust = Boolean(tls_ca || ca_cert || tls_server_name);
+  if (kind === 'postgresql') {
+    const modes = url.match(/(?<=sslmode ?= ?'?)[\w-]+/g) ?? ['prefer'];
+    return modes.every((mode) => mode.startsWith('verify-') || (namesTrust && (tls || mode !== 'disable')));
+  }
+  if (insecure_tls || tls_skip_verify || /tls=skip-verify/i.test(url)) return false;
   return (
-    Boolean(details.tls || details.tls_ca || details.tls_server_name) ||
-    /^(?:redis|valkey)s:|sslmode\s*=\s*'?verify-|tls=true/.test(url)
+    tls ||
+    (kind === 'mysql' ? namesTrust || /[?&]tls=(?:true|1)/i.test(url) : /^(?:redis|valkey)s:/.test(url))
   );
 }

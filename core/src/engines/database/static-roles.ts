@@ -19,9 +19,11 @@ import { base62 } from '../../base/ids.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { type Context, route } from '../../logical/context.ts';
+import { announceAddress } from '../../logical/new-address.ts';
 import { pageOf } from '../../logical/page.ts';
 import { reaching, type World } from '../../logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../logical/request.ts';
+import { destinationsOf } from './address-change.ts';
 import { type Connection, connectionFor, getConnection } from './connection.ts';
 import { changedCredential, shownCredential, unsupportedCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS, setsPassword, unpacked } from './dialects/statements.ts';
@@ -118,14 +120,23 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   }
   putJson(view, STATIC_ROLES + role.name, role);
   await setPlan(view, task, AT_ONCE);
-  return written(call);
+  const former = await getConnection(view, old.connection);
+  const isKept = ((await getPassword(view, task))?.current ?? '') !== given;
+  return written(
+    call,
+    announceAddress(call, {
+      secrets: [isKept && 'the stored password of this role'],
+      before: former ? destinationsOf(former) : [],
+      after: destinationsOf(connection),
+    }),
+  );
 }
 
-function written({ fields }: Call): Response {
+function written({ fields }: Call, warnings: readonly string[] = []): Response {
   const statements = unpacked(fields.rotation_statements ?? []);
-  return statements.length === 0 || setsPassword(statements)
-    ? NO_CONTENT
-    : { data: null, warnings: [SETS_NO_PASSWORD] };
+  return warned(
+    statements.length === 0 || setsPassword(statements) ? warnings : [SETS_NO_PASSWORD, ...warnings],
+  );
 }
 
 async function ask(call: Call) {

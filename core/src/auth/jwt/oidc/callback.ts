@@ -92,10 +92,9 @@ async function claimsOf(
   const code = given === POSTED ? (login.posted?.code ?? '') : given;
   const posted = login.posted?.idToken ?? '';
   if (code === '' && posted === '') throw failed('No code or id_token received.');
-  const { idToken, accessToken } =
-    code === ''
-      ? { idToken: posted, accessToken: '' }
-      : await exchange(world, config, discovery, login, code);
+  if (code !== '' && login.redeemed?.code !== code)
+    login.redeemed = { code, ...(await exchange(world, config, discovery, login, code)) };
+  const { idToken, accessToken } = (code !== '' && login.redeemed) || { idToken: posted, accessToken: '' };
   const claims = await provenClaims(world, idToken, { config, discovery, role, login, accessToken, code });
   if (typeof claims === 'string') {
     throw code === '' ? badRequest(`Token verification failed. ${claims}`) : exchangeFailed(claims);
@@ -128,8 +127,8 @@ async function moreClaims(
   }
 }
 
-function lacksClaim({ userClaim, groupsClaim, boundClaims }: Role, claims: Claims): boolean {
-  const needed = [userClaim, groupsClaim, ...Object.keys(boundClaims ?? {})];
+function lacksClaim({ userClaim, groupsClaim, boundClaims, claimMappings }: Role, claims: Claims): boolean {
+  const needed = [userClaim, groupsClaim, ...Object.keys({ ...boundClaims, ...claimMappings })];
   return needed.some((name) => name !== '' && claimAt(claims, name) === undefined);
 }
 

@@ -250,9 +250,12 @@ test('a namespace of the redirect URI travels in the state', async () => {
 });
 
 test('an outage of the user info ends only a login that needs a claim from it', async () => {
-  const { logIn, other, issuer } = await withBrowser({}, { bound_claims: { team: 'blue' } });
+  const { logIn, begin, end, other, issuer } = await withBrowser({}, { claim_mappings: { team: 'team' } });
   other.answer = (question) =>
     question.url.endsWith('/userinfo') ? Promise.reject(new Error('away')) : issuer.answer(question);
   assert.equal((await logIn({ sub: 'ann', team: 'blue' })).status, 200);
-  assert.equal((await logIn({ sub: 'ann' })).status, 500);
+  const back = issuer.logIn(await begin(), { sub: 'ann' });
+  assert.equal((await end(back)).status, 500);
+  delete other.answer;
+  assert.equal((await end(back)).status, 200);
 });

@@ -24,6 +24,8 @@ export type StartedLogin = {
   readonly loggedInSince: number;
   /** What the browser posted. */
   readonly posted?: { readonly code: string; readonly idToken: string };
+  /** What the issuer gave for a code before an outage ended the request. It takes a code only once. */
+  redeemed?: { readonly code: string; readonly idToken: string; readonly accessToken: string };
 };
 
 /** `mount` is a UUID: a state is valid only at the mount that issued it. */
