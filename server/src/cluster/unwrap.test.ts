@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
 import { testEnv } from '../../../core/src/base/testing/env.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { withoutConnections } from '../outside/testing/no-connections.ts';
 import { unwrapOverHttp } from './unwrap.ts';
 
 const { log } = testEnv();
@@ -84,13 +85,14 @@ test('what is no plain address of an API is refused before anything is dialled',
   }
 });
 
-test('link-local and unspecified addresses are refused in every spelling', async () => {
+test('link-local and unspecified addresses are refused in every spelling', async (t) => {
+  withoutConnections(t);
   const hosts = [
-    '169.254.169.254',
-    '0xa9fea9fe',
-    '2852039166',
+    '169.254.0.1',
+    '0xa9fe0001',
+    '2851995649',
     '[fe80::1]',
-    '[::ffff:169.254.169.254]',
+    '[::ffff:169.254.0.1]',
     '0.0.0.0',
     '[::]',
     '224.0.0.1',

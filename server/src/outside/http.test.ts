@@ -8,6 +8,7 @@ import { text } from '@holdfast/core/base/bytes';
 import { HTTP_REPLY_BYTES_MAX } from '@holdfast/core/base/outside';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { httpOutside } from './http.ts';
+import { withoutConnections } from './testing/no-connections.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -157,7 +158,8 @@ test('a server proves itself by the authorities that are given, and by the name 
   assert.equal((await get('localhost', { caPem, headers: { host: 'other.test' } })).status, 200);
 });
 
-test('what is no address of a server is refused before anything is dialled', async () => {
+test('what is no address of a server is refused before anything is dialled', async (t) => {
+  withoutConnections(t);
   for (const url of ['', 'file:///etc/passwd', 'issuer.test/keys', 'http://0.0.0.0/', 'http://[fe80::1]/']) {
     await assert.rejects(httpOutside.http({ method: 'GET', url }, never), /not a URL|link-local/, url);
   }
