@@ -551,3 +551,15 @@ test('a responder that throttles, fails or hangs is asked again, and its outage 
     }
   }
 });
+
+test('a CRL server that throttles or fails once is asked again, and one that hangs is a 500', async () => {
+  const { node, write, outside } = await certWorld();
+  const { der } = await revocationList(middle, [web], node.env.clock.now() + 86_400_000);
+  const add = async () =>
+    (await waitedFor(node.env, write('crls/a', { url: 'http://crl.example/a.crl' }))).status;
+  const statuses = [429, 503];
+  outside.set('crl.example', async () => ({ status: statuses.shift() ?? 200, headers: {}, body: der }));
+  assert.equal(await add(), 204);
+  outside.set('crl.example', () => new Promise(() => undefined));
+  assert.equal(await add(), 500);
+});

@@ -245,3 +245,12 @@ test('numbers and booleans are mapped as text, and a token may list thousands of
   });
   assert.equal((await login({ jwt: await good({ run: [1], groups: [] }) })).status, 400);
 });
+
+test('a key is found by its ID in a set of hundreds', async () => {
+  const { login, write, env, key, other } = await withStaticKey();
+  const last = await signer(env.crypto, 'ES256', 'last');
+  const keys = [...Array.from({ length: 300 }, (_, at) => ({ ...key.jwk, kid: `key-${at}` })), last.jwk];
+  other.answer = async () => ({ status: 200, headers: {}, body: utf8(JSON.stringify({ keys })) });
+  await write('jwt/config', { jwks_url: 'https://issuer.test/keys', default_role: 'app' });
+  assert.equal((await login({ jwt: await last.sign(claimsAt(env.clock.now())) })).status, 200);
+});
