@@ -3,13 +3,17 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Frame } from '@holdfast/core/replication/performance/frames';
 import { CANARY } from '../actors/client.ts';
 import { primaryOf } from '../actors/performance/commands.ts';
-import { succeeded } from '../world/api.ts';
+import { dataOf, succeeded } from '../world/api.ts';
+import type { Machine } from '../world/machine.ts';
 import type { PerformanceSet, SharedMount } from '../world/performance-set.ts';
 import type { SetInvariant, Transmission } from './checker.ts';
 
 /** A service token, or a value that the clients of the local mounts write. */
 const LOCAL_TEXT = new RegExp(`hvs\\.[\\w-]{20}|${CANARY}\\d`);
 const LOCAL_KEY = /^(?!shared\/)|\/(token\/(id|accessor)|lease\/id|cubbyhole)\//;
+/** How long a purge waits for a DR secondary that is not connected, ms. */
+const PURGE_DELAY_MS_MAX = 30_000;
+const LOOK_MS = 1000;
 
 export const R39: SetInvariant = {
   id: 'R39',
@@ -45,11 +49,15 @@ export const R39: SetInvariant = {
             violate(`${disk.name} stores a key of the filtered mount in ${row}`);
         }
       },
-      phaseEnded(phase) {
+      async phaseEnded(phase) {
         const primary = primaryOf(set);
         if (phase !== 'cold-restart' || primary === undefined) return;
         if (set.withheldSince(primary, set.filtered, 'flex') === undefined) return;
-        for (const { name, disk } of set.filtered.world.machines) {
+        const end = environment.now + PURGE_DELAY_MS_MAX;
+        for (const machine of set.filtered.world.machines) {
+          const { name, disk } = machine;
+          while (environment.now < end && (await isPurgePending(machine)))
+            await environment.scheduler.sleep(LOOK_MS);
           for (const [row, value] of disk.rows.entries('', undefined))
             if (names(set, 'flex', row, value))
               return violate(`${name} keeps a key of a mount that was taken away in ${row}`);
@@ -62,6 +70,12 @@ export const R39: SetInvariant = {
     };
   },
 };
+
+async function isPurgePending(machine: Machine): Promise<boolean> {
+  return (
+    dataOf(await machine.call('read', 'sys/replication/performance/status'))['filter_purge'] === 'pending'
+  );
+}
 
 /** The values of WAL rows hold keys too. */
 function names(set: PerformanceSet, mount: SharedMount, row: string, value: Bytes): boolean {

@@ -8,6 +8,8 @@ import type { Machine } from '../world/machine.ts';
 import { differenceOf, type PerformanceSet } from '../world/performance-set.ts';
 import type { SetInvariant } from './checker.ts';
 
+/** docs/formats/frames.md */
+const DR_PONG = 12;
 const LOOKS_MAX = 15;
 const LOOK_MS = 1000;
 
@@ -19,7 +21,22 @@ export const R44: SetInvariant = {
   watch(set) {
     const { environment } = set;
     const violate = (text: string | undefined) => text && environment.violate('R44', text);
+    /** By connection. A DR secondary must be advertised between any two heartbeats that its primary answers. */
+    const drLinks = new Map<number, { readonly from: string; readonly to: string; isOmitted: boolean }>();
     return {
+      sent(from, to, connection, frame) {
+        if (frame[0] !== DR_PONG) return;
+        if (drLinks.get(connection)?.isOmitted) violate(`${from} does not advertise its DR secondary ${to}`);
+        drLinks.set(connection, { from, to, isOmitted: false });
+      },
+      performanceSent({ from, frame }) {
+        if (frame.kind !== 'pong') return;
+        for (const link of drLinks.values()) {
+          const { address } = set.machine(link.to);
+          if (link.from === from && !frame.addresses.some((each) => each.includes(address)))
+            link.isOmitted = true;
+        }
+      },
       committed({ disk, fresh, current }) {
         const machine = set.machine(disk.name);
         if (current) for (const fact of fresh) violate(needlessDeletion(set, machine, fact));

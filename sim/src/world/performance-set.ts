@@ -34,6 +34,8 @@ export type Region = {
   readonly name: string;
   readonly world: World;
   isJoined: boolean;
+  /** The ID of the set's epoch in which it got the activation token for its initial sync. */
+  activatedIn?: string | undefined;
 };
 
 /** What the caller's policies allow: `create` only for a new secret, `granted` while the policy `grant` does. */

@@ -76,6 +76,7 @@ export async function enableSecondary(set: PerformanceSet, primary: Machine, reg
   const machine = region.world.machine(region.name);
   const mode = () => machine.vault?.core.replication.performance.mode();
   if (mode() === 'disabled') {
+    region.activatedIn = set.epochOn(primary)?.id;
     const token = await activationToken(set, primary, region);
     machine.unsealKeys = [...new Set([...primary.unsealKeys, ...machine.unsealKeys])];
     if (token === undefined || !(await command(set, machine, 'secondary/enable', { token }))) return false;

@@ -1,12 +1,13 @@
 /**
  * The liveness phase of a performance replication set (R44). First each region gets one DR primary. Unless the performance roles
- * were changed, the links must then resume without an operator.
+ * were changed, the links must then resume without an operator, except at an address that a secondary no longer has.
  */
 import { toHex } from '@holdfast/core/base/bytes';
 import { loadCertificate } from '@holdfast/core/replication/link/enroll/credentials';
 import { addressesOf } from '@holdfast/core/replication/link/primary-link';
+import type { RoleRow } from '@holdfast/core/replication/performance/rows';
 import type { Machine } from '../../world/machine.ts';
-import type { PerformanceSet } from '../../world/performance-set.ts';
+import { type PerformanceSet, type Region, ROLE_KEY } from '../../world/performance-set.ts';
 import { heal } from '../faults.ts';
 import { settle } from '../settle.ts';
 import { command, primaryOf, rejoin, stateToward } from './commands.ts';
@@ -53,11 +54,34 @@ export async function regionsApart(set: PerformanceSet, primary: Machine | undef
 async function help(set: PerformanceSet, primary: Machine | undefined): Promise<void> {
   const { promotions } = set.environment.scenario;
   if (primary === undefined) return promotions ? promoteNewest(set) : undefined;
-  for (const region of set.regions) if (!region.isJoined) await join(set, primary, region);
-  if (!promotions) return;
+  for (const region of set.regions) if (!region.isJoined) await finishJoining(set, primary, region);
+  if (!promotions) return restoreAddress(set, primary);
   checkFenced(set, primary);
   for (const machine of secondaries(set, primary))
     if ((await stateToward(set, primary, machine)) === undefined) await rejoin(set, primary, machine);
+}
+
+/** An initial sync cannot continue after a promotion. It is cancelled, and starts again with a new activation token. */
+async function finishJoining(set: PerformanceSet, primary: Machine, region: Region): Promise<void> {
+  const machine = set.machine(region.name);
+  const isSyncing = machine.vault?.core.replication.performance.mode() === 'bootstrapping';
+  if (isSyncing && region.activatedIn !== set.epochOn(primary)?.id)
+    await command(set, machine, 'secondary/disable');
+  await join(set, primary, region);
+}
+
+/**
+ * After a DR failover, the former primary is not advertised until it has rejoined. A secondary that is away from then until the
+ * failback has to be given the address. One that has never had it gets no help.
+ */
+async function restoreAddress(set: PerformanceSet, primary: Machine): Promise<void> {
+  const hasAddress = (role: RoleRow | undefined) =>
+    role?.mode === 'secondary' && role.link !== undefined && addressesOf(role.link).includes(primary.address);
+  for (const machine of secondaries(set, primary)) {
+    const roles = set.versionsOn(machine, ROLE_KEY).map(({ value }) => set.entries.document<RoleRow>(value));
+    if (roles.some(hasAddress) && !hasAddress(set.roleOn(machine)))
+      await command(set, machine, 'secondary/update-primary', { update_primary_addrs: [primary.address] });
+  }
 }
 
 /** A promoted secondary has told its former primary by now, and that one has stopped (R45). */
