@@ -47,11 +47,12 @@ export async function enableSecondary(roles: RoleMachine, options: ConnectOption
     await mustBeAbleToWrap(deps.seal, roles.signal());
     const activated = await resolveActivation(deps, ENROLMENT, { ...options, token });
     const member = { ...activated, memberId: uuid(deps.env.entropy) };
-    wipe(await fetchRootKey(deps, member, roles.signal()).catch(refuseConnection));
+    const { rootKey, link } = await fetchRootKey(deps, member, roles.signal()).catch(refuseConnection);
+    wipe(rootKey);
     await roles.change('enabled as performance secondary', async (tx) => {
       await deps.versionGate.use(tx, FEATURE);
       tx.delete(ENROLMENT.keyPairKey);
-      storeRole(tx, { mode: 'bootstrapping', ...member });
+      storeRole(tx, { mode: 'bootstrapping', ...member, link });
     });
   });
   const sync = roles.running();

@@ -10,7 +10,13 @@ import { isSetKey } from '../../../barrier/set-keys.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { opBytesMax } from '../../../ledger/record.ts';
-import { heldMounts, type MountSet, sameMounts, storeHeldMounts } from '../../../mounts/mount-set.ts';
+import {
+  heldMounts,
+  includesMount,
+  type MountSet,
+  sameMounts,
+  storeHeldMounts,
+} from '../../../mounts/mount-set.ts';
 import type { PathsFilter } from '../../../mounts/paths-filter.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Departures } from '../departures/departures.ts';
@@ -23,6 +29,7 @@ import {
   storeAppliedFilter,
   storeProgress,
 } from '../rows.ts';
+import { mountOfKey } from '../selection.ts';
 
 /** Room is left for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
@@ -34,6 +41,8 @@ export class Applier {
   readonly #barrier: BarrierControl;
   /** Undefined during the initial sync, when nothing has been served. */
   readonly #departures: Departures | undefined;
+  /** The UUIDs of the mounts whose data the initial sync has written. */
+  readonly #copied = new Set<string>();
   #stored: Progress;
   #storedHeld: MountSet;
   #storedFilter: PathsFilter | undefined;
@@ -92,6 +101,11 @@ export class Applier {
     return this.#held;
   }
 
+  /** At the end of the initial sync: whether its WAL has data of a mount that a filter has removed since. */
+  get hasCopiedUnheld(): boolean {
+    return [...this.#copied].some((uuid) => !includesMount(this.#held, uuid));
+  }
+
   /** Forgets what was not committed, as a new connection must. */
   reset(): void {
     this.#progress = this.progress;
@@ -134,6 +148,8 @@ export class Applier {
         // One WAL entry of the largest size does not fit a commit.
         await this.#commit({ ...this.#progress, partial: true });
       }
+      const copied = this.#departures === undefined ? mountOfKey(write.key) : undefined;
+      if (copied !== undefined) this.#copied.add(copied);
       this.#writes.push(write);
       this.#bytes += size;
     }

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE } from '../../../testing/sites.ts';
-import { put, reopen, statusOf } from '../testing/steps.ts';
+import { FILTER, isOnDisk, mount, SECRET } from '../testing/filters.ts';
+import { addDrSecondary, put, reopen, statusOf } from '../testing/steps.ts';
 
-/** `b` has begun its initial sync, and cannot reach `a`. */
+/** `b` has begun its initial sync, and cannot reach `a`. `c` is the DR secondary of `a`. */
 async function interrupted() {
   const regions = new Regions();
   const [a, b] = [await regions.add('a'), await regions.add('b')];
@@ -13,6 +14,7 @@ async function interrupted() {
     await put(site, 'app', `of ${site.name}`);
   }
   await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  const c = await addDrSecondary(regions, a, 'c');
   const token = await regions.activationToken(a, 'b');
   const unwatch = b.vault.core.barrier.ledger.onChange(() => regions.network.cut(a.address, b.address));
   const enabled = b.write(`${PERFORMANCE}/secondary/enable`, { token });
@@ -23,7 +25,7 @@ async function interrupted() {
   await regions.env.clock.advance(11_000);
   await regions.settle(enabled);
   unwatch();
-  return { regions, a, b };
+  return { regions, a, b, c };
 }
 
 test("an initial sync continues after a seal and a restart, which need the cluster's own keys until it ends", async () => {
@@ -39,6 +41,40 @@ test("an initial sync continues after a seal and a restart, which need the clust
   regions.network.heal(a.address, b.address);
   await regions.inStep(a, b);
   await reopen(regions, b, a.keys.unseal);
+});
+
+test('an initial sync continues after a DR failover of the primary', async () => {
+  const { regions, b, c } = await interrupted();
+  await regions.settle(c.operate('promote'));
+  await regions.inStep(c, b);
+  assert.equal(await statusOf(b, 'primaries.0.api_address'), 'https://c.test:8200');
+  assert.equal(await statusOf(b, 'filter_purge'), undefined);
+});
+
+test('a mount that a filter removes during the initial sync is purged', async () => {
+  const regions = new Regions();
+  const { network, env } = regions;
+  const [a, b] = [await regions.add('a'), await regions.add('b')];
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await mount(a, 'eu');
+  await a.write(`eu/${SECRET}`, { value: 'eu' });
+  const token = await regions.activationToken(a, 'b');
+  network.onFrame = () => {
+    if (isOnDisk(b, SECRET)) network.cut(a.address, b.address);
+  };
+  const enabled = b.write(`${PERFORMANCE}/secondary/enable`, { token });
+  await regions.until('the secret arrives', () => isOnDisk(b, SECRET));
+  await env.clock.advance(11_000);
+  await regions.settle(enabled);
+  assert.equal(await statusOf(b, 'mode'), 'bootstrapping');
+
+  await regions.settle(a.write(`${FILTER}/b`, { mode: 'deny', paths: 'eu' }));
+  network.onFrame = () => undefined;
+  network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  await env.clock.advance(15_000);
+  assert.equal(isOnDisk(b, SECRET), false);
+  assert.match(String(await statusOf(b, 'filter_purge')), /erased|deleted/);
 });
 
 test('a cluster that gives up its initial sync has its own data, in the format that it had', async () => {

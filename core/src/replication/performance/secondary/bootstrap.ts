@@ -18,9 +18,11 @@ import { hasAutoSeal, sealRowsFor } from '../../dr/own-seal.ts';
 import { carryOwnRows } from '../../dr/secondary/carry-own-rows.ts';
 import { putOwn } from '../../dr/snapshot.ts';
 import { TEXT } from '../../dr/texts.ts';
+import { dialAddress } from '../../link/enroll/address.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { requestPurge } from '../../sync/purge.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import { type BootstrapRow, storeDisabled, storeRole } from '../rows.ts';
@@ -29,14 +31,22 @@ import { Applier } from './applier.ts';
 import { connect, type Member, NOTHING_FOLLOWED, RefusedByPrimary } from './connect.ts';
 import { Follower } from './follower.ts';
 
-/** Wipe it after use. Refusal 400 when this cluster's seal could not open the set's data. */
-export async function fetchRootKey(deps: PerformanceDeps, member: Member, signal: Signal): Promise<Bytes> {
+/**
+ * Wipe the key after use. `link` has the addresses that the primary advertises, which include those of its DR secondaries.
+ * Refusal 400 when this cluster's seal could not open the set's data.
+ */
+export async function fetchRootKey(
+  deps: PerformanceDeps,
+  member: Member,
+  signal: Signal,
+): Promise<{ readonly rootKey: Bytes; readonly link: PrimaryLink }> {
   const { channel, welcome } = await connect(deps, member, NOTHING_FOLLOWED, signal, { wantsRootKey: true });
   channel.close();
   if (welcome.strict && !hasAutoSeal(deps.seal)) throw badRequest(TEXT.strictNeedsAutoSeal);
   const rootKey = openBox(deps.env.crypto, loadPair(member.link.packageKey), 'bootstrap', welcome.rootKey);
   if (rootKey === undefined) throw new Fault('the root key could not be decrypted');
-  return rootKey;
+  const knownAddresses = welcome.addresses.flatMap((advertised) => dialAddress(advertised) ?? []);
+  return { rootKey, link: { ...member.link, knownAddresses } };
 }
 
 export class Bootstrap {
@@ -95,7 +105,7 @@ export class Bootstrap {
 
   async #attempt(signal: Signal): Promise<void> {
     const { barrier, seal } = this.#deps;
-    const rootKey = await fetchRootKey(this.#deps, this.row, signal);
+    const { rootKey } = await fetchRootKey(this.#deps, this.row, signal);
     const staged = await barrier.ledger.stage();
     const beside = barrier.over(staged);
     const release = async (isAdopted: boolean) => {
@@ -145,6 +155,8 @@ export class Bootstrap {
       if (!copying.signal.aborted) throw error;
     });
     if (signal.aborted) throw signal.reason;
+    if (applier.hasCopiedUnheld)
+      await beside.transact(async (tx) => requestPurge(tx, beside.ledger.head().index));
   }
 
   async #swap(beside: BarrierControl, staged: Ledger, rootKey: Bytes, swap: { isAdopted: boolean }) {
