@@ -94,7 +94,8 @@ function take(
   if (release !== undefined) return release;
   throw new OverShare(
     resource,
-    429,
+    // Released versions answer a burst of large bodies with 503, which clients retry.
+    resource === 'request_bodies' ? 503 : 429,
     `this mount or its namespace has used its share of ${WHAT[resource]}; try again`,
   );
 }
