@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { chosen, measurement } from '../measurement.ts';
 import { atLeast, median } from '../results/figure.ts';
@@ -61,15 +60,15 @@ const CASES: readonly Case[] = [
 
 const SECRETS = 200;
 const WRITES_EVERY = 10;
-/** At 60 requests a second, the tenant's share is full by then. */
+/** At 60 requests a second, a tenant's share would be full by then. */
 const ONSET_S = 22;
-const WARM_TURNS_MAX = 6;
-const WARM_REQUESTS = 40_000;
+const WARM_TURNS_MAX = 14;
+const WARM_REQUESTS = 100_000;
 
 export const bulkheads = measurement({
   about:
     "a tenant's reads and writes while another's database, directory or cloud hangs, beside the same without it",
-  sizes: { rate: 60, connections: 32, seconds: 2, rounds: 4 },
+  sizes: { rate: 60, connections: 32, seconds: 2, rounds: 8 },
   async measure(run, { rate, connections, seconds, rounds }) {
     for (const one of chosen(run, CASES)) {
       await using server = await Server.withSecrets(run, 1);
@@ -90,12 +89,11 @@ export const bulkheads = measurement({
       {
         using outage = new DisposableStack();
         const { refusalsMs, held } = await hang(outage, server, one, rate);
-        const probed = async (pauseMs: number) =>
-          (await Promise.all([turn(), sleep(pauseMs), client.call('GET', 'sys/health')]))[0];
-        const onsetTurns = Math.min(rounds, 4);
-        while (onset.length < onsetTurns)
-          onset.push(await probed(run.tiny ? 0 : (ONSET_S * 1000) / onsetTurns));
-        while (lasting.length < rounds) lasting.push(await probed(0));
+        const probed = async () => (await Promise.all([turn(), client.call('GET', 'sys/health')]))[0];
+        const onsetEnd = performance.now() + (run.tiny ? 0 : ONSET_S * 1000);
+        do onset.push(await probed());
+        while (performance.now() < onsetEnd);
+        while (lasting.length < rounds) lasting.push(await probed());
         if (held.size === 0) throw new Error(`no request has reached the ${one.name}`);
         run.report({ name: `${one.name}: RSS`, unit: 'MB', samples: [memoryOf(server.pid).rssMb] });
         if (refusalsMs.length > 0)
@@ -108,7 +106,10 @@ export const bulkheads = measurement({
         const name = `${one.name}: other tenant, ${when}`;
         const both = (quantity: keyof Served) => ({
           samples: turns.map((served) => served[quantity]),
-          beside: { name: 'no outage', samples: quiet.map((served) => served[quantity]) },
+          beside: {
+            name: 'no outage',
+            samples: turns.map(() => median(quiet.map((served) => served[quantity]))),
+          },
         });
         run.report({ name, unit: '/s', ...both('perSecond'), target: atLeast(0.8, 'ratio') });
         run.report({ name: `${name}: p99`, unit: 'ms', ...both('p99Ms') });
