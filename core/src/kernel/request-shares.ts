@@ -5,6 +5,7 @@ import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../base/lim
 import type { Slot } from '../base/memory.ts';
 import { namespaceLabel, namespacePath, sameNamespace } from '../base/namespace.ts';
 import { MOST, OverShare, type Owner, ownerOf, type Release, Shares } from '../base/shares.ts';
+import { backendAt } from '../mounts/catalog.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
 import { findMountInCluster } from '../mounts/table.ts';
 import type { Capacity, Core } from './core.ts';
@@ -61,6 +62,7 @@ export async function takeCall(pass: Pass): Promise<void> {
   pass.attempt ??= poolsOf(pass.core).stalls.enter(
     `${namespacePath(request.namespace)}${mount.uuid}/${path}`,
     mountRequestPath({ ...mount, namespace: request.namespace }),
+    backendAt(pass.core.backends, mount)?.callsPerRequest === true,
   );
   if (pass.attempt === undefined) throw new OverShare('calls', 429, STALLED);
 }

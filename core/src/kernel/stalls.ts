@@ -2,7 +2,8 @@
  * Finds the paths whose external system has stopped answering. Each further request there would cost a connection, a stored
  * intent and later a revocation, and all tenants would pay for that in CPU time.
  *
- * A path is stalled once a call has failed after a long wait in which no other got an answer. A slow server stalls nothing.
+ * A path is stalled once a call has failed after a long wait in which no other got an answer. A timeout may be a minute
+ * away, so a short silence also counts where many requests have calls of their own. A server that keeps answering stalls nothing.
  */
 import { WrongCredentials } from '../auth/lockout/wrong-credentials.ts';
 import type { Clock, Env, Log } from '../base/env.ts';
@@ -21,6 +22,9 @@ const LONG_WAIT_MS = 5000;
 /** A stalled path keeps so many requests, and admits one more at each interval: the others may hang on dead connections. */
 const WAITING_MAX = 32;
 const PROBE_INTERVAL_MS = 1000;
+/** More than the people who wait for an MFA push at one time, and longer than a burst of clients takes to arrive. */
+const CROWD = 100;
+const SILENCE_MS = 2000;
 
 export class Stalls {
   readonly #clock: Clock;
@@ -33,9 +37,11 @@ export class Stalls {
   }
 
   /** Undefined refuses the request. */
-  enter(name: string, mount: string): Attempt | undefined {
+  enter(name: string, mount: string, callsPerRequest: boolean): Attempt | undefined {
     const now = this.#clock.monotonic();
     const path = this.#paths.get(name) ?? { waiting: 0, admittedAt: now, answeredAt: now, isStalled: false };
+    if (callsPerRequest && path.waiting >= CROWD && now - path.answeredAt >= SILENCE_MS)
+      this.#stall(path, mount);
     if (path.isStalled && path.waiting >= WAITING_MAX && now - path.admittedAt < PROBE_INTERVAL_MS)
       return undefined;
     this.#paths.set(name, path);
@@ -47,6 +53,12 @@ export class Stalls {
         if (--path.waiting === 0) this.#paths.delete(name);
       },
     };
+  }
+
+  #stall(path: Path, mount: string): void {
+    if (!path.isStalled)
+      this.#log.write('warn', 'requests of a mount are timing out', { mount, waiting: path.waiting });
+    path.isStalled = true;
   }
 
   async #watch<T>(path: Path, mount: string, call: Promise<T>): Promise<T> {
@@ -62,9 +74,7 @@ export class Stalls {
     } catch (failure) {
       const now = this.#clock.monotonic();
       if (now - Math.max(begun, path.answeredAt) >= LONG_WAIT_MS && !(failure instanceof WrongCredentials)) {
-        if (!path.isStalled)
-          this.#log.write('warn', 'requests of a mount are timing out', { mount, waiting: path.waiting });
-        path.isStalled = true;
+        this.#stall(path, mount);
       } else if (failure instanceof Refusal && failure.status < 500) answered();
       throw failure;
     }

@@ -56,6 +56,8 @@ export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'> & {
 export type Backend = Plugin & {
   /** Its handlers need the restores among `epochs`. */
   readonly tracksRestores?: true;
+  /** A request that waits has a call of its own to an external system, so few are admitted while that is silent (kernel/stalls.ts). */
+  readonly callsPerRequest?: true;
   readonly routes: readonly Route[];
   readonly jobs?: readonly BackendJob[];
   /**

@@ -15,6 +15,7 @@ export const awsAuthBackend: Backend = {
   name: 'aws',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  callsPerRequest: true,
   routes: awsAuthRoutes,
   roleOfToken: ({ internal }) => (isObject(internal) ? String(internal['roleName']) : undefined),
   localPaths: [ACCESS_LIST, SECONDARY_AGENDA],

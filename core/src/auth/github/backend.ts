@@ -10,6 +10,7 @@ export const githubBackend: Backend = {
   name: 'github',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  callsPerRequest: true,
   routes: githubRoutes,
   renewalCheck: githubRenewalCheck,
   renewedTimes: githubRenewal,

@@ -15,6 +15,7 @@ export const kubernetesBackend: Backend = {
   name: 'kubernetes',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  callsPerRequest: true,
   routes: kubernetesRoutes,
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: async (view, token, call) => {

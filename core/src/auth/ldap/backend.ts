@@ -18,6 +18,7 @@ export const ldapAuthBackend: Backend = {
   version: CORE_PLUGIN_VERSION,
   tracksRestores: true,
   keyMaterial: connectionKeyMaterial,
+  callsPerRequest: true,
   routes: [...configRoutes, ...mappingRoutes, loginRoute],
   jobs: [upkeepJob({ engine: 'ldap', duties: { root: rootDuty }, intervalMs: 5000 })],
   localPaths: [SECONDARY_AGENDA],

@@ -44,6 +44,7 @@ export const awsBackend: Backend = {
     ],
     ['config/root'],
   ),
+  callsPerRequest: true,
   routes: [configRoute, leaseConfigRoute, rotateRootRoute, ...roleRoutes, ...credsRoutes, ...staticRoutes],
   jobs: [upkeepJob({ engine: 'aws', duties: DUTIES, before: refreshKept })],
   localPaths: ['findings/', KEPT, SECONDARY_AGENDA, 'series/', 'user/'],

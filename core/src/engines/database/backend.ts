@@ -26,6 +26,7 @@ export const databaseBackend: Backend = {
     ],
     ['config/{name}'],
   ),
+  callsPerRequest: true,
   routes: [
     ...configRoutes,
     ...operationRoutes,

@@ -31,6 +31,7 @@ export const ldapBackend: Backend = {
   version: CORE_PLUGIN_VERSION,
   tracksRestores: true,
   keyMaterial: connectionKeyMaterial,
+  callsPerRequest: true,
   routes: [
     ...configRoutes,
     staticRoleRoute,
