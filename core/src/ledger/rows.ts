@@ -4,6 +4,7 @@
  *   current                     which generation is the current one
  *   copy                        how far a copy into this storage is; no server starts on it
  *   g/<n>/head                  position, roots and state of generation n
+ *   g/<n>/applied               on a member of a Raft cluster: its place in the commit log
  *   g/<n>/log/<16 digits>       a log record and its hash
  *   g/<n>/data/<key>            a value
  *   g/<n>/index/<class>/<hex>   by SHA-256 of the key: SHA-256 of the value, then the key
@@ -39,6 +40,7 @@ export class RowKeys {
   readonly generation: number;
   readonly prefix: Key;
   readonly head: Key;
+  readonly applied: Key;
   readonly log: Key;
   readonly data: Key;
   readonly ownData: Key;
@@ -48,6 +50,7 @@ export class RowKeys {
     this.generation = generation;
     this.prefix = `${GENERATIONS}${generation}/`;
     this.head = `${this.prefix}head`;
+    this.applied = `${this.prefix}applied`;
     this.log = `${this.prefix}log/`;
     this.data = `${this.prefix}data/`;
     this.ownData = `${this.data}own/`;
