@@ -22,6 +22,8 @@ export type StoreStatus = {
   readonly synced: LogMark;
   /** The ID of the swap whose files it holds durably. */
   readonly prepared?: string | undefined;
+  /** The last swap that it has applied since its start. */
+  readonly swapped?: number | undefined;
   /** It has compacted its files since this commit. */
   readonly compacted: number;
   /** While it takes a copy from the node `source`. */
