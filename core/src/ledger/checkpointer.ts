@@ -95,15 +95,16 @@ export class Checkpointer {
       await scanOnline(journal, scan, reread, async (tries, content) => {
         const { shared, local } = built;
         if (shared === undefined || local === undefined) return;
-        if (rule === 'only-if-intact' && !hasSameRoots(tries, content)) {
+        const mustMatch = rule === 'only-if-intact' || journal.membership?.hasIntactPeer() === true;
+        if (mustMatch && !hasSameRoots(tries, content)) {
           this.#damaged = { pages, kind: 'hopeless' };
           journal.integrity.report();
           throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
         }
         const draft = new Draft({ ...content, ...tries }, journal.sha256);
-        if (rule === 'accept-data') draft.set({ damaged: false });
+        if (rule === 'accept-data' && !mustMatch) draft.set({ damaged: false });
         else if (!hasSameRoots(tries, content)) draft.set({ damaged: true });
-        await journal.write(draft);
+        await journal.write(draft, 'new', journal.locally);
         pages.use({ shared, local }, 'kept');
       });
       this.#damaged = undefined;

@@ -105,6 +105,7 @@ export class Draft {
   #bytes = 0;
   /** Entries written, less entries deleted. */
   #growth = 0;
+  #expectedRoot: string | undefined;
 
   constructor(base: Content, sha256: Sha256) {
     this.#base = base;
@@ -191,6 +192,11 @@ export class Draft {
     this.#state = { ...this.#state, ...state };
   }
 
+  /** The content is damaged exactly if it ends with another Merkle root. */
+  expectRoot(root: string): void {
+    this.#expectedRoot = root;
+  }
+
   /** Puts the head to a position that no record of ours leads to. */
   moveTo(position: Position & { readonly time: number }): void {
     this.#position = positionOf(position);
@@ -206,8 +212,9 @@ export class Draft {
   finish(): { readonly content: Content; readonly writes: readonly Write[] } {
     const shared = this.#tries.shared.finish();
     const local = this.#tries.local.finish();
-    const { oldest, repairing, damaged, epochs, features } = this.#state;
+    const { oldest, repairing, epochs, features } = this.#state;
     const head = { ...this.#position, ...rootsOf(shared, local, this.#sha256) };
+    const damaged = this.#expectedRoot === undefined ? this.#state.damaged : head.root !== this.#expectedRoot;
     const content = {
       rows: this.#base.rows,
       pages: this.#base.pages,

@@ -37,6 +37,8 @@ const FORMAT = 1;
 const MOVED_TO_RAFT = 'raft-cluster';
 
 export class Generations {
+  /** `sweep` leaves these alone, also when they are abandoned. */
+  isPinned: (generation: number) => boolean = () => false;
   readonly #engine: StorageEngine;
   /** Undefined while another node writes. */
   #fence: FencingToken | undefined;
@@ -72,6 +74,17 @@ export class Generations {
     return readIndex(this.#engine, await this.#load(new RowKeys(generation)), this.#env);
   }
 
+  /** A complete generation that is not the current one, with its index. */
+  async load(generation: number): Promise<Content> {
+    return (await readIndex(this.#engine, await this.#load(new RowKeys(generation)), this.#env)).content;
+  }
+
+  /** Closes the index of `content`, and abandons its generation. */
+  async release(content: Content): Promise<void> {
+    await content.pages?.close();
+    this.abandon(content.rows.generation);
+  }
+
   /** Goes on with `generation`, whose content is known already. */
   async resume(generation: number): Promise<void> {
     this.#live.add(generation);
@@ -98,7 +111,7 @@ export class Generations {
   /** Deletes a folder, or one batch of rows, of no live generation. Returns whether there may be more. */
   async sweep(): Promise<boolean> {
     for (const [row, generation] of await this.#others()) {
-      if (this.#live.has(generation)) continue;
+      if (this.#live.has(generation) || this.isPinned(generation)) continue;
       if (this.#engine.folders !== undefined) return this.#engine.folders.drop(generation).then(() => true);
       const limit = Math.min(SWEEP_ROWS_MAX, this.#engine.limits.rangeEntriesMax);
       const { prefix } = new RowKeys(generation);

@@ -42,7 +42,19 @@ type Waiter = {
   readonly reject: (error: unknown) => void;
 };
 
+/** Makes the rows of a draft durable, which lead to `content`. */
+export type Persist = (writes: readonly Write[], content: Content, need: Need) => Promise<void>;
+
+/** Of the current generation on a member of a Raft cluster, which writes its own store also while it follows. */
+export type Membership = {
+  readonly fence: FencingToken;
+  /** Through the commit log. */
+  readonly commit: Persist;
+  hasIntactPeer(): boolean;
+};
+
 export class Journal {
+  readonly membership: Membership | undefined;
   readonly engine: StorageEngine;
   readonly env: LedgerEnv;
   readonly tail: LogTail;
@@ -68,15 +80,27 @@ export class Journal {
   /** Told after each write, and when other content takes the place of this. */
   onWritten: (() => void) | undefined;
 
-  constructor(engine: StorageEngine, fence: FencingToken | undefined, env: LedgerEnv, content: Content) {
+  constructor(
+    engine: StorageEngine,
+    fence: FencingToken | undefined,
+    env: LedgerEnv,
+    content: Content,
+    membership?: Membership,
+  ) {
+    this.membership = membership;
     this.engine = engine;
     this.#fence = fence;
     this.env = env;
-    this.tail = new LogTail(fence === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX);
+    this.tail = new LogTail(
+      fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX,
+    );
     this.#content = content;
   }
 
   readonly sha256 = (message: Bytes): Bytes => this.env.crypto.sha256(message);
+
+  /** For what repairs this node's files, and must never reach another member. */
+  readonly locally: Persist = (writes, _content, need) => this.commit(writes, need);
 
   get content(): Content {
     return this.#content;
@@ -136,7 +160,11 @@ export class Journal {
   }
 
   /** Makes `draft` durable and tells everybody. The writes must not be noted yet unless `noted` says so. */
-  async write(draft: Draft, noted: 'noted' | 'new' = 'new'): Promise<void> {
+  async write(
+    draft: Draft,
+    noted: 'noted' | 'new' = 'new',
+    persist: Persist = this.membership?.commit ?? this.locally,
+  ): Promise<void> {
     if (noted === 'new') {
       const sequence = this.nextSequence();
       for (const key of draft.keys) this.recent.note(sequence, key);
@@ -144,7 +172,7 @@ export class Journal {
     if (draft.keys.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
-    await this.commit(writes, this.#needOf(draft));
+    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
     content.pages?.noteChanges(draft.keys.size);
@@ -195,10 +223,10 @@ export class Journal {
     return draft.isDeletion ? 'deletion' : 'ordinary';
   }
 
-  /** Commits rows that belong to no draft. A failure ends all writing. */
+  /** Commits rows that belong to no draft, and that no other member gets. A failure ends all writing. */
   async commit(writes: readonly Write[], need: Need = 'ordinary'): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    const { fence } = this;
+    const { fence } = this.membership ?? this;
     try {
       await this.engine.commit(writes, fence, need);
     } catch (error) {
@@ -209,12 +237,13 @@ export class Journal {
 
   /** Puts another content in the place of this one, after a commit that made it the current one. */
   replace(content: Content): void {
+    const hasSameFiles = content === this.#content;
     this.#content = content;
     this.#durable = this.nextSequence();
     this.recent.forgetUpTo(this.#durable - 1);
     this.tail.clear();
     this.own.clear();
-    this.integrity.compared([], false);
+    if (!hasSameFiles) this.integrity.compared([], false);
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
     this.#tell([], []);
     this.onWritten?.();

@@ -7,7 +7,7 @@ import { Fault } from '../base/refusal.ts';
 import type { Entry, FencingToken, Key, StorageEngine } from '../storage/engine.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { Committer } from './committer.ts';
-import { emptyContent } from './content.ts';
+import { type Content, emptyContent } from './content.ts';
 import type { Features } from './features.ts';
 import { fetchEntries, scanEntries, settledScan } from './fetch.ts';
 import type { FileCopies } from './file-copy.ts';
@@ -51,6 +51,8 @@ import { type WriterAccess, writerAccess } from './writer-access.ts';
 
 type Progress = (done: number, total: number) => void;
 
+const SWEEP_FAILED = 'could not delete old rows; the next start retries';
+
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
  * `acquire`. Throws Fault when what is stored cannot be trusted: a row that names the rest is damaged or of an
@@ -89,7 +91,7 @@ export async function followLedger(
   return ledger;
 }
 
-class EngineLedger implements FollowingLedger {
+export class EngineLedger implements FollowingLedger {
   readonly inbox: FileInbox | undefined;
   readonly logReaders = new Set<{ readonly needs: number }>();
   readonly #journal: Journal;
@@ -101,6 +103,8 @@ class EngineLedger implements FollowingLedger {
   readonly #background = new Set<Promise<void>>();
   /** Whatever reads the index rows waits for it. */
   #indexRepair: Promise<void> | undefined;
+  /** The ledgers that it has staged, until they are adopted or discarded. */
+  readonly #stagedLedgers = new Set<EngineLedger>();
   #closed = false;
   /** Its content is another ledger's now. */
   #isAdopted = false;
@@ -111,14 +115,17 @@ class EngineLedger implements FollowingLedger {
     this.#journal = journal;
     this.#generations = generations;
     this.#log = new StoredLog(journal);
-    const { folders } = journal.engine;
+    const isMember = journal.membership !== undefined;
+    // An inbox would let a Raft cluster acknowledge WAL entries from one disk.
+    const folders = isMember ? undefined : journal.engine.folders;
     this.inbox = folders && new FileInbox(journal, folders, () => this.#checkpointer.repairPages());
     this.#committer = new Committer(journal, this.inbox);
     this.#checkpointer = new Checkpointer(journal, this.inbox);
     journal.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
     this.#reader = new Reader(journal, seen);
-    if (journal.reads) journal.catchUp = () => (journal.reads ? this.follow() : this.#reader.compare());
+    if (journal.reads && !isMember)
+      journal.catchUp = () => (journal.reads ? this.follow() : this.#reader.compare());
   }
 
   follow(): Promise<void> {
@@ -406,7 +413,7 @@ class EngineLedger implements FollowingLedger {
   async stage(): Promise<Ledger> {
     const { engine, fence, env } = this.#journal;
     const content = await this.#journal.exclusive(() => this.#generations.create());
-    const staged = new EngineLedger(new Journal(engine, fence, env, content), this.#generations);
+    const staged = this.#stagedOver(new Journal(engine, fence, env, content));
     staged.#filling = new BulkFilling(staged.#journal);
     return staged;
   }
@@ -414,7 +421,7 @@ class EngineLedger implements FollowingLedger {
   fileCopies(): FileCopies | undefined {
     const [journal, generations] = [this.#journal, this.#generations];
     if (journal.engine.folders === undefined) return undefined;
-    const ledgerOver = (staged: Journal) => new EngineLedger(staged, generations);
+    const ledgerOver = (staged: Journal) => this.#stagedOver(staged);
     return {
       format: STORE_FORMAT,
       export: () => exportFiles(journal, this.#checkpointer),
@@ -426,36 +433,47 @@ class EngineLedger implements FollowingLedger {
     const other = this.#staged(staged);
     await this.inbox?.drain();
     await other.#checkpointer.stop({ checkpoint: false });
-    const replaced = await this.#journal.exclusive(() =>
+    await this.#journal.exclusive(() =>
       other.#journal.exclusive(async () => {
         const { content } = other.#journal;
         assert(!content.repairing, 'adopt: the staged ledger is not settled');
-        // Other nodes may see the swap before this one hears of it, so the ledger is not idle meanwhile.
-        this.#journal.nextSequence();
-        const old = this.#journal.content;
-        await this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
-        this.#journal.replace(content);
+        await this.replace(content, () => this.makeCurrent(content));
+        this.#stagedLedgers.delete(other);
         other.#closed = true;
         other.#isAdopted = true;
         other.#journal.fail(new Fault('the staged ledger has been adopted'));
-        this.#generations.abandon(old.rows.generation);
-        return old;
       }),
     );
-    await replaced.pages?.close();
-    this.sweep();
+  }
+
+  protected makeCurrent(content: Content): Promise<void> {
+    return this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
+  }
+
+  /** Goes on with the generation that `commit` makes the current one, and deletes the old. Only for work that runs in `exclusive`. */
+  async replace(content: Content, commit: () => Promise<void>): Promise<void> {
+    // Other nodes may see the swap before this one hears of it, so the ledger is not idle meanwhile.
+    this.#journal.nextSequence();
+    const old = this.#journal.content;
+    await commit();
+    this.#journal.replace(content);
+    void this.#behind(
+      this.#generations.release(old).then(() => this.#sweepAll()),
+      SWEEP_FAILED,
+    );
   }
 
   async discard(staged: Ledger): Promise<void> {
     const other = this.#staged(staged);
     await other.close({ checkpoint: false });
+    this.#stagedLedgers.delete(other);
     this.#generations.abandon(other.#journal.content.rows.generation);
     this.sweep();
   }
 
   /** Clears away, in the background, rows that nothing refers to any more. */
   sweep(): void {
-    void this.#behind(this.#sweepAll(), 'could not delete old rows; the next start retries');
+    void this.#behind(this.#sweepAll(), SWEEP_FAILED);
   }
 
   /** Work that a close waits for. The log says `failed` when it fails before that. */
@@ -470,15 +488,35 @@ class EngineLedger implements FollowingLedger {
   }
 
   async close({ checkpoint = true } = {}): Promise<void> {
-    this.#closed = true;
     if (this.#isAdopted) return;
+    await this.stop({ checkpoint });
+    await this.#journal.content.pages?.close();
+  }
+
+  /** Ends all work, and leaves the index open. */
+  protected async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
+    this.#closed = true;
     await this.inbox?.close();
     while (this.#background.size > 0) await Promise.all(this.#background);
     // A shared store may be out of reach, and its next writer must not wait for that.
     if (this.#journal.catchUp === undefined) await this.#journal.settled();
     await this.#checkpointer.stop({ checkpoint });
     this.#journal.fail(new Fault('the ledger is closed'));
-    await this.#journal.content.pages?.close();
+  }
+
+  /** After `stop`, where the process goes on with the same store. */
+  protected async discardAllStaged(): Promise<void> {
+    for (const staged of this.#stagedLedgers) await this.discard(staged);
+  }
+
+  protected journalOf(staged: Ledger): Journal {
+    return this.#staged(staged).#journal;
+  }
+
+  #stagedOver(journal: Journal): EngineLedger {
+    const staged = new EngineLedger(journal, this.#generations);
+    this.#stagedLedgers.add(staged);
+    return staged;
   }
 
   async #sweepAll(): Promise<void> {

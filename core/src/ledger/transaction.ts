@@ -175,11 +175,12 @@ export class Transaction implements LedgerTransaction {
     }
   }
 
-  /** Only a writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
+  /** On a shared storage only the writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
   #damaged(key: Key): DamagedEntry {
-    const { integrity, reads, sha256 } = this.journal;
+    const { integrity, reads, membership, sha256 } = this.journal;
     const keyHash = toHex(sha256(utf8(key)));
-    if (!reads) integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });
+    if (!reads || membership !== undefined)
+      integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });
     return new DamagedEntry(keyHash);
   }
 
