@@ -14,10 +14,12 @@ import { type InitRequest, PendingInit } from './init-request.ts';
 import type { Membership } from './membership.ts';
 import type { PollTimer } from './poll-timer.ts';
 import type { Instance } from './state.ts';
+import type { ClusterStorage } from './storage.ts';
 
 /** The parts of a cluster node that outlive its vaults. */
 export type ClusterParts = {
   readonly env: Env;
+  readonly storage: ClusterStorage;
   readonly leaser: Leaser;
   readonly membership: Membership;
   readonly database: DatabaseMonitor;
@@ -105,6 +107,7 @@ export class Election {
     const init = await this.#pendingInit(node);
     const isCandidate = node.reportedState() === 'standby' && env.clock.monotonic() >= this.#notBefore;
     if (init === undefined && !(isCandidate && mayTry)) return undefined;
+    if (this.#parts.storage.whyNotLead() !== undefined) return undefined;
     const lease = await leaser.acquire(membership.self);
     if (lease === undefined) return undefined;
     if (init !== undefined) this.#init = undefined;

@@ -14,17 +14,15 @@ import { stopwatch } from '../base/stopwatch.ts';
 import type { Lease } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import type { OwnMemory } from '../ledger/own-memory.ts';
-import type { StorageEngine } from '../storage/engine.ts';
 import { type ClusterParts, type Election, isSealed } from './election.ts';
 import type { InitRequest } from './init-request.ts';
 import { Leadership } from './leadership.ts';
 import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
 
 export type LeaderLoopDeps = ClusterParts & {
-  readonly engine: StorageEngine;
   readonly election: Election;
   /** Opens a sealed vault. Its ledger is told what `previous` has seen, to detect lost commits. */
-  readonly openInstance: (previous?: FollowingLedger) => Promise<Instance>;
+  readonly openInstance: (signal: Signal, previous?: FollowingLedger) => Promise<Instance>;
 };
 
 /** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
@@ -77,7 +75,7 @@ export class LeaderLoop {
 
   /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
   storeWentBack(reason: string): void {
-    if (this.#state.kind === 'standby') this.#deps.engine.retreat?.();
+    if (this.#state.kind === 'standby') this.#deps.storage.retreat();
     else this.#state.leadership.end('restarting', reason);
   }
 
@@ -140,10 +138,10 @@ export class LeaderLoop {
   }
 
   async #takeOver(leading: Leading, own: OwnMemory | undefined, signal: Signal): Promise<void> {
-    const { engine, membership } = this.#deps;
+    const { storage, membership } = this.#deps;
     const { instance, leadership } = leading;
     const continues = membership.servedUntilNow();
-    const lost = await instance.ledger.write(await engine.acquire(), own);
+    const lost = await instance.ledger.write(await storage.acquire(), own);
     // This wait ends only when the ledger can no longer write.
     instance.ledger
       .advanced(Number.MAX_SAFE_INTEGER, signal)
@@ -155,20 +153,20 @@ export class LeaderLoop {
   }
 
   async #initialize({ instance, leadership }: Leading, init: InitRequest): Promise<void> {
-    await init.run(async () => instance.ledger.write(await this.#deps.engine.acquire()));
+    await init.run(async () => instance.ledger.write(await this.#deps.storage.acquire()));
     leadership.end('resigning', 'the init has ended');
   }
 
   async #stepDown(leading: Leading, signal: Signal): Promise<void> {
-    const { engine, membership } = this.#deps;
+    const { storage, membership } = this.#deps;
     const { instance, leadership } = leading;
     assert(leadership.status !== 'held', 'a node steps down only after its leadership has ended');
     this.#become({ kind: 'stepping-down', ...leading });
     // Requests in flight end sooner when they stop waiting for a storage that takes no commit from this node.
-    if (leadership.status !== 'resigning') engine.retreat?.();
+    if (leadership.status !== 'resigning') storage.retreat();
     const rootKey = await instance.vault.core.seal.retire();
     try {
-      engine.retreat?.();
+      storage.retreat();
       await instance.ledger.close();
       if (leadership.status !== 'restarting') await this.#release(leadership);
       membership.forgetLeader();
@@ -182,7 +180,7 @@ export class LeaderLoop {
     const { openInstance, failures, timer } = this.#deps;
     for (; ; await timer.wait(signal)) {
       try {
-        const instance = await openInstance(previous);
+        const instance = await openInstance(signal, previous);
         if (rootKey !== undefined) await instance.vault.reopen(rootKey);
         failures.succeeded();
         return instance;
@@ -196,7 +194,8 @@ export class LeaderLoop {
   /** Another node may have taken the lease during the restart, and only the storage knows. */
   async #keepsLease(leadership: Leadership): Promise<boolean> {
     if (leadership.status !== 'restarting') return false;
-    if (await leadership.lease.renew().catch(() => false)) return true;
+    const mayLead = this.#deps.storage.whyNotLead() === undefined;
+    if (mayLead && (await leadership.lease.renew().catch(() => false))) return true;
     await this.#release(leadership);
     return false;
   }
@@ -212,6 +211,8 @@ export class LeaderLoop {
     const scope = createScope(parent);
     const renewed = () => {
       if (this.#state.kind === 'active') membership.noteServing();
+      const unfit = this.#deps.storage.whyNotLead();
+      if (unfit !== undefined) leadership.end('resigning', unfit);
     };
     scope.run(
       (signal) => leadership.keepRenewing(signal, renewed),

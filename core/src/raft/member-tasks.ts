@@ -2,6 +2,7 @@
 import type { Env, Signal } from '../base/env.ts';
 import { orAborted } from '../base/scope.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
+import { sharedStorage } from '../cluster/storage.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { Seen } from '../ledger/reader.ts';
 import { CURRENT_ROW } from '../ledger/rows.ts';
@@ -28,7 +29,7 @@ export async function openMemberNode(
   },
   signal: Signal,
 ): Promise<ClusterNode> {
-  const { env, host, member, seen } = deps;
+  const { env, host, member } = deps;
   const { engine, leaser } = member;
   const { apiAddress, clusterAddress, apiLevel: version } = deps.vault.config;
   const info = { id: member.cluster.nodeId, hostname: host.hostname, apiAddress, clusterAddress, version };
@@ -39,7 +40,14 @@ export async function openMemberNode(
       // A new member that is still catching up must not look like an uninitialized cluster.
       if ((await orAborted(engine.get(CURRENT_ROW), signal)) === undefined) continue;
       deps.loading(true);
-      return await host.createClusterNode({ env, engine, leaser, info, vault, consensus: member, seen });
+      return await host.createClusterNode({
+        env,
+        storage: sharedStorage(engine, env),
+        leaser,
+        info,
+        vault,
+        consensus: member,
+      });
     } catch (error) {
       if (signal.aborted) throw signal.reason;
       deps.loading(false);

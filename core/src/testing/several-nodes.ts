@@ -12,6 +12,7 @@ import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/cluster-node.ts';
+import { sharedStorage } from '../cluster/storage.ts';
 import type { Leaser, NodeInfo } from '../ha/lease.ts';
 import { MemoryLeases } from '../ha/testing/memory-leases.ts';
 import { HANDLERS } from '../handlers.ts';
@@ -194,7 +195,7 @@ export class SeveralNodes {
     node.workers = this.workers && new SimulatedWorkers(env, this.workers);
     node.vault = await createClusterNode({
       env,
-      engine: this.#engineOf(node),
+      storage: sharedStorage(this.#engineOf(node), env),
       leaser: {
         acquire: node.through(async (asked) => {
           const lease = await leaser.acquire(asked);

@@ -9,6 +9,7 @@ import {
   type ClusterNodeDeps,
   createClusterNode,
 } from '@holdfast/core/cluster/cluster-node';
+import { sharedStorage } from '@holdfast/core/cluster/storage';
 import type { Request } from '@holdfast/core/logical/request';
 import type { SimulatedWorkers } from '@holdfast/core/testing/workers';
 import type { Vault } from '@holdfast/core/vault';
@@ -197,9 +198,10 @@ export class SeveralNodes extends Machine {
     const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
     const info = { id: name, hostname: name, apiAddress, clusterAddress, version };
     node.workers = this.workersOf(env, name);
+    const named = { ...env, log: env.log.named(name) };
     node.vault = await createClusterNode({
-      env: { ...env, log: env.log.named(name) },
-      engine,
+      env: named,
+      storage: sharedStorage(engine, named),
       leaser,
       info,
       askVersion: ({ clusterAddress }) => this.#askVersion(node, clusterAddress),
