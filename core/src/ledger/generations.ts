@@ -99,8 +99,7 @@ export class Generations {
 
   /** The write that makes a generation the current one. */
   pointerTo(content: Content): Write {
-    const document = { format: FORMAT, generation: content.rows.generation };
-    return { key: CURRENT_ROW, value: encodeDocument(document, this.#sha256) };
+    return pointerTo(content.rows.generation, this.#sha256);
   }
 
   /** From now on `sweep` may delete this generation. */
@@ -213,6 +212,10 @@ export async function deleteGenerations(
       commit(rows.map(({ key }) => ({ key, value: undefined }))));
     from = last.key;
   }
+}
+
+export function pointerTo(generation: number, sha256: (message: Bytes) => Bytes): Write {
+  return { key: CURRENT_ROW, value: encodeDocument({ format: FORMAT, generation }, sha256) };
 }
 
 /** Number of the current generation; undefined in an empty engine. */

@@ -5,7 +5,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
-import { Fault } from '../../base/refusal.ts';
 import type { GenerationFolders, Volume } from '../../storage/volume.ts';
 import { type Content, Draft } from '../content.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
@@ -19,10 +18,8 @@ import { type PagedClass, type PagedIndex, triesOf } from '../pages/paged-index.
 import { settle } from '../repair.ts';
 import { pagesOf, type ReplicatedClass } from '../scan.ts';
 import { type CopyPlan, planOf, receivedPagesName } from './checkpoint-files.ts';
-import { FileReceiver } from './file-receiver.ts';
+import { FileReceiver, needRoom } from './file-receiver.ts';
 import { pathOf } from './generation-store.ts';
-
-const MIB: number = 1024 * 1024;
 
 export type ImportDeps = {
   /** Of the current generation. */
@@ -32,17 +29,10 @@ export type ImportDeps = {
 };
 
 export async function importFiles(deps: ImportDeps, checkpoint: Checkpoint): Promise<FileImport> {
-  const { engine, content } = deps.journal;
-  const { folders } = engine;
+  const { folders } = deps.journal.engine;
   assert(folders !== undefined, 'only the embedded store has files');
-  const current = folders.of(content.rows.generation);
-  const bytes = bytesOf(checkpoint);
-  if (!(await current.hasRoom(bytes))) {
-    throw new Fault(
-      `the primary's files need ${Math.ceil(bytes / MIB)} MiB, and the disk of ${current.volume.location} does not have that much free above its reserve`,
-    );
-  }
-  const files = new FolderImport(deps, folders, current.volume, checkpoint);
+  await needRoom(folders, "the primary's", bytesOf(checkpoint));
+  const files = new FolderImport(deps, folders, folders.volume, checkpoint);
   await files.begin();
   return files;
 }

@@ -27,6 +27,11 @@ export interface MemberStore {
   /** A start opens this generation beside the current one. */
   prepared(): Prepared | undefined;
   setPrepared(prepared: Prepared | undefined): Promise<void>;
+  /**
+   * After the current generation has failed to load with DamagedData: an empty one takes its place. Its files stay, and each
+   * start tries them again, until a commit names another current generation.
+   */
+  setAside(): Promise<void>;
   /** Also during a repair. Commits go on, and the copy stays readable when its ledger is closed or its generation dropped. */
   exportCopy(journal: Journal): Promise<StoreCopy>;
   /**
