@@ -1,6 +1,6 @@
 /** Fetches a generation from another member: a copy of its store in place of this one, or the files of a pending swap. */
 
-import { messageOf } from '';
+import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';

@@ -1,6 +1,6 @@
 /** Reads the commit log into a member's store while another node writes, and knows when the log does not continue that store. */
 
-import { messageOf } from '';
+import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { mapInTurns, paceOf } from '../../base/pace.ts';

@@ -1,6 +1,6 @@
 /** The background work of a replica. Each job runs once at a time, and one that fails is retried ever more slowly. */
 
-import { messageOf } from '';
+import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../../base/env.ts';
 import type { Scope } from '../../base/scope.ts';
 

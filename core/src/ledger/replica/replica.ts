@@ -45,7 +45,7 @@ const IDLE_READ_MS = 5000;
 const JOBS = {
   follow: { name: 'apply the Raft log', pauseMs: 0, retryMsMax: 200 },
   sync: { name: 'sync the WAL', pauseMs: 500, retryMsMax: 1000 },
-  trim: { name: 'trim the Raft log', pauseMs: 1000, retryMsMax: 5000 },
+  trim: { name: 'trim the Raft log', pauseMs: 2000, retryMsMax: 5000 },
   copy: { name: 'copy the data from another Raft node', pauseMs: 0, retryMsMax: 15_000 },
   compact: { name: 'compact the storage', pauseMs: 0, retryMsMax: 60_000 },
   drop: { name: 'delete staged data', pauseMs: 0, retryMsMax: 60_000 },

@@ -12,6 +12,9 @@ export type LogLimits = {
 
 const MIB = 1024 * 1024;
 
+/** etcd keeps some 300 bytes of memory for each commit, however small. */
+const COMMIT_BYTES_MIN = 4096;
+
 export const LOG_LIMITS: LogLimits = { bytesMax: 256 * MIB, copyBytesMax: 2048 * MIB };
 
 export type LogState = {
@@ -32,12 +35,17 @@ export function trimPoint(state: LogState, limits: LogLimits): LogMark {
   const bytesMax = bytesMaxOf(state, limits);
   return state.nodes
     .map((node) => syncedBy(node, state))
-    .filter(({ bytes }) => state.end.bytes - bytes <= bytesMax)
+    .filter((mark) => bytesBetween(mark, state.end) <= bytesMax)
     .reduce((least, mark) => (mark.sequence < least.sequence ? mark : least), syncedByMajority(state));
 }
 
 export function isLogFull(state: LogState, limits: LogLimits): boolean {
-  return state.end.bytes - syncedByMajority(state).bytes > bytesMaxOf(state, limits);
+  return bytesBetween(syncedByMajority(state), state.end) > bytesMaxOf(state, limits);
+}
+
+/** As the limits count them. */
+export function bytesBetween(from: LogMark, to: LogMark): number {
+  return Math.max(to.bytes - from.bytes, (to.sequence - from.sequence) * COMMIT_BYTES_MIN);
 }
 
 function bytesMaxOf({ nodes }: LogState, limits: LogLimits): number {

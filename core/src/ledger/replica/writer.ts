@@ -3,7 +3,7 @@
  * When the two may differ, the journal fails: the node steps down, and learns the outcome as a follower.
  */
 
-import { messageOf } from '';
+import { messageOf } from '@holdfast/api/values';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { LogMark } from '../../ha/store-status.ts';
@@ -22,7 +22,7 @@ import {
 import type { CommitLog } from './commit-log.ts';
 import type { LocalStore } from './local-store.ts';
 import type { Peer, Peers } from './peers.ts';
-import { isLogFull, type LogLimits, type LogState, trimPoint } from './retention.ts';
+import { bytesBetween, isLogFull, type LogLimits, type LogState, trimPoint } from './retention.ts';
 
 export type WriterDeps = {
   readonly env: Env;
@@ -64,7 +64,7 @@ export class Writer {
   /** The rows of a draft, which lead to `content`. Only for work that runs in `exclusive`, as are the next two. */
   async commit(writes: readonly Write[], content: Content, need: Need): Promise<void> {
     const { local, limits } = this.deps;
-    if (need !== 'urgent' && local.position.bytes - this.#tail.bytes > limits.bytesMax)
+    if (need !== 'urgent' && bytesBetween(this.#tail, local.position) > limits.bytesMax)
       await this.#awaitStores();
     const settles = this.journal.content.repairing && !content.repairing;
     const command: Command = settles ? { kind: 'write', settled: content.head } : { kind: 'write' };
