@@ -66,7 +66,7 @@ export class MemberLedger extends EngineLedger {
     await journal.exclusive(async () => {
       const obstacle = position === local.position ? whyNotLead() : 'the data changed during the takeover';
       if (obstacle !== undefined) throw new Fault(obstacle);
-      await writer.order({ kind: 'takeover' });
+      await writer.announce();
       journal.begin(local.store.fence, journal.content);
       this.#writer = writer;
     });

@@ -78,6 +78,18 @@ describe('a replica', () => {
     assert.equal(await valueAt(a.ledger, 'shared/unsure'), '1');
   });
 
+  it('takes over on a full disk, and writes when there is room again', async (t) => {
+    const { b, c } = await threeNodes(t);
+    b.disk.isFull = true;
+    await b.takeOver();
+    assert.equal(await valueAt(b.ledger, 'shared/first'), '1');
+    await assert.rejects(write(b.ledger, { 'shared/refused': '2' }), NoRoom);
+    b.disk.isFull = false;
+    await write(b.ledger, { 'shared/later': '3' });
+    await c.ledger.follow();
+    assert.deepEqual(await contents(c.ledger), { 'shared/first': '1', 'shared/later': '3' });
+  });
+
   it('trims the log, and appends nothing while idle', async (t) => {
     const { env, log, a, c } = await threeNodes(t);
     for (let n = 0; n < 5; n++) await write(a.ledger, { [`shared/${n}`]: 'x' });

@@ -44,6 +44,7 @@ export class Writer {
   readonly journal: Journal;
   readonly #fence: FencingToken;
   #tail: LogMark;
+  #isAnnounced = false;
 
   /** The store is at the end of the log, which `fence` has closed to earlier writers. */
   static async open(deps: WriterDeps, fence: FencingToken): Promise<Writer> {
@@ -61,7 +62,17 @@ export class Writer {
     this.#tail = tail;
   }
 
-  /** The rows of a draft, which lead to `content`. Only for work that runs in `exclusive`, as are the next two. */
+  /**
+   * Appends the `takeover` commit. On full disks it waits for the next commit, so that the node serves reads meanwhile. Only for
+   * work that runs in `exclusive`, as are the next three.
+   */
+  async announce(): Promise<void> {
+    await this.order({ kind: 'takeover' }).catch((error: unknown) => {
+      if (!(error instanceof NoRoom)) throw error;
+    });
+  }
+
+  /** The rows of a draft, which lead to `content`. */
   async commit(writes: readonly Write[], content: Content, need: Need): Promise<void> {
     const { local, limits } = this.deps;
     if (need !== 'urgent' && bytesBetween(this.#tail, local.position) > limits.bytesMax)
@@ -126,6 +137,7 @@ export class Writer {
     const { local, log } = this.deps;
     const { journal } = this;
     if (journal.failure !== undefined) throw journal.failure;
+    if (!this.#isAnnounced && command.kind !== 'takeover') await this.order({ kind: 'takeover' });
     const { bytes, position } = encodeCommit(local.position, command, changes, content, journal.sha256);
     try {
       await local.store.checkRoom(content.rows.generation, bytes.length, need);
@@ -135,6 +147,7 @@ export class Writer {
     }
     try {
       await store(position);
+      this.#isAnnounced = true;
     } catch (error) {
       // NoRoom would promise that nothing was written.
       throw journal.fail(
