@@ -69,6 +69,13 @@ export class ClusterMode implements HaMode {
     return new NotActive();
   }
 
+  yieldToIntactNode(): boolean {
+    const state = this.#state();
+    if (state?.instance.ledger.member?.awaitsCopy() !== true) return false;
+    leadershipOf(state)?.end('resigning', 'the stored data of this node is damaged');
+    return true;
+  }
+
   isSteppingDown(): boolean {
     const state = this.#state();
     return state === undefined || (state.kind !== 'standby' && state.leadership.status !== 'held');

@@ -18,14 +18,21 @@ export type StoreStatus = {
   /** The last commit that it has applied, and its Merkle root. */
   readonly applied: number;
   readonly root: string;
+  /** The index of the last WAL entry in it. */
+  readonly walIndex?: number | undefined;
   /** The last commit that survives a power loss. */
   readonly synced: LogMark;
   /** The ID of the swap whose files it holds durably. */
   readonly prepared?: string | undefined;
-  /** The last swap that it has applied since its start. */
+  /** The last swap that it has applied. */
   readonly swapped?: number | undefined;
   /** It has compacted its files since this commit. */
   readonly compacted: number;
+  /** What no Merkle root covers: 'intact' if `own/` and the retained WAL have passed a scrub, 'damaged' if `own/` has not. */
+  readonly unindexed?: 'intact' | 'damaged' | undefined;
+  /** The ID of its request for a scrub of every store, and whether it was intact at the last such requests. */
+  readonly checkWanted?: string | undefined;
+  readonly checks?: Readonly<Record<string, boolean>> | undefined;
   /** While it takes a copy from the node `source`. */
   readonly copy?: CopyProgress | undefined;
 };

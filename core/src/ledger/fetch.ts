@@ -92,7 +92,10 @@ async function fetchEntry(
 }
 
 /** Undefined also if the engine finds the row damaged. */
-export function readableValue({ engine, content }: Journal, key: Key): Promise<Bytes | undefined> {
+export function readableValue(
+  { engine, content }: Pick<Journal, 'engine' | 'content'>,
+  key: Key,
+): Promise<Bytes | undefined> {
   return engine.get(content.rows.dataRow(key)).catch((error: unknown) => {
     if (error instanceof DamagedData) return undefined;
     throw error;

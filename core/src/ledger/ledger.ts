@@ -14,6 +14,7 @@ import { DamagedData, type Entry, type FencingToken, type Key, type Range } from
 import type { Features } from './features.ts';
 import type { FileCopies } from './file-copy.ts';
 import type { Integrity } from './integrity.ts';
+import type { MemberView } from './member-view.ts';
 import type { OwnMemory } from './own-memory.ts';
 import type { Seen } from './reader.ts';
 import type { Trie } from './trie.ts';
@@ -236,6 +237,8 @@ export interface Ledger {
   /** Whether `verify` would find nothing. It needs little memory however large the data is. */
   isIntact(step: CheckStep): Promise<boolean>;
   readonly integrity: Integrity;
+  /** Only on a member of a Raft cluster. */
+  readonly member?: MemberView;
   /** Writes those of `candidates` that are damaged here and have the hash that the index holds. Returns how many. */
   heal(candidates: readonly Entry[]): Promise<number>;
   /** After `verify`: repairs what the storage itself can. Entries that the index lacks go to `keep`, and are deleted. */

@@ -27,10 +27,10 @@ const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   };
 };
 
-/** The WAL index that this node has reached. It reads only what is committed, so the two are equal. */
-function raftIndexes(core: Core): Readonly<Record<string, number>> {
-  const { index } = core.barrier.ledger.head();
-  return { raft_committed_index: index, raft_applied_index: index };
+/** WAL indexes. A member of a cluster learns from the others what it has yet to apply. */
+function raftIndexes({ barrier: { ledger } }: Core): Readonly<Record<string, number>> {
+  const { index } = ledger.head();
+  return { raft_committed_index: ledger.member?.committedIndex() ?? index, raft_applied_index: index };
 }
 
 export const leaderRoute = systemRoute(sysLeader, { read });

@@ -38,6 +38,8 @@ export type PendingSwap = {
 export type LogPosition = LogMark & {
   readonly hash: string;
   readonly swap?: PendingSwap | undefined;
+  /** The last `swap` commit. */
+  readonly swapped?: number | undefined;
   /** The last `compact` commit. */
   readonly compact: number;
 };
@@ -121,7 +123,7 @@ export function positionAfter(
   { command, hash, size }: Pick<Commit, 'command' | 'hash' | 'size'>,
 ): LogPosition {
   const sequence = before.sequence + 1;
-  const next = { sequence, bytes: before.bytes + size, hash, swap: before.swap, compact: before.compact };
+  const next = { ...before, sequence, bytes: before.bytes + size, hash };
   switch (command.kind) {
     case 'write':
       return next;
@@ -129,6 +131,8 @@ export function positionAfter(
       return { ...next, compact: sequence };
     case 'prepare':
       return { ...next, swap: { id: hash, sequence, source: command.source, root: command.root } };
+    case 'swap':
+      return { ...next, swap: undefined, swapped: sequence };
     default:
       return { ...next, swap: undefined };
   }

@@ -5,6 +5,7 @@ import type { Env, Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { CopyProgress } from '../../ha/store-status.ts';
+import { DamagedData } from '../../storage/engine.ts';
 import type { Content } from '../content.ts';
 import { Journal } from '../journal.ts';
 import type { EngineLedger } from '../open.ts';
@@ -20,6 +21,8 @@ export type CopierDeps = {
   readonly local: LocalStore;
   readonly follower: Follower;
   readonly peers: Peers;
+  /** A source has sent damaged data, and does not know it. */
+  foundDamage(): void;
   ledger(): EngineLedger;
 };
 
@@ -96,6 +99,11 @@ export class Copier {
     if (follower.gap !== undefined) await orAborted(follower.follow('latest'), signal);
   }
 
+  /** Gives `use` the files of another store, unverified. */
+  borrow(source: string, signal: Signal, use: (content: Content) => Promise<void>): Promise<void> {
+    return this.#fetch(source, undefined, signal, use);
+  }
+
   /** The generation is dropped afterwards, unless `use` has made it the current or the prepared one. */
   async #fetch(
     source: string,
@@ -113,6 +121,7 @@ export class Copier {
       this.#failure = undefined;
     } catch (error) {
       if (signal.aborted) throw signal.reason;
+      if (error instanceof DamagedData) this.#deps.foundDamage();
       this.#failures.set(source, (this.#failures.get(source) ?? 0) + 1);
       this.#failure = `the copy from "${source}" failed: ${messageOf(error)}`;
       throw new Fault(this.#failure, error);
@@ -153,7 +162,7 @@ export class Copier {
       this.#note(source, 'verifying', checked, total);
     };
     if (!(await isIntact(new Journal(local.store.engine, local.store.fence, env, content), step)))
-      throw new Fault('its entries do not match its Merkle tree');
+      throw new DamagedData('its entries do not match its Merkle tree');
   }
 
   #note(source: string, phase: CopyProgress['phase'], done: number, total: number): void {

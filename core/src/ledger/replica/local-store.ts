@@ -14,27 +14,31 @@ import { Journal, type LedgerEnv, type Membership } from '../journal.ts';
 import { decodeDocument, encodeDocument } from '../rows.ts';
 import { LOG_START, type LogPosition } from './commit.ts';
 import type { MemberStore } from './member-store.ts';
+import { OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter } from './own-sum.ts';
 
 /** The row `applied`. `compacted` is the `compact` commit since which the files of its generation were rewritten. */
-export type Applied = { readonly position: LogPosition; readonly compacted: number };
+export type Applied = { readonly position: LogPosition; readonly compacted: number; readonly own?: OwnSum };
+
+type Summed = Required<Applied>;
 
 export class LocalStore {
   readonly store: MemberStore;
   readonly generations: Generations;
   #journal: Journal;
-  #applied: Applied;
+  #applied: Summed;
+  readonly #ownChecks = new Set<OwnCheck>();
   #synced: LogMark;
 
   static async open(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
     const generations = new Generations(store.engine, store.fence, env);
     const { content } = await generations.open();
     const journal = new Journal(store.engine, undefined, env, content, membership);
-    const applied = await readApplied(journal, content);
+    const applied = await summed(await readApplied(journal, content), journal, content);
     await store.sync(content.rows.generation);
     return new LocalStore(store, generations, journal, applied);
   }
 
-  private constructor(store: MemberStore, generations: Generations, journal: Journal, applied: Applied) {
+  private constructor(store: MemberStore, generations: Generations, journal: Journal, applied: Summed) {
     this.store = store;
     this.generations = generations;
     this.#journal = journal;
@@ -78,9 +82,20 @@ export class LocalStore {
     position: LogPosition,
     compacted: number = this.compacted,
   ): Promise<void> {
-    const applied = { position, compacted };
+    const { ownData } = this.#journal.content.rows;
+    const ownWrites = writes.filter(({ key, isInRecord }) => !isInRecord && key.startsWith(ownData));
+    const changes = ownWrites.length === 0 ? [] : await ownChanges(this.#journal, ownWrites);
+    const applied = { position, compacted, own: sumAfter(this.#applied.own, changes) };
     await this.#journal.commit([...writes, this.#rowOf(applied, this.#journal.content)], 'urgent');
     this.#applied = applied;
+    for (const check of this.#ownChecks) check.follow(changes);
+  }
+
+  /** The result says nothing if another generation has become the current one meanwhile. */
+  isOwnIntact(pace: () => Promise<void>): Promise<boolean> {
+    const check = new OwnCheck(this.#applied.own);
+    this.#ownChecks.add(check);
+    return check.run(this.#journal, pace).finally(() => this.#ownChecks.delete(check));
   }
 
   async sync(): Promise<void> {
@@ -90,7 +105,8 @@ export class LocalStore {
   }
 
   /** Makes the generation of `content` the current one, durably. Only within `EngineLedger.replace`. */
-  async switchTo(content: Content, applied: Applied): Promise<void> {
+  async switchTo(content: Content, given: Applied): Promise<void> {
+    const applied = await summed(given, this.#journal, content);
     await this.#journal.commit([this.#rowOf(applied, content)], 'urgent');
     await this.store.sync(content.rows.generation);
     await this.#journal.commit([this.generations.pointerTo(content)], 'urgent');
@@ -118,6 +134,11 @@ export async function readApplied(
   return row === undefined
     ? { position: LOG_START, compacted: 0 }
     : (decodeDocument('applied', row, sha256) as Applied);
+}
+
+/** A generation from a single node, or a staged one, has no sum yet. */
+async function summed(applied: Applied, journal: Journal, { rows }: Content): Promise<Summed> {
+  return { ...applied, own: applied.own ?? (await ownSumOf(journal, rows)) };
 }
 
 function markOf({ position: { sequence, bytes } }: Applied): LogMark {

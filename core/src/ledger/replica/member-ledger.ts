@@ -7,6 +7,7 @@ import type { FencingToken, Key } from '../../storage/engine.ts';
 import type { Content } from '../content.ts';
 import type { Journal } from '../journal.ts';
 import type { Ledger } from '../ledger.ts';
+import type { MemberView } from '../member-view.ts';
 import { EngineLedger } from '../open.ts';
 import type { Follower } from './follower.ts';
 import { isPrepared, notPrepared, prepareSwap } from './swap.ts';
@@ -14,6 +15,7 @@ import { Writer, type WriterDeps } from './writer.ts';
 
 export type MemberLedgerDeps = WriterDeps & {
   readonly follower: Follower;
+  readonly view: MemberView;
   whyNotLead(): string | undefined;
   /** Told when the journal has ended. The store stays open for the next ledger. */
   closed(): void;
@@ -31,6 +33,10 @@ export class MemberLedger extends EngineLedger {
     super(deps.local.journal, deps.local.generations);
     this.#deps = deps;
     this.#journal = deps.local.journal;
+  }
+
+  get member(): MemberView {
+    return this.#deps.view;
   }
 
   get writer(): Writer | undefined {

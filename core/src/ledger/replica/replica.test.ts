@@ -48,7 +48,8 @@ async function threeNodes(t: TestContext) {
       },
       damage(key: string) {
         for (const [path, table] of disk.tables)
-          if (path.endsWith('/data')) table.disk.rows.set(key, utf8('damaged'));
+          if (path.endsWith(key.startsWith('own/') ? '/own' : '/data'))
+            table.disk.rows.set(key, utf8('damaged'));
       },
     };
     return node;
@@ -174,6 +175,75 @@ describe('a replica', () => {
     await env.clock.advance(1000);
     await b.takeOver();
     assert.equal(await valueAt(b.ledger, 'shared/first'), '1');
+  });
+
+  it('finds damage that nobody reads: in an entry, below own/ and in the retained WAL', async (t) => {
+    const { env, start, a, b, c } = await threeNodes(t);
+    const d = await start('d');
+    b.damage('shared/first');
+    c.damage('own/role');
+    for (const path of [...d.disk.files.keys()].filter((name) => name.includes('wal'))) {
+      const bytes = d.disk.bytesOf(path);
+      bytes[String.fromCharCode(...bytes).indexOf('shared/first')] = 0;
+    }
+    await write(a.ledger, { 'own/link': 'key' });
+    await write(a.ledger, { 'own/link': 'another key' });
+    await env.clock.advance(20_000);
+    assert.deepEqual(
+      [a, b, c, d].map(({ peers }) => peers.copySources.length),
+      [0, 2, 2, 2],
+    );
+    assert.equal(await valueAt(b.ledger, 'shared/first'), '1');
+    assert.equal(await valueAt(c.ledger, 'own/role'), 'primary');
+    assert.deepEqual(await d.ledger.read(1, 1e6), await a.ledger.read(1, 1e6));
+  });
+
+  it('checks every member on request', async (t) => {
+    const { env, members, a, b } = await threeNodes(t);
+    b.damage('shared/first');
+    members.isolated.add('c');
+    const check = async () => a.ledger.member?.checkAll()(5000, NEVER);
+    assert.deepEqual(await waitedFor(env, check()), { a: 'intact', b: 'damaged', c: 'unknown' });
+    members.isolated.clear();
+    await env.clock.advance(1000);
+    assert.deepEqual(await waitedFor(env, check()), { a: 'intact', b: 'intact', c: 'intact' });
+  });
+
+  it('becomes whole when every member has different damage, of which only one knows', async (t) => {
+    const { env, a, b, c } = await threeNodes(t);
+    await write(a.ledger, { 'shared/0': '0', 'shared/1': '1', 'shared/2': '2' });
+    const expected = await contents(a.ledger);
+    await waitedFor(env, a.ledger.compact());
+    for (const [at, node] of [a, b, c].entries()) node.damage(`shared/${at}`);
+    await assert.rejects(valueAt(a.ledger, 'shared/0'), DamagedEntry);
+    assert.ok(a.ledger.member?.awaitsCopy());
+    await a.stepDown();
+    await env.clock.advance(3000);
+    for (const { ledger, replica } of [a, b, c]) {
+      assert.deepEqual(await contents(ledger), expected);
+      assert.equal(replica.status()?.state, 'complete');
+    }
+  });
+
+  it('gives damage up only when no member can have the entry', async (t) => {
+    const { env, members, a, b, c } = await threeNodes(t);
+    members.isolated.add('c');
+    for (const node of [a, b, c]) {
+      node.damage('shared/first');
+      await assert.rejects(valueAt(node.ledger, 'shared/first'), DamagedEntry);
+    }
+    await env.clock.advance(2000);
+    assert.deepEqual(a.ledger.member?.untried(), ['c']);
+    members.isolated.clear();
+    await env.clock.advance(2000);
+    assert.deepEqual(a.ledger.member?.untried(), []);
+    await a.ledger.reindex(
+      () => undefined,
+      () => true,
+    );
+    await write(a.ledger, { 'shared/next': '2' });
+    await env.clock.advance(2000);
+    assert.deepEqual(await contents(c.ledger), { 'shared/next': '2' });
   });
 
   it('replaces a store whose last commit a recovery has dropped', async (t) => {

@@ -10,6 +10,7 @@ import { NotActive } from '../../ha/state.ts';
 import type { StoreStatus } from '../../ha/store-status.ts';
 import type { FencingToken } from '../../storage/engine.ts';
 import type { FollowingLedger } from '../ledger.ts';
+import { CheckRequests } from './check-requests.ts';
 import type { CommitLog } from './commit-log.ts';
 import { Copier } from './copier.ts';
 import { Follower } from './follower.ts';
@@ -19,6 +20,9 @@ import { MemberLedger } from './member-ledger.ts';
 import type { MemberStore, StoreCopy } from './member-store.ts';
 import type { Peer, Peers, ReplicaService } from './peers.ts';
 import { hasMajority, isSource, LOG_LIMITS, type LogLimits } from './retention.ts';
+import { Salvage } from './salvage.ts';
+import { Scrub } from './scrub.ts';
+import { memberView } from './view.ts';
 
 export type ReplicaDeps = {
   readonly env: Env;
@@ -32,6 +36,9 @@ type Parts = {
   readonly local: LocalStore;
   readonly follower: Follower;
   readonly copier: Copier;
+  readonly scrub: Scrub;
+  readonly requests: CheckRequests;
+  readonly salvage: Salvage;
   ledger: MemberLedger;
 };
 
@@ -111,10 +118,10 @@ export class Replica implements ReplicaService {
 
   status(): StoreStatus | undefined {
     if (this.#parts === undefined) return undefined;
-    const { local, follower, copier } = this.#parts;
+    const { local, follower, copier, scrub, requests } = this.#parts;
     const { gap, failure, isAnchored } = follower;
     if (!isAnchored && gap === undefined && copier.progress === undefined) return undefined;
-    const damage = damageOf(local);
+    const damage = scrub.damage();
     const state =
       gap !== undefined || !isAnchored ? 'incomplete' : damage === undefined ? 'complete' : 'damaged';
     const needsCopy = state !== 'complete' || copier.wantedSwap() !== undefined;
@@ -123,17 +130,24 @@ export class Replica implements ReplicaService {
       problem: [gap ?? damage, failure, needsCopy && copier.failure].filter(Boolean).join('; ') || undefined,
       applied: local.position.sequence,
       root: local.journal.content.head.root,
+      walIndex: local.journal.content.head.index,
       synced: local.synced,
+      swapped: local.position.swapped,
       prepared: local.store.prepared()?.id,
       compacted: local.compacted,
       copy: copier.progress,
+      unindexed: scrub.unindexed,
+      checkWanted: requests.wanted,
+      checks: requests.answers,
     };
   }
 
   async exportCopy(swapId: string | undefined): Promise<StoreCopy> {
     const { local, ledger } = await this.#opening;
     if (swapId === undefined) {
-      if (this.status()?.state !== 'complete') throw new Fault('the data of that node is not complete');
+      // The receiver verifies it, and may need only the intact entries of a damaged one.
+      if ((this.status()?.state ?? 'incomplete') === 'incomplete')
+        throw new Fault('the data of that node is not complete');
       return local.store.exportCopy(local.journal);
     }
     const { offered } = ledger;
@@ -166,20 +180,38 @@ export class Replica implements ReplicaService {
     const ledger = () => parts.ledger;
     const follower = new Follower(local, log, ledger);
     const [nodes, whyNotLead] = [() => this.#nodes(), () => this.whyNotLead()];
+    const requests = new CheckRequests(env, nodes);
+    const copier = new Copier({ env, local, follower, peers, ledger, foundDamage: () => requests.ask() });
+    const salvage = new Salvage({ env, local, peers, copier });
+    const view = memberView({ env, local, follower, peers, requests, salvage, status: () => this.status() });
     const closed = () => {
       if (this.#scope.signal.aborted) return;
       local.renewJournal();
       parts.ledger = newLedger();
     };
     const newLedger = () => {
-      const next = new MemberLedger({ env, local, log, peers, limits, follower, nodes, whyNotLead, closed });
+      const next = new MemberLedger({
+        env,
+        local,
+        log,
+        peers,
+        limits,
+        follower,
+        nodes,
+        view,
+        whyNotLead,
+        closed,
+      });
       next.sweep();
       return next;
     };
     const parts: Parts = {
       local,
       follower,
-      copier: new Copier({ env, local, follower, peers, ledger }),
+      copier,
+      requests,
+      salvage,
+      scrub: new Scrub({ env, local, peers, requests }),
       ledger: newLedger(),
     };
     this.#parts = parts;
@@ -202,12 +234,21 @@ export class Replica implements ReplicaService {
     if (local.compacted < local.position.compact)
       jobs.start(JOBS.compact, (signal) => orAborted(ledger.compactFiles(), signal));
     if (local.hasObsoletePrepared()) jobs.start(JOBS.drop, () => dropPrepared(parts));
+    this.#startChecks(parts);
     if (writer !== undefined) {
       jobs.start(JOBS.trim, (signal) => orAborted(writer.trim(), signal));
       return;
     }
     if (this.#isReadDue(parts)) jobs.start(JOBS.follow, (signal) => this.#follow(parts, signal));
     this.#startCopy(parts);
+  }
+
+  #startChecks({ follower, scrub, salvage, requests }: Parts): void {
+    requests.review();
+    if (!follower.isAnchored || follower.gap !== undefined) return;
+    scrub.startDue(this.#jobs);
+    const source = salvage.source();
+    if (source !== undefined) this.#jobs.start(JOBS.copy, (signal) => salvage.run(source, signal));
   }
 
   #isReadDue({ local, follower }: Parts): boolean {
@@ -229,9 +270,9 @@ export class Replica implements ReplicaService {
   }
 
   /** A damaged store fetches the files of a swap first: they replace it too, and the writer waits for them. */
-  #startCopy({ local, follower, copier }: Parts): void {
+  #startCopy({ scrub, follower, copier }: Parts): void {
     const swap = follower.isAnchored && follower.gap === undefined ? copier.wantedSwap() : undefined;
-    const reason = follower.gap ?? damageOf(local);
+    const reason = follower.gap ?? scrub.damage();
     if (
       swap !== undefined &&
       this.#deps.peers.list().some(({ id, isLive }) => id === swap.source && isLive)
@@ -251,11 +292,6 @@ export class Replica implements ReplicaService {
       ...peers.list(),
     ];
   }
-}
-
-function damageOf({ journal: { integrity } }: LocalStore): string | undefined {
-  if (integrity.isIndexLost) return 'the Merkle root of this node differs from that of the cluster';
-  return integrity.isDamaged ? 'the stored data of this node is damaged' : undefined;
 }
 
 async function dropPrepared({ local, ledger }: Parts): Promise<void> {
