@@ -12,7 +12,7 @@ import type { SOCKETS } from './sockets.ts';
 export const ALPN = 'holdfast-raft-1';
 const DIAL_MS_MAX = 3000;
 
-export type Channel = keyof typeof SOCKETS | 'status';
+export type Channel = keyof typeof SOCKETS | 'status' | 'copy';
 
 export type Dialled = Remote & { readonly socket: TLSSocket };
 

@@ -1,6 +1,7 @@
 /** What a node needs to take part in a Raft cluster, and what it gets. */
 import type { Env } from '@holdfast/core/base/env';
 import type { RaftCandidate, RaftCluster } from '@holdfast/core/ha/raft';
+import type { Peers } from '@holdfast/core/ledger/replica/peers';
 import type { Need } from '@holdfast/core/storage/engine';
 import type { ClusterPort } from '../../cluster/port.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
@@ -23,6 +24,7 @@ export interface RaftMember {
   /** Its calls fail while no member with a quorum has started: etcd serves nothing until it has seen one. */
   readonly client: EtcdClient;
   readonly cluster: RaftCluster;
+  readonly replicaPeers: Peers;
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
   /** Whether this `node_id`, at this host and port, is this process or one that it has accepted. */

@@ -11,6 +11,7 @@ import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import { text } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { StoreStatus } from '@holdfast/core/ha/store-status';
 import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
 import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './claim.ts';
@@ -70,6 +71,7 @@ type Link = {
   warnedAt?: number;
   /** Undefined after a failed exchange. */
   report?: Report | undefined;
+  store?: StoreStatus | undefined;
   problem?: string | undefined;
   refusal?: string | undefined;
 };
@@ -106,6 +108,11 @@ export class Peers {
 
   reportOf(pin: string): Report | undefined {
     return this.#links.get(pin)?.report;
+  }
+
+  /** From its last report, also if it has been silent since. */
+  lastStoreOf(pin: string): StoreStatus | undefined {
+    return this.#links.get(pin)?.store;
   }
 
   /** Whether an accepted process has this `cluster_addr`. */
@@ -352,6 +359,7 @@ export class Peers {
     if (link.report === undefined) log.write('info', 'connected to Raft peer', this.#named(pin));
     [link.report, link.problem, link.answeredAt] = [report, undefined, clock.monotonic()];
     link.refusal = undefined;
+    link.store = report.store;
   }
 
   #failed(pin: string, link: Link, error: unknown): void {

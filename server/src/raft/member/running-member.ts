@@ -5,6 +5,7 @@ import type { Listener } from '@holdfast/core/replication/link/network';
 import type { Need } from '@holdfast/core/storage/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
+import { ReplicaPeers } from '../log/replica-peers.ts';
 import type { Dialler } from './dialler.ts';
 import { type MemberState, peersFile } from './directory.ts';
 import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
@@ -41,6 +42,7 @@ export class RunningMember implements RaftMember {
   readonly store: RegistryStore;
   readonly local: LocalMember;
   readonly peers: Peers;
+  readonly replicaPeers: ReplicaPeers;
   readonly tunnels: Tunnels;
   readonly #options: MemberOptions;
   readonly #sockets: string;
@@ -89,6 +91,7 @@ export class RunningMember implements RaftMember {
     this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });
     this.cluster = new Membership({ options, roster, store, peers: this.peers, report });
     const { local, peers, tunnels } = this;
+    this.replicaPeers = new ReplicaPeers({ options, roster, peers, tunnels });
     this.#recovery = request && new Recovery({ options, roster, store, local, peers, dialler }, request);
     this.#participation = new Participation({ options, roster, store, peers, tunnels });
     this.#setEndpoints();
@@ -103,6 +106,7 @@ export class RunningMember implements RaftMember {
       this.tunnels.services(
         (channel) => this.local.open(channel),
         (socket, caller) => this.peers.accept(socket, caller),
+        (socket, caller) => this.replicaPeers.accept(socket, caller),
       ),
     );
   }
@@ -268,6 +272,7 @@ export class RunningMember implements RaftMember {
       disk: this.#disk,
       raft,
       hasLeader: hasLeader(status),
+      store: this.replicaPeers.status,
       recovery: this.#recovery?.report,
     };
   }

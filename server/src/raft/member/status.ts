@@ -2,6 +2,7 @@
 import type { TLSSocket } from 'node:tls';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { StoreStatus } from '@holdfast/core/ha/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import type { Claim, Objection } from './claim.ts';
 import type { Disk } from './disk-room.ts';
@@ -18,6 +19,8 @@ export type Report = {
   /** Undefined while its etcd does not answer. */
   readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
   readonly hasLeader: boolean;
+  /** Undefined until its store has been compared with the log. Version 0.2.0 has none. */
+  readonly store?: StoreStatus | undefined;
   /** Set while it recovers with `peers.json`. */
   readonly recovery?: { readonly listed: readonly string[]; readonly end: LogEnd } | undefined;
 };

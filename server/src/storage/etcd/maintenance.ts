@@ -34,7 +34,8 @@ const RETRY_MS = 10_000;
 const WARN_MS = 3_600_000;
 
 export type MaintenanceOptions = {
-  readonly engine: Pick<EtcdEngine, 'limitGrowth' | 'isWriter'>;
+  /** Absent where etcd keeps only a commit log. */
+  readonly engine?: Pick<EtcdEngine, 'limitGrowth' | 'isWriter'> | undefined;
   readonly env: Pick<Env, 'log' | 'metrics'>;
   /** The members' `--quota-backend-bytes`. Otherwise it is known only from etcd 3.6, which reports it. */
   readonly quotaBytes?: number | undefined;
@@ -139,7 +140,7 @@ class Maintainer {
     const { endpoints } = this.#client;
     const members = await this.#measure(endpoints.filter(({ local }) => local === true));
     // A node that neither writes nor maintains needs only its own member's sizes, for the metrics.
-    if (members.length === 0 || members.some(isLocalLeader) || this.#options.engine.isWriter)
+    if (members.length === 0 || members.some(isLocalLeader) || this.#options.engine?.isWriter)
       members.push(...(await this.#measure(endpoints.filter(({ local }) => local !== true))));
     if (members.length === 0) return undefined;
     const reported = members.map(({ dbSizeQuota }) => dbSizeQuota).filter((quota) => quota > 0);
@@ -190,7 +191,7 @@ class Maintainer {
     env.metrics.gauge('vault.etcd.limit_bytes', limit);
     // Only a defragmentation shrinks the file, so its size stops writes only where one will follow.
     const fileRoom = this.#options.readOnly === true ? quota : quota * ALARMING_PART - size;
-    engine.limitGrowth(
+    engine?.limitGrowth(
       Math.min(limit - inUse, fileRoom),
       `the database has reached its size limit of ${Math.round(limit / MIB)} MiB`,
     );
