@@ -84,11 +84,14 @@ test('an append whose answer is lost is stored once', async () => {
   assert.deepEqual((await log.read(1, ALL, 'latest')).commits, [SMALL, SMALL]);
 });
 
-test('a retreat rejects a waiting append as unknown, and spends the fence', async () => {
+test('an unknown outcome is pursued until a retreat, which spends the fence', async () => {
   const { world, log, append } = await writing();
   world.behavior = at(commitKey(1), () => NO_ANSWER);
-  world.after(10, () => log.retreat());
-  await assert.rejects(world.run(append(1)), /did not confirm/);
+  const rejected = assert.rejects(append(1), /did not confirm/);
+  await world.pass(80_000);
+  assert.ok(log.isWriter);
+  log.retreat();
+  await rejected;
   await assert.rejects(append(1), FencedError);
 });
 

@@ -16,15 +16,14 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { WriteStop } from '../../storage/etcd/write-stop.ts';
 import { takeOver, type Waiting, write } from '../../storage/etcd/writer.ts';
-import { AWAY_MS_MAX, STILL_AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
 import type { LogBounds, Turn } from '../../storage/turn.ts';
 import { boundsIn } from './format.ts';
 import { commitKey, deleteCommits, deleteParts, encodeStored, partKey, partsOf, WRITER_KEY } from './keys.ts';
 import { DamagedLog, LogReader } from './read.ts';
 
-/** An election takes a second. A read that waits much longer has no quorum behind it. */
-const READ_MS_MAX = 2500;
-const READ_REPEAT_MS = 300;
+/** How long a write waits for a member once writes are refused, so that requests do not pile up, ms. */
+const STILL_AWAY_MS_MAX = 3000;
 /** etcd applies one transaction at a time, so an append waits for the deletion of this many commits. */
 const TRIM_COMMITS_MAX = 2048;
 
@@ -36,7 +35,6 @@ export type LogOptions = {
   readonly erase?: () => Promise<boolean>;
   /** A member gave a damaged log. It need not be the local one. */
   readonly onDamage?: (reason: string) => void;
-  readonly performanceMultiplier?: number | undefined;
 };
 
 export type EtcdCommitLog = CommitLog & { readonly isWriter: boolean };
@@ -49,7 +47,6 @@ export function etcdCommitLog(client: EtcdClient, options: LogOptions = {}): Etc
 class EtcdLog implements EtcdCommitLog {
   readonly #client: EtcdClient;
   readonly #options: LogOptions;
-  readonly #multiplier: number;
   readonly #reader: LogReader;
   readonly #stop: WriteStop;
   readonly #writes = new Mutex();
@@ -63,11 +60,7 @@ class EtcdLog implements EtcdCommitLog {
   constructor(client: EtcdClient, options: LogOptions) {
     this.#client = client;
     this.#options = options;
-    this.#multiplier = options.performanceMultiplier ?? 1;
-    this.#reader = new LogReader(client, {
-      timeoutMs: READ_MS_MAX * this.#multiplier,
-      repeatAfterMs: READ_REPEAT_MS * this.#multiplier,
-    });
+    this.#reader = new LogReader(client);
     this.#stop = new WriteStop(options.log);
   }
 
@@ -94,15 +87,15 @@ class EtcdLog implements EtcdCommitLog {
       const { last } = boundsIn(this.#turnOf(fence));
       if (sequence !== last + 1)
         throw new FencedError(`commit ${sequence} does not follow the Raft log, which ends at ${last}`);
-      const diskFull = this.#options.noRoom?.(need);
-      if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
+      this.#requireRoom(need);
       try {
         await this.#append(sequence, commit, fence);
       } catch (error) {
         this.#hasLeftovers = true;
-        throw error instanceof EtcdProblem
-          ? this.#stop.refuse(error.message, 'etcd is writable again')
-          : error;
+        if (!(error instanceof EtcdProblem)) throw error;
+        // etcd exits when its disk is full.
+        this.#requireRoom('ordinary');
+        throw this.#stop.refuse(error.message, 'etcd is writable again');
       }
       if (need === 'ordinary') this.#stop.end();
     });
@@ -181,7 +174,13 @@ class EtcdLog implements EtcdCommitLog {
     return this.#turn;
   }
 
+  #requireRoom(need: Need): void {
+    const diskFull = this.#options.noRoom?.(need);
+    if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
+  }
+
+  /** To give up on an unknown outcome would end the active role, and reads with it. The lease ends a node that is cut off. */
   #waiting(timeoutMs: number): Waiting {
-    return { timeoutMs, signal: this.#retreated.signal, multiplier: this.#multiplier };
+    return { timeoutMs, signal: this.#retreated.signal, unsureMsMax: Number.POSITIVE_INFINITY };
   }
 }

@@ -4,7 +4,6 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { LogConsistency, LogPage } from '@holdfast/core/ledger/replica/commit-log';
 import { type KeyValue, type Request, revisionOf } from '../../storage/etcd/api.ts';
-import type { CallOptions } from '../../storage/etcd/call.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { PART_BYTES } from '../../storage/etcd/layout.ts';
 import { turnIn } from '../../storage/etcd/writer.ts';
@@ -12,6 +11,8 @@ import { type LogBounds, MalformedTurn } from '../../storage/turn.ts';
 import { boundsIn } from './format.ts';
 import { commitKey, decodeStored, INLINE_BYTES_MAX, partKey, type Stored, WRITER_KEY } from './keys.ts';
 
+/** An election takes a second. A read that waits much longer has no quorum behind it. */
+const READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
 /** etcd holds several copies of a response while it sends it. */
 const RESPONSE_BYTES_MAX: number = 2 * 1024 * 1024;
 
@@ -23,11 +24,9 @@ type Part = { readonly sequence: number; readonly index: number; readonly bytes:
 
 export class LogReader {
   readonly #client: EtcdClient;
-  readonly #options: CallOptions;
 
-  constructor(client: EtcdClient, options: CallOptions) {
+  constructor(client: EtcdClient) {
     this.#client = client;
-    this.#options = { ...options, repeatable: true };
   }
 
   async read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage> {
@@ -61,8 +60,8 @@ export class LogReader {
   async #range(range: Request<'range'>, consistency: LogConsistency, revisionMin = 0): Promise<Found> {
     const ranges = [{ key: WRITER_KEY }, range];
     const response = await (consistency === 'latest'
-      ? this.#client.txn({ success: ranges.map((each) => ({ range: each })) }, this.#options)
-      : this.#client.ranges(ranges, { ...this.#options, revisionMin }));
+      ? this.#client.txn({ success: ranges.map((each) => ({ range: each })) }, READ)
+      : this.#client.ranges(ranges, { ...READ, revisionMin }));
     const [writer = [], kvs = []] = response.responses.map((result) => result.range?.kvs);
     try {
       return { bounds: boundsIn(turnIn(writer[0])), kvs, revision: revisionOf(response) };

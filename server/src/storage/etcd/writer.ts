@@ -33,8 +33,8 @@ export type Written = { readonly turn: Turn; readonly revision: number };
 export type Waiting = {
   readonly timeoutMs: number;
   readonly signal: Signal;
-  /** `performance_multiplier`: scales the time before a transaction is sent again. */
-  readonly multiplier?: number;
+  /** How long an unknown outcome is pursued. */
+  readonly unsureMsMax?: number;
 };
 
 /** What a takeover writes with its turn. 'leave' keeps the present writer. */
@@ -89,6 +89,7 @@ export async function write(
   };
   const bytes = operations.reduce((sum, operation) => sum + sizeOf(operation), 0);
   const options = repeated(waiting, bytes);
+  const { unsureMsMax = UNSURE_MS_MAX } = waiting;
   const begun = client.time.now();
   let unsure = false;
   const onUnsure = () => {
@@ -110,7 +111,7 @@ export async function write(
         else unsure ||= !isSame(turnIn(found.kvs[0]), turn);
       }
       if (!unsure) throw error;
-      const isOver = waiting.signal.aborted || client.isClosed || client.time.now() - begun > UNSURE_MS_MAX;
+      const isOver = waiting.signal.aborted || client.isClosed || client.time.now() - begun > unsureMsMax;
       if (isOver || error.kind === 'refused') {
         throw new Fault(`etcd did not confirm whether it stored the last writes: ${error.message}`, error);
       }
@@ -135,7 +136,7 @@ function ofRows(found: Turn): Succession {
   return {};
 }
 
-function repeated({ timeoutMs, signal, multiplier = 1 }: Waiting, bytes = 0): CallOptions {
-  const repeatAfterMs = multiplier * (REPEAT_MS + (bytes / 1024) * REPEAT_MS_PER_KIB);
+function repeated({ timeoutMs, signal }: Waiting, bytes = 0): CallOptions {
+  const repeatAfterMs = REPEAT_MS + (bytes / 1024) * REPEAT_MS_PER_KIB;
   return { timeoutMs, signal, repeatable: true, repeatAfterMs };
 }
