@@ -42,6 +42,8 @@ export type ClusterNodeDeps = {
 export interface ClusterNode extends Vault {
   /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
   storeWentBack(reason: string): void;
+  /** See `LeaderLoop.reopen`. */
+  reopen(): Promise<void>;
 }
 
 /** Opens the storage and starts as a sealed standby. The storage stays open when the node is closed. */
@@ -98,6 +100,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
     cors: () => vault().cors?.(),
     uiHeaders: () => vault().uiHeaders?.(),
     storeWentBack: (reason) => loop.storeWentBack(reason),
+    reopen: () => loop.reopen(),
     close: () => loop.close(),
   };
 }

@@ -32,14 +32,17 @@ type Term = { readonly lease: Lease; readonly init?: InitRequest | undefined; re
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
 
 const SHUTTING_DOWN = 'this node is shutting down';
+const REOPENING = 'this node is reopening its storage';
 /** Reasons that an operator caused. All others are logged as warnings. */
-const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN]);
+const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN, REOPENING]);
 
 export class LeaderLoop {
   readonly #deps: LeaderLoopDeps;
   readonly #log: Log;
   readonly #scope = createScope();
   #state: ClusterState;
+  #campaign: Scope | undefined;
+  #reopening: PromiseWithResolvers<void> | undefined;
 
   constructor(deps: LeaderLoopDeps, instance: Instance) {
     this.#deps = deps;
@@ -79,22 +82,48 @@ export class LeaderLoop {
     else this.#state.leadership.end('restarting', reason);
   }
 
+  /** Resolves when a vault over a new ledger has replaced the current one. An active node finishes its requests, and keeps the lease. */
+  reopen(): Promise<void> {
+    this.#reopening ??= Promise.withResolvers();
+    if (this.#state.kind === 'standby') void this.#campaign?.end();
+    else this.#state.leadership.end('restarting', REOPENING);
+    return this.#reopening.promise;
+  }
+
   #become(next: ClusterState): void {
     assertTransition(this.#state.kind, next.kind);
     const replaced = next.instance !== this.#state.instance;
     assert(
       replaced === (next.kind === 'standby'),
-      'a vault is replaced exactly when its node has stepped down',
+      'a vault is replaced exactly when its node becomes a standby',
     );
     this.#state = next;
     this.#deps.consensus?.setActive(next.kind === 'taking-over' || next.kind === 'active');
-    if (replaced) next.instance.vault.core.seal.start();
+    if (!replaced) return;
+    next.instance.vault.core.seal.start();
+    this.#reopening?.resolve();
+    this.#reopening = undefined;
   }
 
   async #run(signal: Signal): Promise<void> {
     for (let kept: Term | undefined; !signal.aborted; ) {
-      const term = kept ?? (await this.#deps.election.campaign(this.#state.instance, signal));
+      const term = kept ?? (await this.#standBy(signal));
       kept = await this.#lead(term, signal);
+    }
+  }
+
+  async #standBy(signal: Signal): Promise<Term> {
+    for (;;) {
+      if (this.#reopening !== undefined) await this.#replaceVault(signal);
+      const campaign = createScope(signal);
+      this.#campaign = campaign;
+      try {
+        return await this.#deps.election.campaign(this.#state.instance, campaign.signal);
+      } catch (error) {
+        if (signal.aborted || !campaign.signal.aborted) throw error;
+      } finally {
+        void campaign.end();
+      }
     }
   }
 
@@ -121,6 +150,7 @@ export class LeaderLoop {
     const { leadership } = leading;
     const shutDown = () => leadership.end('resigning', SHUTTING_DOWN);
     if (signal.aborted) shutDown();
+    if (this.#reopening !== undefined) leadership.end('restarting', REOPENING);
     signal.addEventListener('abort', shutDown, { once: true });
     const setupFailed = stopwatch(this.#deps.env, 'vault.core.leadership_setup_failed');
     const leadershipLost = stopwatch(this.#deps.env, 'vault.core.leadership_lost');
@@ -159,18 +189,28 @@ export class LeaderLoop {
 
   async #stepDown(leading: Leading, signal: Signal): Promise<void> {
     const { storage, membership } = this.#deps;
-    const { instance, leadership } = leading;
+    const { leadership } = leading;
     assert(leadership.status !== 'held', 'a node steps down only after its leadership has ended');
     this.#become({ kind: 'stepping-down', ...leading });
     // Requests in flight end sooner when they stop waiting for a storage that takes no commit from this node.
-    if (leadership.status !== 'resigning') storage.retreat();
-    const rootKey = await instance.vault.core.seal.retire();
-    try {
-      storage.retreat();
-      await instance.ledger.close();
+    const isOrderly =
+      leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
+    if (!isOrderly) storage.retreat();
+    await this.#replaceVault(signal, async () => {
       if (leadership.status !== 'restarting') await this.#release(leadership);
       membership.forgetLeader();
-      this.#become({ kind: 'standby', instance: await this.#reopen(instance.ledger, rootKey, signal) });
+    });
+  }
+
+  async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {
+    const { vault, ledger } = this.#state.instance;
+    const retire = () => vault.core.seal.retire();
+    const rootKey = await (this.#reopening === undefined ? retire() : vault.node.drainRequests(retire));
+    try {
+      this.#deps.storage.retreat();
+      await ledger.close();
+      await between?.();
+      this.#become({ kind: 'standby', instance: await this.#reopen(ledger, rootKey, signal) });
     } finally {
       if (rootKey !== undefined) wipe(rootKey);
     }

@@ -12,10 +12,17 @@ export type NodeInfo = {
   readonly version: string;
 };
 
+/** How far a node is with its copy of the rows of 0.2.0 (`raft/upgrade`). `detail` is for operators. */
+export type ConversionReport = {
+  readonly state: 'copying' | 'ready' | 'blocked' | 'damaged';
+  readonly detail: string;
+};
+
 /** A node's heartbeat. Nodes of earlier versions report neither `sealed` nor the `features` that they support. */
 export type Echo = NodeInfo & {
   readonly sealed?: boolean;
   readonly features?: readonly string[];
+  readonly conversion?: ConversionReport;
   readonly servesReads?: true;
   /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/read-grants.ts`). */
   readonly readsAsked?: { readonly id: string; readonly time: number };

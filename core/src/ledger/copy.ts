@@ -110,7 +110,7 @@ export async function copyStorage(
 }
 
 /** What `destination` stores of these rows of a source. Index rows are made anew, since only some engines have them. */
-export function rowsFor(
+function rowsFor(
   destination: Pick<StorageEngine, 'folders'>,
   writes: readonly Write[],
   rows: RowKeys,
@@ -121,7 +121,7 @@ export function rowsFor(
 }
 
 /** A page that begins at `from`, with a row for each retained WAL entry and no others: the embedded store takes only consecutive ones. */
-function withWholeLog(
+export function withWholeLog(
   page: readonly Entry[],
   from: Key,
   rows: RowKeys,
@@ -228,11 +228,7 @@ async function compare(
 }
 
 /** Whether the data below own/, which no Merkle root covers, is the same in both. */
-export async function compareOwnRows(
-  source: Readable,
-  destination: Readable,
-  rows: RowKeys,
-): Promise<boolean> {
+async function compareOwnRows(source: Readable, destination: Readable, rows: RowKeys): Promise<boolean> {
   const copies = entriesOf(destination, rows.dataRow('own/'));
   for await (const entry of entriesOf(source, rows.dataRow('own/'))) {
     if (!isSame(entry, (await copies.next()).value)) return false;

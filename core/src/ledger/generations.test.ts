@@ -6,7 +6,6 @@ import { testEnv, untilIdle } from '../base/testing/env.ts';
 import type { Range } from '../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import { Conflict, type Ledger } from './ledger.ts';
-import { ChangeTracker } from './live-copy.ts';
 import { followLedger } from './open.ts';
 import { contents, failingAt, heldEngine, open, rowsOf, valueAt, write } from './testing/world.ts';
 
@@ -209,9 +208,9 @@ it('a takeover reads no range that covers the current generation', async () => {
   const { ledger, disk } = await open();
   await write(ledger, { 'shared/a': '1' });
   await ledger.close();
-  const engine = new ChangeTracker(memoryEngine('raft', disk));
+  const engine = memoryEngine('raft', disk);
   const follower = await followLedger(engine, testEnv());
-  const { range } = engine;
+  const range = engine.range.bind(engine);
   const ranges: Range[] = [];
   engine.range = (asked) => {
     ranges.push(asked);

@@ -139,13 +139,15 @@ test("a removed node seals and says so, with Vault's statuses", async () => {
   await raft.close();
 });
 
-test("a member's files beside an embedded engine that does not know them are never discarded", async () => {
+test("neither a member's files nor its data are discarded because the other is missing", async () => {
   const { raft, b } = await pair();
   raft.machine('c').member = raft.machine('b').member;
   await assert.rejects(raft.start('c'), /has the files of a Raft member/);
   assert.notEqual(raft.machine('c').member, undefined);
   raft.kill(b);
   raft.machine('b').member = undefined;
-  assert.equal((await raft.start('b')).state, 'uninitialized');
+  await assert.rejects(raft.start('b'), /"raft\/member.json" is missing/);
+  raft.machine('b').member = raft.machine('a').member;
+  assert.equal((await raft.submitKeys(await raft.start('b'))).json['sealed'], false);
   await raft.close();
 });

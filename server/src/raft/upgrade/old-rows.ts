@@ -1,0 +1,31 @@
+/** The rows that a cluster of 0.2.0 keeps in its etcd, for `core/src/raft/upgrade`. */
+import type { OldRows } from '@holdfast/core/raft/host';
+import { withPrefix } from '../../storage/etcd/api.ts';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import type { EtcdEngine } from '../../storage/etcd/engine.ts';
+import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
+import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
+import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { formatOf, raiseToLog } from '../log/format.ts';
+
+export type EtcdRows = OldRows & { readonly engine: EtcdEngine };
+
+export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type'>): EtcdRows {
+  const engine = openEtcdEngine(client, { ...options, type: 'raft' });
+  const layout = new Layout(RAFT_PREFIX);
+  const largeValues = [layout.large, withPrefix(`${RAFT_PREFIX}part/`)];
+  return {
+    engine,
+    async raise() {
+      if ((await formatOf(client)) === 'log') return;
+      await raiseToLog(client, await engine.acquire()).finally(() => engine.retreat());
+    },
+    async delete(from, to) {
+      const spans = [{ key: layout.row(from), rangeEnd: layout.row(to) }, ...largeValues];
+      await client.txn(
+        { success: spans.map((span) => ({ delete: span })) },
+        { timeoutMs: AWAY_MS_MAX, repeatable: true },
+      );
+    },
+  };
+}
