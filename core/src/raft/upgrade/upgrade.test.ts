@@ -164,7 +164,10 @@ test('a dead node blocks the conversion until it is upgraded, and later takes a 
   const raft = await OldCluster.of('a', 'b', 'c');
   raft.kill(raft.node('c'));
   await raft.untilWarning(/node "c" last ran an earlier version and does not respond/);
-  assert.ok(logOf(raft.node('a'), /conversion .* is waiting.*remove-peer/).length > 0);
+  await raft.until(
+    'it is logged',
+    () => logOf(raft.node('a'), /conversion .* is waiting.*remove-peer/).length > 0,
+  );
   const deletion = Promise.withResolvers<void>();
   raft.machine('a').onStep = (step) => (step === 'after deleting rows' ? deletion.promise : undefined);
   raft.upgrade('c');
