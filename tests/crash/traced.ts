@@ -40,8 +40,14 @@ export class Tracer {
 
   /** Ends the traced process. It may be started again. */
   async stop(node: ClusterNode, signal: NodeJS.Signals): Promise<void> {
-    const end = new RegExp(`^${node.pid} +\\d+\\.\\d+ \\+\\+\\+ (?:exited|killed)`, 'm');
+    const { pid } = node;
     await node.stop(signal);
+    await this.ended(pid);
+  }
+
+  /** Takes the trace of a process that has ended. */
+  async ended(pid: number | undefined): Promise<void> {
+    const end = new RegExp(`^${pid} +\\d+\\.\\d+ \\+\\+\\+ (?:exited|killed)`, 'm');
     await until('strace has written all', async () => end.test(await lastBytes(this.#output)));
     const lines: string[] = [];
     for await (const line of createInterface({ input: createReadStream(this.#output, 'latin1') }))

@@ -9,6 +9,7 @@ import type { Signal } from '../base/env.ts';
 import { SWEEP_ROWS_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
 import {
+  DamagedData,
   type FencingToken,
   type Key,
   type Need,
@@ -17,7 +18,7 @@ import {
   type Write,
 } from '../storage/engine.ts';
 import { type Content, emptyContent, featuresIn, type HeadDocument, headRow } from './content.ts';
-import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
+import { EPOCHS_KEY, storedEpochs } from './epochs.ts';
 import { FEATURES, unsupported } from './features.ts';
 import type { LedgerEnv } from './journal.ts';
 import { PagedIndex } from './pages/paged-index.ts';
@@ -144,6 +145,10 @@ export class Generations {
 
   /** The first row of each generation that is not live. No range covers a live one, because etcd would count all its rows. */
   async #others(): Promise<readonly (readonly [Key, number])[]> {
+    // A range would fail in a damaged folder.
+    const folders = this.#engine.folders?.list().filter((generation) => !this.#live.has(generation));
+    if (folders !== undefined)
+      return folders.map((generation) => [new RowKeys(generation).prefix, generation]);
     const found: (readonly [Key, number])[] = [];
     const live = [...this.#live].map((generation) => new RowKeys(generation).prefix).sort();
     let from = GENERATIONS;
@@ -185,11 +190,11 @@ export class Generations {
   async #load(rows: RowKeys): Promise<Content> {
     const sha256 = this.#sha256;
     const document = await readHead(this.#engine, rows, sha256);
-    if (document === undefined) throw new Fault('the head row of the current generation is missing');
+    if (document === undefined) throw new DamagedData('the head row of the current generation is missing');
     const { head, repairing, damaged } = document;
     const oldest = await this.#oldestOf(rows, document);
     const stored = await this.#engine.get(rows.dataRow(EPOCHS_KEY));
-    const epochs = stored === undefined ? [] : decodeEpochs(stored);
+    const epochs = stored === undefined ? [] : storedEpochs(stored);
     const features = featuresIn(document);
     const empty = emptyContent(rows.generation, sha256);
     return this.#paged({ ...empty, head, oldest, repairing, damaged, epochs, features });

@@ -15,7 +15,7 @@ import { assert } from '../base/assert.ts';
 import { briefConcat } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Key, Write } from '../storage/engine.ts';
+import { DamagedData, type Key, type Write } from '../storage/engine.ts';
 import type { EncodedRecord, KeyClass } from './ledger.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
@@ -140,7 +140,7 @@ export function encodeDocument(document: unknown, sha256: Sha256): Bytes {
 export function decodeDocument(name: string, row: Bytes, sha256: Sha256): unknown {
   const body = row.subarray(HASH_BYTES);
   if (row.length <= HASH_BYTES || !equalConstantTime(sha256(body), row.subarray(0, HASH_BYTES))) {
-    throw new Fault(`the row "${name}" of the ledger is damaged: its hash differs`);
+    throw new DamagedData(`the row "${name}" of the ledger is damaged: its hash differs`);
   }
   return JSON.parse(text(body));
 }

@@ -83,6 +83,8 @@ export type WalPosition = { readonly segment: number; readonly offset: number };
 export interface GenerationFolder {
   readonly volume: Volume;
   readonly path: string;
+  /** Whether a table of a member is too damaged to take rows. */
+  readonly isDamaged: boolean;
   /** Behind the last commit. */
   position(): WalPosition;
   /** The replicated entries that were written since `from`, commit by commit. Undefined when the WAL no longer reaches back. */
@@ -103,6 +105,8 @@ export interface GenerationFolder {
 
 export interface GenerationFolders {
   readonly volume: Volume;
+  /** The open generations. */
+  list(): readonly number[];
   isOpen(generation: number): boolean;
   /** As `GenerationFolder.hasRoom`. True while no generation is open. */
   hasRoom(bytes: number): Promise<boolean>;

@@ -65,6 +65,9 @@ const RETRY_MS_MAX = 60_000;
 /** Most bytes that stand in LevelDB's log only while room is short. */
 const UNFLUSHED_BYTES_MAX = MIB;
 
+/** LevelDB names the kind of a status first. A read beyond the end of a mapped table is an invalid argument. */
+const DAMAGE = /^Corruption|\.(ldb|sst): (No such file|Invalid argument)/;
+
 const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 
 type LevelOptions = {
@@ -310,7 +313,7 @@ class LevelEngine implements StorageEngine {
       this.#torn = writes.map(({ key }) => key);
       return this.#stop(reason);
     }
-    this.#failure = new Fault(`writing the storage failed, restart is needed: ${messageOf(error)}`, error);
+    this.#failure = faultOf('writing the storage failed, restart is needed', error);
     return this.#failure;
   }
 
@@ -415,9 +418,10 @@ function readNow(database: Database, key: Key): Bytes | undefined {
 }
 
 function unreadable(error: unknown): Fault {
-  const message = `reading the storage failed: ${messageOf(error)}`;
-  // LevelDB names the kind of a status at the start of its text.
-  return messageOf(error).startsWith('Corruption')
-    ? new DamagedData(message, error)
-    : new Fault(message, error);
+  return faultOf('reading the storage failed', error);
+}
+
+function faultOf(what: string, error: unknown): Fault {
+  const message = `${what}: ${messageOf(error)}`;
+  return DAMAGE.test(messageOf(error)) ? new DamagedData(message, error) : new Fault(message, error);
 }

@@ -73,6 +73,7 @@ export class FolderEngine implements StorageEngine {
     this.folders = {
       volume,
       of: (generation) => this.storeOf(generation),
+      list: () => [...this.#stores.keys()],
       isOpen: (generation) => this.#stores.has(generation),
       hasRoom: async (bytes) => (await [...this.#stores.values()][0]?.hasRoom(bytes)) ?? true,
       checkRoom: (generation, bytes, need) => this.#checkRoom(generation, bytes, need),
@@ -221,7 +222,7 @@ export class FolderEngine implements StorageEngine {
     if (isMember !== this.isMember) {
       assert(isMember || this.#stores.size === 0, "a member's generations are deleted before it is alone");
       rows.push(formatMarker(this.#sha256, isMember));
-      for (const store of this.#stores.values()) commit = store.deferSyncsAfter.bind(store, commit);
+      for (const store of this.#stores.values()) commit = store.becomeMember.bind(store, commit);
     }
     // A generation is durable before a row names it.
     if (written(CURRENT_ROW) || written(PREPARED_ROW)) {

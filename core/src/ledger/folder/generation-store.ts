@@ -11,6 +11,7 @@ import type { Log } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
 import {
+  DamagedData,
   type Entry,
   isWithin,
   type Key,
@@ -67,6 +68,8 @@ type State = {
 
 /** With more rows waiting for the tables, commits wait too. */
 const BUFFERED_BYTES_MAX: number = 8 * 1024 * 1024;
+/** A member whose table is damaged buffers so much, until a copy replaces it. */
+const DAMAGED_BYTES_MAX: number = 64 * 1024 * 1024;
 const MOVED_FRAME_BYTES: number = 128 * 1024;
 const MARKS: Key = 'checkpoint/';
 const MARKS_MAX = 16;
@@ -91,10 +94,12 @@ export class GenerationStore implements GenerationFolder {
   #isDraining = false;
   #isCheckpointing = false;
   #trouble: unknown;
+  #isMember: boolean;
+  #isTableDamaged = false;
   #isClosed = false;
 
   private constructor(
-    { volume, log }: StoreHome,
+    { volume, log, isMember }: StoreHome,
     generation: number,
     state: State,
     [data, own]: [Table, Table],
@@ -104,6 +109,7 @@ export class GenerationStore implements GenerationFolder {
     this.#rows = new RowKeys(generation);
     this.#logger = log;
     this.#data = new BufferedTable(data, () => this.sync());
+    this.#isMember = isMember;
     this.#own = new BufferedTable(own, () => this.sync());
     this.#stored = state;
     this.#head = state.head === undefined ? undefined : fromBase64(state.head);
@@ -175,7 +181,7 @@ export class GenerationStore implements GenerationFolder {
     const store = new GenerationStore(home, generation, state, [data, own]);
     // A member may close a generation whose Merkle index has not said which segments it needs.
     if (home.isMember && !create) store.retain(WAL_START);
-    await store.#orClosed(() => store.#recover(home.isMember));
+    await store.#orClosed(() => store.#recover());
     return store;
   }
 
@@ -188,7 +194,7 @@ export class GenerationStore implements GenerationFolder {
     }
   }
 
-  async #recover(isMember: boolean): Promise<void> {
+  async #recover(): Promise<void> {
     const { number, position } = this.#stored;
     if (number > 0 && (await this.#own.get(checkpointMark(number))) === undefined)
       throw new LostFile(`the storage folder ${this.path}/own has lost files`);
@@ -197,7 +203,7 @@ export class GenerationStore implements GenerationFolder {
       this.#take(frame, rowsIn(frame), stored.position);
       if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoRoom);
     };
-    if (isMember) {
+    if (this.#isMember) {
       this.#segments = await Segments.openDeferred(this.volume, this.path, position);
       for await (const stored of this.#segments.since(position)) await redo(stored);
     } else this.#segments = await Segments.open(this.volume, this.path, position, redo);
@@ -274,8 +280,9 @@ export class GenerationStore implements GenerationFolder {
 
   async checkRoom(bytes: number, need: Need): Promise<void> {
     this.#segments.checkWritable();
+    const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
     if (this.#trouble !== undefined || this.#isOverfull())
-      await this.#drain().catch(need === 'urgent' ? unlessNoRoom : undefined);
+      await this.#drain().catch(mayBuffer ? unlessNoRoom : undefined);
     if (!(await this.#data.table.takes(2 * bytes, need))) throw new NoRoom('no space left on device');
   }
 
@@ -283,9 +290,16 @@ export class GenerationStore implements GenerationFolder {
     await this.#segments?.sync();
   }
 
-  /** As `Segments.deferAfter`. */
-  deferSyncsAfter(commit: () => Promise<void>): Promise<void> {
-    return this.#commits.run(() => this.#segments.deferAfter(commit));
+  /** `commit` makes the store a member's. Until then, earlier versions ignore what this adds. */
+  becomeMember(commit: () => Promise<void>): Promise<void> {
+    return this.#commits.run(async () => {
+      await this.#segments.deferAfter(commit);
+      this.#isMember = true;
+    });
+  }
+
+  get isDamaged(): boolean {
+    return this.#isTableDamaged;
   }
 
   position(): WalPosition {
@@ -421,8 +435,16 @@ export class GenerationStore implements GenerationFolder {
       });
   }
 
-  #checkpointFailed(error: unknown): void {
+  /** A member goes on with its WAL while a damaged table takes no rows, as on a full disk. */
+  #troubleOf(error: unknown): unknown {
+    if (!(this.#isMember && error instanceof DamagedData)) return error;
+    this.#isTableDamaged = true;
+    return new NoRoom('a table is damaged', 'a copy from another node has replaced it');
+  }
+
+  #checkpointFailed(cause: unknown): void {
     if (this.#isClosed) return;
+    const error = this.#troubleOf(cause);
     const level = error instanceof NoRoom ? 'debug' : 'warn';
     this.#logger.write(level, 'could not write a checkpoint; the next start takes longer', {
       error: String(error),
@@ -437,13 +459,13 @@ export class GenerationStore implements GenerationFolder {
       await Promise.all([this.#data.drain(), this.#own.drain()]);
       this.#trouble = undefined;
     } catch (error) {
-      this.#trouble = error;
-      throw error;
+      this.#trouble = this.#troubleOf(error);
+      throw this.#trouble;
     }
   }
 
-  #isOverfull(): boolean {
-    return this.#data.bytes + this.#own.bytes > BUFFERED_BYTES_MAX;
+  #isOverfull(bytesMax: number = BUFFERED_BYTES_MAX): boolean {
+    return this.#data.bytes + this.#own.bytes > bytesMax;
   }
 
   #segmentNeeded({ position, log }: Pick<State, 'position' | 'log'>): number {

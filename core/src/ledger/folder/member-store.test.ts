@@ -163,3 +163,31 @@ test("a reader of earlier formats refuses a member's store, and a reset makes it
   await (await CountingStore.open(node.engine, testEnv())).count(1);
   assert.equal(await (await start(withoutUnsynced(disk))).node.verified(), 1);
 });
+
+test('a generation that is set aside keeps its files, and opens again when the missing one is back', async () => {
+  const first = await member(3);
+  await first.node.close();
+  const [disk, env] = [first.disk.crashed(), testEnv()];
+  disk.files.delete(WAL);
+  const engine = await openFolderEngine(disk, env);
+  await assert.rejects(CountingStore.open(engine, env), /wal-00000001 is missing$/);
+  await engine.folders.setAside();
+  assert.equal(await (await CountingStore.open(engine, env)).verified(), 0);
+  disk.files.set(WAL, first.disk.files.get(WAL) ?? assert.fail());
+  assert.equal(await (await start(disk.crashed())).node.verified(), 3);
+});
+
+test('a table that is too damaged to be written refuses new writes, and those of the cluster are still stored', async () => {
+  let failures = 0;
+  const beforeEffect = async () => {
+    if (failures > 0) throw new DamagedData('Corruption');
+  };
+  const { node } = await member(3, { beforeEffect });
+  const store = await node.store();
+  await node.sync();
+  failures = 1;
+  await assert.rejects(async () => node.engine.folders?.of(1).linkData('generations/links'), NoRoom);
+  assert.equal(store.isDamaged(1), true);
+  await assert.rejects(store.checkRoom(1, 1, 'ordinary'), /a table is damaged/);
+  await store.checkRoom(1, 1, 'urgent');
+});

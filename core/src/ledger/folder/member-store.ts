@@ -86,12 +86,17 @@ class FolderMemberStore implements MemberStore {
     this.#prepared = prepared;
   }
 
+  /** NoRoom only concerns the sync mark. A failed sync of the WAL is a Fault. */
   async sync(generation: number): Promise<void> {
     if (this.#folders.isOpen(generation)) await this.#folders.of(generation).sync().catch(unlessNoRoom);
   }
 
   checkRoom(generation: number, bytes: number, need: Need): Promise<void> {
     return this.#folders.checkRoom(generation, bytes, need);
+  }
+
+  isDamaged(generation: number): boolean {
+    return this.#folders.isOpen(generation) && this.#folders.of(generation).isDamaged;
   }
 
   prepared(): Prepared | undefined {
@@ -104,8 +109,10 @@ class FolderMemberStore implements MemberStore {
     this.#prepared = prepared;
   }
 
-  setAside(): Promise<void> {
-    return this.#folders.setAside();
+  async setAside(): Promise<void> {
+    const current = await readCurrent(this.engine, this.#sha256);
+    if (this.#prepared?.generation === current) await this.setPrepared(undefined);
+    await this.#folders.setAside();
   }
 
   exportCopy(journal: Journal): Promise<StoreCopy> {

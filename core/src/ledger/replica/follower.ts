@@ -5,6 +5,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { mapInTurns, paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
+import { DamagedData } from '../../storage/engine.ts';
 import type { EngineLedger } from '../open.ts';
 import { sweepLog } from '../repair.ts';
 import { applyBatch, batchLength } from './apply.ts';
@@ -36,7 +37,7 @@ export class Follower {
     this.#local = local;
     this.#log = log;
     this.#ledger = ledger;
-    if (local.isEmpty) this.#gap = GAPS.empty;
+    if (local.isEmpty) this.#gap = local.loss ?? GAPS.empty;
   }
 
   get isAnchored(): boolean {
@@ -145,10 +146,13 @@ export class Follower {
     const { store, generations, position, compacted } = local;
     const prepared = store.prepared();
     if (prepared === undefined || prepared.id !== position.swap?.id) return false;
-    const content = await generations.load(prepared.generation);
+    const content = await generations.load(prepared.generation).catch((error: unknown) => {
+      if (error instanceof DamagedData) return undefined;
+      throw error;
+    });
     let isCurrent = false;
     try {
-      if (content.head.root !== position.swap.root) {
+      if (content === undefined || content.head.root !== position.swap.root) {
         await store.setPrepared(undefined);
         return false;
       }
@@ -156,7 +160,7 @@ export class Follower {
       await this.#ledger().replace(content, () => local.switchTo(content, applied));
       isCurrent = true;
     } finally {
-      if (!isCurrent) await generations.release(content);
+      if (content !== undefined && !isCurrent) await generations.release(content);
     }
     local.journal.integrity.requestCheck();
     return true;

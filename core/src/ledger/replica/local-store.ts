@@ -7,7 +7,7 @@
  */
 
 import type { LogMark } from '../../ha/store-status.ts';
-import type { Write } from '../../storage/engine.ts';
+import { DamagedData, type Write } from '../../storage/engine.ts';
 import type { Content } from '../content.ts';
 import { Generations } from '../generations.ts';
 import { Journal, type LedgerEnv, type Membership } from '../journal.ts';
@@ -24,12 +24,32 @@ type Summed = Required<Applied>;
 export class LocalStore {
   readonly store: MemberStore;
   readonly generations: Generations;
+  /** Why it began empty although it had data. */
+  loss: string | undefined;
   #journal: Journal;
   #applied: Summed;
   readonly #ownChecks = new Set<OwnCheck>();
   #synced: LogMark;
 
+  /** Data that is too damaged to open gives way to an empty store, which a copy then replaces. */
   static async open(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
+    try {
+      return await LocalStore.#load(store, env, membership);
+    } catch (error) {
+      if (!(error instanceof DamagedData)) throw error;
+      env.log.write(
+        'error',
+        'the data of this node cannot be opened; it is kept until a copy from another node replaces it',
+        { reason: error.message },
+      );
+      await store.setAside();
+      const local = await LocalStore.#load(store, env, membership);
+      local.loss = `the data of this node cannot be opened: ${error.message}`;
+      return local;
+    }
+  }
+
+  static async #load(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
     const generations = new Generations(store.engine, store.fence, env);
     const { content } = await generations.open();
     const journal = new Journal(store.engine, undefined, env, content, membership);

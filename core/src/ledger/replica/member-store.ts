@@ -24,6 +24,8 @@ export interface MemberStore {
   sync(generation: number): Promise<void>;
   /** Throws NoRoom unless the disk takes a commit of `bytes`. */
   checkRoom(generation: number, bytes: number, need: Need): Promise<void>;
+  /** As `GenerationFolder.isDamaged`. */
+  isDamaged(generation: number): boolean;
   /** A start opens this generation beside the current one. */
   prepared(): Prepared | undefined;
   setPrepared(prepared: Prepared | undefined): Promise<void>;

@@ -269,3 +269,26 @@ describe('a replica', () => {
     assert.equal(replica.status()?.compacted, log.state.oldest);
   });
 });
+
+describe('a replica with damaged files', () => {
+  const rowsOf = (disk: VolumeDisk, table: string) => disk.tables.get(`generations/2/${table}`)?.disk.rows;
+  const DAMAGES: Readonly<Record<string, (disk: VolumeDisk) => unknown>> = {
+    'no generation': (disk) => [disk.files, disk.tables, disk.folders].map((all) => all.clear()),
+    'no WAL': (disk) => disk.files.delete('generations/2/wal-00000001'),
+    'damaged epochs': (disk) => rowsOf(disk, 'data')?.set('shared/core/epochs', utf8('damaged')),
+  };
+  for (const [name, damage] of Object.entries(DAMAGES)) {
+    it(`takes a copy after a start with ${name}`, async (t) => {
+      const { env, start, a, b } = await threeNodes(t);
+      await b.replica.close();
+      const disk = b.disk.crashed();
+      damage(disk);
+      const again = await start('b', disk);
+      await env.clock.advance(2000);
+      await again.takeOver();
+      assert.deepEqual(again.ledger.head(), a.ledger.head());
+      assert.equal(await valueAt(again.ledger, 'own/role'), 'primary');
+      assert.equal(disk.folders.has('generations/2'), false);
+    });
+  }
+});

@@ -65,9 +65,10 @@ export class Scrub {
   /** Why the store should be replaced. */
   damage(): string | undefined {
     const { local, peers } = this.#deps;
-    const { integrity } = local.journal;
+    const { integrity, content } = local.journal;
     if (integrity.isIndexLost) return 'the Merkle root of this node differs from that of the cluster';
-    if (integrity.isDamaged) return 'the stored data of this node is damaged';
+    if (integrity.isDamaged || local.store.isDamaged(content.rows.generation))
+      return 'the stored data of this node is damaged';
     const others = () =>
       peers
         .list()
