@@ -14,7 +14,7 @@ import { stopwatch } from '../base/stopwatch.ts';
 import type { Lease } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import type { OwnMemory } from '../ledger/own-memory.ts';
-import { type ClusterParts, type Election, isSealed } from './election.ts';
+import { type ClusterParts, type Election, isSealed, whyNotLead } from './election.ts';
 import type { InitRequest } from './init-request.ts';
 import { Leadership } from './leadership.ts';
 import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
@@ -234,7 +234,7 @@ export class LeaderLoop {
   /** Another node may have taken the lease during the restart, and only the storage knows. */
   async #keepsLease(leadership: Leadership): Promise<boolean> {
     if (leadership.status !== 'restarting') return false;
-    const mayLead = this.#deps.storage.whyNotLead() === undefined;
+    const mayLead = whyNotLead(this.#deps) === undefined;
     if (mayLead && (await leadership.lease.renew().catch(() => false))) return true;
     await this.#release(leadership);
     return false;
@@ -251,7 +251,7 @@ export class LeaderLoop {
     const scope = createScope(parent);
     const renewed = () => {
       if (this.#state.kind === 'active') membership.noteServing();
-      const unfit = this.#deps.storage.whyNotLead();
+      const unfit = whyNotLead(this.#deps);
       if (unfit !== undefined) leadership.end('resigning', unfit);
     };
     scope.run(

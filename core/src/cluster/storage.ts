@@ -12,6 +12,8 @@ export interface ClusterStorage {
   retreat(): void;
   /** A node campaigns, and stays active, only while this is undefined. */
   whyNotLead(): string | undefined;
+  /** Whether the ledger of a standby gets new commits without calls of `follow`. */
+  followsByItself?(): boolean;
 }
 
 export function sharedStorage(engine: StorageEngine, env: Env): ClusterStorage {

@@ -42,6 +42,7 @@ export class DatabaseMonitor {
   readonly #log: Env['log'];
   readonly #ask: () => Promise<unknown>;
   readonly #texts: (typeof TEXTS)[keyof typeof TEXTS];
+  readonly #multiplier: number;
   #probing: Promise<void> | undefined;
   /** When the database last answered, on the monotonic clock. */
   #answered: number;
@@ -53,6 +54,7 @@ export class DatabaseMonitor {
   constructor(env: Env, leaser: Pick<Leaser, 'holder'>, consensus?: Consensus) {
     this.#texts = consensus === undefined ? TEXTS.database : TEXTS.raft;
     this.#env = env;
+    this.#multiplier = consensus?.multiplier ?? 1;
     this.#ask = () => consensus?.confirmQuorum() ?? leaser.holder();
     this.#log = env.log.named('core');
     this.#answered = env.clock.monotonic();
@@ -65,7 +67,10 @@ export class DatabaseMonitor {
 
   /** Whether the outage has outlasted any lease. */
   isUnreachable(): boolean {
-    return this.#problem !== undefined && this.#env.clock.monotonic() - this.#answered >= LEASE_MS;
+    return (
+      this.#problem !== undefined &&
+      this.#env.clock.monotonic() - this.#answered >= LEASE_MS * this.#multiplier
+    );
   }
 
   /** Whether the last probe failed, however short the outage is. */

@@ -47,6 +47,9 @@ export interface Lease {
   release(): Promise<void>;
 }
 
+/** The latest renewal of a lease that has not expired. */
+export type Renewal = { readonly holder: NodeInfo; readonly ageMs: number; readonly leftMs: number };
+
 export interface Leaser {
   /** One attempt. Undefined while another node holds it. */
   acquire(info: NodeInfo): Promise<Lease | undefined>;
@@ -55,4 +58,8 @@ export interface Leaser {
   /** Sends a heartbeat. Standbys send them too. */
   echo(info: Echo): Promise<void>;
   members(): Promise<readonly Member[]>;
+  /** Where the holder renews the lease with the other nodes, which then need not poll. */
+  lastRenewal?(): Renewal | undefined;
+  /** Sets the one listener that is told of each such renewal, and of the release. */
+  watch?(listener: () => void): void;
 }

@@ -11,6 +11,8 @@ export class NotActive extends Refusal {
 }
 
 export interface HaState {
+  /** `performance_multiplier`, on a member of a Raft cluster. */
+  readonly multiplier?: number | undefined;
   /** The active node, as far as this node knows. */
   leader(): NodeInfo | undefined;
   members(): Promise<readonly Member[]>;

@@ -2,15 +2,16 @@ import { sysLeader } from '@holdfast/api/endpoints/sys-status';
 import { Refusal } from '../base/refusal.ts';
 import { rfc3339, ZERO_TIME } from '../base/time.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
-import { standingOf } from './standing.ts';
+import { mayBeReplaced, standingOf } from './standing.ts';
 
 const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   const { config } = core;
+  const isUnsure = await mayBeReplaced(core);
   const { sealed, standby, performanceStandby, activeSince } = standingOf(core);
   const leader = standby ? core.ha.leader() : undefined;
   // Vault knows no leader while sealed, but says so only where there could be one.
   if (sealed && config.haEnabled) throw new Refusal(503, 'Vault is sealed');
-  const active = config.haEnabled && activeSince !== undefined;
+  const active = config.haEnabled && activeSince !== undefined && !isUnsure;
   const lastWal = sealed || standby ? undefined : core.replication.health()['last_wal'];
   return {
     bare: {

@@ -10,15 +10,14 @@ import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { RAFT_PREFIX } from '../storage/etcd/layout.ts';
 import { etcdLeaser } from '../storage/etcd/leaser.ts';
 import { startMaintenance } from '../storage/etcd/maintenance.ts';
+import { QUORUM_READ } from './lease/record.ts';
+import { UpgradingLeaser } from './lease/upgrading-leaser.ts';
 import { etcdCommitLog } from './log/commit-log.ts';
 import { formatOf } from './log/format.ts';
 import type { RaftMember } from './member/options.ts';
 import { memberReporter } from './member-metrics.ts';
 import type { EtcdRows } from './upgrade/old-rows.ts';
 
-/** An election takes a second. A read that waits much longer has no quorum behind it. */
-const QUORUM_READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
-const ANY_KEY = Buffer.from('quorum');
 /** Counting all rows of a large cluster takes etcd a while. */
 const ROWS_READ = { timeoutMs: 15_000, repeatable: true } as const;
 const FIRST_ROW = { ...withPrefix(`${RAFT_PREFIX}r/g/`), limit: 1, keysOnly: true };
@@ -73,12 +72,12 @@ export function withStorage(
       rows ??= openOldRows(client, { log, lost, erase, noRoom });
       return rows;
     },
-    leaser: etcdLeaser(client, { clock: env.clock, isKnown }),
+    leaser: new UpgradingLeaser(client, etcdLeaser(client, { clock: env.clock, isKnown }), member.leaser),
+    multiplier: member.multiplier,
+    whyHandOver: () => member.whyHandOver(),
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),
-    async confirmQuorum() {
-      await client.range({ key: ANY_KEY }, QUORUM_READ);
-    },
+    confirmQuorum: () => member.leaser.confirmQuorum(),
     async close() {
       try {
         maintenance.close();

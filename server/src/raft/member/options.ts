@@ -1,5 +1,6 @@
 /** What a node needs to take part in a Raft cluster, and what it gets. */
 import type { Env } from '@holdfast/core/base/env';
+import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
 import type { RaftCandidate, RaftCluster } from '@holdfast/core/ha/raft';
 import type { Peers } from '@holdfast/core/ledger/replica/peers';
 import type { Need } from '@holdfast/core/storage/engine';
@@ -24,6 +25,11 @@ export interface RaftMember {
   /** Its calls fail while no member with a quorum has started: etcd serves nothing until it has seen one. */
   readonly client: EtcdClient;
   readonly cluster: RaftCluster;
+  /** It answers the other nodes from the start, also while this one is sealed. */
+  readonly leaser: QuorumLeaser;
+  /** As those of `Consensus`. */
+  readonly multiplier: number;
+  whyHandOver(): string | undefined;
   readonly replicaPeers: Peers;
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;

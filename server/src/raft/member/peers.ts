@@ -83,12 +83,14 @@ export class Peers {
   readonly #parts: Parts;
   readonly #options: MemberOptions;
   readonly #roster: Roster;
+  readonly #multiplier: number;
   readonly #links = new Map<string, Link>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#options = parts.options;
     this.#roster = parts.roster;
+    this.#multiplier = parts.options.performanceMultiplier ?? 1;
   }
 
   /** Why one of the other nodes does not accept this process. */
@@ -131,7 +133,7 @@ export class Peers {
 
   /** Also those that answered a moment ago. */
   get recentlyLive(): Live {
-    const since = this.#options.env.clock.monotonic() - LIVE_MS;
+    const since = this.#options.env.clock.monotonic() - LIVE_MS * this.#multiplier;
     const recent = [...this.#links].filter(
       ([, { answeredAt }]) => answeredAt !== undefined && answeredAt > since,
     );
@@ -186,7 +188,7 @@ export class Peers {
 
   accept(socket: TLSSocket, caller: Remote): void {
     const connection = statusConnection(socket);
-    socket.setTimeout(10 * SILENCE_MS, () => connection.close());
+    socket.setTimeout(10 * SILENCE_MS * this.#multiplier, () => connection.close());
     // The caller reports the failure.
     this.#serve(connection, caller).catch(() => connection.close());
   }
@@ -272,12 +274,13 @@ export class Peers {
   async #converse(session: Session): Promise<Report> {
     const { options, roster, tunnels } = this.#parts;
     const { remote, address } = session;
-    const answer = await answerTo(session.connection, {
+    const question: Question = {
       address: options.self.address,
       edition: editionOf(roster.registry),
       claim: this.#claim(),
       registry: session.edition && this.#newerThan(session.edition),
-    });
+    };
+    const answer = await answerTo(session.connection, question, this.#multiplier);
     if (answer === 'late') {
       tunnels.cut(remote.pin);
       throw new Fault('no answer');

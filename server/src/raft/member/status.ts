@@ -47,10 +47,14 @@ export function send(connection: FrameSocket, message: Question | Answer): Promi
   return connection.send(utf8(JSON.stringify(message)));
 }
 
-export async function answerTo(connection: FrameSocket, question: Question): Promise<Answer | 'late'> {
+export async function answerTo(
+  connection: FrameSocket,
+  question: Question,
+  multiplier = 1,
+): Promise<Answer | 'late'> {
   const frame = await within(
     send(connection, question).then(() => connection.receive()),
-    SILENCE_MS,
+    SILENCE_MS * multiplier,
   );
   if (frame === undefined) throw new Fault('connection closed');
   return frame === 'late' ? frame : JSON.parse(text(frame));

@@ -50,10 +50,10 @@ export class Tunnels {
   services(
     openLocal: (channel: keyof typeof SOCKETS) => Promise<Socket>,
     acceptStatus: (socket: TLSSocket, caller: Remote) => void,
-    acceptCopy: (socket: TLSSocket, caller: Remote) => void,
+    acceptAdmitted: Readonly<Record<'copy' | 'lease', (socket: TLSSocket, caller: Remote) => void>>,
   ): readonly Service[] {
     const { crypto, dialler } = this.#parts;
-    return (['peer', 'client', 'status', 'copy'] as const).map((channel) => ({
+    return (['peer', 'client', 'status', 'copy', 'lease'] as const).map((channel) => ({
       name: serverName(channel),
       alpn: ALPN,
       material: () => dialler.material,
@@ -62,9 +62,9 @@ export class Tunnels {
         socket.on('error', () => socket.destroy());
         if (channel === 'status') return acceptStatus(socket, caller);
         const admitted = this.#admit(socket, caller, channel);
-        if (channel === 'copy')
+        if (channel === 'copy' || channel === 'lease')
           admitted.then(
-            () => acceptCopy(socket, caller),
+            () => acceptAdmitted[channel](socket, caller),
             () => socket.destroy(),
           );
         else

@@ -14,7 +14,7 @@ import {
 import { Call, type CallOptions, type Plan } from './call.ts';
 import { type Endpoint, type Health, Link, type LinkOptions, type Login } from './link.ts';
 import { EtcdProblem } from './problem.ts';
-import { type EtcdTime, REAL_TIME } from './time.ts';
+import { type EtcdTime, REAL_TIME, stretched } from './time.ts';
 
 /** Defragmentation rewrites the whole database, and compaction may delete most of it, ms. */
 const MAINTENANCE_MS_MAX = 10 * 60_000;
@@ -29,6 +29,8 @@ export type ClientOptions = {
   /** A key that the login may read. It need not exist. */
   readonly probeKey?: string;
   readonly time?: EtcdTime;
+  /** Multiplies the deadlines, repetitions and probes of every call. */
+  readonly multiplier?: number;
 };
 
 export class EtcdClient {
@@ -41,7 +43,7 @@ export class EtcdClient {
   constructor(endpoints: readonly Endpoint[], options: ClientOptions = {}) {
     this.time = options.time ?? REAL_TIME;
     this.#options = {
-      time: this.time,
+      time: stretched(this.time, options.multiplier ?? 1),
       login: options.login,
       probeKey: Buffer.from(options.probeKey ?? 'probe'),
     };
@@ -177,7 +179,7 @@ export class EtcdClient {
 
   async #call<M extends Method>(plan: Plan<M>): Promise<Response<M>> {
     if (this.#closed) throw new EtcdProblem('unavailable', 'the etcd client is closed');
-    const call = new Call(plan, this.time);
+    const call = new Call(plan, this.#options.time);
     this.#calls.add(call);
     try {
       return await call.response;

@@ -17,10 +17,10 @@ export function memberFlags(quotaBytes: number = OWN_QUOTA_BYTES): readonly stri
     `--quota-backend-bytes=${quotaBytes}`,
     `--max-request-bytes=${OWN_REQUEST_BYTES}`,
     `--max-txn-ops=${OWN_OPERATIONS_MAX}`,
-    // A follower calls an election after one to two timeouts, which has to fit into the leader lease with a renewal.
-    // Heartbeats pass through the event loops of both nodes, so a shorter timeout causes elections on a busy machine.
-    '--heartbeat-interval=100',
-    '--election-timeout=600',
+    // A follower calls an election after one to two timeouts, which has to end with the leader lease of a dead node.
+    // A member sends nothing during an fsync, so the timeout is also the longest fsync with which writes go on.
+    '--heartbeat-interval=280',
+    '--election-timeout=1400',
     '--pre-vote=true',
     // etcd keeps this many entries in memory; 100,000 by default before 3.6.
     `--snapshot-count=${SNAPSHOT_ENTRIES}`,
