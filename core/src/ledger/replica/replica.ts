@@ -101,6 +101,10 @@ export class Replica implements ReplicaService {
     return this.#deps.log.takeOver();
   }
 
+  followsByItself(): boolean {
+    return true;
+  }
+
   retreat(): void {
     this.#deps.log.retreat();
   }

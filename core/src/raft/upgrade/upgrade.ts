@@ -85,6 +85,8 @@ export class Upgrade implements ClusterStorage {
       acquire: (info) => leaser.acquire(info),
       holder: () => leaser.holder(),
       members: () => leaser.members(),
+      lastRenewal: () => leaser.lastRenewal?.(),
+      watch: (listener) => leaser.watch?.(listener),
       echo: (info) =>
         leaser.echo(this.#isConverted() ? info : { ...info, conversion: this.#preparation.report }),
     };
@@ -116,6 +118,10 @@ export class Upgrade implements ClusterStorage {
 
   retreat(): void {
     this.#storage.retreat();
+  }
+
+  followsByItself(): boolean {
+    return this.#isConverted();
   }
 
   whyNotLead(): string | undefined {
