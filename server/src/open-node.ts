@@ -9,7 +9,7 @@ import {
 } from '@holdfast/core/cluster/cluster-node';
 import { sharedStorage } from '@holdfast/core/cluster/storage';
 import type { Leaser } from '@holdfast/core/ha/lease';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { RowEngine } from '@holdfast/core/storage/engine';
 
 export type OpenNode = {
   readonly vault: ClusterNode;
@@ -19,7 +19,7 @@ export type OpenNode = {
 
 /** A storage that several nodes share. */
 export type SharedStorage = {
-  readonly engine: StorageEngine;
+  readonly engine: RowEngine;
   readonly leaser: Leaser;
   /** `ha_enabled` is off. */
   readonly alone: boolean;

@@ -26,15 +26,15 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'index-row-forgotten',
     file: 'ledger/content.ts',
-    find: 'this.row(rows.indexRow(keyClass, toHex(keyHash)),',
-    replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(rows.indexRow(keyClass, toHex(keyHash)),',
+    find: 'this.row(indexRow.key,',
+    replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(indexRow.key,',
     breaks: 'a sync index row is occasionally not written',
   },
   {
     name: 'deleted-index-row-stays',
     file: 'ledger/content.ts',
-    find: 'this.row(rows.indexRow(keyClass, toHex(keyHash)),',
-    replace: 'valueHash && this.row(rows.indexRow(keyClass, toHex(keyHash)),',
+    find: 'this.row(indexRow.key,',
+    replace: 'valueHash && this.row(indexRow.key,',
     breaks: 'the sync index keeps deleted entries',
   },
   {
@@ -53,7 +53,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'index-is-read-wrongly',
-    file: 'ledger/read-index.ts',
+    file: 'ledger/index-rows.ts',
     find: '{ shared: shared.trie, local: local.trie }',
     replace: '{ shared: shared.trie, local: shared.trie }',
     breaks: 'the sync index loaded after startup differs from the stored one',
@@ -192,7 +192,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reindex-repairs-nothing',
-    file: 'ledger/index-rows.ts',
+    file: 'ledger/rewrite-rows.ts',
     find: '    await journal.commit(items.map(writeOf));',
     replace: '',
     breaks: 'a reindex leaves a corrupt index row',

@@ -56,7 +56,7 @@ async function withStore<T>(files: Image['files'], work: (store: CountingStore) 
   );
   try {
     const store = await CountingStore.open(engine, env);
-    return await work(store).finally(() => store.journal.content.pages?.close());
+    return await work(store).finally(() => store.journal.index.pages.close());
   } finally {
     await engine.close();
   }

@@ -26,7 +26,11 @@ export type LeaderLoopDeps = ClusterParts & {
 };
 
 /** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
-type Term = { readonly lease: Lease; readonly init?: InitRequest | undefined; readonly own?: OwnMemory };
+type Term = {
+  readonly lease: Lease;
+  readonly init?: InitRequest | undefined;
+  readonly own?: OwnMemory | undefined;
+};
 
 /** How long a node whose takeover failed leaves the lease to others, ms. */
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
@@ -138,7 +142,7 @@ export class LeaderLoop {
       if (signal.aborted) return undefined;
       await this.#stepDown(leading, signal);
       const keepsLease = await this.#keepsLease(leading.leadership);
-      return keepsLease ? { lease, own: leading.instance.ledger.seen().own } : undefined;
+      return keepsLease ? { lease, own: leading.instance.ledger.seen()?.own } : undefined;
     } finally {
       await background.end();
       init?.answer();

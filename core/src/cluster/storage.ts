@@ -2,7 +2,7 @@
 import type { Env, Signal } from '../base/env.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import { followLedger } from '../ledger/open.ts';
-import type { FencingToken, StorageEngine } from '../storage/engine.ts';
+import type { FencingToken, RowEngine } from '../storage/engine.ts';
 
 export interface ClusterStorage {
   /** For each vault in turn. `previous` is closed, and knows which commits a database may have lost. */
@@ -16,7 +16,7 @@ export interface ClusterStorage {
   followsByItself?(): boolean;
 }
 
-export function sharedStorage(engine: StorageEngine, env: Env): ClusterStorage {
+export function sharedStorage(engine: RowEngine, env: Env): ClusterStorage {
   return {
     openLedger: (_signal, previous) => followLedger(engine, env, previous?.seen()),
     acquire: () => engine.acquire(),

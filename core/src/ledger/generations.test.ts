@@ -147,7 +147,7 @@ describe('a staged ledger', () => {
     await assert.rejects(write(staged, { 'own/x': '1' }), /has been adopted/);
     await assert.rejects(ledger.adopt(staged), Fault);
     await assert.rejects(ledger.adopt(ledger), /not a ledger that was staged here/);
-    await assert.rejects(ledger.adopt(from), /staged in another one/);
+    await assert.rejects(ledger.adopt(from), /not a ledger that was staged here/);
   });
 
   it('that is discarded leaves no rows', async () => {

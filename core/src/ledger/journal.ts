@@ -15,6 +15,7 @@ import { NotActive } from '../ha/state.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
 import { FencedError, NoRoom } from '../storage/engine.ts';
 import { type Content, Draft } from './content.ts';
+import type { BackingOf, Generation, IndexStore } from './index-store.ts';
 import { Integrity } from './integrity.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
@@ -33,7 +34,7 @@ export type LedgerEnv = {
   readonly entryBytesMax?: number;
 };
 
-/** Changed entries whose paths in the sync index take a few milliseconds. */
+/** Changed entries whose paths in the Merkle index take a few milliseconds. */
 const HASHED_AT_ONCE_MAX = 256;
 
 type Waiter = {
@@ -53,7 +54,7 @@ export type Membership = {
   hasIntactPeer(): boolean;
 };
 
-export class Journal {
+export class Journal<Index extends IndexStore = IndexStore> {
   readonly membership: Membership | undefined;
   readonly engine: StorageEngine;
   readonly env: LedgerEnv;
@@ -72,7 +73,8 @@ export class Journal {
   readonly #replaceListeners = new Set<(head: Head) => void>();
   /** Undefined while another node writes: then this ledger only reads. */
   #fence: FencingToken | undefined;
-  #content: Content;
+  #content: Content<BackingOf<Index>>;
+  #index: Index;
   /** Number of the last commit whose writes are noted, and of the last that is durable. */
   #noted = 0;
   #durable = 0;
@@ -84,7 +86,7 @@ export class Journal {
     engine: StorageEngine,
     fence: FencingToken | undefined,
     env: LedgerEnv,
-    content: Content,
+    { content, index }: Generation<Index>,
     membership?: Membership,
   ) {
     this.membership = membership;
@@ -95,6 +97,7 @@ export class Journal {
       fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX,
     );
     this.#content = content;
+    this.#index = index;
   }
 
   readonly sha256 = (message: Bytes): Bytes => this.env.crypto.sha256(message);
@@ -102,8 +105,12 @@ export class Journal {
   /** For what repairs this node's files, and must never reach another member. */
   readonly locally: Persist = (writes, _content, need) => this.commit(writes, need);
 
-  get content(): Content {
+  get content(): Content<BackingOf<Index>> {
     return this.#content;
+  }
+
+  get index(): Index {
+    return this.#index;
   }
 
   get fence(): FencingToken {
@@ -130,9 +137,9 @@ export class Journal {
     return this.#failure;
   }
 
-  /** A draft on top of what is durable. Only for work that runs in `exclusive`. */
-  draft(): Draft {
-    return new Draft(this.#content, this.sha256);
+  /** A draft on top of what is durable, or of `base`. Only for work that runs in `exclusive`. */
+  draft(base: Content<BackingOf<Index>> = this.#content): Draft<BackingOf<Index>> {
+    return new Draft(base, this.#index, this.sha256);
   }
 
   /** A number above all before, for writes that are about to be committed. */
@@ -161,7 +168,7 @@ export class Journal {
 
   /** Makes `draft` durable and tells everybody. The writes must not be noted yet unless `noted` says so. */
   async write(
-    draft: Draft,
+    draft: Draft<BackingOf<Index>>,
     noted: 'noted' | 'new' = 'new',
     persist: Persist = this.membership?.commit ?? this.locally,
   ): Promise<void> {
@@ -175,18 +182,18 @@ export class Journal {
     await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
-    content.pages?.noteChanges(draft.keys.size);
+    this.#index.committed(draft.keys.size);
     this.#take(draft, content);
     this.onWritten?.();
   }
 
   /** The same index in another form. Only for work that runs in `exclusive`. */
-  rest(tries: Tries): void {
+  rest(tries: Tries<BackingOf<Index>>): void {
     this.#content = { ...this.#content, ...tries };
   }
 
   /** Takes over what another node has made durable: `draft`, and `content` with it. */
-  follow(draft: Draft, content: Content): void {
+  follow(draft: Draft, content: Content<BackingOf<Index>>): void {
     const sequence = this.nextSequence();
     for (const key of draft.keys) this.recent.note(sequence, key);
     this.#take(draft, content);
@@ -197,7 +204,7 @@ export class Journal {
     this.#content = { ...this.#content, oldest };
   }
 
-  #take(draft: Draft, content: Content): void {
+  #take(draft: Draft, content: Content<BackingOf<Index>>): void {
     this.#content = content;
     this.#durable = this.#noted;
     this.integrity.written(draft.keys);
@@ -209,7 +216,8 @@ export class Journal {
    * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no record: whatever was read
    * before counts as changed.
    */
-  begin(fence: FencingToken, content: Content): void {
+  begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {
+    this.#index = index;
     this.#fence = fence;
     this.#content = content;
     this.#durable = this.nextSequence();
@@ -236,7 +244,8 @@ export class Journal {
   }
 
   /** Puts another content in the place of this one, after a commit that made it the current one. */
-  replace(content: Content): void {
+  replace({ content, index }: Generation<Index>): void {
+    this.#index = index;
     const hasSameFiles = content === this.#content;
     this.#content = content;
     this.#durable = this.nextSequence();

@@ -40,6 +40,11 @@ export class Transaction implements LedgerTransaction {
   readonly #reads = new Map<Key, number>();
   readonly #ranges: (ReadRange & { readonly sequence: number })[] = [];
 
+  static of(transaction: LedgerTransaction): Transaction {
+    assert(transaction instanceof Transaction, 'the transaction was not begun here');
+    return transaction;
+  }
+
   constructor(journal: Journal) {
     this.journal = journal;
   }

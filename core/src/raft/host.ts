@@ -10,13 +10,13 @@ import type { CommitLog } from '../ledger/replica/commit-log.ts';
 import type { Peers } from '../ledger/replica/peers.ts';
 import type { Replica, ReplicaDeps } from '../ledger/replica/replica.ts';
 import type { Json } from '../logical/request.ts';
-import type { Key, StorageEngine } from '../storage/engine.ts';
+import type { Key, RowEngine } from '../storage/engine.ts';
 import type { cleanUp } from './upgrade/cleanup.ts';
 import type { Upgrade } from './upgrade/upgrade.ts';
 
 /** The data of a cluster that 0.2.0 has founded, as rows in its etcd. */
 export interface OldRows {
-  readonly engine: StorageEngine;
+  readonly engine: RowEngine;
   /** Once they are frozen: begins the commit log, unless there is one. The engine only reads afterwards. */
   raise(): Promise<void>;
   /** Once there is a commit log. Afterwards the values of the other rows may be incomplete. */

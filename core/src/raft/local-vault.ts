@@ -1,14 +1,14 @@
 /** The vault of a Raft node while it is not a member: over the embedded engine, or over nothing. */
 import type { Env } from '../base/env.ts';
 import { NO_QUORUM } from '../ha/database-monitor.ts';
-import type { FollowingLedger } from '../ledger/ledger.ts';
+import type { Ledger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
 import { type HaMode, singleNodeMode } from '../node/ha-mode.ts';
 import type { FencingToken, StorageEngine } from '../storage/engine.ts';
 import { memoryEngine } from '../storage/memory.ts';
 import { createVault, type NodeVault, type VaultDeps } from '../vault.ts';
 
-export type LocalVault = { readonly vault: NodeVault; readonly ledger: FollowingLedger };
+export type LocalVault = { readonly vault: NodeVault; readonly ledger: Ledger };
 
 /** `loading` says what the node does to get the cluster's data; undefined while it has no quorum. */
 export type EmptyVault = LocalVault & { loading(progress: string | undefined): void };

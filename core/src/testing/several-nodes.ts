@@ -22,7 +22,7 @@ import type { Json, Request } from '../logical/request.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
 import type { SealSettings } from '../seal/key-wrapper.ts';
-import { FencedError, type FencingToken, type StorageEngine } from '../storage/engine.ts';
+import { FencedError, type FencingToken, type RowEngine } from '../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import type { Vault } from '../vault.ts';
 import { configOf } from './stage.ts';
@@ -335,10 +335,10 @@ export class SeveralNodes {
   }
 
   /** An engine over whatever disk is there now; a fence of another disk is none. */
-  #engineOf(node: Node): StorageEngine {
+  #engineOf(node: Node): RowEngine {
     const madeOn = new WeakMap<FencingToken, MemoryDisk>();
     let inner = { disk: this.disk, engine: memoryEngine('inmem', this.disk) };
-    const current = (): StorageEngine => {
+    const current = (): RowEngine => {
       if (this.leases.cut.has(node.name)) throw new Fault('the database is out of reach');
       if (inner.disk !== this.disk) {
         inner = { disk: this.disk, engine: memoryEngine('inmem', this.disk) };

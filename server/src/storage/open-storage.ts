@@ -44,6 +44,6 @@ export async function openSharedStorage(
 ): Promise<SharedStorage> {
   if (storage.kind === 'etcd')
     return (await import('./etcd/external.ts')).shareExternal(storage, env, options);
-  const { sharePostgresql } = await import('./postgresql/open.ts');
-  return sharePostgresql(storage, await openStorage(storage, options), env);
+  const { openPostgresqlEngine, sharePostgresql } = await import('./postgresql/open.ts');
+  return sharePostgresql(storage, await openPostgresqlEngine(storage, options), env);
 }

@@ -1,7 +1,7 @@
 /** What the nodes of a cluster share, PostgreSQL or etcd, and what happens to their connections with it. */
 import type { Clock, Timers } from '@holdfast/core/base/env';
 import type { Leaser, NodeInfo } from '@holdfast/core/ha/lease';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { RowEngine } from '@holdfast/core/storage/engine';
 import type { SimDisk } from './disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
@@ -17,7 +17,7 @@ export type Opening = {
   readonly lost: (reason: string) => void;
 };
 
-export type Opened = { readonly engine: StorageEngine; readonly leaser: Leaser };
+export type Opened = { readonly engine: RowEngine; readonly leaser: Leaser };
 
 export abstract class SharedStore {
   readonly disk: SimDisk;

@@ -4,7 +4,6 @@
  *
  * A DR secondary gets only that table and the index. Neither ever holds an entry of `own/`, which is in the WAL and a table of its own.
  */
-import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, toHex } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { FileSize, FileSource, GenerationFolder, Volume, VolumeFile } from '../../storage/volume.ts';
@@ -12,6 +11,7 @@ import type { Checkpointer } from '../checkpointer.ts';
 import type { CheckpointFile, FileExport } from '../file-copy.ts';
 import type { Journal } from '../journal.ts';
 import type { Head } from '../ledger.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 import type { PagedClasses, PagedIndex } from '../pages/paged-index.ts';
 import type { StoreCopy } from '../replica/member-store.ts';
 import { REPLICATED_CLASSES } from '../scan.ts';
@@ -20,7 +20,7 @@ import { EXPORTS_FOLDER, linkFile } from './generation-store.ts';
 
 const EXPORTS_POLL_MS = 1000;
 
-export function exportFiles(journal: Journal, checkpointer: Checkpointer): Promise<FileExport> {
+export function exportFiles(journal: Journal<IndexPages>, checkpointer: Checkpointer): Promise<FileExport> {
   return withLinks(journal, async (folder, pages, path) => {
     const { atCut, classes } = await checkpointer.writeInTurn(pages, () => linkData(journal, folder, path));
     const tables = atCut.files.map(({ name, bytes }) => ({
@@ -47,7 +47,7 @@ export function exportFiles(journal: Journal, checkpointer: Checkpointer): Promi
 }
 
 /** For a member: the last checkpoints and the WAL, as a start would find them. It needs no room, and holds up no commit. */
-export function exportGeneration(journal: Journal): Promise<StoreCopy> {
+export function exportGeneration(journal: Journal<IndexPages>): Promise<StoreCopy> {
   return withLinks(journal, async (folder, _, path) => {
     const { volume } = folder;
     const sources = [...(await folder.linkAll(path))];
@@ -58,9 +58,8 @@ export function exportGeneration(journal: Journal): Promise<StoreCopy> {
 }
 
 /** Resolves when the file copies that are under way have ended. Their links keep replaced files on the disk. */
-export async function awaitExports({ engine, content, env }: Journal): Promise<void> {
-  const volume = engine.folders?.of(content.rows.generation).volume;
-  if (volume === undefined) return;
+export async function awaitExports({ index, env }: Journal<IndexPages>): Promise<void> {
+  const { volume } = index.folders;
   const begun = await volume.list(EXPORTS_FOLDER);
   while ((await volume.list(EXPORTS_FOLDER)).some((name) => begun.includes(name))) {
     if (env.timers?.sleep === undefined) throw new Fault('a file copy keeps links to the old files');
@@ -70,12 +69,11 @@ export async function awaitExports({ engine, content, env }: Journal): Promise<v
 
 /** Gives `work` a new folder for its links. No file of the index changes meanwhile. */
 async function withLinks<T>(
-  journal: Journal,
+  journal: Journal<IndexPages>,
   work: (folder: GenerationFolder, pages: PagedIndex, path: string) => Promise<T>,
 ): Promise<T> {
-  const { pages, rows } = journal.content;
-  const { folders } = journal.engine;
-  assert(pages !== undefined && folders !== undefined, 'only the embedded store has files');
+  const { rows } = journal.content;
+  const { pages, folders } = journal.index;
   const path = `${EXPORTS_FOLDER}/${toHex(journal.env.entropy.bytes(8))}`;
   try {
     await folders.volume.makeFolder(path);
@@ -91,7 +89,7 @@ async function withLinks<T>(
 
 /** Runs between two commits. */
 async function linkData(
-  { content }: Journal,
+  { content }: Journal<IndexPages>,
   folder: GenerationFolder,
   path: string,
 ): Promise<{ readonly head: Head; readonly files: readonly FileSize[] }> {

@@ -3,11 +3,13 @@ import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
-import type { FencingToken, Need, StorageEngine, Write } from '../../storage/engine.ts';
+import type { EmbeddedEngine, FencingToken, Need, StorageEngine, Write } from '../../storage/engine.ts';
+import { isEmbedded } from '../../storage/engine.ts';
 import type { GenerationFolders } from '../../storage/volume.ts';
 import { bytesOf } from '../file-copy.ts';
 import { readCurrent } from '../generations.ts';
 import type { Journal, LedgerEnv } from '../journal.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 import type { MemberStore, Prepared, StoreCopy } from '../replica/member-store.ts';
 import { CURRENT_ROW, encodeDocument } from '../rows.ts';
 import { memberTargetsOf } from './checkpoint-files.ts';
@@ -46,7 +48,7 @@ export async function resetMemberStore(
 ): Promise<void> {
   const pointers = [CURRENT_ROW, PREPARED_ROW].map((key) => ({ key, value: undefined }));
   if (await isMemberStore(engine)) await engine.commit(pointers, fence, 'urgent');
-  await foldersOf(engine).dropAll();
+  await embedded(engine).folders.dropAll();
   await engine.commit([...pointers, ...rootWrites, { key: MEMBER_ROW, value: undefined }], fence, 'urgent');
 }
 
@@ -56,10 +58,10 @@ export async function openMemberStore(
   env: StoreEnv,
 ): Promise<MemberStore> {
   assert(await isMemberStore(engine), "the store has become a member's");
-  const folders = foldersOf(engine);
+  const folders = embedded(engine).folders;
   const sha256 = (message: Bytes) => env.crypto.sha256(message);
   const prepared = await readPrepared(engine, sha256);
-  const store = new FolderMemberStore(engine, fence, env, prepared);
+  const store = new FolderMemberStore(embedded(engine), fence, env, prepared);
   if (prepared !== undefined && !folders.isOpen(prepared.generation)) {
     env.log.write(
       'warn',
@@ -72,16 +74,16 @@ export async function openMemberStore(
 }
 
 class FolderMemberStore implements MemberStore {
-  readonly engine: StorageEngine;
+  readonly engine: EmbeddedEngine;
   readonly fence: FencingToken;
   readonly #folders: GenerationFolders;
   readonly #sha256: (message: Bytes) => Bytes;
   #prepared: Prepared | undefined;
 
-  constructor(engine: StorageEngine, fence: FencingToken, env: StoreEnv, prepared: Prepared | undefined) {
+  constructor(engine: EmbeddedEngine, fence: FencingToken, env: StoreEnv, prepared: Prepared | undefined) {
     this.engine = engine;
     this.fence = fence;
-    this.#folders = foldersOf(engine);
+    this.#folders = engine.folders;
     this.#sha256 = (message) => env.crypto.sha256(message);
     this.#prepared = prepared;
   }
@@ -115,7 +117,7 @@ class FolderMemberStore implements MemberStore {
     await this.#folders.setAside();
   }
 
-  exportCopy(journal: Journal): Promise<StoreCopy> {
+  exportCopy(journal: Journal<IndexPages>): Promise<StoreCopy> {
     return exportGeneration(journal);
   }
 
@@ -163,7 +165,7 @@ async function transfer(
   await receiver.finish();
 }
 
-function foldersOf({ folders }: StorageEngine): GenerationFolders {
-  assert(folders !== undefined, 'a member has an embedded store');
-  return folders;
+function embedded(engine: StorageEngine): EmbeddedEngine {
+  assert(isEmbedded(engine), 'a member has an embedded store');
+  return engine;
 }

@@ -46,7 +46,7 @@ export async function applyBatch(local: LocalStore, batch: readonly Commit[]): P
       );
     return local.commit(writes, position);
   });
-  if (settled !== undefined) journal.replace(journal.content);
+  if (settled !== undefined) journal.replace(journal);
 }
 
 function* place(draft: Draft, batch: readonly Commit[]): Steps<void> {

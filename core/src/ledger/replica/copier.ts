@@ -6,9 +6,10 @@ import { Fault } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { CopyProgress } from '../../ha/store-status.ts';
 import { DamagedData } from '../../storage/engine.ts';
-import type { Content } from '../content.ts';
+import type { EngineLedger } from '../engine-ledger.ts';
+import type { Generation } from '../index-store.ts';
 import { Journal } from '../journal.ts';
-import type { EngineLedger } from '../open.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 import { isIntact } from '../sum-check.ts';
 import type { PendingSwap } from './commit.ts';
 import type { Follower } from './follower.ts';
@@ -23,7 +24,7 @@ export type CopierDeps = {
   readonly peers: Peers;
   /** A source has sent damaged data, and does not know it. */
   foundDamage(): void;
-  ledger(): EngineLedger;
+  ledger(): EngineLedger<IndexPages>;
 };
 
 const PROGRESS_LOG_MS = 5000;
@@ -71,13 +72,14 @@ export class Copier {
   async replaceStore(source: string, reason: string, signal: Signal): Promise<void> {
     const { env, local, follower, ledger } = this.#deps;
     env.log.write('info', 'taking a copy of the data from another Raft node', { source, reason });
-    await this.#fetch(source, undefined, signal, async (content) => {
-      await this.#verify(source, content, signal);
+    await this.#fetch(source, undefined, signal, async (copy) => {
+      const { content } = copy;
+      await this.#verify(source, copy, signal);
       const { journal } = local;
       const applied = await readApplied(journal, content);
       await journal.exclusive(async () => {
         if (!journal.reads) throw new Fault('this node has become active');
-        await ledger().replace(content, () => local.switchTo(content, applied));
+        await ledger().replace(copy, () => local.switchTo(content, applied));
         follower.reset();
       });
       env.log.write('info', 'the copy is verified and installed', { source, merkle_root: content.head.root });
@@ -88,7 +90,7 @@ export class Copier {
 
   async prepare({ id, sequence, source, root }: PendingSwap, signal: Signal): Promise<void> {
     const { local, follower } = this.#deps;
-    await this.#fetch(source, id, signal, async (content) => {
+    await this.#fetch(source, id, signal, async ({ content }) => {
       if (content.head.root !== root) throw new Fault('it has another Merkle root than the Raft log names');
       await local.journal.exclusive(async () => {
         if (local.position.swap?.id === id)
@@ -100,7 +102,11 @@ export class Copier {
   }
 
   /** Gives `use` the files of another store, unverified. */
-  borrow(source: string, signal: Signal, use: (content: Content) => Promise<void>): Promise<void> {
+  borrow(
+    source: string,
+    signal: Signal,
+    use: (copy: Generation<IndexPages>) => Promise<void>,
+  ): Promise<void> {
     return this.#fetch(source, undefined, signal, use);
   }
 
@@ -109,14 +115,15 @@ export class Copier {
     source: string,
     swapId: string | undefined,
     signal: Signal,
-    use: (content: Content) => Promise<void>,
+    use: (copy: Generation<IndexPages>) => Promise<void>,
   ): Promise<void> {
     const { local, ledger } = this.#deps;
-    let content = local.generations.reserve();
+    const { generation } = local.generations.reserve().rows;
+    let copy: Generation<IndexPages> | undefined;
     try {
-      await this.#receive(source, swapId, content.rows.generation, signal);
-      content = await local.generations.load(content.rows.generation);
-      await use(content);
+      await this.#receive(source, swapId, generation, signal);
+      copy = await local.generations.load(generation);
+      await use(copy);
       this.#failures.clear();
       this.#failure = undefined;
     } catch (error) {
@@ -127,7 +134,8 @@ export class Copier {
       throw new Fault(this.#failure, error);
     } finally {
       this.#progress = undefined;
-      if (content.rows !== local.journal.content.rows) await local.generations.release(content);
+      if (copy === undefined) local.generations.abandon(generation);
+      else if (copy.index !== local.journal.index) await local.generations.release(copy);
       ledger().sweep();
     }
   }
@@ -155,13 +163,13 @@ export class Copier {
     }
   }
 
-  async #verify(source: string, content: Content, signal: Signal): Promise<void> {
+  async #verify(source: string, copy: Generation<IndexPages>, signal: Signal): Promise<void> {
     const { env, local } = this.#deps;
     const step = async (checked: number, total: number) => {
       if (signal.aborted) throw signal.reason;
       this.#note(source, 'verifying', checked, total);
     };
-    if (!(await isIntact(new Journal(local.store.engine, local.store.fence, env, content), step)))
+    if (!(await isIntact(new Journal(local.store.engine, local.store.fence, env, copy), step)))
       throw new DamagedData('its entries do not match its Merkle tree');
   }
 

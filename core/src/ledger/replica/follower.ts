@@ -6,7 +6,8 @@ import { Mutex } from '../../base/mutex.ts';
 import { mapInTurns, paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
 import { DamagedData } from '../../storage/engine.ts';
-import type { EngineLedger } from '../open.ts';
+import type { EngineLedger } from '../engine-ledger.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 import { sweepLog } from '../repair.ts';
 import { applyBatch, batchLength } from './apply.ts';
 import { type Commit, decodeCommit, positionAfter } from './commit.ts';
@@ -25,7 +26,7 @@ const GAPS = {
 export class Follower {
   readonly #local: LocalStore;
   readonly #log: CommitLog;
-  readonly #ledger: () => EngineLedger;
+  readonly #ledger: () => EngineLedger<IndexPages>;
   /** A read that waits for a quorum holds up no local one. */
   readonly #reads = { latest: new Mutex(), local: new Mutex() };
   /** Whether the last commit of the store is known to be one of this log. */
@@ -33,7 +34,7 @@ export class Follower {
   #gap: string | undefined;
   #failure: string | undefined;
 
-  constructor(local: LocalStore, log: CommitLog, ledger: () => EngineLedger) {
+  constructor(local: LocalStore, log: CommitLog, ledger: () => EngineLedger<IndexPages>) {
     this.#local = local;
     this.#log = log;
     this.#ledger = ledger;
@@ -146,21 +147,21 @@ export class Follower {
     const { store, generations, position, compacted } = local;
     const prepared = store.prepared();
     if (prepared === undefined || prepared.id !== position.swap?.id) return false;
-    const content = await generations.load(prepared.generation).catch((error: unknown) => {
+    const next = await generations.load(prepared.generation).catch((error: unknown) => {
       if (error instanceof DamagedData) return undefined;
       throw error;
     });
     let isCurrent = false;
     try {
-      if (content === undefined || content.head.root !== position.swap.root) {
+      if (next === undefined || next.content.head.root !== position.swap.root) {
         await store.setPrepared(undefined);
         return false;
       }
       const applied = { position: positionAfter(position, commit), compacted };
-      await this.#ledger().replace(content, () => local.switchTo(content, applied));
+      await this.#ledger().replace(next, () => local.switchTo(next.content, applied));
       isCurrent = true;
     } finally {
-      if (content !== undefined && !isCurrent) await generations.release(content);
+      if (next !== undefined && !isCurrent) await generations.release(next);
     }
     local.journal.integrity.requestCheck();
     return true;

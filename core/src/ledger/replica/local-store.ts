@@ -11,6 +11,8 @@ import { DamagedData, type Write } from '../../storage/engine.ts';
 import type { Content } from '../content.ts';
 import { Generations } from '../generations.ts';
 import { Journal, type LedgerEnv, type Membership } from '../journal.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
+import { PagedLayout } from '../pages/paged-layout.ts';
 import { decodeDocument, encodeDocument } from '../rows.ts';
 import { LOG_START, type LogPosition } from './commit.ts';
 import type { MemberStore } from './member-store.ts';
@@ -23,10 +25,10 @@ type Summed = Required<Applied>;
 
 export class LocalStore {
   readonly store: MemberStore;
-  readonly generations: Generations;
+  readonly generations: Generations<IndexPages>;
   /** Why it began empty although it had data. */
   loss: string | undefined;
-  #journal: Journal;
+  #journal: Journal<IndexPages>;
   #applied: Summed;
   readonly #ownChecks = new Set<OwnCheck>();
   #synced: LogMark;
@@ -50,15 +52,20 @@ export class LocalStore {
   }
 
   static async #load(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
-    const generations = new Generations(store.engine, store.fence, env);
-    const { content } = await generations.open();
-    const journal = new Journal(store.engine, undefined, env, content, membership);
+    const generations = new Generations(new PagedLayout(store.engine), store.fence, env);
+    const { content, index } = await generations.open();
+    const journal = new Journal(store.engine, undefined, env, { content, index }, membership);
     const applied = await summed(await readApplied(journal, content), journal, content);
     await store.sync(content.rows.generation);
     return new LocalStore(store, generations, journal, applied);
   }
 
-  private constructor(store: MemberStore, generations: Generations, journal: Journal, applied: Summed) {
+  private constructor(
+    store: MemberStore,
+    generations: Generations<IndexPages>,
+    journal: Journal<IndexPages>,
+    applied: Summed,
+  ) {
     this.store = store;
     this.generations = generations;
     this.#journal = journal;
@@ -68,7 +75,7 @@ export class LocalStore {
       generation === this.#journal.content.rows.generation || generation === store.prepared()?.generation;
   }
 
-  get journal(): Journal {
+  get journal(): Journal<IndexPages> {
     return this.#journal;
   }
 
@@ -91,8 +98,8 @@ export class LocalStore {
 
   /** When the last journal has ended. Its content is still that of the store, whatever became of its last append. */
   renewJournal(): void {
-    const { engine, env, content, membership, integrity } = this.#journal;
-    this.#journal = new Journal(engine, undefined, env, content, membership);
+    const { engine, env, content, index, membership, integrity } = this.#journal;
+    this.#journal = new Journal(engine, undefined, env, { content, index }, membership);
     this.#journal.integrity.inherit(integrity);
   }
 
@@ -157,7 +164,7 @@ export async function readApplied(
 }
 
 /** A generation from a single node, or a staged one, has no sum yet. */
-async function summed(applied: Applied, journal: Journal, { rows }: Content): Promise<Summed> {
+async function summed(applied: Applied, journal: Journal<IndexPages>, { rows }: Content): Promise<Summed> {
   return { ...applied, own: applied.own ?? (await ownSumOf(journal, rows)) };
 }
 

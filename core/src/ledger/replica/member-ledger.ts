@@ -5,10 +5,11 @@ import { Fault, Refusal } from '../../base/refusal.ts';
 import { NotActive } from '../../ha/state.ts';
 import type { FencingToken, Key } from '../../storage/engine.ts';
 import type { Content } from '../content.ts';
+import { EngineLedger } from '../engine-ledger.ts';
 import type { Journal } from '../journal.ts';
-import type { Ledger } from '../ledger.ts';
+import type { FollowingLedger, Ledger } from '../ledger.ts';
 import type { MemberView } from '../member-view.ts';
-import { EngineLedger } from '../open.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 import type { Follower } from './follower.ts';
 import { isPrepared, notPrepared, prepareSwap } from './swap.ts';
 import { Writer, type WriterDeps } from './writer.ts';
@@ -21,12 +22,12 @@ export type MemberLedgerDeps = WriterDeps & {
   closed(): void;
 };
 
-export class MemberLedger extends EngineLedger {
+export class MemberLedger extends EngineLedger<IndexPages> {
   readonly #deps: MemberLedgerDeps;
-  readonly #journal: Journal;
+  readonly #journal: Journal<IndexPages>;
   #writer: Writer | undefined;
   /** The staged generation that the other members are fetching, and whether it has been written to since. */
-  #offered: { readonly journal: Journal; hasChanged: boolean } | undefined;
+  #offered: { readonly journal: Journal<IndexPages>; hasChanged: boolean } | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(deps: MemberLedgerDeps) {
@@ -35,15 +36,22 @@ export class MemberLedger extends EngineLedger {
     this.#journal = deps.local.journal;
   }
 
-  get member(): MemberView {
-    return this.#deps.view;
+  forVault(): FollowingLedger {
+    return {
+      ...this.parts,
+      member: this.#deps.view,
+      follow: () => this.follow(),
+      catchUp: (ownKeys) => this.catchUp(ownKeys),
+      write: (fence) => this.write(fence),
+      seen: () => undefined,
+    };
   }
 
   get writer(): Writer | undefined {
     return this.#writer;
   }
 
-  get offered(): Journal | undefined {
+  get offered(): Journal<IndexPages> | undefined {
     return this.#offered?.journal;
   }
 
@@ -54,7 +62,7 @@ export class MemberLedger extends EngineLedger {
     if (follower.gap === undefined && follower.failure === undefined) await follower.follow('local');
   }
 
-  override async catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
+  async catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
     await this.#followToEnd();
     const { engine, content } = this.#journal;
     if (content.damaged) throw new Fault('the data of this node is damaged');
@@ -63,7 +71,7 @@ export class MemberLedger extends EngineLedger {
   }
 
   /** The log loses no commit, so nothing is ever put back. */
-  override async write(fence: FencingToken): Promise<boolean> {
+  async write(fence: FencingToken): Promise<boolean> {
     const { local, whyNotLead } = this.#deps;
     const journal = this.#journal;
     await this.#followToEnd();
@@ -73,7 +81,7 @@ export class MemberLedger extends EngineLedger {
       const obstacle = position === local.position ? whyNotLead() : 'the data changed during the takeover';
       if (obstacle !== undefined) throw new Fault(obstacle);
       await writer.announce();
-      journal.begin(local.store.fence, journal.content);
+      journal.begin(local.store.fence);
       this.#writer = writer;
     });
     return false;

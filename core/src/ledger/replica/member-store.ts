@@ -1,9 +1,10 @@
 /** The embedded store of a member of a Raft cluster, as its replica uses it. */
 
 import type { Signal } from '../../base/env.ts';
-import type { FencingToken, Need, StorageEngine } from '../../storage/engine.ts';
+import type { EmbeddedEngine, FencingToken, Need } from '../../storage/engine.ts';
 import type { CheckpointFile, FileExport } from '../file-copy.ts';
 import type { Journal } from '../journal.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 
 /** All files of a generation, cut between two commits: its entries with those of `own/`, its index and its retained WAL. */
 export type StoreCopy = Pick<FileExport, 'next' | 'release'> & { readonly files: readonly CheckpointFile[] };
@@ -18,7 +19,7 @@ export interface MemberStore {
    *
    * Each generation also takes the row `RowKeys.applied`, which no range lists.
    */
-  readonly engine: StorageEngine;
+  readonly engine: EmbeddedEngine;
   readonly fence: FencingToken;
   /** Makes the commits durable that had resolved before the call. It holds up no commit, and costs nothing without one. */
   sync(generation: number): Promise<void>;
@@ -35,7 +36,7 @@ export interface MemberStore {
    */
   setAside(): Promise<void>;
   /** Also during a repair. Commits go on, and the copy stays readable when its ledger is closed or its generation dropped. */
-  exportCopy(journal: Journal): Promise<StoreCopy>;
+  exportCopy(journal: Journal<IndexPages>): Promise<StoreCopy>;
   /**
    * Makes `copy` the new generation `generation`, durable and open. After a rejection nothing is left of it. `progress` hears
    * the bytes so far. The caller releases the copy.

@@ -94,7 +94,7 @@ export class Replica implements ReplicaService {
     await orAborted(orAborted(this.#caughtUp.promise, this.#scope.signal), signal);
     await this.#lent?.close();
     this.#lent = parts.ledger;
-    return parts.ledger;
+    return parts.ledger.forVault();
   }
 
   acquire(): Promise<FencingToken> {
@@ -170,7 +170,7 @@ export class Replica implements ReplicaService {
     const parts = await this.#opening.catch(() => undefined);
     await ended;
     await parts?.ledger.close({ checkpoint: true });
-    await parts?.local.journal.content.pages?.close();
+    await parts?.local.journal.index.close();
   }
 
   async #open(): Promise<Parts> {

@@ -62,7 +62,7 @@ export class Salvage {
     await orAborted(verify(journal), signal);
     let entries = 0;
     if (journal.integrity.count > 0) {
-      await copier.borrow(source, signal, async (content) => {
+      await copier.borrow(source, signal, async ({ content }) => {
         entries = await healFromFiles(journal, content, signal);
       });
     }

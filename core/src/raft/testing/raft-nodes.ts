@@ -19,7 +19,7 @@ import type { Json } from '../../logical/request.ts';
 import type { UnwrapAtPrimary } from '../../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../../replication/link/network.ts';
 import type { SealSettings } from '../../seal/key-wrapper.ts';
-import type { Entry, StorageEngine } from '../../storage/engine.ts';
+import type { Entry, StorageEngine, WrapperOf } from '../../storage/engine.ts';
 import { type MemoryDisk, memoryEngine } from '../../storage/memory.ts';
 import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import { type Answered, Node, SeveralNodes } from '../../testing/several-nodes.ts';
@@ -217,7 +217,11 @@ export class RaftNodes extends SeveralNodes {
     return result;
   }
 
-  #engineOf(node: Node, inner: StorageEngine, kind: 'embedded' | 'member'): StorageEngine {
+  #engineOf<Engine extends StorageEngine>(
+    node: Node,
+    inner: Engine,
+    kind: 'embedded' | 'member',
+  ): WrapperOf<Engine> {
     const machine = this.machine(node.name);
     const reach = () => (kind === 'member' ? withQuorum(machine, inner) : inner);
     return {

@@ -18,7 +18,7 @@ import type { Leaser } from '../../ha/lease.ts';
 import type { FollowingLedger } from '../../ledger/ledger.ts';
 import type { Replica } from '../../ledger/replica/replica.ts';
 import type { RowKeys } from '../../ledger/rows.ts';
-import type { FencingToken, StorageEngine } from '../../storage/engine.ts';
+import type { FencingToken, RowEngine } from '../../storage/engine.ts';
 import type { EmbeddedStore } from '../embedded-store.ts';
 import type { Member, OldRows, RaftHost } from '../host.ts';
 import { RepeatedProblem, retried } from '../repeated-problem.ts';
@@ -258,7 +258,7 @@ export class Upgrade implements ClusterStorage {
   }
 
   /** A vault over the frozen rows must not take their deletion for that of its data. */
-  #untilFrozen(engine: StorageEngine): StorageEngine {
+  #untilFrozen(engine: RowEngine): RowEngine {
     const checked = <T>(result: T): T => {
       if (this.#replica !== undefined) throw new Fault(CONVERTING);
       return result;

@@ -1,10 +1,10 @@
 /** An engine that writes like another, and reads in its own way. */
-import type { StorageEngine } from '../../storage/engine.ts';
+import type { StorageEngine, WrapperOf } from '../../storage/engine.ts';
 
-export function withReads(
-  engine: StorageEngine,
+export function withReads<Engine extends StorageEngine>(
+  engine: Engine,
   reads: Pick<StorageEngine, 'get' | 'range' | 'latest'>,
-): StorageEngine {
+): WrapperOf<Engine> {
   return {
     ...reads,
     type: engine.type,

@@ -3,9 +3,12 @@ import { assert } from '../../../base/assert.ts';
 import { text, utf8 } from '../../../base/bytes.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { FencingToken, Key, StorageEngine } from '../../../storage/engine.ts';
+import { isEmbedded } from '../../../storage/engine.ts';
 import { Checkpointer } from '../../checkpointer.ts';
 import { Generations, pointerTo } from '../../generations.ts';
 import { Journal, type LedgerEnv } from '../../journal.ts';
+import type { IndexPages } from '../../pages/index-pages.ts';
+import { PagedLayout } from '../../pages/paged-layout.ts';
 import type { MemberStore, StoreCopy } from '../../replica/member-store.ts';
 import { isIntact } from '../../sum-check.ts';
 import { becomeMemberStore, openMemberStore } from '../member-store.ts';
@@ -15,14 +18,14 @@ const COUNTED: readonly Key[] = ['shared/count', 'own/count'];
 export class CountingStore {
   readonly engine: StorageEngine;
   readonly fence: FencingToken;
-  journal: Journal;
+  journal: Journal<IndexPages>;
   #lastGeneration: number;
 
   static async open(engine: StorageEngine, env: LedgerEnv): Promise<CountingStore> {
     return new CountingStore(await load(engine, await engine.acquire(), env));
   }
 
-  private constructor(journal: Journal) {
+  private constructor(journal: Journal<IndexPages>) {
     this.engine = journal.engine;
     this.fence = journal.fence;
     this.journal = journal;
@@ -77,9 +80,9 @@ export class CountingStore {
   }
 
   async install(generation: number): Promise<void> {
-    const { engine, fence, env, sha256, content } = this.journal;
+    const { engine, fence, env, sha256, content, index } = this.journal;
     await engine.commit([pointerTo(generation, sha256)], fence);
-    await content.pages?.close();
+    await index.close();
     await engine.folders?.drop(content.rows.generation);
     this.journal = await load(engine, fence, env);
   }
@@ -126,11 +129,16 @@ export class CountingStore {
   }
 
   async close(): Promise<void> {
-    await this.journal.content.pages?.close();
+    await this.journal.index.close();
     await this.engine.close();
   }
 }
 
-async function load(engine: StorageEngine, fence: FencingToken, env: LedgerEnv): Promise<Journal> {
-  return new Journal(engine, fence, env, (await new Generations(engine, fence, env).open()).content);
+async function load(
+  engine: StorageEngine,
+  fence: FencingToken,
+  env: LedgerEnv,
+): Promise<Journal<IndexPages>> {
+  assert(isEmbedded(engine), 'the store is embedded');
+  return new Journal(engine, fence, env, await new Generations(new PagedLayout(engine), fence, env).open());
 }
