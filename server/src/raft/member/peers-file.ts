@@ -89,7 +89,7 @@ export function withOnlyMember(registry: Registry, pin: string, generation: numb
   if (registry.generation >= generation) return registry;
   const nodes = registry.nodes.map((node) =>
     node.pin === pin && node.member !== undefined
-      ? { ...node, serial: node.member.serial, member: { ...node.member, voter: true } }
+      ? { ...node, serial: node.member.serial, damagedMember: undefined, member: { ...node.member, voter: true } }
       : { ...node, serial: node.serial + 1, member: undefined },
   );
   return { ...registry, generation, nodes };

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isCurrent, whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
 import type { EtcdMember } from '../../storage/etcd/api.ts';
 import {
+  hasDamagedMember,
   keepsVote,
   type Live,
   type NodeRecord,
@@ -48,7 +49,7 @@ export type Step =
   | { readonly kind: 'remove'; readonly memberId: string };
 
 export function nextStep(view: View): Step | undefined {
-  return record(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view);
+  return record(view) ?? abdication(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view);
 }
 
 /**
@@ -106,6 +107,12 @@ function record({ registry, members }: View): Step | undefined {
     }
   }
   return undefined;
+}
+
+/** A leader sends its database to each member that is new or far behind. */
+function abdication(view: View): Step | undefined {
+  const isDamaged = view.registry.nodes.some((node) => node.pin === view.self && hasDamagedMember(node));
+  return isDamaged ? moveTo(successor(view)) : undefined;
 }
 
 function removal(view: View): Step | undefined {

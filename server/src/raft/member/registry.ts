@@ -27,6 +27,8 @@ export type NodeRecord = RaftCandidate & {
   readonly serial: number;
   /** The one that it has, as the reconciler last saw it. */
   readonly member?: { readonly id: string; readonly serial: number; readonly voter: boolean } | undefined;
+  /** The ID of its last member that differed from the others. */
+  readonly damagedMember?: string | undefined;
 };
 
 export type Registry = {
@@ -190,6 +192,17 @@ export function withNewMember(registry: Registry, pin: string, memberId: string)
   const node = nodeWithPin(registry, pin);
   if (node?.member?.id !== memberId || node.member.serial !== node.serial) return registry;
   return withNode(registry, pin, { serial: node.serial + 1 });
+}
+
+/** Has a member replaced that differs from the others, unless no other voter would be left to copy from. */
+export function withDamagedMember(registry: Registry, memberId: string): Registry {
+  const node = registry.nodes.find(({ member }) => member?.id === memberId);
+  if (node === undefined || !registry.nodes.some((other) => other !== node && keepsVote(other))) return registry;
+  return withNode(withNewMember(registry, node.pin, memberId), node.pin, { damagedMember: memberId });
+}
+
+export function hasDamagedMember({ member, damagedMember }: NodeRecord): boolean {
+  return member !== undefined && member.id === damagedMember;
 }
 
 export function nodeWithId(registry: Registry, id: string): NodeRecord {
