@@ -11,7 +11,7 @@ export type StoreSummary = {
   readonly time: number;
 };
 
-/** A commit that a store cannot pass: a damaged one, or a swap unless the store has prepared it. */
+/** A commit that a store cannot pass: a damaged one, or a swap unless the store has prepared it. The ID is '' if the log begins within the swap. */
 export type Obstacle = { readonly sequence: number; readonly swapId?: string | undefined };
 
 /** A stopped member's commit log. The obstacles are in order. */
@@ -44,7 +44,8 @@ export type RecoveryPlan = {
 export function reachOf({ applied, prepared }: StoreSummary, log: LogSummary | undefined): number {
   if (log === undefined || applied >= log.last || applied + 1 < log.oldest) return applied;
   const obstacle = log.obstacles.find(
-    ({ sequence, swapId }) => sequence > applied && (swapId === undefined || swapId !== prepared),
+    ({ sequence, swapId }) =>
+      sequence > applied && (prepared === undefined || (swapId !== '' && swapId !== prepared)),
   );
   return obstacle === undefined ? log.last : obstacle.sequence - 1;
 }

@@ -23,6 +23,7 @@ export type HostOptions = {
   readonly env: Env;
   readonly storage: RaftConfig;
   readonly nodeId: NodeId;
+  readonly embedded?: MemberOptions['embedded'];
   /** Undefined with `disable_clustering`. */
   readonly port: ClusterPort | undefined;
   /** What the active node serves to standby nodes. */
@@ -118,12 +119,12 @@ export class MachineHost implements RaftHost {
   }
 
   async #start(self: RaftCandidate, start: (options: MemberOptions) => Promise<RaftMember>): Promise<Member> {
-    const { env, storage, port, forStandbys } = this.#options;
+    const { env, storage, port, forStandbys, embedded } = this.#options;
     if (port === undefined) throw badRequest('a member of a Raft cluster cannot have "disable_clustering"');
     const { withStorage } = await import('./member-storage.ts');
     const { performanceMultiplier } = storage.raft;
     const seeds = (signal: AbortSignal) => this.#seeds(signal);
-    const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds };
+    const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds, embedded };
     const listener = await port.serve(forStandbys);
     try {
       const started = await start({ ...options, performanceMultiplier });

@@ -46,7 +46,14 @@ export function withStorage(
     });
   };
   const noRoom = (need: Need) => member.noRoom(need);
-  const commitLog = etcdCommitLog(client, { log, erase, noRoom, performanceMultiplier });
+  const commitLog = etcdCommitLog(client, {
+    confirm: () => member.logCheck.confirm(),
+    onDamage: (_reason, from) => member.logCheck.suspect(from),
+    log,
+    erase,
+    noRoom,
+    performanceMultiplier,
+  });
   const maintenance = startMaintenance(client, {
     get engine() {
       return rows?.engine.isWriter ? rows.engine : undefined;

@@ -33,7 +33,7 @@ export async function openRaftNode(
   const embedded = await openEmbeddedStore(storage.path, { type: 'raft', log, waiting: options.waiting });
   try {
     const nodeId = await NodeId.read(storage);
-    const host = new MachineHost({ ...options, nodeId });
+    const host = new MachineHost({ ...options, nodeId, embedded });
     const vault = options.vault({ id: () => nodeId.value ?? '', isMember: () => node.isMember() });
     const lastRun = await LastRun.read(storage.path, vault.config.apiAddress, log);
     if (!(await host.hasMember()))

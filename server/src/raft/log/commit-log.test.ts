@@ -8,7 +8,7 @@ import { openEtcdEngine } from '../../storage/etcd/open.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { type Behavior, EtcdWorld, HEALTHY, NO_ANSWER } from '../../storage/etcd/testing/world.ts';
 import { etcdCommitLog, type LogOptions } from './commit-log.ts';
-import { formatOf, foundLog, logBounds, raiseToLog, restartLog } from './format.ts';
+import { cutLog, formatOf, foundLog, logBounds, raiseToLog } from './format.ts';
 import { commitKey, deleteParts, INLINE_BYTES_MAX, LOG_KEYS, partKey, WRITER_KEY } from './keys.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -156,7 +156,7 @@ test("only the rows' writer raises them to a log, which completes a staged commi
   world.behavior = HEALTHY;
   for (const refused of [
     () => foundLog(client),
-    () => restartLog(client, 1),
+    () => cutLog(client, { oldest: 2, last: 1 }),
     () => etcdCommitLog(client).takeOver(),
   ])
     await assert.rejects(refused, /format of version 0.2.0/);
@@ -173,7 +173,7 @@ test('founding and raising leave a log alone, and a restart empties it and fence
   await foundLog(client);
   await raiseToLog(client, fence);
   await append(1, LARGE);
-  await restartLog(client, 40);
+  await cutLog(client, { oldest: 41, last: 40 });
   await assert.rejects(append(2), FencedError);
   assert.deepEqual([await logBounds(client), keys()], [{ oldest: 41, last: 40 }, 0]);
 });

@@ -33,8 +33,10 @@ export type LogOptions = {
   readonly noRoom?: (need: Need) => string | undefined;
   /** As `CommitLog.compact`. */
   readonly erase?: () => Promise<boolean>;
-  /** A member gave a damaged log. It need not be the local one. */
-  readonly onDamage?: (reason: string) => void;
+  /** Rejects unless the member that this node writes through agrees with the others. */
+  readonly confirm?: () => Promise<void>;
+  /** A member gave a damaged log. It need not be the local one. The last read began at the commit `from`. */
+  readonly onDamage?: (reason: string, from: number) => void;
 };
 
 export type EtcdCommitLog = CommitLog & { readonly isWriter: boolean };
@@ -56,6 +58,7 @@ class EtcdLog implements EtcdCommitLog {
   #turn: Turn | undefined;
   /** Whether a refused append has left parts behind `last`. */
   #hasLeftovers = false;
+  #readFrom = 0;
 
   constructor(client: EtcdClient, options: LogOptions) {
     this.#client = client;
@@ -72,6 +75,7 @@ class EtcdLog implements EtcdCommitLog {
     const waiting = this.#waiting(AWAY_MS_MAX);
     return this.#writes.run(async () => {
       this.#turn = undefined;
+      await this.#options.confirm?.();
       const { turn } = await takeOver(this.#client, WRITER_KEY, waiting, (found) => {
         const log = boundsIn(found);
         return { log, operations: [deleteParts(log.last + 1, 0)] };
@@ -102,6 +106,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   async read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage> {
+    this.#readFrom = from;
     try {
       return await this.#reader.read(from, bytesMax, consistency);
     } catch (error) {
@@ -134,7 +139,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   reportDamage(reason: string): void {
-    this.#options.onDamage?.(reason);
+    this.#options.onDamage?.(reason, this.#readFrom);
   }
 
   async #append(sequence: number, commit: Bytes, fence: FencingToken): Promise<void> {

@@ -7,7 +7,7 @@ import { applyStaged } from '../../storage/etcd/staging.ts';
 import { readTurn, takeOver, type Waiting } from '../../storage/etcd/writer.ts';
 import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
 import { FIRST_TURN, type LogBounds, type Turn } from '../../storage/turn.ts';
-import { LOG_KEYS, WRITER_KEY } from './keys.ts';
+import { deleteCommits, WRITER_KEY } from './keys.ts';
 
 /** Version 0.2.0 keeps rows. */
 export type ClusterFormat = 'none' | 'rows' | 'log';
@@ -51,15 +51,15 @@ export async function raiseToLog(
   });
 }
 
-/** Deletes every commit and fences the writer. The next commit is `last + 1`. */
-export async function restartLog(
-  client: EtcdClient,
-  last: number,
-  waiting?: Partial<Waiting>,
-): Promise<void> {
+/** Deletes every commit outside of `log`, and fences the writer. */
+export async function cutLog(client: EtcdClient, log: LogBounds, waiting?: Partial<Waiting>): Promise<void> {
+  const operations = [
+    ...deleteCommits(0, log.oldest),
+    ...deleteCommits(log.last + 1, Number.MAX_SAFE_INTEGER),
+  ];
   await takeOver(client, WRITER_KEY, completed(waiting), (found) => {
     refuseRows(found);
-    return { log: emptyBehind(last), operations: [{ delete: LOG_KEYS }] };
+    return { log, operations };
   });
 }
 

@@ -1,8 +1,8 @@
 /** Reads commits from etcd. Every range names both of its ends, because etcd walks a whole range whatever its limit. */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { Fault } from '@holdfast/core/base/refusal';
 import type { LogConsistency, LogPage } from '@holdfast/core/ledger/replica/commit-log';
+import { DamagedData } from '@holdfast/core/storage/engine';
 import { type KeyValue, type Request, revisionOf } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { PART_BYTES } from '../../storage/etcd/layout.ts';
@@ -17,7 +17,7 @@ const READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
 const RESPONSE_BYTES_MAX: number = 2 * 1024 * 1024;
 
 /** The member that answered lacks a commit that it claims to have, or has a malformed key. */
-export class DamagedLog extends Fault {}
+export class DamagedLog extends DamagedData {}
 
 type Found = { readonly bounds: LogBounds; readonly kvs: readonly KeyValue[]; readonly revision: number };
 type Part = { readonly sequence: number; readonly index: number; readonly bytes: number };

@@ -42,6 +42,11 @@ export class ReplicaPeers implements Peers {
     return this.#service?.status();
   }
 
+  /** False while the cluster keeps its data in etcd. */
+  get hasStore(): boolean {
+    return this.#service !== undefined;
+  }
+
   isVoter(): boolean {
     const { self } = this.#parts.roster;
     return self !== undefined && votes(self);

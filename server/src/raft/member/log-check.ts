@@ -137,7 +137,10 @@ export class LogCheck {
     const { roster, reports } = this.#parts;
     const members = this.#members();
     const stored = Math.max(0, ...[...reports().values()].map(({ store }) => store?.applied ?? 0));
-    const groups = await this.#group(members, [...DECIDING_KEYS, ...commitsAround(stored, this.#suspicion?.from)]);
+    const groups = await this.#group(members, [
+      ...DECIDING_KEYS,
+      ...commitsAround(stored, this.#suspicion?.from),
+    ]);
     const names = groups.flatMap((group) => group.names);
     if (names.length === members.length) this.#compared = members.join();
     if (groups.length < 2) return names.length === members.length && names.length > 1 ? AGREEMENT : undefined;
@@ -166,13 +169,20 @@ export class LogCheck {
   #group(members: readonly string[], spans: readonly ComparedSpan[]): Promise<readonly Group[]> {
     const { options, client, signal } = this.#parts;
     const endpointOf = (member: string) => this.#endpointOf(this.#nodeOf(member));
-    return groupMembers({ client, endpointOf, spans, signal, timers: options.env.timers, timeoutMs: TIMEOUT_MS }, members);
+    return groupMembers(
+      { client, endpointOf, spans, signal, timers: options.env.timers, timeoutMs: TIMEOUT_MS },
+      members,
+    );
   }
 
   /** -1 if their row `writer` is unreadable. */
   async #lastCommitOf({ names: [member = ''] }: Group): Promise<number> {
     const { client, signal } = this.#parts;
-    const { kvs } = await client.rangeAt(this.#endpointOf(this.#nodeOf(member)), { key: WRITER_KEY }, { signal });
+    const { kvs } = await client.rangeAt(
+      this.#endpointOf(this.#nodeOf(member)),
+      { key: WRITER_KEY },
+      { signal },
+    );
     try {
       return turnIn(kvs[0]).log?.last ?? 0;
     } catch {
@@ -187,12 +197,16 @@ export class LogCheck {
       const { raft, revision } = reports().get(pin) ?? {};
       return raft === undefined || revision === undefined ? [] : [{ index: raft.appliedIndex, revision }];
     });
-    return states.some((one) => states.some((other) => one.index >= other.index && one.revision < other.revision));
+    return states.some((one) =>
+      states.some((other) => one.index >= other.index && one.revision < other.revision),
+    );
   }
 
   /** The nodes whose members are not being replaced. */
   #current(): readonly NodeRecord[] {
-    return this.#parts.roster.registry.nodes.filter((node) => node.member !== undefined && !hasDamagedMember(node));
+    return this.#parts.roster.registry.nodes.filter(
+      (node) => node.member !== undefined && !hasDamagedMember(node),
+    );
   }
 
   /** Those that answered last. */

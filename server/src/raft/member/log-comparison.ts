@@ -82,13 +82,19 @@ export async function groupMembers(
  * voters is right. Without one, those are that have skipped no transaction, and of these the ones that are not `suspect` for a
  * failed checksum. The right group always has a voter, so the cluster can go on.
  */
-export function judge(groups: readonly (Group & { readonly isShort: boolean })[], voters: readonly string[], suspect?: string): Judgement {
+export function judge(
+  groups: readonly (Group & { readonly isShort: boolean })[],
+  voters: readonly string[],
+  suspect?: string,
+): Judgement {
   const votesOf = ({ names }: Group) => names.filter((name) => voters.includes(name)).length;
   const voting = groups.filter((group) => votesOf(group) > 0);
   const whole = voting.filter(({ isShort }) => !isShort || voting.every((other) => other.isShort));
   const majority = whole.find((group) => votesOf(group) >= quorumOf(voters.length));
   const ahead = whole.filter(({ lag }) => whole.every((other) => lag <= other.lag));
-  const unsuspected = ahead.filter(({ names }) => ahead.length === 1 || names.every((name) => name !== suspect));
+  const unsuspected = ahead.filter(
+    ({ names }) => ahead.length === 1 || names.every((name) => name !== suspect),
+  );
   const right = majority ? [majority] : unsuspected;
   if (right.length === 0) return { odd: [], isFinal: false, disputed: [] };
   const compared = voting.reduce((sum, group) => sum + votesOf(group), 0);
@@ -108,7 +114,10 @@ async function digestOf(parts: Comparing, name: string, revision: number): Promi
         const request = { ...span, key, revision };
         const { kvs, more } = await parts.client.rangeAt(parts.endpointOf(name), request, optionsOf(parts));
         for (const row of kvs)
-          hash.update(`${row.modRevision} ${row.key.length} ${row.value.length} `).update(row.key).update(row.value);
+          hash
+            .update(`${row.modRevision} ${row.key.length} ${row.value.length} `)
+            .update(row.key)
+            .update(row.value);
         const last = kvs.at(-1)?.key;
         if (!more || last === undefined) break;
         key = Buffer.concat([last, Buffer.of(0)]);
@@ -126,7 +135,10 @@ function optionsOf({ timeoutMs, signal }: Comparing) {
 }
 
 /** The answers of those that give one. */
-async function ofEach<T>(names: readonly string[], ask: (name: string) => Promise<T>): Promise<Map<string, T>> {
+async function ofEach<T>(
+  names: readonly string[],
+  ask: (name: string) => Promise<T>,
+): Promise<Map<string, T>> {
   const answers = await Promise.allSettled(names.map(async (name) => [name, await ask(name)] as const));
   return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : [])));
 }

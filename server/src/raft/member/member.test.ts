@@ -53,6 +53,22 @@ describe('Raft members', { concurrency: 2 }, () => {
         await a.sees('a:voter b:voter c:voter');
       });
 
+      await t.test('a member with one flipped bit in its database is found, and rebuilt', async () => {
+        await c.stop();
+        rmSync(join(c.folder, 'etcd.old'), { recursive: true });
+        const path = join(c.folder, 'etcd/member/snap/db');
+        // In the registry, where the other nodes would take it for a recovery.
+        writeFileSync(
+          path,
+          readFileSync(path, 'latin1').replaceAll('"generation":0', '"generation":1'),
+          'latin1',
+        );
+        await c.resume();
+        await eventually(() => existsSync(join(c.folder, 'etcd.old/member/wal')));
+        await a.sees('a:voter b:voter c:voter');
+        assert.doesNotMatch(readFileSync(join(c.folder, 'member.json'), 'utf8'), /"generation":1/);
+      });
+
       await t.test('all nodes move to other addresses at once', async () => {
         await Promise.all([a.stop(), b.stop(), c.stop()]);
         for (const [at, one] of [a, b, c].entries())

@@ -3,7 +3,7 @@ import type { Env } from '@holdfast/core/base/env';
 import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
 import type { RaftCandidate, RaftCluster } from '@holdfast/core/ha/raft';
 import type { Peers } from '@holdfast/core/ledger/replica/peers';
-import type { Need } from '@holdfast/core/storage/engine';
+import type { Need, StorageEngine } from '@holdfast/core/storage/engine';
 import type { ClusterPort } from '../../cluster/port.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdProgram } from './find-etcd.ts';
@@ -12,6 +12,8 @@ export type MemberOptions = {
   readonly env: Env;
   /** `<path>/raft`. Its files are described in docs/formats/raft-directory.md. */
   readonly folder: string;
+  /** The node's embedded store, which a recovery examines. */
+  readonly embedded?: StorageEngine | undefined;
   readonly port: ClusterPort;
   readonly etcd: EtcdProgram;
   readonly self: Omit<RaftCandidate, 'etcdVersion'>;
@@ -31,6 +33,8 @@ export interface RaftMember {
   readonly multiplier: number;
   whyHandOver(): string | undefined;
   readonly replicaPeers: Peers;
+  /** `log-check.ts`. */
+  readonly logCheck: { confirm(): Promise<void>; suspect(from?: number): void };
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
   /** Whether this `node_id`, at this host and port, is this process or one that it has accepted. */

@@ -49,7 +49,9 @@ export type Step =
   | { readonly kind: 'remove'; readonly memberId: string };
 
 export function nextStep(view: View): Step | undefined {
-  return record(view) ?? abdication(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view);
+  return (
+    record(view) ?? abdication(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view)
+  );
 }
 
 /**

@@ -32,6 +32,10 @@ export class RegistryStore {
   async read(): Promise<Stored> {
     const { kvs } = await this.#client.range(BOTH_KEYS, { signal: this.#signal });
     const [row, sum] = [KEY, SUM_KEY].map((wanted) => kvs.find(({ key }) => wanted.equals(key)));
+    if (row === undefined && sum !== undefined) {
+      this.onDamage();
+      throw new Fault('the stored Raft configuration is missing');
+    }
     if (row === undefined) return { registry: this.#roster.registry, revision: 0 };
     const value = sum?.modRevision === row.modRevision ? this.#verified(row.value, sum.value) : row.value;
     const registry = asRegistry(JSON.parse(Buffer.from(value).toString()));
@@ -44,7 +48,10 @@ export class RegistryStore {
     const registry = { ...changed, version: changed.version + 1 };
     const put = { key: KEY, value: Buffer.from(JSON.stringify(registry)) };
     const { succeeded } = await this.#client.txn(
-      { compare: [hasRevision(KEY, before.revision)], success: [{ put }, { put: { key: SUM_KEY, value: sumOf(put.value) } }] },
+      {
+        compare: [hasRevision(KEY, before.revision)],
+        success: [{ put }, { put: { key: SUM_KEY, value: sumOf(put.value) } }],
+      },
       { signal: this.#signal, repeatable: true },
     );
     if (succeeded) this.#roster.learn(registry);

@@ -197,7 +197,8 @@ export function withNewMember(registry: Registry, pin: string, memberId: string)
 /** Has a member replaced that differs from the others, unless no other voter would be left to copy from. */
 export function withDamagedMember(registry: Registry, memberId: string): Registry {
   const node = registry.nodes.find(({ member }) => member?.id === memberId);
-  if (node === undefined || !registry.nodes.some((other) => other !== node && keepsVote(other))) return registry;
+  if (node === undefined || !registry.nodes.some((other) => other !== node && keepsVote(other)))
+    return registry;
   return withNode(withNewMember(registry, node.pin, memberId), node.pin, { damagedMember: memberId });
 }
 

@@ -14,6 +14,7 @@ import { type MemberState, peersFile } from './directory.ts';
 import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
 import { EtcdRunner, leads } from './etcd-process.ts';
 import { LocalMember } from './local-member.ts';
+import { LogCheck } from './log-check.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
 import { Pace } from './pace.ts';
@@ -23,7 +24,7 @@ import { isSettled, progressOf, successor, type View } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
 import { Recovery, type RecoveryRequest } from './recovery.ts';
-import { keepsVote, votes } from './registry.ts';
+import { keepsVote, type Stores, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
@@ -34,6 +35,7 @@ import { Tunnels } from './tunnels.ts';
 const SEARCH_MS = 5000;
 /** Sightings are also saved when a node goes silent, and at a stop. This is for a crash of all nodes, ms. */
 const SIGHTINGS_MS = 10_000;
+const REVIEW_MS = 1000;
 const TOUCH_MS = 3_600_000;
 /** Lets the answer to a `remove-peer` of this node get out, ms. */
 const REMOVED_AFTER_MS = 1000;
@@ -55,6 +57,7 @@ export class RunningMember implements RaftMember {
   readonly local: LocalMember;
   readonly peers: Peers;
   readonly replicaPeers: ReplicaPeers;
+  readonly logCheck: LogCheck;
   readonly tunnels: Tunnels;
   readonly #options: MemberOptions;
   readonly #sockets: string;
@@ -109,10 +112,33 @@ export class RunningMember implements RaftMember {
     });
     this.peers = new Peers({ options, roster, dialler, tunnels: this.tunnels, report });
     this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });
-    this.cluster = new Membership({ options, roster, store, peers: this.peers, report });
+    const logCheck = new LogCheck({
+      options,
+      roster,
+      client,
+      store,
+      signal: this.#scope.signal,
+      reports: () => this.#reports(),
+    });
+    this.logCheck = logCheck;
+    store.onDamage = () => logCheck.suspect();
+    this.cluster = new Membership({
+      options,
+      roster,
+      store,
+      peers: this.peers,
+      report,
+      logCheck,
+      stores: () => this.#stores(),
+    });
     const { local, peers, tunnels } = this;
     this.replicaPeers = new ReplicaPeers({ options, roster, peers, tunnels });
-    this.#recovery = request && new Recovery({ options, roster, store, local, peers, dialler }, request);
+    this.#recovery =
+      request &&
+      new Recovery(
+        { options, roster, store, local, peers, dialler, client, stores: () => this.#stores() },
+        request,
+      );
     this.#participation = new Participation({ options, roster, store, peers, tunnels });
     const network = new TunnelNetwork(roster, tunnels, multiplier);
     this.leaser = new QuorumLeaser({ env, multiplier, network, record: leaseRecord(client) });
@@ -150,12 +176,13 @@ export class RunningMember implements RaftMember {
       await recovery?.prepare(signal);
       await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
-        this.#tasks.keep('finish the recovery', () => recovery.finish().then(() => 'done'));
+        this.#tasks.keep('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
       this.#tasks.keep('run etcd', () => this.#tend(quorum));
       this.#tasks.keep('change the Raft membership', (ending) => this.#lead(ending));
       this.#tasks.keep('record this node in the Raft configuration', () =>
         this.#participation.record().then(() => Math.max(CALM_MS, this.#pause())),
       );
+      this.#tasks.keep('compare the Raft logs', () => this.logCheck.review().then(() => REVIEW_MS));
       this.#tasks.keep('remember the Raft peers', async () => {
         this.roster.keepSightings();
         return SIGHTINGS_MS;
@@ -170,7 +197,12 @@ export class RunningMember implements RaftMember {
 
   isVoter(): boolean {
     const { self } = this.roster;
-    return self !== undefined && keepsVote(self);
+    return (
+      self !== undefined &&
+      keepsVote(self) &&
+      !this.logCheck.isOdd(self) &&
+      this.#recovery?.report === undefined
+    );
   }
 
   hasNode(id: string, address: string): boolean {
@@ -318,6 +350,7 @@ export class RunningMember implements RaftMember {
       active: this.#active,
       disk: this.#disk,
       raft,
+      revision: status?.header?.revision,
       hasLeader: hasLeader(status),
       store: this.replicaPeers.status,
       recovery: this.#recovery?.report,
@@ -330,9 +363,23 @@ export class RunningMember implements RaftMember {
 
   #seen(): Omit<View, 'registry' | 'members'> {
     const self = this.roster.pin;
-    const reports = new Map(this.peers.reports).set(self, this.#lastReport());
     const ledMs = this.#options.env.clock.monotonic() - this.#term.since;
-    return { self, ledMs, live: this.peers.recentlyLive, ...progressOf(self, reports) };
+    return {
+      self,
+      ledMs,
+      live: this.peers.recentlyLive,
+      stores: this.#stores(),
+      ...progressOf(self, this.#reports()),
+    };
+  }
+
+  #reports(): ReadonlyMap<string, Report> {
+    return new Map(this.peers.reports).set(this.roster.pin, this.#lastReport());
+  }
+
+  #stores(): Stores {
+    const stores = new Map([...this.#reports()].map(([pin, { store }]) => [pin, store]));
+    return this.replicaPeers.hasStore || [...stores.values()].some(Boolean) ? stores : undefined;
   }
 
   #setEndpoints(): void {
@@ -349,8 +396,12 @@ export class RunningMember implements RaftMember {
         name: id,
         open: () => tunnels.open(roster.peers.find((node) => node.id === id)?.pin ?? '', 'client'),
       }));
-    const hasMember = roster.self?.member !== undefined || roster.registry.version === 0;
+    const hasMember =
+      roster.self?.member !== undefined ||
+      roster.registry.version === 0 ||
+      this.#recovery?.report !== undefined;
     this.client.setEndpoints(hasMember ? [local, ...remote] : remote);
+    this.logCheck.steer();
   }
 
   #pause(): number {

@@ -2,6 +2,7 @@
 import type { TLSSocket } from 'node:tls';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { Holdings } from '@holdfast/core/ha/recovery-plan';
 import type { StoreStatus } from '@holdfast/core/ha/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import type { Claim, Objection } from './claim.ts';
@@ -18,11 +19,19 @@ export type Report = {
   readonly disk: Disk;
   /** Undefined while its etcd does not answer. */
   readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
+  /** That of its etcd's keys. */
+  readonly revision?: number | undefined;
   readonly hasLeader: boolean;
   /** Undefined until its store has been compared with the log. Version 0.2.0 has none. */
   readonly store?: StoreStatus | undefined;
-  /** Set while it recovers with `peers.json`. */
-  readonly recovery?: { readonly listed: readonly string[]; readonly end: LogEnd } | undefined;
+  /** Set while it recovers with `peers.json`. A node whose data is in etcd has no `holdings`. */
+  readonly recovery?:
+    | {
+        readonly listed: readonly string[];
+        readonly end: LogEnd;
+        readonly holdings?: Holdings | 'pending' | undefined;
+      }
+    | undefined;
 };
 
 type Message = {

@@ -38,6 +38,7 @@ export class EtcdClient {
   readonly #options: LinkOptions;
   readonly #calls = new Set<Pick<Call<Method>, 'fail'>>();
   #links: readonly Link[] = [];
+  #avoided: readonly string[] = [];
   #closed = false;
 
   constructor(endpoints: readonly Endpoint[], options: ClientOptions = {}) {
@@ -67,6 +68,20 @@ export class EtcdClient {
         before.find((link) => link.endpoint.name === endpoint.name) ?? new Link(endpoint, this.#options),
     );
     for (const link of before) if (!this.#links.includes(link)) link.close();
+  }
+
+  /** From now on only the calls that name one of these endpoints reach it. */
+  avoid(names: readonly string[]): void {
+    this.#avoided = names;
+  }
+
+  /** Serializable, at the member behind one endpoint. */
+  rangeAt(
+    endpoint: string,
+    request: Request<'range'>,
+    options: CallOptions = {},
+  ): Promise<Response<'range'>> {
+    return this.#at(endpoint, 'range', { ...request, serializable: true }, options);
   }
 
   /** Linearizable unless the request says `serializable`. */
@@ -196,6 +211,8 @@ export class EtcdClient {
       (!learnerServes && link.isLearner ? LEARNER_RANK : 0) +
       (link.endpoint.local === true ? 0 : 1);
     for (const link of this.#links) link.recheck();
-    return this.#links.toSorted((a, b) => rank(a) - rank(b));
+    return this.#links
+      .filter(({ endpoint }) => !this.#avoided.includes(endpoint.name))
+      .sort((a, b) => rank(a) - rank(b));
   }
 }
