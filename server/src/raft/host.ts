@@ -134,7 +134,6 @@ export class MachineHost implements RaftHost {
         started,
         (reason) => this.#node?.storeWentBack(reason),
         this.#isIsolated,
-        performanceMultiplier,
       );
       // The listener last: until another node is active, standbys are told that their requests did nothing here.
       return { ...member, close: () => member.close().finally(() => listener.close()) };

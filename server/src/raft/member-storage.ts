@@ -28,7 +28,6 @@ export function withStorage(
   member: RaftMember,
   lost: (reason: string) => void,
   isIsolated: boolean,
-  performanceMultiplier: number | undefined,
 ): Member {
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
@@ -52,7 +51,6 @@ export function withStorage(
     log,
     erase,
     noRoom,
-    performanceMultiplier,
   });
   const maintenance = startMaintenance(client, {
     get engine() {

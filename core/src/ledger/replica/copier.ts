@@ -72,7 +72,7 @@ export class Copier {
   async replaceStore(source: string, reason: string, signal: Signal): Promise<void> {
     const { env, local, follower, ledger } = this.#deps;
     env.log.write('info', 'taking a copy of the data from another Raft node', { source, reason });
-    await this.#fetch(source, undefined, signal, async (copy) => {
+    await this.#withCopy(source, undefined, signal, async (copy) => {
       const { content } = copy;
       await this.#verify(source, copy, signal);
       const { journal } = local;
@@ -90,7 +90,7 @@ export class Copier {
 
   async prepare({ id, sequence, source, root }: PendingSwap, signal: Signal): Promise<void> {
     const { local, follower } = this.#deps;
-    await this.#fetch(source, id, signal, async ({ content }) => {
+    await this.#withCopy(source, id, signal, async ({ content }) => {
       if (content.head.root !== root) throw new Fault('it has another Merkle root than the Raft log names');
       await local.journal.exclusive(async () => {
         if (local.position.swap?.id === id)
@@ -107,11 +107,11 @@ export class Copier {
     signal: Signal,
     use: (copy: Generation<IndexPages>) => Promise<void>,
   ): Promise<void> {
-    return this.#fetch(source, undefined, signal, use);
+    return this.#withCopy(source, undefined, signal, use);
   }
 
   /** The generation is dropped afterwards, unless `use` has made it the current or the prepared one. */
-  async #fetch(
+  async #withCopy(
     source: string,
     swapId: string | undefined,
     signal: Signal,
