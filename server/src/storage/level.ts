@@ -68,7 +68,8 @@ const UNFLUSHED_BYTES_MAX = MIB;
 /** LevelDB names the kind of a status first. A read beyond the end of a mapped table is an invalid argument. */
 const DAMAGE = /^Corruption|\.(ldb|sst): (No such file|Invalid argument)/;
 
-const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
+/** The barrier caches what is read again. A block that LevelDB does not keep leaves its memory to the next read. */
+const SINGLE_READ = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const;
 
 type LevelOptions = {
   /** The name that the engine reports. */
@@ -410,7 +411,7 @@ class LevelEngine implements StorageEngine {
 function readNow(database: Database, key: Key): Bytes | undefined {
   try {
     // Given a text, the binding cuts a key short whose last letter does not fit its buffer whole.
-    const value = database.getSync<Bytes, Bytes>(briefUtf8(key), KEY_AS_BYTES);
+    const value = database.getSync<Bytes, Bytes>(briefUtf8(key), SINGLE_READ);
     return value && plain(value);
   } catch (error) {
     throw unreadable(error);
