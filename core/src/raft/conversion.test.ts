@@ -155,3 +155,27 @@ test('a DR primary and its secondary are converted, and keep replicating', async
   assert.deepEqual([a.vault.core.replication.drMode(), x.state], ['primary', 'dr-secondary']);
   await raft.close();
 });
+
+test('the initial sync between two Raft clusters goes by files, and reaches every member', async () => {
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const raft: RaftNodes = new RaftNodes(env, {
+    network: (address) => network.at(address),
+    unwrapAtPrimary: async ({ token }) =>
+      (await raft.call(a, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
+  });
+  const a = await withSecret(raft);
+  await raft.startJoined('b', a);
+  await raft.write(a, 'sys/replication/dr/primary/enable');
+  const { json } = await raft.write(a, 'sys/replication/dr/primary/secondary-token', { id: 'x' });
+  const x = await raft.startLone('x');
+  const y = await raft.startJoined('y', x);
+  const activation = { token: (json['wrap_info'] as Json)['token'], primary_api_addr: addressOf('a') };
+  assert.equal((await raft.write(x, 'sys/replication/dr/secondary/enable', activation)).status, 200);
+  const rootOf = ({ vault }: Node) => vault.core.barrier.ledger.head().root;
+  await raft.until('both have the data', () => [x, y].every((node) => rootOf(node) === rootOf(a)));
+  assert.equal(logOf(a, /sending a checkpoint/).length, 1);
+  assert.deepEqual(logOf(x, /could not finish the initial sync/), []);
+  assert.equal(x.vault.core.barrier.ledger.inbox, undefined);
+  await raft.close();
+});

@@ -110,15 +110,18 @@ export class FolderEngine implements StorageEngine {
     const kept = new Set([current, (await readPrepared(this, this.#sha256))?.generation]);
     await this.#volume.makeFolder(GENERATIONS_FOLDER);
     await this.#volume.remove(EXPORTS_FOLDER);
-    const names = await this.#volume.list(GENERATIONS_FOLDER);
     for (const generation of kept) if (generation !== undefined) await this.#openComplete(generation);
-    for (const generation of names.filter((name) => /^\d+$/.test(name)).map(Number)) {
+    for (const generation of await this.#onDisk()) {
       if (kept.has(generation)) continue;
       // Without a current one, it is a copy that goes on, or data whose root was lost.
       if (current === undefined && !isMoved && !this.isMember && (await this.#openIfUsed(generation)))
         continue;
       await this.#drop(generation);
     }
+  }
+
+  async #onDisk(): Promise<readonly number[]> {
+    return (await this.#volume.list(GENERATIONS_FOLDER)).filter((name) => /^\d+$/.test(name)).map(Number);
   }
 
   async #openComplete(generation: number): Promise<void> {
@@ -300,10 +303,16 @@ export class FolderEngine implements StorageEngine {
   }
 
   async #dropAll(): Promise<void> {
-    for (const generation of [...this.#stores.keys(), ...this.#lost.keys()]) await this.#drop(generation);
-    // Making a folder is durable, and removing one is not.
-    await this.#volume.remove(GENERATIONS_FOLDER);
-    await this.#volume.makeFolder(GENERATIONS_FOLDER);
+    for (const generation of new Set([
+      ...(await this.#onDisk()),
+      ...this.#stores.keys(),
+      ...this.#lost.keys(),
+    ]))
+      await this.#drop(generation);
+    await this.#volume.remove(EXPORTS_FOLDER);
+    // This syncs the parent, and so the removals. The parent stays, because it may be a mount point or a link.
+    await this.#volume.makeFolder(EXPORTS_FOLDER);
+    await this.#volume.remove(EXPORTS_FOLDER);
   }
 
   async #drop(generation: number): Promise<void> {

@@ -191,3 +191,19 @@ test('a table that is too damaged to be written refuses new writes, and those of
   await assert.rejects(store.checkRoom(1, 1, 'ordinary'), /a table is damaged/);
   await store.checkRoom(1, 1, 'urgent');
 });
+
+test('a failure that may pass stops a start at any step, and is not taken for damage', async () => {
+  const { disk } = await member(3);
+  let steps = 0;
+  await openFolderEngine(disk.crashed(), testEnv(), { beforeEffect: async () => void steps++ });
+  assert.ok(steps > 2);
+  for (let step = 0; step < steps; step++) {
+    const image = disk.crashed();
+    let left = step;
+    const beforeEffect = async () => {
+      if (left-- === 0) throw new NoRoom('too many open files');
+    };
+    await assert.rejects(openFolderEngine(image, testEnv(), { beforeEffect }), /too many open files/);
+    assert.equal(await (await start(image.crashed())).node.verified(), 3);
+  }
+});
