@@ -331,8 +331,8 @@ export class GenerationStore implements GenerationFolder {
   }
 
   async linkAll(path: string): Promise<readonly FileSource[]> {
-    // The receiver then replays little, and no damage to an older frame stops it.
-    await this.checkpoint().catch(unlessNoRoom);
+    // The receiver then replays little, and no damage to an older frame stops it. On a full disk a flush would fail the table.
+    if (!this.#isClosed && (await this.hasRoom(0))) await this.checkpoint().catch(unlessNoRoom);
     return this.#checkpoints.run(async () => {
       if (this.#isClosed) throw new Fault('the storage is closed');
       const sources: FileSource[] = [];
