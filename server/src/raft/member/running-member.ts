@@ -18,6 +18,7 @@ import { LogCheck } from './log-check.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
 import { Pace } from './pace.ts';
+import { Padding } from './padding.ts';
 import { Participation } from './participation.ts';
 import { Peers } from './peers.ts';
 import { isSettled, progressOf, successor, type View } from './plan.ts';
@@ -89,7 +90,12 @@ export class RunningMember implements RaftMember {
     request?: RecoveryRequest,
   ) {
     const { env, folder, performanceMultiplier: multiplier = 1 } = options;
-    const client = new EtcdClient([], { multiplier });
+    const padding = new Padding({
+      log: options.env.log,
+      status: () => this.#status,
+      openPeerSocket: () => this.local.open('peer'),
+    });
+    const client = new EtcdClient([], { onTransaction: (txn) => padding.follow(txn), multiplier });
     const report = () => this.#report();
     const roster = new Roster(folder, state, env.crypto);
     const store = new RegistryStore(client, roster, this.#scope.signal);
@@ -109,6 +115,7 @@ export class RunningMember implements RaftMember {
       dialler,
       sockets,
       ask: (pin) => this.peers.ask(pin),
+      isActive: () => this.#active,
     });
     this.peers = new Peers({ options, roster, dialler, tunnels: this.tunnels, report });
     this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });

@@ -12,14 +12,18 @@ import type { TLSSocket } from 'node:tls';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Service } from '../../cluster/port.ts';
+import { REAL_TIME } from '../../storage/etcd/time.ts';
+import { asksForEntries, Batching } from './batching.ts';
 import { ALPN, type Channel, type Dialler, serverName } from './dialler.ts';
 import { type Remote, remoteOf } from './identity.ts';
-import { memberName } from './registry.ts';
+import { memberName, quorumOf, votes } from './registry.ts';
 import type { Roster } from './roster.ts';
 import { listenAt, type SOCKETS } from './sockets.ts';
 
 /** How long the last bytes of a closed connection may take, ms. */
 const LINGER_MS = 5000;
+
+type Write = (chunk: Buffer) => boolean;
 
 type Parts = {
   readonly crypto: Crypto;
@@ -28,6 +32,7 @@ type Parts = {
   readonly sockets: string;
   /** Runs a status exchange with a node, which may `bind` it. */
   ask(pin: string): Promise<void>;
+  isActive(): boolean;
 };
 
 export class Tunnels {
@@ -39,10 +44,16 @@ export class Tunnels {
   readonly #bound = new Map<string, { readonly instance: string; readonly address: string }>();
   /** Nodes that only the status exchange dials, so that etcd's retries do not pile up behind a slow name lookup. */
   readonly #unreachable = new Set<string>();
+  readonly #batching: Batching;
   #isSuspended = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#batching = new Batching({
+      time: REAL_TIME,
+      isActive: parts.isActive,
+      isQuorum: (pins) => this.#isQuorum(pins),
+    });
     parts.roster.onChange(() => this.#closeUntrusted());
   }
 
@@ -71,6 +82,7 @@ export class Tunnels {
           splice(
             socket,
             admitted.then(() => openLocal(channel)),
+            (request) => (asksForEntries(request) ? this.#batching.writerTo(caller.pin, socket) : undefined),
           );
       },
     }));
@@ -158,6 +170,14 @@ export class Tunnels {
     socket.once('close', () => this.#open.delete(socket));
   }
 
+  #isQuorum(others: readonly string[]): boolean {
+    const { roster } = this.#parts;
+    const voters = roster.registry.nodes.filter(votes);
+    return (
+      voters.filter(({ pin }) => pin === roster.pin || others.includes(pin)).length >= quorumOf(voters.length)
+    );
+  }
+
   #trusts(remote: Remote): boolean {
     return !this.#isSuspended && this.isBound(remote) && this.#parts.roster.peer(remote.pin) !== undefined;
   }
@@ -167,11 +187,17 @@ export class Tunnels {
   }
 }
 
-/** Pipes both ways, with back-pressure, until either side closes. */
-function splice(near: Socket, opening: Promise<Socket>): void {
+/** Pipes both ways, with back-pressure, until either side closes. `writerFor` sees the first bytes from `near`. */
+function splice(
+  near: Socket,
+  opening: Promise<Socket>,
+  writerFor?: (request: Buffer) => Write | undefined,
+): void {
   near.on('error', () => near.destroy());
-  const carry = (from: Socket, to: Socket) => {
-    from.pipe(to);
+  const carry = (from: Socket, to: Socket, write: Write) => {
+    from.on('data', (chunk: Buffer) => write(chunk) || from.pause()).resume();
+    to.on('drain', () => from.resume());
+    from.once('end', () => to.end());
     from.once('close', () => {
       to.destroySoon();
       if (!to.destroyed) setTimeout(() => to.destroy(), LINGER_MS).unref();
@@ -181,8 +207,12 @@ function splice(near: Socket, opening: Promise<Socket>): void {
     (far) => {
       far.on('error', () => far.destroy());
       if (near.destroyed) return void far.destroy();
-      carry(near, far);
-      carry(far, near);
+      let answer: Write = (chunk) => near.write(chunk);
+      near.once('data', (request: Buffer) => {
+        answer = writerFor?.(request) ?? answer;
+      });
+      carry(near, far, (chunk) => far.write(chunk));
+      carry(far, near, (chunk) => answer(chunk));
     },
     () => near.destroy(),
   );

@@ -31,11 +31,14 @@ export type ClientOptions = {
   readonly time?: EtcdTime;
   /** Multiplies the deadlines, repetitions and probes of every call. */
   readonly multiplier?: number;
+  /** Told of each call of `txn` that was answered. */
+  readonly onTransaction?: (request: Request<'txn'>) => void;
 };
 
 export class EtcdClient {
   readonly time: EtcdTime;
   readonly #options: LinkOptions;
+  readonly #onTransaction: ClientOptions['onTransaction'];
   readonly #calls = new Set<Pick<Call<Method>, 'fail'>>();
   #links: readonly Link[] = [];
   #avoided: readonly string[] = [];
@@ -43,6 +46,7 @@ export class EtcdClient {
 
   constructor(endpoints: readonly Endpoint[], options: ClientOptions = {}) {
     this.time = options.time ?? REAL_TIME;
+    this.#onTransaction = options.onTransaction;
     this.#options = {
       time: stretched(this.time, options.multiplier ?? 1),
       login: options.login,
@@ -92,8 +96,10 @@ export class EtcdClient {
   }
 
   /** Rejects as 'lost' if its outcome is unknown. See `CallOptions.repeatable`. */
-  txn(request: Request<'txn'>, options: CallOptions = {}): Promise<Response<'txn'>> {
-    return this.#atVoter('txn', request, options);
+  async txn(request: Request<'txn'>, options: CallOptions = {}): Promise<Response<'txn'>> {
+    const response = await this.#atVoter('txn', request, options);
+    this.#onTransaction?.(request);
+    return response;
   }
 
   /** Serializable reads, at one revision of one member. */
