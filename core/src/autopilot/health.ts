@@ -161,6 +161,8 @@ function raftProblem(
   }
   if (server.raft === undefined || reference === undefined) return undefined;
   if (server.raft.term !== reference.term) return 'other-term';
+  // A store trails by commits. One large commit is thousands of etcd's entries.
+  if (server.store !== undefined) return undefined;
   return reference.appliedIndex - server.raft.appliedIndex > settings.maxTrailingLogs
     ? 'trailing'
     : undefined;

@@ -3,17 +3,25 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { FencedError, NoRoom } from '@holdfast/core/storage/engine';
 import type { Request } from '../../storage/etcd/api.ts';
-import { Layout, PART_BYTES, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
+import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { openEtcdEngine } from '../../storage/etcd/open.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { type Behavior, EtcdWorld, HEALTHY, NO_ANSWER } from '../../storage/etcd/testing/world.ts';
 import { etcdCommitLog, type LogOptions } from './commit-log.ts';
 import { cutLog, formatOf, foundLog, logBounds, raiseToLog } from './format.ts';
-import { commitKey, deleteParts, INLINE_BYTES_MAX, LOG_KEYS, partKey, WRITER_KEY } from './keys.ts';
+import {
+  commitKey,
+  deleteParts,
+  INLINE_BYTES_MAX,
+  LOG_KEYS,
+  PART_BYTES,
+  partKey,
+  WRITER_KEY,
+} from './keys.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SMALL = Buffer.from('commit');
-const LARGE = randomBytes(5 * PART_BYTES + 1);
+const LARGE = randomBytes(40 * PART_BYTES + 1);
 
 async function writing(options?: LogOptions) {
   const world = new EtcdWorld();
@@ -38,7 +46,7 @@ const REFUSED: Behavior = () => Promise.reject(new EtcdProblem('refused', 'refus
 test('commits of every size are read back, within the bytes asked for and at least one', async () => {
   const { log, append } = await writing();
   assert.deepEqual(await log.read(1, ALL, 'latest'), { commits: [], oldest: 1, last: 0 });
-  const sizes = [0, INLINE_BYTES_MAX, INLINE_BYTES_MAX + 1, PART_BYTES, 7, LARGE.length, PART_BYTES + 1];
+  const sizes = [0, INLINE_BYTES_MAX, INLINE_BYTES_MAX + 1, PART_BYTES, 7, LARGE.length, 8 * PART_BYTES];
   const commits = sizes.map((size) => randomBytes(size));
   for (const [i, commit] of commits.entries()) await append(i + 1, commit);
   assert.deepEqual(await log.read(1, ALL, 'latest'), { commits, oldest: 1, last: 7 });
@@ -98,7 +106,7 @@ test('an unknown outcome is pursued until a retreat, which spends the fence', as
 test('an unfinished commit is invisible, and the next append or writer discards it', async () => {
   const { world, log, append, keys } = await writing();
   const refused = async (sequence: number) => {
-    world.behavior = at(partKey(sequence, 3), REFUSED);
+    world.behavior = at(partKey(sequence, 20), REFUSED);
     await assert.rejects(append(sequence, LARGE), NoRoom);
     assert.deepEqual((await log.read(sequence, ALL, 'latest')).commits, []);
   };
@@ -123,7 +131,7 @@ test('full disks refuse an append by its need, and no trim', async () => {
 test('a trim between the requests of a read is no damage', async () => {
   const { world, log, fence, append } = await writing({ onDamage: assert.fail });
   await append(1, LARGE);
-  world.behavior = at(partKey(1, 4), ({ answer }) => log.trim(2, fence).then(() => answer()));
+  world.behavior = at(partKey(1, 32), ({ answer }) => log.trim(2, fence).then(() => answer()));
   assert.deepEqual(await log.read(1, ALL, 'local'), { commits: [], oldest: 2, last: 1 });
 });
 

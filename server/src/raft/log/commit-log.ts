@@ -26,6 +26,8 @@ import { DamagedLog, LogReader } from './read.ts';
 const STILL_AWAY_MS_MAX = 3000;
 /** etcd applies one transaction at a time, so an append waits for the deletion of this many commits. */
 const TRIM_COMMITS_MAX = 2048;
+/** In one transaction: 512 KiB. */
+const PARTS_MAX = 8;
 
 export type LogOptions = {
   readonly log?: Log;
@@ -146,8 +148,10 @@ class EtcdLog implements EtcdCommitLog {
     const parts = partsOf(commit).map(
       (value, i): Operation => ({ put: { key: partKey(sequence, i), value } }),
     );
-    for (const part of parts.slice(0, -1)) await this.#write(fence, [part], {});
-    const closing = [...parts.slice(-1), { put: { key: commitKey(sequence), value: encodeStored(commit) } }];
+    let at = 0;
+    for (; parts.length - at > PARTS_MAX; at += PARTS_MAX)
+      await this.#write(fence, parts.slice(at, at + PARTS_MAX), {});
+    const closing = [...parts.slice(at), { put: { key: commitKey(sequence), value: encodeStored(commit) } }];
     if (this.#hasLeftovers) closing.push(deleteParts(sequence, parts.length));
     await this.#write(fence, closing, { last: sequence });
     this.#hasLeftovers = false;

@@ -4,9 +4,11 @@
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { type Operation, withPrefix } from '../../storage/etcd/api.ts';
-import { Layout, PART_BYTES, RAFT_PREFIX, type Span } from '../../storage/etcd/layout.ts';
+import { Layout, RAFT_PREFIX, type Span } from '../../storage/etcd/layout.ts';
 
 export const INLINE_BYTES_MAX = 4096;
+/** A compaction rewrites the neighbors of the keys that it deletes, and holds those of 1,000 keys in memory. */
+export const PART_BYTES: number = 64 * 1024;
 const INLINE = 0;
 const IN_PARTS = 1;
 const SIZE_BYTES = 6;

@@ -5,11 +5,18 @@ import type { LogConsistency, LogPage } from '@holdfast/core/ledger/replica/comm
 import { DamagedData } from '@holdfast/core/storage/engine';
 import { type KeyValue, type Request, revisionOf } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
-import { PART_BYTES } from '../../storage/etcd/layout.ts';
 import { turnIn } from '../../storage/etcd/writer.ts';
 import { type LogBounds, MalformedTurn } from '../../storage/turn.ts';
 import { boundsIn } from './format.ts';
-import { commitKey, decodeStored, INLINE_BYTES_MAX, partKey, type Stored, WRITER_KEY } from './keys.ts';
+import {
+  commitKey,
+  decodeStored,
+  INLINE_BYTES_MAX,
+  PART_BYTES,
+  partKey,
+  type Stored,
+  WRITER_KEY,
+} from './keys.ts';
 
 /** An election takes a second. A read that waits much longer has no quorum behind it. */
 const READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;

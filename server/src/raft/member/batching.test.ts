@@ -5,7 +5,7 @@ import { EtcdWorld } from '../../storage/etcd/testing/world.ts';
 import { pause } from '../../storage/etcd/time.ts';
 import { Batching, PERIOD_MS } from './batching.ts';
 
-const COMMITS = 600;
+const COMMITS = 1500;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A leader commits one entry after another, with followers that answer after these times. */
@@ -60,6 +60,7 @@ async function commit(roundTripsMs: readonly number[], { pauseMs = 0, isActive =
 
 test('the nearest quorum gets one packet for each commit, and the other followers get batches', async () => {
   assert.deepEqual((await commit([1, 3])).packets, [1, 0]);
+  assert.deepEqual((await commit([3, 1])).packets, [0, 1]);
   assert.deepEqual((await commit([40, 1, 4, 1])).packets, [0, 1, 0, 1]);
   assert.deepEqual((await commit([1])).packets, [1]);
 });

@@ -9,7 +9,7 @@ import { type Operation, withPrefix } from './api.ts';
 export const RAFT_PREFIX = 'holdfast/';
 
 /** Larger values are stored in parts of this size, so that each fits into a request of an etcd with default limits. */
-export const PART_BYTES: number = 512 * 1024;
+const PART_BYTES = 512 * 1024;
 const INLINE = 0;
 const IN_PARTS = 1;
 
