@@ -293,7 +293,7 @@ groups:
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: "The storage of {{ $labels.instance }} is near its size limit: delete data, or retain less WAL"
+          summary: "The storage of {{ $labels.instance }} is near its size limit: delete data or retain less WAL; on Raft, look for failed etcd maintenance in the log"
       - alert: HoldfastEtcdCorrupt
         expr: vault_etcd_corrupt_alarm == 1
         for: 1m
