@@ -238,6 +238,6 @@ function commitsAround(last: number, failed: number | undefined): readonly Compa
   const [from, to] = failed === undefined ? [Math.max(0, last - 63), last + 1] : [failed, failed + 512];
   return [
     { key: commitKey(from), rangeEnd: commitKey(to), limit: 512, pagesMax: 1 },
-    { key: partKey(from, 0), rangeEnd: partKey(to, 0), limit: 4, pagesMax: failed === undefined ? 1 : 64 },
+    { key: partKey(from, 0), rangeEnd: partKey(to, 0), limit: 32, pagesMax: failed === undefined ? 1 : 64 },
   ];
 }
