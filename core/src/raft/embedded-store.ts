@@ -67,12 +67,15 @@ export class EmbeddedStore {
     return this.#commit([movedToRaft(this.#sha256), ...membership(entries)]);
   }
 
-  /** From this commit on, the member keeps the data here. `generation` has it at sequence 0; without one it takes a copy. */
-  async keepData(generation: number | undefined): Promise<void> {
+  /** From this commit on, the member keeps the data here. Without a `generation` it takes a copy. */
+  async keepData(generation: number | undefined, entries?: SealEntries): Promise<void> {
     if (generation === undefined) await this.engine.folders?.dropAll();
     const current =
       generation === undefined ? { key: CURRENT_ROW, value: undefined } : pointerTo(generation, this.#sha256);
-    await becomeMemberStore(this.engine, this.fence, this.#env, [current]);
+    await becomeMemberStore(this.engine, this.fence, this.#env, [
+      current,
+      ...(entries ? membership(entries) : []),
+    ]);
   }
 
   forReplica(): Promise<MemberStore> {

@@ -4,6 +4,7 @@ import { Fault } from '../base/refusal.ts';
 import { HeldKeys } from './held-keys.ts';
 import type { LifecycleDeps } from './lifecycle.ts';
 import { openEmptyVault, openLocalVault } from './local-vault.ts';
+import { recoverRoot } from './lost-root.ts';
 import { MemberData } from './member-data.ts';
 import { describeSelf, type RaftSettings } from './self.ts';
 import type { RaftState } from './state.ts';
@@ -27,7 +28,10 @@ export async function firstState(deps: LifecycleDeps, settings: RaftSettings): P
     log.write('warn', 'a join or a conversion to a Raft cluster was interrupted; discarding its files');
     await host.discardMember();
     await store.setUncommittedMember(false);
-  } else if (await host.hasMember()) throw new Fault(UNKNOWN_MEMBER);
+  } else if (await host.hasMember()) {
+    if (await recoverRoot(env, store)) return resume(deps, settings);
+    throw new Fault(UNKNOWN_MEMBER);
+  }
   const local = await openLocalVault(env, vault, store);
   // A node that has data and no ID has always reported its cluster ID, and keeps that.
   if (host.nodeId() === undefined && local.vault.core.nodeState() === 'uninitialized') {

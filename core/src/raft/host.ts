@@ -21,6 +21,8 @@ export interface OldRows {
   raise(): Promise<void>;
   /** Once there is a commit log. Afterwards the values of the other rows may be incomplete. */
   delete(from: Key, to: Key): Promise<void>;
+  /** Gives the disk space of the deleted rows back. */
+  compact(): Promise<void>;
 }
 
 /** This node's part in the consensus. It runs while the node is sealed. */

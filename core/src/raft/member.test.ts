@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { LEASE_MS, LEASE_TRY_MS_MAX } from '../base/limits.ts';
 import { NO_QUORUM } from '../ha/database-monitor.ts';
 import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
+import { MemoryDisk } from '../storage/memory.ts';
 import type { Node } from '../testing/several-nodes.ts';
 import { CONNECTING_MS } from './local-vault.ts';
 import { errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
@@ -149,5 +150,35 @@ test("neither a member's files nor its data are discarded because the other is m
   await assert.rejects(raft.start('b'), /"raft\/member.json" is missing/);
   raft.machine('b').member = raft.machine('a').member;
   assert.equal((await raft.submitKeys(await raft.start('b'))).json['sealed'], false);
+  await raft.close();
+});
+
+test('members that have all lost the roots of their stores rebuild them', async () => {
+  const { raft, a, b } = await pair();
+  await raft.write(a, 'cubbyhole/first', { value: 'kept' });
+  await raft.pass(1500);
+  for (const node of [a, b]) raft.kill(node);
+  for (const name of ['a', 'b']) {
+    raft.machine(name).disk.root = new MemoryDisk();
+    const node = await raft.start(name);
+    await raft.submitKeys(node);
+    assert.deepEqual((await raft.read(node, 'cubbyhole/first')).json['data'], { value: 'kept' });
+    assert.deepEqual(logOf(node, /taking a copy/), []);
+  }
+  await raft.close();
+});
+
+test('a joining node shows the progress of its copy, and serves nothing before the end', async () => {
+  const raft = new RaftNodes();
+  const a = await raft.startLone('a');
+  const held = Promise.withResolvers<void>();
+  let calls = 0;
+  raft.machine('b').onCopyCall = () => (++calls > 3 ? held.promise : undefined);
+  const b = await raft.startJoined('b', a);
+  const progress = /receiving a copy of the data from node "a" \(\d+%\)/;
+  assert.match(String((await raft.read(b, 'sys/health')).json['storage_problem']), progress);
+  await assert.rejects(raft.read(b, 'sys/mounts'), { status: 503, message: progress });
+  held.resolve();
+  assert.equal((await raft.read(b, 'sys/mounts')).status, 200);
   await raft.close();
 });

@@ -45,11 +45,13 @@ export function withStorage(
     });
   };
   const noRoom = (need: Need) => member.noRoom(need);
+  const hasRows = async () => (await client.range(FIRST_ROW, ROWS_READ)).kvs.length > 0;
   const commitLog = etcdCommitLog(client, {
     confirm: () => member.logCheck.confirm(),
     onDamage: (_reason, from) => member.logCheck.suspect(from),
     log,
-    erase,
+    // The frozen rows of a conversion still have what was purged since.
+    erase: async () => !(await hasRows()) && erase(),
     noRoom,
   });
   const maintenance = startMaintenance(client, {
@@ -72,7 +74,7 @@ export function withStorage(
     peers: member.replicaPeers,
     async oldRows() {
       const hasLog = (await formatOf(client, QUORUM_READ)) === 'log';
-      if (hasLog && (await client.range(FIRST_ROW, ROWS_READ)).kvs.length === 0) return undefined;
+      if (hasLog && !(await hasRows())) return undefined;
       const { openOldRows } = await import('./upgrade/old-rows.ts');
       rows ??= openOldRows(client, { log, lost, erase, noRoom });
       return rows;

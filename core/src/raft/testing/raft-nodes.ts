@@ -68,6 +68,8 @@ export class Machine {
   hasQuorum = true;
   /** Runs before each call that needs the quorum. */
   onMemberCall: () => void = () => undefined;
+  /** Runs at each call of a copy that it takes. */
+  onCopyCall: () => void | Promise<void> = () => undefined;
   /** Runs after each durable change. */
   onStep: (step: string) => void | Promise<void> = () => undefined;
   /** What its member reads of the rows of 0.2.0. */
@@ -283,7 +285,7 @@ export class RaftNodes extends SeveralNodes {
       if (leg === 'request') withQuorum(machine, undefined);
     });
     const peers = members.handle(id, raft.voters().includes(id));
-    peers.transit = node.through(async () => undefined);
+    peers.transit = node.through(async (_id, call) => (call === 'copy' ? machine.onCopyCall() : undefined));
     members.isolated.delete(id);
     const removal = Promise.withResolvers<void>();
     machine.remove = removal.resolve;
@@ -329,6 +331,7 @@ export class RaftNodes extends SeveralNodes {
         acquire: () =>
           rows.isRaised ? Promise.reject(new Fault('the cluster has a commit log')) : engine.acquire(),
       },
+      compact: async () => undefined,
       raise: () =>
         this.#step(node, 'beginning the log', () => {
           rows.isRaised = true;

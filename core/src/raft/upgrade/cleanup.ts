@@ -1,6 +1,5 @@
 /** The last step of the conversion: the active node deletes the frozen rows, and gives their disk space back. */
 import type { Env, Signal } from '../../base/env.ts';
-import { orAborted } from '../../base/scope.ts';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
 import type { Replica } from '../../ledger/replica/replica.ts';
 import type { Member } from '../host.ts';
@@ -26,7 +25,6 @@ export async function cleanUp(
   if (rows === undefined) return;
   log.write('info', 'deleting the data of the earlier format from etcd');
   await deleteFrozenRows(env, rows, signal);
-  // The stores too: their files may hold what a purge removed from the rows during the copy.
-  await orAborted(node.core.barrier.ledger.compact(), signal);
+  await rows.compact();
   log.write('info', 'the data of the earlier format is deleted');
 }

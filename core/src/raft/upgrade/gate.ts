@@ -17,10 +17,12 @@ export type Gate =
   | { readonly kind: 'majority'; readonly reason: string; readonly hasLeader: boolean }
   | { readonly kind: 'open' };
 
-export function gateOf(servers: readonly RaftServer[], members: readonly Member[]): Gate {
+export function gateOf(servers: readonly RaftServer[], members: readonly Member[], multiplier = 1): Gate {
   const nodes = servers.map((server) => ({
     ...server,
-    echo: members.find(({ id, lastEchoAgoMs }) => id === server.id && lastEchoAgoMs < HEARTBEAT_MS_MAX),
+    echo: members.find(
+      ({ id, lastEchoAgoMs }) => id === server.id && lastEchoAgoMs < HEARTBEAT_MS_MAX * multiplier,
+    ),
   }));
   const old = nodes.filter(
     ({ version, echo }) =>

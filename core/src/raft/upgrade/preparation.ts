@@ -32,6 +32,7 @@ const DAMAGED = 'its data does not match the Merkle root; see sys/replication/me
 
 export class Preparation {
   report: ConversionReport = { state: 'copying', detail: 'it has not begun its copy' };
+  hasBegun = false;
   readonly #deps: PreparationDeps;
   readonly #signal: Signal;
   readonly #turn = new Mutex();
@@ -53,6 +54,7 @@ export class Preparation {
   /** Brings the copy up to date. `report` has the outcome. */
   advance(): Promise<void> {
     const { env, source } = this.#deps;
+    this.hasBegun = true;
     return this.#turn.run(async () => {
       if (this.#isFinishing || env.clock.monotonic() < this.#retry.at) return;
       try {

@@ -12,6 +12,7 @@ import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 import { EmbeddedStore } from '../embedded-store.ts';
 import { errorsOf, logOf, RaftNodes } from '../testing/raft-nodes.ts';
+import { currentRows } from './frozen-rows.ts';
 
 /** A cluster with the files of 0.2.0. Its registry says that the last node still runs that version. */
 class OldCluster extends RaftNodes {
@@ -206,6 +207,50 @@ test('version 0.2.0 may join until the conversion', async () => {
   assert.match(
     errorsOf(await raft.join(await raft.start('c'), raft.node('a'))),
     /raft-format-4\): upgrade it/,
+  );
+  await raft.close();
+});
+
+test('a repair holds the conversion up, and copies begin again after a swap', async () => {
+  const raft = await OldCluster.of('a', 'b', 'c');
+  raft.machine('c').hasRoom = false;
+  raft.upgrade('c');
+  await raft.untilWarning(/0: node "c": its disk/);
+  const ledger = ledgerOf(raft.node('a'));
+  const head = ledger.head();
+  await raft.settle(ledger.beginRepair());
+  await raft.until('it waits', () => /"b": a Merkle sync/.test(statusOf(raft.node('a')) ?? ''));
+  await raft.settle(ledger.settle(head));
+  const swap = async () => {
+    const staged = await ledger.stage();
+    await staged.beginRepair();
+    for (const after of ['', 'local0']) await staged.patch(await ledger.scan(after, 1e7));
+    await staged.settle(ledger.head());
+    const tx = staged.begin();
+    for (const { key, value } of await ledger.begin().range({ from: 'own/', to: 'own0', limit: 100 }))
+      tx.put(key, value);
+    await staged.commit(tx);
+    await ledger.adopt(staged);
+  };
+  await raft.untilWarning(/0: node "c": its disk/);
+  await raft.settle(swap());
+  await raft.write(raft.node('a'), 'cubbyhole/second', { value: 'kept' });
+  raft.machine('c').hasRoom = true;
+  await raft.assertConverted();
+  assert.equal((await raft.read(raft.node('b'), 'cubbyhole/second')).status, 200);
+  await raft.close();
+});
+
+test('the standby nodes finish without an unseal when the active node dies after freezing the rows', async () => {
+  const raft = await OldCluster.of('a', 'b', 'c');
+  raft.machine('a').onStep = async () => {
+    if ((await currentRows(raft.env, raft.engine)).isFrozen) raft.kill(raft.node('a'));
+  };
+  raft.upgrade('c');
+  await raft.assertConverted();
+  assert.deepEqual(
+    raft.nodes.map((node) => logOf(node, /vault is unsealed/).length),
+    [1, 1],
   );
   await raft.close();
 });

@@ -172,7 +172,7 @@ export class Upgrade implements ClusterStorage {
 
   async #review(node: ClusterNode, waiting: RepeatedProblem): Promise<void> {
     const { env, member } = this.#deps;
-    const gate = gateOf(await member.cluster.servers(), await member.leaser.members());
+    const gate = gateOf(await member.cluster.servers(), await member.leaser.members(), member.multiplier);
     const now = env.clock.monotonic();
     if (gate.kind !== this.#gate.kind) this.#gateSince = now;
     this.#gate = gate;
@@ -264,10 +264,15 @@ export class Upgrade implements ClusterStorage {
       return result;
     };
     const latest = engine.latest?.bind(engine);
-    return withReads(engine, {
+    const guarded = withReads(engine, {
       get: (key) => engine.get(key).then(checked),
       range: (range) => engine.range(range).then(checked),
       ...(latest && { latest: (keys) => latest(keys).then(checked) }),
     });
+    // Once the copies have begun, their files may hold what a purge removes from the rows.
+    return {
+      ...guarded,
+      compact: async () => (await engine.compact?.()) === true && !this.#preparation.hasBegun,
+    };
   }
 }
