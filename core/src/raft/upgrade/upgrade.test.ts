@@ -79,7 +79,7 @@ class OldCluster extends RaftNodes {
     const contentOf = async (node: Node) => {
       const ledger = ledgerOf(node);
       const own = await ledger.begin().range({ from: 'own/', to: 'own0', limit: 100 });
-      const wal = (await ledger.read(1, 1e7)).map(({ hash }) => hash);
+      const wal = (await ledger.read(ledger.oldest(), 1e7)).map(({ hash }) => hash);
       assert.ok(own.length > 0 && wal.length > 0, why);
       assert.deepEqual((await ledger.verify()).corrupted, [], why);
       return JSON.stringify([ledger.head().root, own.map(({ key, value }) => [key, [...value]]), wal]);
