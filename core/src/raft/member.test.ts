@@ -182,3 +182,20 @@ test('a joining node shows the progress of its copy, and serves nothing before t
   assert.equal((await raft.read(b, 'sys/mounts')).status, 200);
   await raft.close();
 });
+
+test('a read that meets damage on the active node is answered by the next one', async () => {
+  const { raft, a, b } = await pair();
+  await raft.write(a, 'cubbyhole/victim', { value: 'kept' });
+  await raft.write(a, 'sys/step-down');
+  await raft.until('b is active', () => raft.active() === b);
+  // The first scrub passes, and the entry moves from memory into the table.
+  await raft.pass(15_000);
+  await raft.settle(b.vault.core.barrier.ledger.compact());
+  const [victim] = await b.vault.core.barrier.ledger.scan('local/cubbyhole/', 1);
+  assert.ok(victim !== undefined);
+  for (const [path, { disk }] of raft.machine('b').disk.tables)
+    if (path.endsWith('/data')) disk.rows.set(victim.key, Uint8Array.of(0));
+  assert.deepEqual((await raft.read(b, 'cubbyhole/victim')).json['data'], { value: 'kept' });
+  assert.equal(raft.active()?.name, 'a');
+  await raft.close();
+});
