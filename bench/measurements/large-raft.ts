@@ -7,7 +7,7 @@ import { atLeast, atMost, type Target } from '../results/figure.ts';
 import { contest } from '../rig/contest.ts';
 import { dataSet } from '../rig/data-set.ts';
 import { creations, reads, steadyLoad } from '../rig/load.ts';
-import { committedIndex, RaftCluster, raftOptions, untilApplied } from '../rig/raft.ts';
+import { committedIndex, hasApplied, poll, RaftCluster, raftOptions } from '../rig/raft.ts';
 import { enablePrimary, expectEqual, headOf, invite, statusOf, untilStatus } from '../rig/replication.ts';
 import { secretName, secretPath, VALUE } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
@@ -84,8 +84,11 @@ async function replicate(run: Run, cluster: RaftCluster, sizes: Sizes): Promise<
   const synced = await committedIndex(secondary);
   for (const server of site.servers) {
     server.keys = primary.keys;
-    await server.unseal();
-    await untilApplied(server, synced);
+    // A standby node may seal itself when the primary's data replaces its own.
+    await poll(async () => {
+      if ((await server.client.json('GET', 'sys/seal-status')).sealed) await server.unseal();
+      return hasApplied(server, synced);
+    });
   }
   await Promise.all(site.servers.map(({ node }) => node.stop('SIGKILL')));
 
@@ -95,7 +98,7 @@ async function replicate(run: Run, cluster: RaftCluster, sizes: Sizes): Promise<
   await cluster.atRest();
   const committed = await committedIndex(primary);
   standby.node.signal('SIGCONT');
-  const standbyS = await secondsOf(() => untilApplied(standby, committed));
+  const standbyS = await secondsOf(() => poll(() => hasApplied(standby, committed)));
   report('backlog applied on a standby node', '/s', (head - before) / standbyS, BACKLOG_TARGET);
   await cluster.atRest();
 

@@ -131,7 +131,7 @@ export class RaftCluster {
     const committed = await committedIndex(await this.active());
     const seconds = await secondsOf(async () => {
       await resume();
-      await untilApplied(server, committed);
+      await poll(() => hasApplied(server, committed));
       await this.healthy();
     });
     await this.atRest();
@@ -149,11 +149,9 @@ export async function committedIndex({ client }: Server): Promise<number> {
   return (await client.json('GET', 'sys/leader')).raft_committed_index;
 }
 
-export function untilApplied(server: Server, index: number): Promise<void> {
-  return poll(async () => {
-    const leader = await ask(server, 'sys/leader');
-    return Boolean(leader?.leader_address) && leader.raft_applied_index >= index;
-  });
+export async function hasApplied(server: Server, index: number): Promise<boolean> {
+  const leader = await ask(server, 'sys/leader');
+  return Boolean(leader?.leader_address) && leader.raft_applied_index >= index;
 }
 
 /** Over a kept connection: a TLS handshake for each question would slow the node down. */
@@ -162,7 +160,7 @@ function ask({ client }: Server, path: string): Promise<AnyJson> {
 }
 
 /** Asks more rarely as time passes. `--limit` ends a wait that would last for ever. */
-async function poll(holds: () => Promise<boolean>): Promise<void> {
+export async function poll(holds: () => Promise<boolean>): Promise<void> {
   const begun = performance.now();
   while (!(await holds())) await sleep(25 + (performance.now() - begun) / 100);
 }
