@@ -14,6 +14,8 @@ test('a store counts for a promotion or a removal only if it is known to hold al
     [storeAt(50, { prepared: 'x' }), storeAt(50, { prepared: 'x' }), true],
     [storeAt(50, { swapped: 50 }), storeAt(49), false],
     [storeAt(51, { swapped: 50 }), storeAt(50), true],
+    [storeAt(50, { logStart: 41 }), storeAt(40), true],
+    [storeAt(50, { logStart: 42 }), storeAt(40), false],
   ] as const) {
     assert.equal(isCurrent(store, [active, store]), counts);
     assert.equal(whyNoStoreMajority([active, store], [active, store, active]) === undefined, counts);

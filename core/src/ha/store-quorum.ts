@@ -26,12 +26,18 @@ export function whyNoStoreMajority(remaining: readonly Known[], all: readonly Kn
     : `only ${holders} of the other ${remaining.length} voters are known to have a complete copy of the data, which is not a majority. See "operator raft autopilot state"`;
 }
 
-/** A store reports itself as complete until it reaches a swap whose files it lacks, so the others' reports count too. */
+/** A store reports itself as complete until it meets a trim, or a swap whose files it lacks, so the others' reports count too. */
 function holdsData(store: StoreStatus, all: readonly Known[]): boolean {
   const lacksSwapOf = (other: Known) =>
     other !== undefined &&
     other.state !== 'incomplete' &&
     ((other.swapped ?? 0) > store.applied ||
       (other.prepared !== undefined && other.prepared !== store.prepared && other.problem === undefined));
-  return store.state === 'complete' && store.problem === undefined && !all.some(lacksSwapOf);
+  const isBehindLogOf = (other: Known) => (other?.logStart ?? 0) > store.synced.sequence + 1;
+  return (
+    store.state === 'complete' &&
+    store.problem === undefined &&
+    !all.some(lacksSwapOf) &&
+    !all.some(isBehindLogOf)
+  );
 }

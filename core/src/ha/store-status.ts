@@ -22,6 +22,8 @@ export type StoreStatus = {
   readonly walIndex?: number | undefined;
   /** The last commit that survives a power loss. */
   readonly synced: LogMark;
+  /** Of the writer: the oldest commit that the log keeps. */
+  readonly logStart?: number | undefined;
   /** The ID of the swap whose files it holds durably. */
   readonly prepared?: string | undefined;
   /** The last swap that it has applied. */

@@ -79,6 +79,14 @@ describe('a replica', () => {
     assert.equal(await valueAt(a.ledger, 'shared/unsure'), '1');
   });
 
+  it('ends an idle term whose fence is spent', async (t) => {
+    const { env, a, b } = await threeNodes(t);
+    await write(a.ledger, { 'shared/second': '2' });
+    await b.replica.acquire();
+    await env.clock.advance(5000);
+    await assert.rejects(a.ledger.advanced(0), { name: 'FencedError' });
+  });
+
   it('takes over on a full disk, and writes when there is room again', async (t) => {
     const { b, c } = await threeNodes(t);
     b.disk.isFull = true;

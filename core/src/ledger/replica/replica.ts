@@ -136,6 +136,7 @@ export class Replica implements ReplicaService {
       root: local.journal.content.head.root,
       walIndex: local.journal.content.head.index,
       synced: local.synced,
+      logStart: this.#parts.ledger.writer?.logStart,
       swapped: local.position.swapped,
       prepared: local.store.prepared()?.id,
       compacted: local.compacted,

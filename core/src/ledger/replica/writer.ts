@@ -7,7 +7,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { LogMark } from '../../ha/store-status.ts';
-import { type FencingToken, type Need, NoRoom, type Write } from '../../storage/engine.ts';
+import { FencedError, type FencingToken, type Need, NoRoom, type Write } from '../../storage/engine.ts';
 import type { Content } from '../content.ts';
 import type { Journal } from '../journal.ts';
 import {
@@ -44,6 +44,7 @@ export class Writer {
   readonly journal: Journal;
   readonly #fence: FencingToken;
   #tail: LogMark;
+  #logStart: number;
   #isAnnounced = false;
 
   /** The store is at the end of the log, which `fence` has closed to earlier writers. */
@@ -60,6 +61,12 @@ export class Writer {
     this.journal = deps.local.journal;
     this.#fence = fence;
     this.#tail = tail;
+    this.#logStart = tail.sequence + 1;
+  }
+
+  /** The oldest commit that is sure to be kept: a trim counts from the moment when it is sent. */
+  get logStart(): number {
+    return this.#logStart;
   }
 
   /**
@@ -103,7 +110,12 @@ export class Writer {
   async trim(): Promise<void> {
     const point = trimPoint(this.#state(), this.deps.limits);
     if (point.sequence <= this.#tail.sequence) return;
-    await this.deps.log.trim(point.sequence, this.#fence);
+    this.#logStart = Math.max(this.#logStart, point.sequence);
+    await this.deps.log.trim(point.sequence, this.#fence).catch(async (error: unknown) => {
+      // An idle writer would learn of a spent fence only by failing the next client's write.
+      if (error instanceof FencedError) await this.journal.exclusive(async () => this.journal.fail(error));
+      throw error;
+    });
     if (point.sequence > this.#tail.sequence) this.#tail = point;
   }
 
