@@ -22,6 +22,7 @@ import {
   until,
   updatePrimary,
 } from './actors/operator.ts';
+import { crashInitialSync, crashRestore } from './actors/raft/sites.ts';
 import {
   type Crashed,
   crashAtSteps,
@@ -1131,7 +1132,27 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     about: 'synchronous DR between two such clusters, which change places meanwhile',
     scenario: { ...RAFT, clusters: 2, thinkMs: 300, safety: { durability: 1, durabilityTimeoutMs: 1000 } },
     worlds: FEW_WORLDS,
-    story: troublePair,
+    async story(world, random) {
+      // The secondary gets a backlog.
+      for (const isUp of [false, true]) {
+        cut(world, ...two(world), isUp);
+        world.network.reset('a', 'b');
+        await world.scheduler.sleep(2000);
+      }
+      await troublePair(world, random);
+    },
+  },
+  'raft-initial-sync': {
+    about: 'nodes of a new DR secondary with Raft storage lose power at a random step of its initial sync',
+    scenario: { ...RAFT, clusters: 2, clients: 1, thinkMs: 500 },
+    worlds: FEW_WORLDS,
+    story: crashInitialSync,
+  },
+  'raft-restore': {
+    about: 'Raft nodes lose power at a random step of the restore of a snapshot',
+    scenario: { ...RAFT, clients: 1, thinkMs: 500 },
+    worlds: FEW_WORLDS,
+    story: crashRestore,
   },
   seals: {
     about: 'each cluster has its own seal: key services fail, rotate and are lost, and seals are migrated',

@@ -20,6 +20,29 @@ export function losePower(world: World, cluster: SeveralNodes, names: readonly s
   }
 }
 
+/** A step is a sync on any disk, or a transaction of etcd. The result ends the wait for it, and says whether it came. */
+export function losePowerAtStep(
+  world: World,
+  cluster: SeveralNodes,
+  names: readonly string[],
+  step: number,
+  random: Random,
+): () => boolean {
+  let left = step;
+  cluster.raft.onStep = () => {
+    if (left-- !== 0) return;
+    world.count('power loss at a step');
+    world.scheduler.after(0, () => losePower(world, cluster, names));
+    world.scheduler.after(random.pick([10, 600]), () => {
+      for (const name of names) cluster.startNode(name);
+    });
+  };
+  return () => {
+    cluster.raft.onStep = undefined;
+    return left < 0;
+  };
+}
+
 /** The node keeps its vote. */
 export function loseDisk(world: World, cluster: SeveralNodes, name: string): void {
   if (!mayLose(cluster, name)) return;

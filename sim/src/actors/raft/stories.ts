@@ -5,7 +5,7 @@ import type { World } from '../../world/world.ts';
 import { type NodeTroubles, troubleNodes } from '../nodes.ts';
 import { until } from '../operator.ts';
 import { LedgerClients } from './clients.ts';
-import { flipBits, loseDisk, losePower, replaceNode } from './members.ts';
+import { flipBits, loseDisk, losePower, losePowerAtStep, replaceNode } from './members.ts';
 import { type OperationKind, operate, type Stage, scrub } from './operations.ts';
 
 const VICTIMS = ['active', 'standby', 'all'] as const;
@@ -32,7 +32,6 @@ export async function troubleLedgers(world: World, random: Random, troubles: Nod
   stage.cluster.sealed.clear();
 }
 
-/** A step is a sync on any disk, or a transaction of etcd. */
 export async function crashAtSteps(world: World, random: Random, kind: Crashed): Promise<void> {
   const stage = stageOf(world, random);
   const { cluster } = stage;
@@ -41,33 +40,27 @@ export async function crashAtSteps(world: World, random: Random, kind: Crashed):
   for (let step = Math.floor(seed / VICTIMS.length) % STRIDES[kind]; ; step += STRIDES[kind]) {
     const [active, standby] = await settled(stage);
     const names = { active: [active], standby: [standby], all: cluster.names }[victim];
-    let left = step;
-    cluster.raft.onStep = () => {
-      if (left-- !== 0) return;
-      world.scheduler.after(0, () => losePower(world, cluster, names));
-      world.scheduler.after(random.pick([10, 600]), () => {
-        for (const name of names) cluster.startNode(name);
-      });
-    };
+    const hasCrashed = losePowerAtStep(world, cluster, names, step, random);
     await operate(stage, kind);
     // The standbys have steps of their own after the answer.
     if (kind !== 'large') await settled(stage);
-    cluster.raft.onStep = undefined;
-    if (left >= 0) return;
-    world.count('crash at a step');
+    if (!hasCrashed()) return;
   }
 }
 
-/** One node is down and another is paused while the log outgrows its limit. Then an operator tries to remove a third. */
+/** One node is cut off and then down, and another is paused, while the log outgrows its limit and an operator removes nodes. */
 export async function fallBehind(world: World, random: Random): Promise<void> {
   const stage = stageOf(world, random);
   const { cluster } = stage;
   const [active, paused, down] = await settled(stage);
+  cluster.raft.cut.add(down);
+  await world.scheduler.sleep(5000);
+  await replaceNode(world, cluster, paused, 0);
   cluster.kill(down);
-  await world.scheduler.sleep(3000);
+  cluster.raft.join(down);
   cluster.nodes.get(paused)?.process.pause();
   void operate(stage, 'swap');
-  await world.scheduler.sleep(3500);
+  await world.scheduler.sleep(4500);
   cluster.nodes.get(paused)?.process.resume();
   await world.scheduler.sleep(1500);
   await replaceNode(world, cluster, paused, 0);
@@ -81,7 +74,7 @@ export async function fallBehind(world: World, random: Random): Promise<void> {
   await operate(stage, 'purge');
 }
 
-/** The active node's disk fills up, and it loses etcd, each between an append and its answer. */
+/** The active node's disk fills up, and it loses etcd, each between an append and its answer. Then etcd's members lag. */
 export async function interruptAppends(world: World, random: Random): Promise<void> {
   const stage = stageOf(world, random);
   const { raft } = stage.cluster;
@@ -97,13 +90,13 @@ export async function interruptAppends(world: World, random: Random): Promise<vo
     if (fault === 'fenced') raft.cut.add(active);
     else raft.watches.add(watch);
     void stage.clients.write(stage.cluster.active, 'shared/a');
-    await world.scheduler.sleep(random.between(1500, 3000));
-    if (fault === 'cut') raft.reset(active);
+    await world.scheduler.sleep(fault === 'full' ? 500 : 5000);
     raft.calm();
   }
+  for (let round = 0; round < 3; round++) await raft.lag(1000);
 }
 
-/** A node that needs a copy reaches only a source with damage that nobody has noticed. Then a reindex meets such damage. */
+/** A node that needs a copy reaches only a source with flipped bits. With an even seed, that source is reindexed first. */
 export async function spreadDamage(world: World, random: Random): Promise<void> {
   const stage = stageOf(world, random);
   const { cluster, clients } = stage;
@@ -111,11 +104,11 @@ export async function spreadDamage(world: World, random: Random): Promise<void> 
   cluster.kill(behind);
   await world.scheduler.sleep(4000);
   await flipBits(world, cluster, active, ['entry', 'entry', 'entry'], random);
+  if (world.scenario.seed % 2 === 0)
+    await clients.call(cluster.active, 'reindex', (ledger) => ledger.reindex(() => undefined));
   cluster.raft.apart.add(`${behind} ${standby}`);
   cluster.startNode(behind);
-  await world.scheduler.sleep(2000);
-  await clients.call(cluster.active, 'reindex', (ledger) => ledger.reindex(() => undefined));
-  await world.scheduler.sleep(2000);
+  await world.scheduler.sleep(3000);
   void runScrubs(stage);
 }
 
