@@ -19,7 +19,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-in-a-second-commit',
     file: 'ledger/journal.ts',
-    find: 'await this.commit(writes, this.#needOf(draft));',
+    find: 'await persist(writes, content, this.#needOf(draft));',
     replace: 'await this.commit(writes.slice(0, -1));\n    await this.commit(writes.slice(-1));',
     breaks: 'the WAL entry and the head are committed separately',
   },
@@ -79,7 +79,13 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     file: 'ledger/generations.ts',
     find: 'const live = [...this.#live].map(',
     replace: 'const live = [...this.#live].filter((generation) => generation === this.#last).map(',
-    also: [{ file: 'ledger/generations.ts', find: 'if (this.#live.has(generation)) continue;', replace: '' }],
+    also: [
+      {
+        file: 'ledger/generations.ts',
+        find: 'if (this.#live.has(generation) || this.isPinned(generation)) continue;',
+        replace: '',
+      },
+    ],
     breaks: 'cleanup deletes the current generation while the next one is being built',
   },
   {
@@ -122,10 +128,10 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-before-the-disk',
     file: 'ledger/journal.ts',
-    find: `    await this.commit(writes, this.#needOf(draft));
+    find: `    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs'`,
     replace: `    this.#content = content;
-    await this.commit(writes, this.#needOf(draft));
+    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs'`,
     breaks: 'a WAL entry is announced before it is durable',
     profile: 'contention',
@@ -201,7 +207,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'damage-is-not-repaired',
     file: 'ledger/heal.ts',
-    find: 'if (draft.keys.size > 0) await journal.write(draft);',
+    find: "if (draft.keys.size > 0) await journal.write(draft, 'new', journal.locally);",
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',
     profile: 'rot-on-primary',

@@ -157,8 +157,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-first-part-commits',
     file: 'server/src/raft/log/commit-log.ts',
-    find: 'await this.#write(fence, [part], {});',
-    replace: 'await this.#write(fence, [part], { last: sequence });',
+    find: 'parts.slice(at, at + PARTS_MAX), {});',
+    replace: 'parts.slice(at, at + PARTS_MAX), { last: sequence });',
     breaks: 'a large commit is in the Raft log before all its parts are',
     profile: 'raft-large',
   },

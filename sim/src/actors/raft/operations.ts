@@ -15,7 +15,7 @@ export type Stage = {
 
 export type OperationKind = 'swap' | 'repair' | 'truncate' | 'purge' | 'large';
 
-/** Three parts in etcd. */
+/** Several transactions of etcd. */
 const LARGE_BYTES = 1_100_000;
 
 const OPERATIONS: Readonly<Record<OperationKind, (ledger: Ledger, stage: Stage) => Promise<void>>> = {
