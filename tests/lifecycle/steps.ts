@@ -2,7 +2,6 @@
 import type { Step } from './step.ts';
 import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
-import { damageMember } from './steps/damage-member.ts';
 import { failover } from './steps/failover.ts';
 import { follow } from './steps/follow.ts';
 import { hungTenant } from './steps/hung-tenant.ts';
@@ -29,7 +28,6 @@ export const STEPS: readonly Step[] = [
   join,
   remove,
   replaceDisk,
-  damageMember,
   stepDown,
   restartOne,
   restartAll,

@@ -14,7 +14,6 @@ export class ClusterMode implements HaMode {
   readonly idleState = 'standby';
   readonly database: HaMode['database'];
   readonly follower: HaMode['follower'];
-  readonly multiplier: HaMode['multiplier'];
   readonly #parts: ClusterParts;
   readonly #election: Election;
   readonly #clusterState: () => ClusterState;
@@ -33,7 +32,6 @@ export class ClusterMode implements HaMode {
           }
         : undefined;
     this.database = parts.database;
-    this.multiplier = parts.consensus?.multiplier;
     this.#parts = parts;
     this.#election = election;
     this.#clusterState = clusterState;
@@ -69,13 +67,6 @@ export class ClusterMode implements HaMode {
 
   commitFailure(): NotActive {
     return new NotActive();
-  }
-
-  yieldToIntactNode(): boolean {
-    const state = this.#state();
-    if (state?.instance.ledger.member?.awaitsCopy() !== true) return false;
-    leadershipOf(state)?.end('resigning', 'the stored data of this node is damaged');
-    return true;
   }
 
   isSteppingDown(): boolean {

@@ -15,7 +15,6 @@ import { NotActive } from '../ha/state.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
 import { FencedError, NoRoom } from '../storage/engine.ts';
 import { type Content, Draft } from './content.ts';
-import type { BackingOf, Generation, IndexStore } from './index-store.ts';
 import { Integrity } from './integrity.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
@@ -34,7 +33,7 @@ export type LedgerEnv = {
   readonly entryBytesMax?: number;
 };
 
-/** Changed entries whose paths in the Merkle index take a few milliseconds. */
+/** Changed entries whose paths in the sync index take a few milliseconds. */
 const HASHED_AT_ONCE_MAX = 256;
 
 type Waiter = {
@@ -43,19 +42,7 @@ type Waiter = {
   readonly reject: (error: unknown) => void;
 };
 
-/** Makes the rows of a draft durable, which lead to `content`. */
-export type Persist = (writes: readonly Write[], content: Content, need: Need) => Promise<void>;
-
-/** Of the current generation on a member of a Raft cluster, which writes its own store also while it follows. */
-export type Membership = {
-  readonly fence: FencingToken;
-  /** Through the commit log. */
-  readonly commit: Persist;
-  hasIntactPeer(): boolean;
-};
-
-export class Journal<Index extends IndexStore = IndexStore> {
-  readonly membership: Membership | undefined;
+export class Journal {
   readonly engine: StorageEngine;
   readonly env: LedgerEnv;
   readonly tail: LogTail;
@@ -73,8 +60,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
   readonly #replaceListeners = new Set<(head: Head) => void>();
   /** Undefined while another node writes: then this ledger only reads. */
   #fence: FencingToken | undefined;
-  #content: Content<BackingOf<Index>>;
-  #index: Index;
+  #content: Content;
   /** Number of the last commit whose writes are noted, and of the last that is durable. */
   #noted = 0;
   #durable = 0;
@@ -82,35 +68,18 @@ export class Journal<Index extends IndexStore = IndexStore> {
   /** Told after each write, and when other content takes the place of this. */
   onWritten: (() => void) | undefined;
 
-  constructor(
-    engine: StorageEngine,
-    fence: FencingToken | undefined,
-    env: LedgerEnv,
-    { content, index }: Generation<Index>,
-    membership?: Membership,
-  ) {
-    this.membership = membership;
+  constructor(engine: StorageEngine, fence: FencingToken | undefined, env: LedgerEnv, content: Content) {
     this.engine = engine;
     this.#fence = fence;
     this.env = env;
-    this.tail = new LogTail(
-      fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX,
-    );
+    this.tail = new LogTail(fence === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX);
     this.#content = content;
-    this.#index = index;
   }
 
   readonly sha256 = (message: Bytes): Bytes => this.env.crypto.sha256(message);
 
-  /** For what repairs this node's files, and must never reach another member. */
-  readonly locally: Persist = (writes, _content, need) => this.commit(writes, need);
-
-  get content(): Content<BackingOf<Index>> {
+  get content(): Content {
     return this.#content;
-  }
-
-  get index(): Index {
-    return this.#index;
   }
 
   get fence(): FencingToken {
@@ -137,9 +106,9 @@ export class Journal<Index extends IndexStore = IndexStore> {
     return this.#failure;
   }
 
-  /** A draft on top of what is durable, or of `base`. Only for work that runs in `exclusive`. */
-  draft(base: Content<BackingOf<Index>> = this.#content): Draft<BackingOf<Index>> {
-    return new Draft(base, this.#index, this.sha256);
+  /** A draft on top of what is durable. Only for work that runs in `exclusive`. */
+  draft(): Draft {
+    return new Draft(this.#content, this.sha256);
   }
 
   /** A number above all before, for writes that are about to be committed. */
@@ -167,11 +136,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
   }
 
   /** Makes `draft` durable and tells everybody. The writes must not be noted yet unless `noted` says so. */
-  async write(
-    draft: Draft<BackingOf<Index>>,
-    noted: 'noted' | 'new' = 'new',
-    persist: Persist = this.membership?.commit ?? this.locally,
-  ): Promise<void> {
+  async write(draft: Draft, noted: 'noted' | 'new' = 'new'): Promise<void> {
     if (noted === 'new') {
       const sequence = this.nextSequence();
       for (const key of draft.keys) this.recent.note(sequence, key);
@@ -179,21 +144,21 @@ export class Journal<Index extends IndexStore = IndexStore> {
     if (draft.keys.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
-    await persist(writes, content, this.#needOf(draft));
+    await this.commit(writes, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
-    this.#index.committed(draft.keys.size);
+    content.pages?.noteChanges(draft.keys.size);
     this.#take(draft, content);
     this.onWritten?.();
   }
 
   /** The same index in another form. Only for work that runs in `exclusive`. */
-  rest(tries: Tries<BackingOf<Index>>): void {
+  rest(tries: Tries): void {
     this.#content = { ...this.#content, ...tries };
   }
 
   /** Takes over what another node has made durable: `draft`, and `content` with it. */
-  follow(draft: Draft, content: Content<BackingOf<Index>>): void {
+  follow(draft: Draft, content: Content): void {
     const sequence = this.nextSequence();
     for (const key of draft.keys) this.recent.note(sequence, key);
     this.#take(draft, content);
@@ -204,7 +169,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
     this.#content = { ...this.#content, oldest };
   }
 
-  #take(draft: Draft, content: Content<BackingOf<Index>>): void {
+  #take(draft: Draft, content: Content): void {
     this.#content = content;
     this.#durable = this.#noted;
     this.integrity.written(draft.keys);
@@ -216,8 +181,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
    * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no record: whatever was read
    * before counts as changed.
    */
-  begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {
-    this.#index = index;
+  begin(fence: FencingToken, content: Content): void {
     this.#fence = fence;
     this.#content = content;
     this.#durable = this.nextSequence();
@@ -231,10 +195,10 @@ export class Journal<Index extends IndexStore = IndexStore> {
     return draft.isDeletion ? 'deletion' : 'ordinary';
   }
 
-  /** Commits rows that belong to no draft, and that no other member gets. A failure ends all writing. */
+  /** Commits rows that belong to no draft. A failure ends all writing. */
   async commit(writes: readonly Write[], need: Need = 'ordinary'): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    const { fence } = this.membership ?? this;
+    const { fence } = this;
     try {
       await this.engine.commit(writes, fence, need);
     } catch (error) {
@@ -244,15 +208,13 @@ export class Journal<Index extends IndexStore = IndexStore> {
   }
 
   /** Puts another content in the place of this one, after a commit that made it the current one. */
-  replace({ content, index }: Generation<Index>): void {
-    this.#index = index;
-    const hasSameFiles = content === this.#content;
+  replace(content: Content): void {
     this.#content = content;
     this.#durable = this.nextSequence();
     this.recent.forgetUpTo(this.#durable - 1);
     this.tail.clear();
     this.own.clear();
-    if (!hasSameFiles) this.integrity.compared([], false);
+    this.integrity.compared([], false);
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
     this.#tell([], []);
     this.onWritten?.();

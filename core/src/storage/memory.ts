@@ -16,7 +16,7 @@ import {
   type FencingToken,
   type Key,
   type Range,
-  type RowEngine,
+  type StorageEngine,
   type Write,
 } from './engine.ts';
 import { SortedMap } from './sorted-map.ts';
@@ -59,11 +59,11 @@ export function entriesIn(rows: SortedMap<Bytes>, range: Range): readonly Entry[
 }
 
 /** An engine over `disk`; `type` is the name it reports. */
-export function memoryEngine(type = 'inmem', disk: MemoryDisk = new MemoryDisk()): RowEngine {
+export function memoryEngine(type = 'inmem', disk: MemoryDisk = new MemoryDisk()): StorageEngine {
   return new MemoryEngine(type, disk);
 }
 
-class MemoryEngine implements RowEngine {
+class MemoryEngine implements StorageEngine {
   readonly type: string;
   readonly limits: EngineLimits = LIMITS;
   readonly #disk: MemoryDisk;

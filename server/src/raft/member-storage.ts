@@ -1,26 +1,19 @@
-/** The storage of a Raft member: the commit log, etcd's maintenance and the leader lease, over the member's client. */
+/** The storage of a Raft member: the etcd engine, its maintenance and the leader lease, over the member's client. */
 
 import type { Env } from '@holdfast/core/base/env';
 import type { NodeInfo } from '@holdfast/core/ha/lease';
 import type { Member } from '@holdfast/core/raft/host';
-import type { Need } from '@holdfast/core/storage/engine';
-import { withPrefix } from '../storage/etcd/api.ts';
 import { eraseDeleted } from '../storage/etcd/erase.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
-import { RAFT_PREFIX } from '../storage/etcd/layout.ts';
 import { etcdLeaser } from '../storage/etcd/leaser.ts';
 import { startMaintenance } from '../storage/etcd/maintenance.ts';
-import { QUORUM_READ } from './lease/record.ts';
-import { UpgradingLeaser } from './lease/upgrading-leaser.ts';
-import { etcdCommitLog } from './log/commit-log.ts';
-import { formatOf } from './log/format.ts';
+import { openEtcdEngine } from '../storage/etcd/open.ts';
 import type { RaftMember } from './member/options.ts';
 import { memberReporter } from './member-metrics.ts';
-import type { EtcdRows } from './upgrade/old-rows.ts';
 
-/** Counting all rows of a large cluster takes etcd a while. */
-const ROWS_READ = { timeoutMs: 15_000, repeatable: true } as const;
-const FIRST_ROW = { ...withPrefix(`${RAFT_PREFIX}r/g/`), limit: 1, keysOnly: true };
+/** An election takes a second. A read that waits much longer has no quorum behind it. */
+const QUORUM_READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
+const ANY_KEY = Buffer.from('quorum');
 
 /** Owns `member` from then on. `lost` is told when the storage shows an older state than this node wrote. */
 export function withStorage(
@@ -32,32 +25,22 @@ export function withStorage(
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
   const hasDiskRoom = (nodeId: string, bytes: number) => member.hasDiskRoom(nodeId, bytes);
-  let rows: EtcdRows | undefined;
   let isErasing = false;
   const erase = (): Promise<boolean> => {
     isErasing = true;
-    return eraseDeleted(client, {
-      log,
-      hasDiskRoom,
-      isWanted: () => commitLog.isWriter || rows?.engine.isWriter === true,
-    }).finally(() => {
+    return eraseDeleted(client, { log, hasDiskRoom, isWanted: () => engine.isWriter }).finally(() => {
       isErasing = false;
     });
   };
-  const noRoom = (need: Need) => member.noRoom(need);
-  const hasRows = async () => (await client.range(FIRST_ROW, ROWS_READ)).kvs.length > 0;
-  const commitLog = etcdCommitLog(client, {
-    confirm: () => member.logCheck.confirm(),
-    onDamage: (_reason, from) => member.logCheck.suspect(from),
+  const engine = openEtcdEngine(client, {
+    type: 'raft',
     log,
-    // The frozen rows of a conversion still have what was purged since.
-    erase: async () => !(await hasRows()) && erase(),
-    noRoom,
+    lost,
+    erase,
+    noRoom: (need) => member.noRoom(need),
   });
   const maintenance = startMaintenance(client, {
-    get engine() {
-      return rows?.engine.isWriter ? rows.engine : undefined;
-    },
+    engine,
     env,
     quotaBytes: OWN_QUOTA_BYTES,
     hasDiskRoom,
@@ -70,26 +53,17 @@ export function withStorage(
   return {
     cluster,
     removed,
-    log: commitLog,
-    peers: member.replicaPeers,
-    async oldRows() {
-      const hasLog = (await formatOf(client, QUORUM_READ)) === 'log';
-      if (hasLog && !(await hasRows())) return undefined;
-      const { openOldRows } = await import('./upgrade/old-rows.ts');
-      rows ??= openOldRows(client, { log, lost, erase, noRoom });
-      return rows;
-    },
-    leaser: new UpgradingLeaser(client, etcdLeaser(client, { clock: env.clock, isKnown }), member.leaser),
-    multiplier: member.multiplier,
-    whyHandOver: () => member.whyHandOver(),
+    engine,
+    leaser: etcdLeaser(client, { clock: env.clock, isKnown }),
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),
-    confirmQuorum: () => member.leaser.confirmQuorum(),
+    async confirmQuorum() {
+      await client.range({ key: ANY_KEY }, QUORUM_READ);
+    },
     async close() {
       try {
         maintenance.close();
-        commitLog.retreat();
-        await rows?.engine.close();
+        await engine.close();
       } finally {
         await member.close();
       }

@@ -4,7 +4,7 @@ import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
-import { LostFile } from '@holdfast/core/storage/volume';
+import { LOST_FILE_ADVICE } from '@holdfast/core/storage/volume';
 import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
 import { checkLevelLogs } from './level-log.ts';
@@ -69,11 +69,11 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
     await database.open();
   } catch (error) {
     if (passingProblem(causeOf(error)) === undefined || !(await spare.use())) {
-      throw await openingFault(path, error);
+      throw new Fault(await openingProblem(path, causeOf(error)), error);
     }
     database = databaseIn(path, sizes);
     await database.open().catch(async (again: unknown) => {
-      throw await openingFault(path, again);
+      throw new Fault(await openingProblem(path, causeOf(again)), again);
     });
   }
   await keepFilesToUser(path);
@@ -130,15 +130,15 @@ async function keepFilesToUser(path: string): Promise<void> {
   }
 }
 
-async function openingFault(path: string, error: unknown): Promise<Fault> {
-  const cause = causeOf(error);
-  if (codeOf(cause) === 'LEVEL_LOCKED')
-    return new Fault(`the storage folder ${path} is in use by another process; stop that one first`, error);
+async function openingProblem(path: string, cause: unknown): Promise<string> {
+  if (codeOf(cause) === 'LEVEL_LOCKED') {
+    return `the storage folder ${path} is in use by another process; stop that one first`;
+  }
   const problem = `cannot open the storage folder ${path}: ${messageOf(cause)}`;
-  if (/Corruption|No such file/.test(problem)) return new LostFile(problem, error);
-  if (!isOutOfSpace(problem)) return new Fault(`${problem}${await ownerHint(path, cause)}`, error);
+  if (/Corruption|No such file/.test(problem)) return `${problem}; ${LOST_FILE_ADVICE}`;
+  if (!isOutOfSpace(problem)) return `${problem}${await ownerHint(path, cause)}`;
   const needed = Math.ceil((await logBytes(path)) / MIB) + 1;
-  return new Fault(`${problem}; free ${needed} MiB there and start again`, error);
+  return `${problem}; free ${needed} MiB there and start again`;
 }
 
 /** What to do when the folder, or the one that it is to be made in, is of another user: started once by root, for example. */

@@ -1,7 +1,7 @@
-/** What the nodes of a cluster share, PostgreSQL, etcd or a Raft log, and what happens to their connections with it. */
-import type { Env } from '@holdfast/core/base/env';
-import type { ClusterNodeDeps } from '@holdfast/core/cluster/cluster-node';
-import type { NodeInfo } from '@holdfast/core/ha/lease';
+/** What the nodes of a cluster share, PostgreSQL or etcd, and what happens to their connections with it. */
+import type { Clock, Timers } from '@holdfast/core/base/env';
+import type { Leaser, NodeInfo } from '@holdfast/core/ha/lease';
+import type { StorageEngine } from '@holdfast/core/storage/engine';
 import type { SimDisk } from './disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
@@ -12,11 +12,12 @@ export type Opening = {
   /** Of this start of the node. */
   readonly id: string;
   readonly process: Process;
-  readonly env: Env;
+  readonly clock: Clock;
+  readonly timers: Timers;
   readonly lost: (reason: string) => void;
 };
 
-export type Opened = Pick<ClusterNodeDeps, 'storage' | 'leaser' | 'consensus'>;
+export type Opened = { readonly engine: StorageEngine; readonly leaser: Leaser };
 
 export abstract class SharedStore {
   readonly disk: SimDisk;
@@ -24,8 +25,6 @@ export abstract class SharedStore {
   protected readonly random: Random;
   /** Nodes that do not reach it. */
   readonly cut: Set<string> = new Set();
-  /** Pairs of nodes that do not reach each other, as `a1 a2`. */
-  readonly apart: Set<string> = new Set();
   readonly #stuck: { readonly node: string; readonly go: () => void }[] = [];
   /** What its clock shows beyond the true time, ms. */
   clockMs = 0;
@@ -43,8 +42,8 @@ export abstract class SharedStore {
     this.random = random;
   }
 
-  /** The real storage, and a leaser, for one start of a node. */
-  abstract open(opening: Opening): Promise<Opened>;
+  /** The real engine, and a leaser, for one start of a node. */
+  abstract open(opening: Opening): Opened;
 
   abstract holder(): NodeInfo | undefined;
 
@@ -64,14 +63,6 @@ export abstract class SharedStore {
   /** Every connection of `node` breaks, perhaps in the middle of a statement. */
   reset(node: string): void {
     this.#breaks.set(node, (this.#breaks.get(node) ?? 0) + 1);
-  }
-
-  died(node: string): void {
-    this.reset(node);
-  }
-
-  areApart(one: string, other: string): boolean {
-    return this.apart.has(`${one} ${other}`) || this.apart.has(`${other} ${one}`);
   }
 
   session(node: string): string {
@@ -94,7 +85,6 @@ export abstract class SharedStore {
 
   calm(): void {
     for (const node of [...this.cut]) this.join(node);
-    this.apart.clear();
     this.readOnly = false;
     this.latencyMs = 0.3;
   }

@@ -70,7 +70,7 @@ export class RaftCluster extends Cluster {
   }
 }
 
-export function processesOf({ node }: Site): readonly number[] {
+function processesOf({ node }: Site): readonly number[] {
   return node.pid === undefined ? [] : familyOf(node.pid);
 }
 

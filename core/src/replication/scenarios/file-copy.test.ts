@@ -195,20 +195,16 @@ for (const side of ['a', 'b'] as const) {
   });
 }
 
-test('a broken connection leaves no files on either side, and the logical copy takes over after the third', async () => {
+test('a broken connection leaves no files on either side, and the logical copy takes over', async () => {
   const { world, a, b, atA, atB, count, begin, verified } = await setUp({ b: SLOW });
   await begin();
   assert.notDeepEqual(atA.paths('generations/exports/'), []);
-  for (const attempt of [1, 2, 3]) {
-    await world.until('files arrive', () => atB.paths(`generations/${attempt + 1}/`).length > 0);
-    assert.deepEqual(['checkpoint-request', 'scan-request'].map(count), [attempt, 0]);
-    world.network.reset(a.address, b.address);
-  }
+  world.network.reset(a.address, b.address);
   await world.until('the logical copy runs', () => count('scan-request') > 0);
-  assert.match(String((await b.status())['last_error']), /the file copy was interrupted/);
+  assert.match(String((await b.status())['last_error']), /the file copy failed/);
   assert.deepEqual([atA.paths('generations/exports/'), atB.paths('generations/2')], [[], []]);
   await verified();
-  assert.equal(count('checkpoint-request'), 3);
+  assert.equal(count('checkpoint-request'), 1);
   await world.close();
 });
 

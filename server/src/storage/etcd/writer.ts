@@ -8,19 +8,16 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { FencedError } from '@holdfast/core/storage/engine';
 import { TAKE_OVERS_MAX, UNSURE_MS_MAX } from '../remote-engine.ts';
 import {
-  decodeAnyTurn,
+  decodeTurn,
   encodeTurn,
   FIRST_TURN,
   isSame,
-  type LogBounds,
   movedOn,
-  requireRows,
   type Turn,
   takenOver,
   wentBack,
 } from '../turn.ts';
 import { hasRevision, hasValue, type KeyValue, type Operation, revisionOf } from './api.ts';
-import type { CallOptions } from './call.ts';
 import type { EtcdClient } from './client.ts';
 import { EtcdProblem } from './problem.ts';
 import { sizeOf } from './staging.ts';
@@ -30,38 +27,16 @@ const REPEAT_MS = 1000;
 const REPEAT_MS_PER_KIB = 1;
 
 export type Written = { readonly turn: Turn; readonly revision: number };
-export type Waiting = {
-  readonly timeoutMs: number;
-  readonly signal: Signal;
-  /** How long an unknown outcome is pursued. */
-  readonly unsureMsMax?: number;
-};
+export type Waiting = { readonly timeoutMs: number; readonly signal: Signal };
 
-/** What a takeover writes with its turn. 'leave' keeps the present writer. */
-export type Succession = { readonly log?: LogBounds; readonly operations?: readonly Operation[] } | 'leave';
-
-/** Linearizable. */
-export async function readTurn(client: EtcdClient, key: Buffer, waiting: Waiting): Promise<Turn> {
-  return turnIn((await client.range({ key }, repeated(waiting))).kvs[0]);
-}
-
-/** Makes the caller the one writer. `succeed` is asked about each turn that this tries to replace. */
-export async function takeOver(
-  client: EtcdClient,
-  key: Buffer,
-  waiting: Waiting,
-  succeed: (found: Turn) => Succession | Promise<Succession> = ofRows,
-): Promise<Written> {
-  const options = repeated(waiting);
+/** Makes the caller the one writer. */
+export async function takeOver(client: EtcdClient, key: Buffer, waiting: Waiting): Promise<Written> {
+  const options = { ...waiting, repeatable: true, repeatAfterMs: REPEAT_MS };
   let [row] = (await client.range({ key }, options)).kvs;
   for (let i = 0; i < TAKE_OVERS_MAX; i++) {
-    const found = turnIn(row);
-    const succession = await succeed(found);
-    if (succession === 'leave') return { turn: found, revision: row?.modRevision ?? 0 };
-    const { log, operations = [] } = succession;
-    const turn = { ...takenOver(found), ...(log && { log }) };
+    const turn = takenOver(turnIn(row));
     const compare = [hasRevision(key, row?.modRevision ?? 0)];
-    const success = [{ put: { key, value: encodeTurn(turn) } }, ...operations];
+    const success = [{ put: { key, value: encodeTurn(turn) } }];
     const response = await client.txn({ compare, success, failure: [{ range: { key } }] }, options);
     row = response.responses[0]?.range?.kvs[0];
     if (response.succeeded || isSame(turnIn(row), turn)) return { turn, revision: revisionOf(response) };
@@ -71,7 +46,7 @@ export async function takeOver(
 
 /**
  * Applies `operations` in the turn after `turn`. Rejects with FencedError or EtcdProblem if it is certain that nothing was or
- * will be written, and otherwise with a plain Fault. `log` is what the operations make of a log's bounds.
+ * will be written, and otherwise with a plain Fault.
  */
 export async function write(
   client: EtcdClient,
@@ -79,17 +54,15 @@ export async function write(
   turn: Turn,
   operations: readonly Operation[],
   waiting: Waiting,
-  log?: LogBounds,
 ): Promise<Written> {
-  const next = { ...movedOn(turn), ...(log && { log }) };
+  const next = movedOn(turn);
   const request = {
     compare: [hasValue(key, encodeTurn(turn))],
     success: [{ put: { key, value: encodeTurn(next) } }, ...operations],
     failure: [{ range: { key } }],
   };
   const bytes = operations.reduce((sum, operation) => sum + sizeOf(operation), 0);
-  const options = repeated(waiting, bytes);
-  const { unsureMsMax = UNSURE_MS_MAX } = waiting;
+  const repeatAfterMs = REPEAT_MS + (bytes / 1024) * REPEAT_MS_PER_KIB;
   const begun = client.time.now();
   let unsure = false;
   const onUnsure = () => {
@@ -97,7 +70,7 @@ export async function write(
   };
   for (;;) {
     try {
-      const response = await client.txn(request, { ...options, onUnsure });
+      const response = await client.txn(request, { ...waiting, repeatable: true, repeatAfterMs, onUnsure });
       if (!response.succeeded) confirm(turn, turnIn(response.responses[0]?.range?.kvs[0]), unsure);
       return { turn: next, revision: revisionOf(response) };
     } catch (error) {
@@ -111,16 +84,12 @@ export async function write(
         else unsure ||= !isSame(turnIn(found.kvs[0]), turn);
       }
       if (!unsure) throw error;
-      const isOver = waiting.signal.aborted || client.isClosed || client.time.now() - begun > unsureMsMax;
+      const isOver = waiting.signal.aborted || client.isClosed || client.time.now() - begun > UNSURE_MS_MAX;
       if (isOver || error.kind === 'refused') {
         throw new Fault(`etcd did not confirm whether it stored the last writes: ${error.message}`, error);
       }
     }
   }
-}
-
-export function turnIn(row: KeyValue | undefined): Turn {
-  return row === undefined ? FIRST_TURN : decodeAnyTurn(row.value);
 }
 
 /** Returns if the transaction after `turn` had been applied by an earlier attempt. */
@@ -131,12 +100,6 @@ function confirm(turn: Turn, found: Turn, unsure: boolean): void {
   throw new FencedError('another writer has taken over the storage');
 }
 
-function ofRows(found: Turn): Succession {
-  requireRows(found);
-  return {};
-}
-
-function repeated({ timeoutMs, signal }: Waiting, bytes = 0): CallOptions {
-  const repeatAfterMs = REPEAT_MS + (bytes / 1024) * REPEAT_MS_PER_KIB;
-  return { timeoutMs, signal, repeatable: true, repeatAfterMs };
+function turnIn(row: KeyValue | undefined): Turn {
+  return row === undefined ? FIRST_TURN : decodeTurn(row.value);
 }
