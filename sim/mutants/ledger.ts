@@ -156,10 +156,8 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     also: [
       {
         file: 'ledger/follow.ts',
-        find: 'if (!sameHash(op, draft.write(op.key, op.value))) {',
-        replace: `draft.write(op.key, op.value);
-    if (false as boolean) {
-      void sameHash;`,
+        find: 'draft.place(opened, misfits)',
+        replace: 'draft.place(opened)',
       },
       {
         file: 'replication/dr/primary/session.ts',
@@ -201,7 +199,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'damage-is-not-repaired',
     file: 'ledger/heal.ts',
-    find: 'if (draft.keys.size > 0) await journal.write(draft);',
+    find: 'if (draft.entries.size > 0) await journal.write(draft);',
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',
     profile: 'rot-on-primary',

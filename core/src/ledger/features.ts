@@ -29,6 +29,8 @@ export const FEATURES_PREFIX: Key = 'shared/core/features/';
 
 const LOCAL_PREFIX: Key = 'local/core/features/';
 
+export const FEATURE_FOLDERS: readonly Key[] = [FEATURES_PREFIX, LOCAL_PREFIX];
+
 /** Sorted names. A newer version may have stored some that are no `Feature`. */
 export type Features = readonly string[];
 

@@ -22,7 +22,10 @@ async function open(disk = new VolumeDisk()) {
 async function exported() {
   const { ledger, copies, clock } = await open();
   await write(ledger, Object.fromEntries(Array.from({ length: 900 }, (_, i) => [`shared/k${i}`, `${i}`])));
-  await write(ledger, { 'shared/core/features/performance-replication': 'in use' });
+  await write(ledger, {
+    'shared/core/features/performance-replication': 'in use',
+    'local/core/features/local-quotas': 'in use',
+  });
   const files = await copies.export();
   const expected = await contents(ledger);
   await write(ledger, { 'shared/k1': 'later', 'shared/k2': undefined });
@@ -58,7 +61,7 @@ test('a checkpoint has the state at its head, whatever is written later, and sur
   const { ledger: restarted } = await open(disk.crashed(() => 0));
   assert.deepEqual(restarted.head(), checkpoint.head);
   assert.deepEqual(await contents(restarted), expected);
-  assert.deepEqual(restarted.features(), ['performance-replication']);
+  assert.deepEqual(restarted.features(), ['local-quotas', 'performance-replication']);
   assert.deepEqual((await restarted.verify()).corrupted, []);
 });
 

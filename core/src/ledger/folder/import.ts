@@ -7,7 +7,7 @@ import { inTurns, paceOf } from '../../base/pace.ts';
 import type { GenerationFolders, Volume } from '../../storage/volume.ts';
 import type { Content } from '../content.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
-import { FEATURES_PREFIX } from '../features.ts';
+import { FEATURE_FOLDERS } from '../features.ts';
 import { bytesOf, type Checkpoint, type FileImport } from '../file-copy.ts';
 import type { Generations } from '../generations.ts';
 import { Journal } from '../journal.ts';
@@ -118,9 +118,10 @@ class FolderImport implements FileImport {
     const { engine } = this.#deps.journal;
     const epochs = await engine.get(rows.dataRow(EPOCHS_KEY));
     const features: string[] = [];
-    const prefix = rows.dataRow(FEATURES_PREFIX);
-    for await (const page of pagesOf(engine, prefix, true))
-      features.push(...page.map(({ key }) => key.slice(prefix.length)));
-    return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features };
+    for (const prefix of FEATURE_FOLDERS.map((folder) => rows.dataRow(folder))) {
+      for await (const page of pagesOf(engine, prefix, true))
+        features.push(...page.map(({ key }) => key.slice(prefix.length)));
+    }
+    return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features: features.sort() };
   }
 }
