@@ -9,7 +9,7 @@ import { Fault } from '../../base/refusal.ts';
 import type { GenerationFolders, Volume } from '../../storage/volume.ts';
 import { type Content, Draft } from '../content.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
-import { FEATURE_FOLDERS } from '../features.ts';
+import { FEATURE_FOLDERS, type Features, featuresAfter } from '../features.ts';
 import { bytesOf, type Checkpoint, type FileImport } from '../file-copy.ts';
 import type { Generations } from '../generations.ts';
 import { Journal } from '../journal.ts';
@@ -129,11 +129,11 @@ class FolderImport implements FileImport {
   async #stateIn({ rows }: Content): Promise<Pick<Content, 'epochs' | 'features'>> {
     const { engine } = this.#deps.journal;
     const epochs = await engine.get(rows.dataRow(EPOCHS_KEY));
-    const features: string[] = [];
-    for (const prefix of FEATURE_FOLDERS.map((folder) => rows.dataRow(folder))) {
-      for await (const page of pagesOf(engine, prefix, true))
-        features.push(...page.map(({ key }) => key.slice(prefix.length)));
+    let features: Features = [];
+    for (const folder of FEATURE_FOLDERS) {
+      for await (const page of pagesOf(engine, rows.dataRow(folder), true))
+        for (const { key } of page) features = featuresAfter(features, key.slice(rows.data.length), true);
     }
-    return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features: features.sort() };
+    return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features };
   }
 }
